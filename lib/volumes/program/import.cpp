@@ -15,15 +15,10 @@
 #include "base/strings.h"
 #include "operations.h"
 #include "volumes/helper_protocol.h"
+#include "volumes/temporary_folder.h"
 
 namespace swarm::volumes::program {
 namespace {
-
-base::Fd LockFolder(const std::string& path, int flags = 0) {
-  base::Fd folder(open(path.c_str(), O_RDONLY | O_DIRECTORY));
-  if (folder && flock(folder.get(), LOCK_EX | flags) != 0) return {};
-  return folder;
-}
 
 bool HasMountBelow(const std::filesystem::path& path) {
   std::error_code error;
@@ -88,12 +83,9 @@ void Import(const std::string& parent, const std::string& target) {
     Exit(Code::kFailedPrecondition,
          target + " is a link or a mount point; unpack the archive there with tar");
   }
-  // The parent's lock keeps a sweep from seeing the new folder before that is locked.
-  base::Fd creating = LockFolder(parent);
-  std::string temporary = parent + "/" + std::string(kTemporaryPrefix) + "XXXXXX";
-  if (!creating || mkdtemp(temporary.data()) == nullptr) Fail(errno, "write to " + parent);
-  const base::Fd lock = LockFolder(temporary);
-  creating.Reset();
+  std::string temporary;
+  const base::Fd lock = CreateTemporaryFolder(parent, &temporary);
+  if (!lock) Fail(errno, "write to " + parent);
 
   const std::string ok = OutcomePacket(Code::kOk);
   std::string outcome = UnpackInChild(temporary + "/data", target);

@@ -1,6 +1,5 @@
 #include "volume_calls.h"
 
-#include <algorithm>
 #include <map>
 #include <string>
 
@@ -257,9 +256,9 @@ void VolumeCalls::OnAbsent(Call& call) {
   // A task that is being prepared is about to create it.
   volume.clear_in_use();
   if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
-  // A volume may come from a node with other executors.
-  const auto named = std::ranges::find(stores_, volume.executor(), &NamedStore::executor);
-  call.store = named == stores_.end() ? 0 : static_cast<std::size_t>(named - stores_.begin());
+  const Result<std::size_t> chosen = StoreForNewVolume(stores_, volume.executor());
+  if (!chosen.ok()) return Finish(call, chosen.status());
+  call.store = *chosen;
   volume.set_executor(stores_[call.store].executor);
   volumes::VolumeStore& store = *stores_[call.store].store;
   if (call.request.action() == NodeVolumeRequest::IMPORT) {

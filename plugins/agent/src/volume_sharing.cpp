@@ -4,7 +4,6 @@
 #include <utility>
 
 #include "volume_users.h"
-#include "volumes/delegating_store.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -21,8 +20,6 @@ VolumeSharing::VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeSt
 void VolumeSharing::Add(const pb::Task& task, const std::string& executor, bool strict) {
   const auto own = std::ranges::find(stores_, executor, &NamedStore::executor);
   if (own == stores_.end()) return;
-  const auto* delegating = dynamic_cast<const volumes::DelegatingStore*>(own->store);
-  if (delegating != nullptr && !delegating->UsesNodeVolumes()) return;
   Seeker seeker;
   seeker.store = static_cast<std::size_t>(own - stores_.begin());
   seeker.strict = strict;
@@ -44,6 +41,8 @@ void VolumeSharing::Add(const pb::Task& task, const std::string& executor, bool 
 Status VolumeSharing::Locate(const std::string& task_id) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
+  const Result<bool> uses = UsesNodeVolumes(stores_[found->second.store]);
+  if (uses.ok() && !*uses) return Status::Ok();
   if (!std::exchange(found->second.asked, true)) {
     gathered_.insert(task_id);
     // The other tasks of the same assignment join the round.
@@ -105,6 +104,8 @@ void VolumeSharing::OnLists(const std::set<std::string>& task_ids, const VolumeL
 Status VolumeSharing::Decide(const std::string& task_id, const VolumeLists& lists,
                              const Index& index) {
   const Seeker& seeker = tasks_.at(task_id);
+  SWARM_ASSIGN_OR_RETURN(const bool uses, UsesNodeVolumes(stores_[seeker.store]));
+  if (!uses) return Status::Ok();
   SWARM_RETURN_IF_ERROR(CheckNoSlotIsNamed(seeker, lists, index));
   std::vector<Wanted> all = seeker.volumes;
   for (auto [at, end] = index.equal_range(seeker.slot); at != end; ++at) {

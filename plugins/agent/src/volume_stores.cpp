@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "swarm/bind.h"
+#include "volumes/delegating_store.h"
 
 namespace swarm::agent {
 namespace {
@@ -48,6 +49,32 @@ VolumeStores VolumeStoresOf(const Executors& executors) {
     if (auto* store = dynamic_cast<volumes::VolumeStore*>(executor)) out.push_back({name, store});
   }
   return out;
+}
+
+Result<bool> UsesNodeVolumes(const NamedStore& store) {
+  const auto* delegating = dynamic_cast<const volumes::DelegatingStore*>(store.store);
+  if (delegating == nullptr) return true;
+  return delegating->UsesNodeVolumes();
+}
+
+Result<std::size_t> StoreForNewVolume(const VolumeStores& stores, const std::string& executor) {
+  // A volume may come from a node with other executors.
+  const auto named = std::ranges::find(stores, executor, &NamedStore::executor);
+  if (named != stores.end()) {
+    SWARM_ASSIGN_OR_RETURN(const bool uses, UsesNodeVolumes(*named));
+    if (uses) return static_cast<std::size_t>(named - stores.begin());
+    return Status(Code::kFailedPrecondition,
+                  "the executor " + executor +
+                      " would not read the volume, because its program does not name the field "
+                      "`volumes`; give the service another executor with the label swarm.executor");
+  }
+  Status none(Code::kUnimplemented, "no executor of the node has local volumes");
+  for (std::size_t i = 0; i < stores.size(); ++i) {
+    const Result<bool> uses = UsesNodeVolumes(stores[i]);
+    if (uses.ok() && *uses) return i;
+    if (!uses.ok()) none = uses.status();
+  }
+  return none;
 }
 
 void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_ptr<Loop>& loop,

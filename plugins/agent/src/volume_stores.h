@@ -1,6 +1,7 @@
 // Those of a node's executors that have local volumes.
 #pragma once
 
+#include <cstddef>
 #include <memory>
 #include <string>
 #include <vector>
@@ -20,6 +21,11 @@ struct NamedStore {
 // The default executor comes first.
 using VolumeStores = std::vector<NamedStore>;
 VolumeStores VolumeStoresOf(const Executors& executors);
+// Whether the executor's tasks get the node's volumes. Unavailable while that is unknown.
+Result<bool> UsesNodeVolumes(const NamedStore& store);
+// The index of the store that gets a new volume: that of `executor`, or else the first one whose
+// tasks can read it.
+Result<std::size_t> StoreForNewVolume(const VolumeStores& stores, const std::string& executor);
 
 // One answer for each store, in their order. Volumes have the name of their executor.
 using VolumeLists = std::vector<Result<std::vector<NodeVolume>>>;

@@ -10,6 +10,7 @@
 #include "stream_stubs.h"
 #include "volume_calls.h"
 #include "volume_stores.h"
+#include "volumes/delegating_store.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -17,8 +18,11 @@ namespace {
 
 using testing::HasSubstr;
 
-class ExecutorWithVolumes final : public FakeExecutor, public volumes::VolumeStore {
+class ExecutorWithVolumes final : public FakeExecutor,
+                                  public volumes::VolumeStore,
+                                  public volumes::DelegatingStore {
  public:
+  Result<bool> UsesNodeVolumes() const noexcept override { return uses_volumes; }
   NodeVolume& Add(const std::string& name) {
     kept[name].set_name(name);
     kept[name].set_path("/disk/" + name);
@@ -54,6 +58,7 @@ class ExecutorWithVolumes final : public FakeExecutor, public volumes::VolumeSto
   std::map<std::string, NodeVolume> kept;
   std::deque<TaskSide> sides;
   bool down = false;
+  Result<bool> uses_volumes = true;
 };
 
 class LocalVolumesTest : public testing::Test {
@@ -76,7 +81,8 @@ class LocalVolumesTest : public testing::Test {
     call.stream->Send(Payload::Of(frame), [](bool) {});
     rig.sim.Settle();
   }
-  Attached& Ask(NodeVolumeRequest::Action action, const std::string& name = "") {
+  Attached& Ask(NodeVolumeRequest::Action action, const std::string& name = "",
+                const std::string& executor = "") {
     ::swarmd::v1::TaskStreamOrder order;
     order.set_id("order");
     broker->listeners.back()->Send(Payload::Of(order), [](bool) {});
@@ -84,6 +90,7 @@ class LocalVolumesTest : public testing::Test {
     Frame frame;
     frame.mutable_request()->mutable_volume()->set_action(action);
     frame.mutable_request()->mutable_volume()->mutable_volume()->set_name(name);
+    frame.mutable_request()->mutable_volume()->mutable_volume()->set_executor(executor);
     Send(broker->attached.back(), frame);
     return broker->attached.back();
   }
@@ -217,6 +224,44 @@ TEST_F(LocalVolumesTest, TwoExecutorsShareANewVolume) {
   first.Add("db");
   ASSERT_EQ(StatusOf("b").state(), pb::RUNNING);
   EXPECT_EQ(second.tasks["b"].updates.at(0).spec().container().mounts(0).source(), "/disk/db");
+}
+
+TEST_F(LocalVolumesTest, ATaskWaitsUntilItsProgramHasAskedForVolumes) {
+  first.Add("db");
+  second.uses_volumes = Status(Code::kUnavailable, "no answer yet");
+  rig.Change(User("t", "db", "second"));
+  EXPECT_EQ(StatusOf("t").err(), "no answer yet");
+  second.uses_volumes = true;
+  ASSERT_EQ(StatusOf("t").state(), pb::RUNNING);
+  EXPECT_EQ(second.tasks["t"].updates.at(0).spec().container().mounts(0).source(), "/disk/db");
+}
+
+TEST_F(LocalVolumesTest, AProgramThatKeepsItsOwnVolumesBorrowsNone) {
+  first.Add("db");
+  second.uses_volumes = Status(Code::kUnavailable, "no answer yet");
+  rig.Change(User("early", "db", "second"));
+  EXPECT_EQ(StatusOf("early").state(), pb::PREPARING);
+  second.uses_volumes = false;
+  rig.Change(User("late", "db", "second"));
+  for (const char* id : {"early", "late"}) {
+    EXPECT_EQ(StatusOf(id).state(), pb::RUNNING);
+    EXPECT_THAT(second.tasks[id].updates, testing::IsEmpty());
+  }
+}
+
+TEST_F(LocalVolumesTest, ANewVolumeGoesOnlyToAnExecutorThatReadsIt) {
+  first.uses_volumes = false;
+  Ask(NodeVolumeRequest::CREATE, "db");
+  EXPECT_TRUE(second.kept.contains("db"));
+  for (const auto action : {NodeVolumeRequest::CREATE, NodeVolumeRequest::IMPORT}) {
+    second.uses_volumes = true;
+    EXPECT_THAT(Ask(action, "new", "first").outcome().error(), HasSubstr("first would not read"));
+    second.uses_volumes = Status(Code::kUnavailable, "no answer yet");
+    EXPECT_THAT(Ask(action, "new").outcome().error(), HasSubstr("no answer yet"));
+    second.uses_volumes = false;
+    EXPECT_THAT(Ask(action, "new").outcome().error(), HasSubstr("no executor of the node has"));
+  }
+  EXPECT_TRUE(first.kept.empty() && first.sides.empty());
 }
 
 TEST_F(LocalVolumesTest, OnlyNewDefaultsWaitForAnExecutorThatMayHaveTheData) {

@@ -78,8 +78,6 @@ ExternalExecutor::~ExternalExecutor() {
 }
 
 void ExternalExecutor::Start(Function<void(Status)> done) noexcept {
-  // The agent asks about the tasks that it has kept before a program has answered.
-  uses_volumes_ = context_.runtime().files().Exists(program_->options().folder + "/volumes");
   program_->loop()->Post(
       [this] { program_->Start([this](const wire::TaskList& list) { OnReady(list); }); });
   for (void* programs : context_.FindAll(Programs::kRole)) {
@@ -89,12 +87,22 @@ void ExternalExecutor::Start(Function<void(Status)> done) noexcept {
 }
 
 void ExternalExecutor::OnReady(const wire::TaskList& list) {
-  uses_volumes_ = Applies(program_->description(), "volumes");
+  const bool uses_volumes = Applies(program_->description(), "volumes");
   // If this fails, so does the first task with a volume, which then says why.
-  if (uses_volumes_) {
+  if (uses_volumes) {
     (void)context_.runtime().files().CreateDirectory(program_->options().folder + "/volumes", 0700);
   }
+  uses_volumes_ = uses_volumes;
+  described_ = true;
   tasks_->Replace(list);
+}
+
+Result<bool> ExternalExecutor::UsesNodeVolumes() const noexcept {
+  if (described_) return uses_volumes_.load();
+  return Status(
+      Code::kUnavailable,
+      "executor " + program_->options().name +
+          ": its program has not answered yet; `swarmctl plugin ls` on the node says why");
 }
 
 void ExternalExecutor::Stop(Function<void()> done) noexcept {
@@ -121,7 +129,9 @@ pb::NodeDescription ExternalExecutor::DescribeNode() const {
   engine->set_engine_version("external");
   const auto& labels = settings.GetStringMap("labels");
   engine->mutable_labels()->insert(labels.begin(), labels.end());
-  if (!Applies(program_->description(), "image") && !Applies(program_->description(), "root")) {
+  // Managers take any other node for one that runs containers, and ask no permission for its tasks.
+  // The files of an image alone confine nothing, so `root` does not count.
+  if (!Applies(program_->description(), "image")) {
     (*engine->mutable_labels())["swarm.images"] = "ignored";
   }
   for (const auto& [type, name] : {std::pair{"Log", "json-file"},

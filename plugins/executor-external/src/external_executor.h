@@ -35,7 +35,7 @@ class ExternalExecutor final : public Provides<Executor>,
       const pb::Task& task, std::shared_ptr<const Dependencies> dependencies) noexcept override;
   void SetNetworkKeys(const std::vector<pb::EncryptionKey>&) noexcept override {}
   void Retain(std::vector<std::string> task_ids) noexcept override;
-  bool UsesNodeVolumes() const noexcept override { return uses_volumes_; }
+  Result<bool> UsesNodeVolumes() const noexcept override;
 
   // For the conformance command.
   const std::shared_ptr<Program>& program() const { return program_; }
@@ -51,6 +51,7 @@ class ExternalExecutor final : public Provides<Executor>,
   const std::shared_ptr<Program> program_;
   const std::shared_ptr<TaskResources> resources_;
   const std::shared_ptr<KnownTasks> tasks_;
+  std::atomic<bool> described_ = false;
   std::atomic<bool> uses_volumes_ = false;
 };
 

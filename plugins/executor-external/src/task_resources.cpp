@@ -14,7 +14,7 @@
 #include "supervisor/system.h"
 #include "supervisor/task_names.h"
 #include "supervisor/task_network.h"
-#include "volumes/helper_protocol.h"
+#include "volumes/temporary_folder.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -140,7 +140,10 @@ Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& p
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(parent, 0700));
   const bool fills = planned.copy_image && !files_.Exists(planned.path);
   const base::Fd image = fills ? OpenFolderIn(paths_.Root(id), target) : base::Fd();
-  const std::string copy = parent + "/" + std::string(volumes::kTemporaryPrefix) + id;
+  std::string temporary;
+  const base::Fd lock = image ? volumes::CreateTemporaryFolder(parent, &temporary) : base::Fd();
+  if (image && !lock) return {Code::kUnknown, supervisor::WithErrno("cannot write to " + parent)};
+  const std::string copy = temporary + "/data";
   Status status = image ? CopyFolder(image, copy) : Status::Ok();
   supervisor::Plan unused;
   if (status.ok()) {
@@ -149,7 +152,7 @@ Status TaskResources::CreateVolume(const std::string& id, const PlannedVolume& p
   }
   if (!image) return status;
   if (status.ok()) status = files_.Rename(copy, planned.path);
-  (void)files_.RemoveAll(copy);
+  (void)files_.RemoveAll(temporary);
   return status.ok() ? files_.SyncDirectory(parent) : status;
 }
 

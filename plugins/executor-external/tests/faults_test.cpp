@@ -1,11 +1,15 @@
 // Programs that crash, hang and talk nonsense.
 #include <gmock/gmock.h>
+#include <unistd.h>
 
 #include <csignal>
+#include <filesystem>
 
 #include "program_rig.h"
 #include "support/process.h"
 #include "swarm/task_access.h"
+#include "volumes/delegating_store.h"
+#include "volumes/temporary_folder.h"
 
 namespace swarm::executor_external {
 namespace {
@@ -66,6 +70,42 @@ TEST(FirstStartTest, AProgramThatFailsIsTriedUntilItWorks) {
   EXPECT_EQ(rig.State().version(), "faulty");
 }
 
+ProgramSetup WithImages() {
+  ProgramSetup setup = Faulty("");
+  setup.command.emplace_back("--images");
+  return setup;
+}
+
+TEST(DescriptionTest, TheFilesOfImagesAloneMakeNoNodeForContainers) {
+  const auto rooted = ProgramRig(WithImages()).Describe();
+  ASSERT_EQ(rooted.status(), Status::Ok());
+  EXPECT_EQ(rooted->engine().labels().count("swarm.images"), 1U);
+  const auto with_image = ProgramRig(Faulty("ignores image")).Describe();
+  ASSERT_EQ(with_image.status(), Status::Ok());
+  EXPECT_EQ(with_image->engine().labels().count("swarm.images"), 0U);
+}
+
+TEST(DescriptionTest, ItIsUnknownWhoKeepsTheVolumesUntilAProgramAnswers) {
+  ProgramRig rig(Faulty("exit"));
+  const auto& store = dynamic_cast<const volumes::DelegatingStore&>(rig.executor());
+  EXPECT_EQ(store.UsesNodeVolumes().status().code(), Code::kUnavailable);
+  SetFault("ignores volumes");
+  ASSERT_TRUE(AskUntil([&rig] { return rig.Describe().ok(); }));
+  const Result<bool> uses = store.UsesNodeVolumes();
+  EXPECT_TRUE(uses.ok() && *uses);
+}
+
+TEST(TemporaryFolderTest, EachIsNewAndLockedAgainstASweep) {
+  const test::TemporaryFolder parent;
+  std::string abandoned;
+  std::string used;
+  ASSERT_TRUE(volumes::CreateTemporaryFolder(parent.path(), &abandoned));
+  const base::Fd lock = volumes::CreateTemporaryFolder(parent.path(), &used);
+  ASSERT_TRUE(lock);
+  EXPECT_TRUE(volumes::LockFolder(abandoned, LOCK_NB));
+  EXPECT_FALSE(volumes::LockFolder(used, LOCK_NB));
+}
+
 class FaultsTest : public conformance::ExecutorSuite {
  protected:
   void TearDown() override {
@@ -87,6 +127,30 @@ class FaultsTest : public conformance::ExecutorSuite {
     EXPECT_EQ(Await(wait).exit_code, 128 + SIGTERM);
   }
 };
+
+class FillTest : public FaultsTest {};
+
+TEST_P(FillTest, AVolumeGetsNothingOfAnInterruptedCopy) {
+  if (geteuid() != 0) GTEST_SKIP() << "only root can mount images";
+  const std::filesystem::path file = conformance::kImageFile;
+  const pb::Task task = TaskOf([&](pb::ContainerSpec& container) {
+    program().RunForever(container);
+    pb::Mount& mount = *container.add_mounts();
+    mount.set_type(pb::Mount::VOLUME);
+    mount.set_source("db");
+    mount.set_target(file.parent_path().string());
+  });
+  const std::string parent = program().folder() + "/executor-tested/volumes/";
+  const std::string left = parent + std::string(volumes::kTemporaryPrefix) + task.id();
+  std::filesystem::create_directories(left);
+  test::WriteText(left + "/part", "");
+  // A sweep holds this lock while it deletes the folder.
+  const base::Fd sweep = volumes::LockFolder(left);
+  ASSERT_EQ(Run(Control(task), &Controller::Prepare).status, Status::Ok());
+  EXPECT_EQ(test::ReadText(parent + "db/" + file.filename().string()), "image\n");
+  EXPECT_FALSE(std::filesystem::exists(parent + "db/part"));
+  EXPECT_EQ(std::distance(std::filesystem::directory_iterator(parent), {}), 2);
+}
 
 TEST_P(FaultsTest, ACrashDuringAStartDoesNotStartTheTaskTwice) {
   Controller& task = Script("echo once");
@@ -283,9 +347,10 @@ TEST_P(SlowStartTest, FailsTheTask) {
   EXPECT_EQ(program().State().restarts(), 0U);
 }
 
-conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout) {
-  return {"faulty", [timeout, start_timeout] {
-            ProgramSetup setup = Faulty("");
+conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout,
+                                        bool images = false) {
+  return {"faulty", [timeout, start_timeout, images] {
+            ProgramSetup setup = images ? WithImages() : Faulty("");
             setup.timeout = timeout;
             setup.start_timeout = start_timeout;
             auto rig = std::make_unique<ProgramRig>(setup);
@@ -295,6 +360,7 @@ conformance::ExecutorFactory WithLimits(Duration timeout, Duration start_timeout
 }
 
 INSTANTIATE_TEST_SUITE_P(, FaultsTest, testing::Values(WithLimits(30s, 1min)));
+INSTANTIATE_TEST_SUITE_P(, FillTest, testing::Values(WithLimits(30s, 1min, true)));
 INSTANTIATE_TEST_SUITE_P(, HealthTest, testing::Values(WithLimits(30s, 1min)));
 INSTANTIATE_TEST_SUITE_P(, ShortLimitsTest, testing::Values(WithLimits(5s, 1min)));
 INSTANTIATE_TEST_SUITE_P(, SlowStartTest, testing::Values(WithLimits(30s, 100ms)));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include "swarm/export.h"
+#include "swarm/status.h"
 
 namespace swarm::volumes {
 
@@ -10,7 +11,8 @@ class SWARM_EXPORT DelegatingStore {
  public:
   virtual ~DelegatingStore() = default;
   // [any] If not, its tasks get neither the store's volumes nor those of other executors.
-  virtual bool UsesNodeVolumes() const noexcept = 0;
+  // Unavailable until the program has said so.
+  virtual Result<bool> UsesNodeVolumes() const noexcept = 0;
 };
 
 }  // namespace swarm::volumes
