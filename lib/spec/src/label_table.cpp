@@ -33,6 +33,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.image-updates", kService, kFlag, "image-updates"},
     {"swarm.engine-host", kNode, kFlag, "engine-pool"},
     {"swarm.drain", kNode, kValue},
+    {"swarm.certificate", kElsewhere, kValue},
 
     {"swarm.image-updates.tried", kService},
     {"swarm.mount:", kService},
@@ -65,7 +66,6 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.network.problem."},
     {"swarm.overlay"},
     {"swarm.overlay.address"},
-    {"swarm.certificate"},
     {"swarm.project-file"},
     {"swarm.version-of"},
     {"swarm.version-deployed"},

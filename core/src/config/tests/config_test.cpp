@@ -271,7 +271,7 @@ TEST_F(ConfigTest, VersionTwoAddsContainersNetworksAndImages) {
   EXPECT_EQ(old.version, 1);
   EXPECT_EQ(config.version, 2);
   std::vector<std::string> expected = Names(old);
-  expected.insert(expected.end(), {"oci", "network-overlay", "images", "webview"});
+  expected.insert(expected.end(), {"oci", "network-overlay", "images", "gateway", "webview"});
   EXPECT_THAT(Names(config), testing::UnorderedElementsAreArray(expected));
   EXPECT_TRUE(Plugin(config, "network-overlay").settings.GetBool("optional"));
   const NodeConfig more =
