@@ -173,6 +173,9 @@ class LabelJudge {
       return " on " + std::string(here.noun) + ", only on " + std::string(other.noun) + "; use " +
              std::string(other.how);
     }
+    if (own != nullptr && own->places == OwnLabel::kElsewhere) {
+      return " on " + std::string(here.noun) + "; docs/labels.md says where it belongs";
+    }
     const std::string nearest = Nearest(key);
     return ": no loaded plugin knows such a label; " +
            (nearest.empty() ? "load the plugin that reads it, or remove it"

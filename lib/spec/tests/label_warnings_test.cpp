@@ -93,6 +93,7 @@ TEST_F(LabelWarningsTest, TypingErrorsAndWrongPlacesNameTheCure) {
   EXPECT_THAT(Said({}, {{"swarm.expire-after", "x"}}), HasSubstr("only on the service"));
   EXPECT_THAT(Said({{"swarm.network-mode", "none"}}), HasSubstr("use --container-label"));
   EXPECT_THAT(Said({{"swarm.engine-host", "true"}}), HasSubstr("only on a node"));
+  EXPECT_THAT(Said({{"swarm.certificate", "true"}}), HasSubstr("says where it belongs"));
   EXPECT_THAT(Said({{"swarm.executors", "oci"}}), HasSubstr("only swarmd and swarmctl write"));
 
   pb::NodeSpec node;

@@ -8,8 +8,8 @@ namespace {
 
 constexpr Duration kCheckEvery = std::chrono::seconds(1);
 constexpr Duration kCountEvery = std::chrono::seconds(5);
-// Each takes the timeout of a command, so a process that only lacks a processor is not replaced.
-constexpr int kMostUnanswered = 5;
+// Long, so that a process that only lacks a processor is not replaced.
+constexpr Duration kHangTimeout = std::chrono::seconds(15);
 
 // HAProxy's counters have 32 bits.
 std::uint64_t Increase(std::uint64_t before, std::uint64_t now) {
@@ -89,8 +89,13 @@ Status NodeProxy::Attach() {
   const std::string fingerprint = haproxy_.Fingerprint();
   if (haproxy_.Runs()) {
     const Status read = loader_.emplace(ask).Read();
-    unanswered_ = read.code() == Code::kDeadlineExceeded ? unanswered_ + 1 : 0;
-    if (unanswered_ >= kMostUnanswered) {
+    const SteadyTime now = clock_.SteadyNow();
+    if (read.code() != Code::kDeadlineExceeded) {
+      silent_since_.reset();
+    } else if (!silent_since_) {
+      silent_since_ = now;
+    }
+    if (now - silent_since_.value_or(now) >= kHangTimeout) {
       log_.Warn("The proxy hangs, and is replaced");
       haproxy_.Kill();
     } else if (read.ok() && loader_->fingerprint() != fingerprint) {
@@ -102,7 +107,7 @@ Status NodeProxy::Attach() {
   }
   SWARM_RETURN_IF_ERROR(haproxy_.Start());
   log_.Info("The proxy listens on the ports 80 and 443");
-  unanswered_ = 0;
+  silent_since_.reset();
   counted_.clear();
   return loader_.emplace(ask).SetFingerprint(fingerprint);
 }

@@ -44,7 +44,7 @@ class NodeProxy {
   Function<void(const std::string&)> report_;
   bool changed_ = false;  // the process may lack something
   std::string error_;
-  int unanswered_ = 0;
+  std::optional<SteadyTime> silent_since_;
   std::map<std::string, RequestCounts> counted_;
   SteadyTime next_count_;
   std::unique_ptr<Timer> timer_;
