@@ -36,6 +36,8 @@ class BackupTest : public testing::Test {
     for (json& node : all["node"]) {
       node["meta"].erase("version");
       node["meta"].erase("updated_at");
+      // The plugin for consensus may have changed.
+      node["description"]["engine"]["labels"].erase("swarm.plugins");
       if (!node.contains("manager_status")) continue;
       node["manager_status"].erase("raft_id");
       node["manager_status"].erase("leader");
