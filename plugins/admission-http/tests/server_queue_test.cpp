@@ -19,16 +19,23 @@ struct SilentServer final : http::Transport {
   std::deque<Function<void(Result<http::Reply>)>> requests;
 };
 
-TEST(ServerQueueTest, BoundsTheNumberAndTheTimeOfQuestions) {
-  Simulation simulation(1);
-  fakes::FakeContext context(simulation.AddMachine("leader").runtime());
+struct ServerQueueTest : testing::Test {
+  ServerQueueTest() {
+    swarmd::v1::AdmissionServer settings;
+    settings.mutable_timeout()->set_seconds(5);
+    queue = std::make_shared<ServerQueue>(loop, context.logger(), settings, std::move(transport));
+  }
+  ~ServerQueueTest() override { loop->Stop(); }
+
+  Simulation simulation{1};
+  fakes::FakeContext context{simulation.AddMachine("leader").runtime()};
   const std::shared_ptr<Loop> loop = context.runtime().NewLoop("test", LoopKind::kShared);
-  swarmd::v1::AdmissionServer settings;
-  settings.mutable_timeout()->set_seconds(5);
-  auto transport = std::make_unique<SilentServer>();
+  std::unique_ptr<SilentServer> transport = std::make_unique<SilentServer>();
   SilentServer& server = *transport;
-  const auto queue =
-      std::make_shared<ServerQueue>(loop, context.logger(), settings, std::move(transport));
+  std::shared_ptr<ServerQueue> queue;
+};
+
+TEST_F(ServerQueueTest, BoundsTheNumberAndTheTimeOfQuestions) {
   std::vector<admission::Answer> answers;
   for (std::size_t i = 0; i <= kMostQuestions; ++i) {
     queue->Ask(std::make_shared<admission::Question>(),
@@ -53,19 +60,9 @@ TEST(ServerQueueTest, BoundsTheNumberAndTheTimeOfQuestions) {
   simulation.RunFor(1s);
   EXPECT_EQ(queue->server().state(), "failing");
   EXPECT_EQ(server.requests.size(), kMostUnderWay + 1);
-  loop->Stop();
 }
 
-TEST(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
-  Simulation simulation(1);
-  fakes::FakeContext context(simulation.AddMachine("leader").runtime());
-  const std::shared_ptr<Loop> loop = context.runtime().NewLoop("test", LoopKind::kShared);
-  swarmd::v1::AdmissionServer settings;
-  settings.mutable_timeout()->set_seconds(5);
-  auto transport = std::make_unique<SilentServer>();
-  SilentServer& server = *transport;
-  const auto queue =
-      std::make_shared<ServerQueue>(loop, context.logger(), settings, std::move(transport));
+TEST_F(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
   std::map<Code, std::size_t> outcomes;
   for (std::size_t i = 0; i < 3 * kMostUnderWay; ++i) {
     queue->Ask(std::make_shared<admission::Question>(),
@@ -82,7 +79,6 @@ TEST(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
   EXPECT_EQ(outcomes[Code::kOk], kMostUnderWay);
   EXPECT_EQ(outcomes[Code::kResourceExhausted], 2 * kMostUnderWay);
   EXPECT_EQ(queue->server().state(), "ok");
-  loop->Stop();
 }
 
 }  // namespace
