@@ -49,8 +49,8 @@ struct Options {
   // being elected, and one that stands as soon as it may is not answered by those who heard of the
   // leader a moment longer; either costs a whole timeout. With this, a candidate, or who refused
   // one, stands after 3 to 6 tenths of a timeout when no leader came of it, twice in a row at most,
-  // and half of one without the leader is enough to vote for another. Without effect beside
-  // pre_vote.
+  // and half of one without the leader is enough to vote for another. With pre_vote, of two that
+  // ask at the same time only one goes on.
   bool short_ties = false;
   // From the second term in a row without a leader on, each doubles the time that an election may
   // take, since slow disks may need longer than the timeout for a vote. Only with pre_vote.

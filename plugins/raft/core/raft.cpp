@@ -142,6 +142,12 @@ void Raft::Tick() {
   } else if (Promotable() && election_elapsed_ >= TimeToStand()) {
     election_elapsed_ = 0;
     Campaign();
+    // The timeouts of two members end with the same tick in one of ten elections.
+    if (options_.short_ties && role_ == Role::kPreCandidate) {
+      suspicion_ticks_ = options_.election_ticks / 2;
+      // Or the same member would go on each time, even if it cannot win.
+      DrawElectionTimeout();
+    }
   }
 }
 

@@ -245,7 +245,8 @@ class Raft {
   // How often this member stood for election, or else whether it refused somebody who did, since it
   // last heard of a leader or gave its vote away.
   int ties_ = 0;
-  // For so many more ticks this member takes part in the election that follows a suspicion.
+  // For so many more ticks this member takes part in the election that follows a suspicion, or a
+  // timeout with short_ties.
   int suspicion_ticks_ = 0;
   int leaderless_terms_ = 0;  // entered since it last knew a leader
 

@@ -89,6 +89,7 @@ void Driver::UseMembers() {
   // Until its own addition has come, what it was told on joining is newer than what a snapshot
   // says.
   const bool caught_up = membership_.members.contains(self_.raft_id());
+  timing_.SetListed(caught_up);
   for (const auto& [id, member] : membership_.members) {
     if (caught_up || !peers.contains(id)) peers[id] = member;
   }

@@ -14,8 +14,16 @@ constexpr Duration kAskAgain = std::chrono::seconds(1);
 ElectionTiming::ElectionTiming(const MemberOptions& options, Logger log, std::shared_ptr<Loop> loop)
     : ticks_(options), log_(std::move(log)), loop_(std::move(loop)) {}
 
+// A new member may lack the entry with the profile, and the next leader may need its vote. It
+// cannot stand before it is listed, so the fast timing does no harm in any group.
+Profile ElectionTiming::Followed() const { return listed_ ? profile_.profile : Profile::kFast; }
+
 Timing ElectionTiming::InForce() const {
-  return ticks_.Of(leader_foreign_ ? Profile::kCompatible : profile_.profile, hurried_);
+  return ticks_.Of(leader_foreign_ ? Profile::kCompatible : Followed(), hurried_);
+}
+
+void ElectionTiming::SetListed(bool listed) {
+  if (std::exchange(listed_, listed) != listed) Tell();
 }
 
 void ElectionTiming::Control(Raft& core, Transport& transport) {
@@ -67,7 +75,7 @@ void ElectionTiming::Hurry(bool hurry, Index since) {
 // under a leader that is not.
 void ElectionTiming::CheckLeader() {
   next_check_.reset();
-  if (core_ == nullptr || profile_.profile != Profile::kFast) return;
+  if (core_ == nullptr || Followed() != Profile::kFast) return;
   const RaftId leader = core_->leader();
   if (leader == kNobody || leader == core_->id()) return;
   // The answer may come after this object is gone.

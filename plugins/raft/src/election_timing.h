@@ -27,6 +27,8 @@ class ElectionTiming {
   void Control(Raft& core, Transport& transport);
   // Call it when the core's leader or role has changed.
   void OnLeader();
+  // Whether the log that this member has applied lists it.
+  void SetListed(bool listed);
   // The log entry or snapshot `since` has set this profile.
   void SetProfile(Profile profile, Index since);
 
@@ -36,6 +38,7 @@ class ElectionTiming {
   void Hurry(bool hurry, Index since);
 
  private:
+  Profile Followed() const;
   void Tell();
   void CheckLeader();
   void OnAnswer(RaftId leader, Make make);
@@ -50,6 +53,7 @@ class ElectionTiming {
   mutable std::mutex mutex_;
   ProfileStatus profile_;
 
+  bool listed_ = true;
   bool hurried_ = true;
   bool leader_foreign_ = false;
   std::unique_ptr<Timer> next_check_;

@@ -109,6 +109,7 @@ void ProfileKeeper::WriteProfile(Profile profile) {
            if (!outcome.ok()) {
              log_.Warn("The group's election timing could not be written; trying again",
                        {{"error", outcome.message()}});
+             if (Joins(Join::Step::kSpeedingUp)) Answer(Status::Ok());
              return LookSoon(kAttentive);
            }
            Look();
@@ -180,13 +181,14 @@ void ProfileKeeper::AskJoiner() {
 // Never beside a write that is under way: it may be the one that makes the group fast.
 void ProfileKeeper::AdvanceJoin() {
   if (writing_) return;
+  if (Joins(Join::Step::kSpeedingUp)) return Answer(Status::Ok());
   if (Joins(Join::Step::kAnswered)) JudgeJoiner();
   if (Joins(Join::Step::kSwitching) && plan_.CompatibleEverywhere()) Answer(Status::Ok());
 }
 
 void ProfileKeeper::JudgeJoiner() {
   const TimingAnswer& joiner = join_->joiner;
-  if (plan_.Fits(joiner)) return Answer(Status::Ok());
+  if (plan_.Fits(joiner)) return SpeedUp();
   plan_.OnAnswer(join_->known, joiner);
   if (plan_.status().profile == Profile::kCompatible) {
     plan_.Hold();
@@ -196,6 +198,18 @@ void ProfileKeeper::JudgeJoiner() {
   log_.Info("A manager of another make joins: the group is to keep to SwarmKit's election timing",
             {});
   CallRoll();
+}
+
+// The profile comes before the joiner's addition in the log, so that no member of a new group is
+// slow.
+void ProfileKeeper::SpeedUp() {
+  plan_.Expect();
+  if (plan_.Wanted() != Profile::kFast || plan_.status().profile == Profile::kFast) {
+    return Answer(Status::Ok());
+  }
+  join_->step = Join::Step::kSpeedingUp;
+  driver_->Hurry(true, plan_.status().since);
+  WriteProfile(Profile::kFast);
 }
 
 // Whether all are there: one that is away must not slow the others down in vain.

@@ -43,7 +43,7 @@ class ProfileKeeper {
 
  private:
   struct Join {
-    enum class Step : std::uint8_t { kNew, kAsked, kAnswered, kRollCall, kSwitching };
+    enum class Step : std::uint8_t { kNew, kAsked, kAnswered, kSpeedingUp, kRollCall, kSwitching };
     Step step = Step::kNew;
     std::shared_ptr<Channel> channel;
     RaftId known;
@@ -68,6 +68,7 @@ class ProfileKeeper {
   void AskJoiner();
   void AdvanceJoin();
   void JudgeJoiner();
+  void SpeedUp();
   void CallRoll();
   void CountRoll(RaftId member, const TimingAnswer& answer);
   void FinishRoll();

@@ -27,7 +27,7 @@ bool ProfilePlan::Fits(const TimingAnswer& answer) const {
 
 Profile ProfilePlan::Wanted() const {
   if (held_ || fast_election_ == Duration()) return Profile::kCompatible;
-  bool all_answered = !members_.empty();
+  bool all_answered = expected_ || !members_.empty();
   for (const auto& [id, known] : members_) {
     if (known.last && !Fits(*known.last)) return Profile::kCompatible;
     if (known.silent) all_answered = false;

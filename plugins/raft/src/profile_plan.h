@@ -25,7 +25,9 @@ class ProfilePlan {
   // A member of another make, or one that nothing is known of, is about to be added; and then is
   // one of the members, or will not be.
   void Hold() { held_ = true; }
-  void Release() { held_ = false; }
+  // The same for a member that fits.
+  void Expect() { expected_ = true; }
+  void Release() { held_ = expected_ = false; }
 
   const ProfileStatus& status() const { return status_; }
   Profile Wanted() const;
@@ -54,6 +56,7 @@ class ProfilePlan {
   std::map<RaftId, Known> members_;
   ProfileStatus status_;
   bool held_ = false;
+  bool expected_ = false;
 };
 
 }  // namespace swarm::raft

@@ -91,6 +91,20 @@ TEST(VotingTest, WithShortTiesTheNextElectionComesSoon) {
   EXPECT_EQ(follower.raft->role(), Role::kFollower) << "the election had an outcome";
 }
 
+TEST(VotingTest, OfTwoMembersThatTimeOutTogetherOnlyTheLowerIdGoesOn) {
+  Options options;
+  options.short_ties = options.pre_vote = true;
+  for (const std::uint64_t rival : {1U, 3U}) {
+    Peer peer({.id = 2, .options = options});
+    while (peer.raft->role() == Role::kFollower) peer.Tick(1);
+    peer.Work();
+    Message request = Vote(rival, 2, 1, 1);
+    request.type = MessageType::kPreVote;
+    EXPECT_EQ(Only(MessageType::kPreVoteResponse, peer.Hear(request)).at(0).reject, rival > 2);
+    EXPECT_EQ(peer.raft->role(), rival > 2 ? Role::kPreCandidate : Role::kFollower);
+  }
+}
+
 // What a peer of 2021 does in the same place: it looks at its vote only.
 TEST(VotingTest, RulesOf2021VoteBesideALeader) {
   Options options;

@@ -115,6 +115,20 @@ TEST_F(RaftProfileTest, AGroupOfOursBecomesFastByItself) {
   }
 }
 
+TEST_F(RaftProfileTest, ALeaderThatEndsJustAfterTwoJoinsIsReplacedQuickly) {
+  for (std::uint64_t seed = 1; seed <= 20; ++seed) {
+    Make(3, 2, {}, seed);
+    rig_->Start(1, 0);
+    rig_->Start(2, 0);
+    // From then on, two members are a majority that can elect.
+    ASSERT_TRUE(rig_->RunUntil([this] {
+      return rig_->Started(1) && rig_->Started(2) && rig_->raft(1).Members().size() == 3 &&
+             rig_->raft(2).Members().size() == 3;
+    }));
+    EXPECT_LT(Failover(), 3s) << "seed " << seed;
+  }
+}
+
 // An engine that joins and leaves, again and again, while there is work to do.
 TEST_F(RaftProfileTest, AForeignMemberComesAndGoesUnderLoadAndNobodyIsElected) {
 #ifdef SWARM_SANITIZE
