@@ -3,7 +3,7 @@ swarm_add_protocol(swarm_gossip_protocol networkdb)
 
 swarm_add_library(swarm_gossip_cluster
   SOURCES src/address.cpp src/broadcasts.cpp src/content.cpp src/finder.cpp src/frame.cpp
-          src/inbox.cpp src/lzw.cpp src/messages.cpp src/messenger.cpp src/msgpack.cpp
+          src/inbox.cpp src/lzw.cpp src/machine_prober.cpp src/messages.cpp src/messenger.cpp src/msgpack.cpp
           src/own_tables.cpp src/participant.cpp src/prober.cpp src/push_pull.cpp src/roster.cpp
           src/rounds.cpp src/socket_stream.cpp src/socket_transport.cpp src/states.cpp
           src/suspicion.cpp src/sync.cpp src/tables.cpp
@@ -21,7 +21,7 @@ target_link_libraries(swarm_gossip_fakes PUBLIC swarm_gossip_cluster PRIVATE swa
 if(SWARM_TESTS)
   swarm_add_test(gossip_codec_test LABEL unit SOURCES tests/codec_test.cpp LINK swarm_gossip_cluster)
   target_include_directories(gossip_codec_test PRIVATE src)
-  swarm_add_test(gossip_participant_test LABEL simulation SOURCES tests/participant_test.cpp
+  swarm_add_test(gossip_participant_test LABEL simulation SOURCES tests/participant_test.cpp tests/machine_prober_test.cpp
     LINK swarm_gossip_fakes)
   swarm_add_test(gossip_fuzz_test LABEL fuzz SOURCES tests/fuzz_test.cpp LINK swarm_gossip_fakes)
   target_include_directories(gossip_fuzz_test PRIVATE src)

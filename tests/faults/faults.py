@@ -109,12 +109,14 @@ def power_cut_all(cluster, node, dice):
 
 @fault
 def deaf(cluster, node, dice):
+    node.was_silent = True
     with lost_packets(cluster.others(node), [node]):
         yield
 
 
 @fault
 def mute(cluster, node, dice):
+    node.was_silent = True
     with lost_packets([node], cluster.others(node)):
         yield
 

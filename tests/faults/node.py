@@ -51,6 +51,8 @@ class Node(machines.Machine):
         self.folder, self.build, self.log = folder, build, logs / f"{self.name}.log"
         self.disk = f"{folder}/disks/{self.name}"
         self.is_on = False
+        # Whether it was off or cut off from all others since the last check.
+        self.was_silent = False
         # None unless swarmd is meant to run.
         self.swarmd = None
 
@@ -66,7 +68,7 @@ class Node(machines.Machine):
                   f"ip route add default via {machines.BRIDGE} && echo 'version: 3' > /run/swarmd.yaml")
 
     def power_off(self):
-        self.is_on, self.swarmd = False, None
+        self.is_on, self.swarmd, self.was_silent = False, None, True
         self.end()
         eventually(f"the disk of {self.name} is released", lambda: not run("losetup", "-j", self.disk))
 

@@ -1,7 +1,9 @@
 """The rounds of one seed, on a cluster of its own."""
+import collections
 import contextlib
 import itertools
 import random
+import re
 import time
 
 import changes
@@ -10,6 +12,7 @@ import faults
 import leaks
 from checks import check_all
 from cluster import FAILURES, retry
+from machines import check
 from node import read
 from shop import Shop, traffic
 
@@ -59,6 +62,7 @@ class Rounds:
     def play_round(self, title, trouble):
         dice = random.Random(title)
         self.shop.write()
+        earlier = self.confirmed_silent()
         if trouble in drills.ALL:
             say(f"{title}: {trouble.__name__}")
             trouble(self.cluster, self.shop, dice)
@@ -68,6 +72,15 @@ class Rounds:
             self.disturb_change(title, trouble, dice)
         self.settle()
         self.counters["rounds"] += 1
+        confirmed = self.confirmed_silent() - earlier
+        self.counters["machines confirmed as silent"] += confirmed.total()
+        for node in self.cluster.nodes:
+            check(node.was_silent or not confirmed[node.address], f"{node.name} lived, and was taken for off")
+            node.was_silent = False
+
+    def confirmed_silent(self):
+        logs = "".join(read(node.log) for node in self.cluster.nodes)
+        return collections.Counter(re.findall(r"machine answers nothing.*address=([\d.]+)", logs))
 
     def disturb_change(self, title, first, dice):
         nodes, change = self.cluster.nodes, next(self.changes)

@@ -64,6 +64,10 @@ void Inbox::OnQuestion(const Endpoint& from, std::string_view message,
     if (!Decode(body, &ping)) return;
     std::string ack = parts_.prober.OnQuestion(ping);
     if (!ack.empty()) answer(std::move(ack));
+  } else if (type == MessageType::kIndirectPing) {
+    // Only members of our kind send this over a stream.
+    IndirectPing question;
+    if (Decode(body, &question)) parts_.machines.OnQuestion(question, std::move(answer));
   } else if (type == MessageType::kPushPull) {
     const auto theirs = Decode(message);
     if (!theirs.ok()) return;

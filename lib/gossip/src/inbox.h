@@ -5,6 +5,7 @@
 #include <string_view>
 
 #include "broadcasts.h"
+#include "machine_prober.h"
 #include "networkdb.pb.h"
 #include "prober.h"
 #include "roster.h"
@@ -21,6 +22,7 @@ class Inbox {
   struct Parts {
     Roster& roster;
     Prober& prober;
+    MachineProber& machines;
     Tables& tables;
     Rounds& rounds;
     States& states;

@@ -11,6 +11,7 @@
 #include "finder.h"
 #include "gossip/address.h"
 #include "inbox.h"
+#include "machine_prober.h"
 #include "messages.h"
 #include "messenger.h"
 #include "prober.h"
@@ -110,8 +111,12 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
                 [this](const std::string& address, bool by_packet) {
                   Later([this, address, by_packet] { events_.OnAnswer(address, by_packet); });
                 }),
+        machines_(loop_, clock_, messenger_, roster_,
+                  [this](const std::string& address, SteadyTime since, bool confirmed) {
+                    Later([=, this] { events_.OnSilentMachine(address, since, confirmed); });
+                  }),
         finder_(clock_, *random_, roster_, states_),
-        inbox_({roster_, prober_, tables_, rounds_, states_, sync_, news_,
+        inbox_({roster_, prober_, machines_, tables_, rounds_, states_, sync_, news_,
                 [this](Function<void(std::string)> stream) { OnSpread(std::move(stream)); }}) {
     Every(kLook, [this] { OnSecond(); });
     Every(kRetry, [this] { sync_.Retry(); });
@@ -139,9 +144,11 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     sync_.Retry();
   }
   void Meet(std::vector<std::string> addresses) override {
+    machines_.SetWatched(addresses);
     finder_.Meet(std::move(addresses));
     Look();
   }
+  void ConfirmSilence(bool confirm) override { machines_.SetConfirming(confirm); }
 
   void Attach(const std::string& network) override {
     if (tables_.FindAttached(network) != nullptr) return;
@@ -245,6 +252,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
 
   void OnSecond() {
     Look();
+    machines_.OnSecond();
     const SteadyTime now = clock_.SteadyNow();
     std::erase_if(dead_, [&](const auto& dead) {
       if (dead.second > now) return false;
@@ -265,6 +273,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   void OnAlive(const Known& known) override {
     const std::string& name = known.member.name;
     TellOf(known);
+    machines_.OnChanged(known);
     const bool returned = finder_.OnAlive(known);
     for (const std::string& replaced : finder_.TakeReplaced(known)) {
       dead_.erase(replaced);
@@ -275,11 +284,15 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     returned ? sync_.OnReturned(name) : sync_.OnMet(name);
     log_.Debug(returned ? "a member is back" : "a new member", Fields(known));
   }
-  void OnChanged(const Known& known) override { TellOf(known); }
+  void OnChanged(const Known& known) override {
+    TellOf(known);
+    machines_.OnChanged(known);
+  }
   void OnGone(const Known& known) override {
     const std::string& name = known.member.name;
     const bool left = known.member.state == MemberState::kLeft;
     TellOf(known);
+    machines_.OnGone(known);
     finder_.OnGone(known);
     sync_.OnGone(name);
     if (left) {
@@ -335,6 +348,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   Rounds rounds_;
   Sync sync_;
   Prober prober_;
+  MachineProber machines_;
   Finder finder_;
   Inbox inbox_;
   std::map<std::string, SteadyTime> dead_;  // and until when their records are still shown

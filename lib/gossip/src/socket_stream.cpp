@@ -1,6 +1,9 @@
 #include "socket_stream.h"
 
+#include <poll.h>
+
 #include <boost/asio/write.hpp>
+#include <chrono>
 #include <utility>
 
 #include "gossip/frame.h"
@@ -11,7 +14,10 @@ void SocketStream::Limit(Duration at_most) {
   limit_.expires_after(at_most);
   limit_.async_wait([self = shared_from_this()](error_code error) {
     if (error) return;
-    self->End(Status(Code::kDeadlineExceeded, "it does not answer"));
+    // On a busy machine this may run before the handler of a connection that has its answer.
+    pollfd answer{self->socket_.native_handle(), POLLOUT, 0};
+    const bool silent = self->connecting_ && poll(&answer, 1, 0) == 0;
+    self->End(Status(silent ? kSilentMachine : Code::kDeadlineExceeded, "it does not answer"));
     self->Close();
   });
 }
@@ -41,8 +47,14 @@ void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpo
   socket_.open(to.protocol(), error);
   if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
   if (error) return Fail("no socket", error);
+  // A question that has waited for its turn may have too little time left to tell anything.
+  connecting_ = at_most >= std::chrono::milliseconds(500);
   socket_.async_connect(to, [self = shared_from_this(), frame = std::move(frame),
                              awaits_answer](error_code refused) mutable {
+    self->connecting_ = false;
+    if (refused == asio::error::host_unreachable) {
+      self->End(Status(kSilentMachine, "it cannot be reached: " + refused.message()));
+    }
     if (refused) return self->Fail("it cannot be reached", refused);
     self->Write(std::move(frame),
                 [self, awaits_answer] { awaits_answer ? self->ReadFrame() : self->AwaitEnd(); });

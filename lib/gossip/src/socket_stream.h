@@ -44,6 +44,7 @@ class SocketStream final : public std::enable_shared_from_this<SocketStream> {
   asio::ip::tcp::socket socket_;
   asio::steady_timer limit_;
   Done done_;
+  bool connecting_ = false;
   std::string frame_;  // what is written, or has been read so far
   std::array<char, 16 << 10> buffer_;
 };

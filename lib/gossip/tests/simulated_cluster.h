@@ -52,6 +52,9 @@ class SimulatedMember final : public ParticipantEvents {
   void OnRecord(const Record& record) override;
   void OnRecordGone(const Record& record) override;
   void OnMember(const KnownMember& member) override;
+  void OnSilentMachine(const std::string& at, SteadyTime /*since*/, bool confirmed) override {
+    silent_machines += at + (confirmed ? " confirmed;" : ";");
+  }
   bool OnSpread(std::uint64_t id) override {
     if (unconfirmed) unconfirmed->push_back(id);
     return unconfirmed.has_value();
@@ -60,6 +63,7 @@ class SimulatedMember final : public ParticipantEvents {
   const std::string name;
   const std::string address;
   std::map<std::string, bool> alive;  // members, as events have said
+  std::string silent_machines;
   int deaths = 0;
   int records_gone = 0;
   std::optional<std::vector<std::uint64_t>> unconfirmed;  // if set, spreads wait in it

@@ -61,7 +61,7 @@ class SimulatedNetwork::SimulatedTransport final : public Transport {
     if (target == nullptr) {
       // Somebody refuses, or nobody is reached.
       const bool refused = network_.Reaches(at_, to);
-      const Status status(refused ? Code::kUnavailable : Code::kDeadlineExceeded, "no connection");
+      const Status status(refused ? Code::kUnavailable : kSilentMachine, "no connection");
       return End(call, status, refused ? network_.Latency() : at_most);
     }
     // Connecting takes a way more.

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/host_port.h"
 #include "constraint/clones.h"
 #include "constraint/defaults.h"
 #include "core.h"
@@ -54,6 +55,26 @@ void Core::OnRegistered() {
   usage_->Begin(session_->channel());
   if (parts_.parameters.events) parts_.parameters.events->OnSession();
   OfferAnew();
+}
+
+void Core::WatchMachines() {
+  auto* machines = dynamic_cast<attachment::SilentMachines*>(parts_.parameters.networks);
+  if (machines == nullptr) return;
+  machine_watcher_ = std::make_shared<attachment::SilentMachines::Watcher>(
+      Bind(parts_.weak_loop, weak_from_this(),
+           [this](const attachment::SilentMachine& machine) { OnSilentMachine(machine); }));
+  machines->WatchMachines(machine_watcher_);
+}
+
+// A machine that is off closes no connection, and the session may lead to it or through it.
+void Core::OnSilentMachine(const attachment::SilentMachine& machine) {
+  if (machine.confirmed || !constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(node_)))
+    return;
+  for (const Peer& manager : managers_) {
+    if (base::HostOf(manager.address) != machine.address) continue;
+    parts_.parameters.managers->ReportRemote(manager, false);
+    if (session_) session_->Verify();
+  }
 }
 
 void Core::OnSessionEnd(const Status& why) {

@@ -136,6 +136,7 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   if (parts_.observer)
     parts_.observer->OnAgentStarted(parts_.parameters.managers, *parts_.parameters.networks);
   ScheduleDescribe();
+  WatchMachines();
   begun_ = parts_.runtime.clock().SteadyNow();
   Connect(Duration::zero());
   done({});

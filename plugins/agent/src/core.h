@@ -8,6 +8,7 @@
 #include <string>
 #include <vector>
 
+#include "attachment/silent_machines.h"
 #include "base/node_plugins.h"
 #include "csi_plugins.h"
 #include "executor_health.h"
@@ -84,6 +85,8 @@ class Core : public std::enable_shared_from_this<Core> {
   void Connect(Duration delay);
   void OpenSession();
   void OnRegistered();
+  void WatchMachines();
+  void OnSilentMachine(const attachment::SilentMachine& machine);
   void OnSessionEnd(const Status& why);
   // Renews the session if the manager has an outdated description.
   void OfferAnew();
@@ -124,6 +127,7 @@ class Core : public std::enable_shared_from_this<Core> {
   SteadyTime begun_;
 
   std::vector<Peer> managers_;
+  std::shared_ptr<attachment::SilentMachines::Watcher> machine_watcher_;
   pb::Node node_;  // the last node object without status and meta
   std::string roots_;
   std::vector<std::uint64_t> key_times_;

@@ -42,6 +42,7 @@ void Session::OnMessage(const pb::SessionMessage& message) {
   parts_.message(message);
   if (!first || over_) return;
   timer_.reset();
+  verify_timer_.reset();
   Beat();
   OpenAssignments();
   if (!over_) parts_.registered();
@@ -60,11 +61,22 @@ void Session::Beat() {
 void Session::OnBeat(const Result<std::shared_ptr<const pb::HeartbeatResponse>>& reply) {
   if (over_) return;
   if (!reply.ok()) return Fail(reply.status());
+  verify_timer_.reset();
   const Duration wait = ToDuration((*reply)->period());
   timer_ = parts_.loop.After(std::max(wait, kShortestPeriod), [this] {
     auto fired = std::move(timer_);
     Beat();
   });
+}
+
+void Session::Verify() {
+  if (over_ || verify_timer_) return;
+  verify_timer_ = parts_.loop.After(std::chrono::seconds(1), [this] {
+    auto fired = std::move(verify_timer_);
+    Fail({Code::kUnavailable, "a manager's machine is silent, and the session gets no answer"});
+  });
+  // Otherwise the first message or the answer to a heartbeat is awaited already.
+  if (!id_.empty() && std::exchange(timer_, nullptr)) Beat();
 }
 
 void Session::OpenAssignments() {
@@ -127,6 +139,7 @@ void Session::OnTasks(const pb::TasksMessage& message) {
 void Session::Close() {
   over_ = true;
   timer_.reset();
+  verify_timer_.reset();
   if (beat_) beat_->Cancel();
   if (session_) session_->Cancel();
   if (assignments_) assignments_->Cancel();

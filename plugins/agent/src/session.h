@@ -39,6 +39,8 @@ class Session : public std::enable_shared_from_this<Session> {
 
   // `previous_id` lets the manager go on with a session it still knows.
   void Open(const pb::NodeDescription& description, const std::string& previous_id);
+  // Asks the manager now, and fails unless it answers within a second.
+  void Verify();
   // Ends it, silently.
   void Close();
   // The same, with `ended`.
@@ -66,6 +68,7 @@ class Session : public std::enable_shared_from_this<Session> {
   std::string applied_;           // results_in of the last message applied
   bool reopened_ = false;         // and nothing incremental applied since
   std::unique_ptr<Timer> timer_;  // until the first message; then until the next heartbeat
+  std::unique_ptr<Timer> verify_timer_;
   std::shared_ptr<PendingCall> beat_;
 };
 

@@ -45,6 +45,7 @@ class FakeManager {
         }));
     add("Heartbeat", MakeUnaryHandler<pb::HeartbeatRequest>([this](auto, auto request, auto reply) {
           beats.push_back(request->session_id());
+          if (hold_beats) return held.push_back(std::move(reply));
           if (beat_error) return reply(*beat_error);
           pb::HeartbeatResponse response;
           response.mutable_period()->set_seconds(5);
@@ -111,6 +112,7 @@ class FakeManager {
   std::optional<Status> assignments_error;
   std::map<std::string, Status> update_errors;
   bool hold_replies = false;
+  bool hold_beats = false;
   std::optional<Status> volume_error;
 
   std::vector<pb::SessionRequest> session_requests;

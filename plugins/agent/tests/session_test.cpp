@@ -4,7 +4,9 @@
 
 #include <sstream>
 
+#include "constraint/defaults.h"
 #include "rig.h"
+#include "silent_networks.h"
 #include "swarm/fingerprint.h"
 
 namespace swarm::agent {
@@ -60,6 +62,25 @@ TEST(AgentSessionTest, OffersTheNodesGenericResourcesOnce) {
   ASSERT_EQ(offered.size(), 1);
   EXPECT_EQ(offered[0].discrete_resource_spec().value(), 2);
   EXPECT_EQ(rig.manager.session_requests.size(), 1u) << "described anew without a change";
+}
+
+TEST(AgentSessionTest, WhenAManagersMachineIsSilentTheSessionMustAnswerWithinASecond) {
+  attachment::SilentNetworks networks;
+  Rig rig;
+  rig.parameters.networks = &networks;
+  rig.manager.greeting.add_managers()->mutable_peer()->set_addr("10.0.0.1:4242");
+  constraint::SetDefaults(3, rig.manager.greeting.mutable_node());
+  rig.Start();
+  networks.Tell({"10.0.0.7", rig.sim.Now(), false});
+  networks.Tell({"10.0.0.1", rig.sim.Now(), false});
+  rig.sim.RunFor(2s);
+  EXPECT_EQ(rig.manager.beats.size(), 2U);
+  EXPECT_EQ(rig.manager.sessions.size(), 1U);
+
+  rig.manager.hold_beats = true;
+  networks.Tell({"10.0.0.1", rig.sim.Now(), false});
+  rig.sim.RunFor(1200ms);
+  EXPECT_EQ(rig.manager.sessions.size(), 2U);
 }
 
 TEST(AgentSessionTest, SilentManagerIsGivenUpAfterFiveSeconds) {

@@ -4,6 +4,7 @@
 
 #include "hub.h"
 #include "swarm/rpc_typed.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -88,7 +89,8 @@ void Dispatcher::Start(Function<void(Status)> done) noexcept {
   hub_ = std::make_shared<Hub>(
       Hub::Parts{*loop_, loop_, context_.runtime(), context_.logger(), **store, std::move(*writer),
                  static_cast<Consensus*>(context_.Find(kConsensusRole)), context_.node(),
-                 Options::From(context_.settings()), std::move(drivers), FindMetrics(context_)});
+                 Options::From(context_.settings()), std::move(drivers), FindMetrics(context_),
+                 dynamic_cast<attachment::SilentMachines*>(context_.Find<TaskNetworks>())});
   // The methods answer only once the nodes are known, or agents would be told that they are not.
   loop_->Post([this, hub = hub_, done = std::move(done)]() mutable {
     hub->Start();

@@ -72,6 +72,7 @@ void Hub::Start() {
     for (const auto& service : *all) names_.Set(*service);
   }
   PollManagers();
+  WatchMachines();
   auto nodes = view->Find<pb::Node>(By::All());
   if (!nodes.ok()) return;
   for (const auto& node : *nodes) {
@@ -92,6 +93,7 @@ void Hub::Stop() {
   return_timer_.reset();
   assignments_.Stop();
   priority_.Stop();
+  machine_watcher_.reset();
   // Whom the agents turn to next may have become a manager since the list was last compared.
   common_ = WithManagers();
   const Status why(Code::kAborted, "node must disconnect");
@@ -165,6 +167,7 @@ void Hub::PollManagers() {
   const SteadyTime due = parts_.runtime.clock().SteadyNow() + parts_.options.manager_poll;
   poll_ = parts_.loop.After(parts_.options.manager_poll, [this, due] {
     CheckForStall(due);
+    MarkSilentMachinesDown();
     PollManagers();
   });
 }

@@ -6,6 +6,8 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -13,6 +15,7 @@
 #include <vector>
 
 #include "assignment_queue.h"
+#include "attachment/silent_machines.h"
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
@@ -43,6 +46,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
     Options options;
     std::shared_ptr<secret_driver::Drivers> drivers;
     Metrics& metrics = NoMetrics();
+    attachment::SilentMachines* machines = nullptr;
   };
   explicit Hub(Parts parts);
 
@@ -121,10 +125,19 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void RefuseClone(const pb::Node& node, ServerStream& stream);
 
   // mass_loss.cpp
+  // False after a restore, during a demotion or a shutdown, and for this manager's own node.
+  bool IsSilenceUnexplained(const NodeRecord& record) const;
+  // The nodes that are silent, if they are so many that this manager's link may be at fault.
+  std::vector<NodeRecord*> FindMassLoss(const std::function<bool(const NodeRecord&)>& is_silent);
   void DetectMassLoss();
   void MarkSilentDown();
   // `was_cut_off`: its agent has run all the while.
   void OnReturn(const std::string& node_id, bool was_cut_off);
+
+  // silent_machines.cpp
+  void WatchMachines();
+  void OnSilentMachine(const attachment::SilentMachine& machine);
+  void MarkSilentMachinesDown();
 
   // assigning.cpp
   void Assign(ServerStreamPtr stream, const std::string& session_id, bool tasks_only);
@@ -158,6 +171,9 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // Nodes that are down, each with the timer until its tasks are orphaned.
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
   std::set<std::string> hosted_engines_;  // their nodes, as of the last search
+  std::shared_ptr<attachment::SilentMachines::Watcher> machine_watcher_;
+  std::map<std::string, SteadyTime> silent_machines_;  // by node: since when
+  SteadyTime watches_since_;
   // The nodes of a mass loss.
   std::set<std::string> silent_;     // about to be down
   std::set<std::string> mass_lost_;  // down, and without a session since

@@ -35,35 +35,47 @@ bool HasStandbys(const Reader& store) {
 
 }  // namespace
 
-void Hub::DetectMassLoss() {
-  const SteadyTime now = parts_.runtime.clock().SteadyNow();
-  const Duration slack = period_ / 10;
-  if (!silent_.empty() || now < next_count_) return;
-  // Thousands of deadlines may pass within one period.
-  next_count_ = now + slack;
-  const SteadyTime horizon = now + period_ * std::max(parts_.options.grace_multiplier,
-                                                      parts_.options.unknown_grace_multiplier);
+bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
+  const SteadyTime horizon =
+      parts_.runtime.clock().SteadyNow() +
+      period_ * std::max(parts_.options.grace_multiplier, parts_.options.unknown_grace_multiplier);
+  return record.id != parts_.node.node_id && record.deadline <= horizon &&
+         !record.IsBeingDemoted() && !constraint::IsShuttingDown(record.node->description());
+}
+
+std::vector<NodeRecord*> Hub::FindMassLoss(
+    const std::function<bool(const NodeRecord&)>& is_silent) {
   Silence others;
   Silence workers;
   std::vector<NodeRecord*> found;
   for (const auto& [id, record] : nodes_) {
-    // Silence after a restore, or during a demotion or a shutdown, has a known cause.
-    if (id == parts_.node.node_id || record->deadline > horizon || record->IsBeingDemoted() ||
-        constraint::IsShuttingDown(record->node->description())) {
-      continue;
-    }
-    const bool silent = record->session_id.empty() || now > record->next_heartbeat + slack;
+    if (!IsSilenceUnexplained(*record)) continue;
+    const bool silent = is_silent(*record);
     others.Count(silent);
     if (record->node->role() == pb::WORKER) workers.Count(silent);
     if (silent) found.push_back(record.get());
   }
   // No third node shows that this manager's link works.
   const bool only_peer = others.all == 1 && others.silent == 1 && RunsTasks(found.front()->id);
-  if (!only_peer && !others.IsOfMost() && !workers.IsOfMost()) return;
+  if (!only_peer && !others.IsOfMost() && !workers.IsOfMost()) found.clear();
+  return found;
+}
+
+void Hub::DetectMassLoss() {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  const Duration slack = period_ / 10;
+  if (!silent_.empty() || now < next_count_) return;
+  // Thousands of deadlines may pass within one period.
+  next_count_ = now + slack;
+  const std::vector<NodeRecord*> found = FindMassLoss([&](const NodeRecord& record) {
+    return record.session_id.empty() || now > record.next_heartbeat + slack;
+  });
+  if (found.empty()) return;
   parts_.log.Warn(
       "Most nodes fell silent at once; their tasks are kept until other nodes can take them. "
       "Check this manager's network",
-      {{"silent", std::to_string(others.silent)}, {"of", std::to_string(others.all)}});
+      {{"silent", std::to_string(found.size())},
+       {"of", std::to_string(nodes_.size() - nodes_.count(parts_.node.node_id))}});
   for (NodeRecord* record : found) {
     silent_.insert(record->id);
     record->awaited = true;

@@ -42,6 +42,7 @@ struct NodeRecord {
   SteadyTime fires_at;
   std::unique_ptr<Timer> timer;
   bool awaited = false;  // has not called since this leader began, or since it stood still
+  SteadyTime heard = SteadyTime::min();
   SteadyTime next_heartbeat;
   std::unique_ptr<Timer> shutdown_timer;
 

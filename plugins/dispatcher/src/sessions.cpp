@@ -283,7 +283,8 @@ void Hub::Arm(NodeRecord* record, Duration grace) {
 // may only be waiting for their turn. Each node counts once, so this ends.
 void Hub::OnHeard(NodeRecord* record, Duration period) {
   Arm(record, Grace(*record, period));
-  record->next_heartbeat = parts_.runtime.clock().SteadyNow() + period;
+  record->heard = parts_.runtime.clock().SteadyNow();
+  record->next_heartbeat = record->heard + period;
   silent_.erase(record->id);
   if (!std::exchange(record->awaited, false)) return;
   none_down_before_ =

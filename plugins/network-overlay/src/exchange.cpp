@@ -79,6 +79,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     participant = *std::move(made);
     participant->SetKeys(keys);
     participant->Meet(others);
+    participant->ConfirmSilence(confirms_silence);
     for (const std::string& network : networks) participant->Attach(network);
     for (const auto& [key, record] : records) participant->Put(record);
     if (restored) participant->EndRestore();
@@ -90,6 +91,9 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   void OnMember(const gossip::KnownMember& member) override { events_.member(member); }
   void OnAnswer(const std::string& address, bool by_packet) override {
     events_.seen(address, PortText("udp", options_.port), by_packet);
+  }
+  void OnSilentMachine(const std::string& address, SteadyTime since, bool confirmed) override {
+    if (events_.silent) events_.silent({address, since, confirmed});
   }
   bool OnSpread(std::uint64_t id) override {
     events_.spread(id);
@@ -113,6 +117,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   // What the participant is told once it can listen.
   std::vector<std::string> keys;
   std::vector<std::string> others;
+  bool confirms_silence = false;
   std::set<std::string> networks;
   std::map<std::string, gossip::Record> records;
   bool restored = false;
@@ -144,6 +149,13 @@ void Exchange::Meet(std::vector<std::string> addresses) {
   Post([addresses = std::move(addresses)](Inside& inside) mutable {
     inside.others = std::move(addresses);
     if (inside.participant) inside.participant->Meet(inside.others);
+  });
+}
+
+void Exchange::ConfirmSilence(bool confirm) {
+  Post([confirm](Inside& inside) {
+    inside.confirms_silence = confirm;
+    if (inside.participant) inside.participant->ConfirmSilence(confirm);
   });
 }
 

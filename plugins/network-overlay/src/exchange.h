@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "attachment/silent_machines.h"
 #include "gossip/participant.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
@@ -37,6 +38,7 @@ class Exchange {
     PortSeen seen;
     // Another node waits until the news before this are in effect: see ConfirmSpread.
     Function<void(std::uint64_t id)> spread;
+    attachment::SilentMachines::Watcher silent;
   };
   Exchange(Runtime& runtime, Logger log, Options options, Events events);
   Exchange(const Exchange&) = delete;
@@ -49,6 +51,7 @@ class Exchange {
 
   void SetKeys(std::vector<std::string> keys);
   void Meet(std::vector<std::string> addresses);
+  void ConfirmSilence(bool confirm);
   void Attach(std::string network);
   void Detach(std::string network);
   void Put(gossip::Record record);

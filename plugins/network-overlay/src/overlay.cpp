@@ -58,6 +58,9 @@ void Overlay::Configure(const pb::Node& node) {
   const pb::Node known = node.has_status() ? node : saved_.Node();
   if (known.id() != node.id()) return;
   follows_compose_ = constraint::FollowsCompose(constraint::DefaultsOf(known));
+  confirms_silence_ = known.role() == pb::MANAGER &&
+                      constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(known));
+  if (exchange_) exchange_->ConfirmSilence(confirms_silence_);
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);

@@ -58,6 +58,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     // Says whether managers may place tasks with overlay networks here. At first they may.
     Function<void(bool)> offer;
     conditions::Registry* conditions = nullptr;
+    attachment::SilentMachines::Watcher silent = nullptr;  // [any]
+    // The member at this address answers again.
+    Function<void(const std::string& address)> answers = nullptr;
   };
   explicit Overlay(Parts parts);
   ~Overlay();
@@ -253,7 +256,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
   int last_withdrawal_ = 0;
-  bool follows_compose_ = false;  // the cluster's defaults do
+  bool follows_compose_ = false;   // the cluster's defaults do
+  bool confirms_silence_ = false;  // of other machines, for the dispatcher
   bool serves_names_ = false;
   bool restored_ = false;
   // After a restart the kernel knows more of other nodes than this does, so its rules stay.

@@ -98,9 +98,11 @@ void Overlay::StartExchange() {
           .seen = on_loop([this](const std::string& node, const std::string& port, bool works) {
             if (reach_) reach_->Tell(node, port, works);
           }),
-          .spread = on_loop([this](std::uint64_t id) { OnSpread(id); })});
+          .spread = on_loop([this](std::uint64_t id) { OnSpread(id); }),
+          .silent = parts_.silent});
   exchange_->SetKeys(keys_);
   exchange_->Meet(managers_);
+  exchange_->ConfirmSilence(confirms_silence_);
 }
 
 // Managers may see a node with several interfaces at any of them, so it keeps an address that it

@@ -102,6 +102,7 @@ void Overlay::OnNews(const RecordNews& news) {
 // Its records stay for a while, because perhaps it only restarts. Meanwhile other tasks are
 // preferred.
 void Overlay::OnMember(const gossip::KnownMember& member) {
+  if (member.alive && !member.suspect && parts_.answers) parts_.answers(member.address);
   const bool changed = members_.Note(member);
   parts_.describe(kMembersLabel, members_.Roll(address_));
   if (!changed) return;

@@ -1,6 +1,7 @@
 #include "overlay_unit.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
 #include <set>
 #include <utility>
@@ -42,7 +43,11 @@ OverlayUnit::OverlayUnit(Runtime& runtime, Logger log, OverlayOptions options,
       conditions_(conditions),
       loop_(runtime.NewLoop("overlay-networks", LoopKind::kBlocking)) {}
 
-OverlayUnit::~OverlayUnit() { loop_->Stop(); }
+OverlayUnit::~OverlayUnit() {
+  loop_->Stop();
+  // Its member of the gossip cluster calls OnSilent from another loop.
+  overlay_.reset();
+}
 
 void OverlayUnit::Start(Function<void(Status)> done) noexcept {
   if (!options_.optional) return done(Begin());
@@ -71,7 +76,9 @@ Status OverlayUnit::Begin() {
                        labels_.erase(label);
                        if (text) labels_[label] = *std::move(text);
                      },
-                     [this](bool offers) { offers_overlays_ = offers; }, conditions_});
+                     [this](bool offers) { offers_overlays_ = offers; }, conditions_,
+                     [this](const attachment::SilentMachine& machine) { OnSilent(machine); },
+                     [this](const std::string& address) { OnSilent({address, {}, true, true}); }});
   // The node registers before a manager tells it its address, so until then every address counts.
   if (options_.optional)
     overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);
@@ -147,6 +154,35 @@ void OverlayUnit::Connect(ConnectRequest request,
 std::string OverlayUnit::HostAddress() noexcept {
   const std::lock_guard lock(mutex_);
   return host_address_;
+}
+
+void OverlayUnit::WatchMachines(std::weak_ptr<Watcher> watcher) noexcept {
+  // A new leader begins to watch only after its election.
+  constexpr Duration kRecent = std::chrono::seconds(15);
+  std::unique_lock lock(mutex_);
+  std::erase_if(watchers_, [](const auto& earlier) { return earlier.expired(); });
+  watchers_.push_back(watcher);
+  const SteadyTime oldest = runtime_.clock().SteadyNow() - kRecent;
+  std::erase_if(confirmed_, [oldest](const auto& entry) { return entry.second < oldest; });
+  const auto recent = confirmed_;
+  lock.unlock();
+  for (const auto& [address, since] : recent) {
+    if (const auto alive = watcher.lock()) (*alive)({address, since, true});
+  }
+}
+
+void OverlayUnit::OnSilent(const attachment::SilentMachine& machine) {
+  std::unique_lock lock(mutex_);
+  if (machine.answers_again) {
+    if (confirmed_.erase(machine.address) == 0) return;
+  } else if (machine.confirmed) {
+    confirmed_[machine.address] = machine.since;
+  }
+  const auto watchers = watchers_;
+  lock.unlock();
+  for (const auto& weak : watchers) {
+    if (const auto watcher = weak.lock()) (*watcher)(machine);
+  }
 }
 
 void OverlayUnit::SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept {

@@ -12,6 +12,7 @@
 #include "attachment/host_gateway.h"
 #include "attachment/roles.h"
 #include "attachment/service_names.h"
+#include "attachment/silent_machines.h"
 #include "overlay.h"
 #include "swarm/provides.h"
 #include "swarm/task_networks.h"
@@ -21,6 +22,7 @@ namespace swarm::network_overlay {
 class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::PeerSource,
                           public attachment::ServiceNameSink,
+                          public attachment::SilentMachines,
                           public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
@@ -47,11 +49,13 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                  Function<void(std::vector<std::string>)> done) noexcept override;
   void SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept override;
   std::string HostAddress() noexcept override;
+  void WatchMachines(std::weak_ptr<Watcher> watcher) noexcept override;
 
  private:
   template <class Fn>
   void Post(Fn fn);
   Status Begin();
+  void OnSilent(const attachment::SilentMachine& machine);
 
   Runtime& runtime_;
   const Logger log_;
@@ -62,8 +66,10 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   Status unable_;                     // why not
   std::atomic<bool> offers_overlays_ = true;
   std::mutex mutex_;
-  std::map<std::string, std::string> labels_;  // guarded by mutex_
-  std::string host_address_;                   // guarded by mutex_
+  std::map<std::string, std::string> labels_;     // guarded by mutex_
+  std::string host_address_;                      // guarded by mutex_
+  std::vector<std::weak_ptr<Watcher>> watchers_;  // guarded by mutex_
+  std::map<std::string, SteadyTime> confirmed_;   // silent machines; guarded by mutex_
 };
 
 }  // namespace swarm::network_overlay

@@ -18,6 +18,8 @@ namespace swarm::orchestrator {
 namespace {
 
 constexpr Duration kDefaultDelay = std::chrono::seconds(5);
+// With the default heartbeat period, a node has been silent at least this long when it is down.
+constexpr Duration kLeastSilence = std::chrono::seconds(5);
 
 // Without a policy everything is restarted; a policy that is there but empty says "none".
 pb::RestartPolicy PolicyOf(const pb::TaskSpec& spec) {
@@ -125,7 +127,9 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
                     : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
     if (again) {
       next.new_id = context_.NewId();
-      next.delay = delay;
+      const bool has_waited =
+          down && constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(cluster.get()));
+      next.delay = has_waited ? std::max(delay - kLeastSilence, Duration::zero()) : delay;
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
       const TaskPtr serving = constraint::PredecessorOf(*task, *view);
       if (serving && !constraint::StartsFirst(*service)) next.wait_for = serving;

@@ -1,5 +1,6 @@
 #include <gtest/gtest.h>
 
+#include "constraint/defaults.h"
 #include "orchestrator_world.h"
 
 namespace swarm::orchestrator {
@@ -193,6 +194,21 @@ TEST_F(RestartTest, WhenItsNodeIsLostNobodyWaitsForTheOldTask) {
   world_.sim().RunFor(1s);
   EXPECT_EQ(Only()->desired_state, pb::READY);
   world_.EditNode("n1", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+  EXPECT_EQ(Only()->desired_state, pb::RUNNING);
+}
+
+TEST_F(RestartTest, WithVersion3TheTimeUntilANodeIsDownCountsTowardsTheDelay) {
+  world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+  world_.AddNode("n1");
+  Make([](pb::RestartPolicy& policy) { policy.mutable_delay()->set_seconds(7); });
+  world_.EditTask(Only()->id, [](Task& task) {
+    task.node_id = "n1";
+    task.status.state = pb::RUNNING;
+  });
+  world_.EditNode("n1", [](pb::Node& n) { n.mutable_status()->set_state(pb::NodeStatus::DOWN); });
+  world_.sim().RunFor(2s);
+  EXPECT_EQ(Only()->desired_state, pb::READY);
+  world_.sim().RunFor(200ms);
   EXPECT_EQ(Only()->desired_state, pb::RUNNING);
 }
 

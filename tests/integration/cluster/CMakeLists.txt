@@ -39,3 +39,4 @@ swarm_add_test(recovery_test LABEL integration WAITS TIMEOUT 600
   LINK swarm_test_cluster swarm_base swarm_consensus swarm_pki swarm_core_internal)
 swarm_add_test(plugin_lists_test LABEL integration WAITS TIMEOUT 300 SOURCES plugin_lists_test.cpp
   LINK swarm_test_cluster)
+swarm_add_namespace_test(dead_machine_test dead_machine_test.py integration)

@@ -53,6 +53,10 @@ constexpr bool LimitsDeployers(int defaults) { return defaults >= 3; }
 // Whether the refusal of an admission plugin stops a change by automation.
 constexpr bool AdmitsAutomation(int defaults) { return defaults >= 3; }
 
+// Whether a node is down as soon as its machine is known to be off, and whether the time until a
+// node is down counts towards the restart delay of its tasks.
+constexpr bool ReplacesDeadMachinesEarly(int defaults) { return defaults >= 3; }
+
 // Whether only services that name an executor may run without their image. A switch from 1 to 3
 // does not bring this rule, so that processes go on. `cluster` may be null.
 bool RequiresImages(const pb::Cluster* cluster);

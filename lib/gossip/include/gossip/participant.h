@@ -51,6 +51,10 @@ class ParticipantEvents {
   // The member at this address lives. `by_packet`: false if it has answered over a stream only, so
   // packets between the two are lost.
   virtual void OnAnswer(const std::string& /*address*/, bool /*by_packet*/) {}
+  // The machine of a suspect member answers nothing, since that time at the latest. Not
+  // `confirmed`: it is at an address of Participant::Meet, and this member has tried once.
+  virtual void OnSilentMachine(const std::string& /*address*/, SteadyTime /*since*/,
+                               bool /*confirmed*/) {}
   // Another member's Spread has brought the records of the events before this one. With true, that
   // member waits until Participant::ConfirmSpread is called with `id`.
   virtual bool OnSpread(std::uint64_t /*id*/) { return false; }
@@ -85,6 +89,9 @@ class Participant {
   virtual void SetKeys(std::vector<std::string> keys) = 0;
   // Addresses of others. They are asked until one answers, and again whenever this member is alone.
   virtual void Meet(std::vector<std::string> addresses) = 0;
+  // Whether this member tries the machine of each suspect for some seconds, together with other
+  // members. For that it connects to every member once a minute, to at most eight a second.
+  virtual void ConfirmSilence(bool confirm) = 0;
 
   // Takes part in a network, and exchanges all records with its members.
   virtual void Attach(const std::string& network) = 0;

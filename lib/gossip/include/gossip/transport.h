@@ -20,6 +20,9 @@ struct Endpoint {
   friend auto operator<=>(const Endpoint&, const Endpoint&) = default;
 };
 
+// The error of a stream whose connection the other machine has neither accepted nor refused.
+inline constexpr Code kSilentMachine = Code::kNotFound;
+
 // Threading: [loop] of the participant that owns it; so are the callbacks. None runs inside of a
 // call, nor after the transport is gone.
 class Transport {

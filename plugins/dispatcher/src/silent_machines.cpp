@@ -1,0 +1,56 @@
+// Nodes whose machines are known to be off are down before their time for heartbeats has run out.
+#include <algorithm>
+#include <utility>
+
+#include "base/host_port.h"
+#include "constraint/defaults.h"
+#include "hub.h"
+
+namespace swarm::dispatcher {
+
+void Hub::WatchMachines() {
+  if (parts_.machines == nullptr) return;
+  watches_since_ = parts_.runtime.clock().SteadyNow();
+  machine_watcher_ = std::make_shared<attachment::SilentMachines::Watcher>(
+      Bind(parts_.weak_loop, weak_from_this(),
+           [this](const attachment::SilentMachine& machine) { OnSilentMachine(machine); }));
+  parts_.machines->WatchMachines(machine_watcher_);
+}
+
+void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
+  if (stopped_ || !machine.confirmed || !constraint::ReplacesDeadMachinesEarly(defaults_)) return;
+  for (const auto& [id, record] : nodes_) {
+    if (base::HostOf(record->node->status().addr()) != machine.address) continue;
+    if (machine.answers_again) {
+      silent_machines_.erase(id);
+    } else {
+      silent_machines_[id] = machine.since;
+    }
+  }
+}
+
+void Hub::MarkSilentMachinesDown() {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
+    const NodeRecord* record = Find(id);
+    if (record == nullptr || record->heard > since || stalled_until_ > since ||
+        silent_.contains(id) || !IsSilenceUnexplained(*record)) {
+      continue;
+    }
+    // Its heartbeats may take a way that the probes do not.
+    const bool overdue = record->session_id.empty() || now > record->next_heartbeat + period_ / 10;
+    // A mass loss is ruled out only when enough other nodes have been heard since.
+    const auto unheard = [from = since](const NodeRecord& other) { return other.heard <= from; };
+    const bool alone = FindMassLoss(unheard).empty();
+    if (overdue && alone) {
+      parts_.log.Info("Other nodes confirm that a node's machine answers nothing",
+                      {{"node.id", id}, {"address", record->node->status().addr()}});
+      MarkDown(id);
+    } else if (alone || now < std::max(since, watches_since_) + period_ + period_ / 5) {
+      // After that it is a mass loss, and those that return last must not fall for being late.
+      silent_machines_[id] = since;
+    }
+  }
+}
+
+}  // namespace swarm::dispatcher

@@ -1,0 +1,122 @@
+// Nodes whose machines the networks report as silent.
+#include "attachment/silent_machines.h"
+
+#include <gtest/gtest.h>
+
+#include <map>
+#include <set>
+#include <string>
+
+#include "constraint/defaults.h"
+#include "constraint/mass_loss.h"
+#include "rig.h"
+#include "silent_networks.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+class SilentMachinesTest : public testing::Test {
+ protected:
+  static fakes::PluginUnderTest With(TaskNetworks& networks) {
+    fakes::PluginUnderTest plugin = CalmDispatcher({{"manager_poll", "200ms"}});
+    plugin.prepare = [&networks](fakes::FakeContext& context) {
+      context.Provide(TaskNetworks::kRole, networks);
+    };
+    return plugin;
+  }
+  void Start(int defaults = 3) {
+    pb::Cluster cluster = DefaultCluster();
+    constraint::SetFoundingDefaults(defaults, &cluster);
+    rig_.Put(cluster);
+    rig_.Start();
+    for (const std::string id : {"1", "2", "3", "4"}) {
+      sessions_[id] = rig_.Connect(id);
+      rig_.Edit<pb::Node>(id,
+                          [&id](auto& node) { node.mutable_status()->set_addr("10.0.1." + id); });
+    }
+    rig_.sim.RunFor(1s);
+  }
+  // Reports the machine as silent since now, as the networks do some seconds later.
+  void Report(const std::string& id, bool confirmed = true) {
+    networks_.Tell({"10.0.1." + id, rig_.sim.Now(), confirmed});
+  }
+  void RunWithHeartbeatsOf(const std::set<std::string>& ids, int seconds) {
+    for (; seconds > 0; --seconds) {
+      rig_.sim.RunFor(1s);
+      for (const std::string& id : ids) ASSERT_TRUE(rig_.Beat(id, sessions_[id]).ok());
+    }
+  }
+  bool IsDown(const std::string& id) { return rig_.NodeStatus(id).state() == pb::NodeStatus::DOWN; }
+
+  attachment::SilentNetworks networks_;
+  conformance::DispatcherRig rig_{With(networks_)};
+  std::map<std::string, std::string> sessions_;
+};
+
+TEST_F(SilentMachinesTest, TheNodeIsDownOnceItHasMissedAHeartbeat) {
+  Start();
+  Report("1");
+  RunWithHeartbeatsOf({"2", "3", "4"}, 4);
+  EXPECT_FALSE(IsDown("1"));
+  RunWithHeartbeatsOf({"2", "3", "4"}, 1);
+  EXPECT_TRUE(IsDown("1"));
+  EXPECT_EQ(rig_.NodeStatus("1").message(), "heartbeat failure");
+}
+
+TEST_F(SilentMachinesTest, AnEarlierClusterWaitsForThreePeriods) {
+  Start(2);
+  Report("1");
+  RunWithHeartbeatsOf({"2", "3", "4"}, 13);
+  EXPECT_FALSE(IsDown("1"));
+}
+
+TEST_F(SilentMachinesTest, AnUnconfirmedReportAndOneThatAHeartbeatFollowsCountForNothing) {
+  Start();
+  Report("1", false);
+  Report("2");
+  RunWithHeartbeatsOf({"2", "3", "4"}, 1);
+  RunWithHeartbeatsOf({"3", "4"}, 12);
+  EXPECT_FALSE(IsDown("1"));
+  EXPECT_FALSE(IsDown("2"));
+}
+
+TEST_F(SilentMachinesTest, NodesThatFallSilentTogetherKeepTheirTasks) {
+  Start();
+  Report("1");
+  RunWithHeartbeatsOf({"4"}, 13);
+  EXPECT_FALSE(IsDown("1"));
+  RunWithHeartbeatsOf({"4"}, 2);
+  EXPECT_TRUE(constraint::IsInMassLoss(*rig_.Stored<pb::Node>("1")));
+}
+
+TEST_F(SilentMachinesTest, AfterAShortOutageOfMostNodesTheLastToReturnStaysUp) {
+  Start();
+  for (const char* id : {"1", "2", "3"}) Report(id);
+  RunWithHeartbeatsOf({"4"}, 8);
+  RunWithHeartbeatsOf({"2", "3", "4"}, 3);
+  EXPECT_FALSE(IsDown("1"));
+}
+
+TEST_F(SilentMachinesTest, AMachineThatAnswersAgainHasItsThreePeriods) {
+  Start();
+  Report("1");
+  networks_.Tell({"10.0.1.1", {}, true, true});
+  RunWithHeartbeatsOf({"2", "3", "4"}, 13);
+  EXPECT_FALSE(IsDown("1"));
+}
+
+TEST_F(SilentMachinesTest, ANewLeaderWaitsOnlyUntilMostOtherNodesAreBack) {
+  Start();
+  rig_.Stop();
+  rig_.Start();
+  Report("1");
+  rig_.sim.RunFor(2s);
+  EXPECT_FALSE(IsDown("1"));
+  for (const char* id : {"2", "3"}) rig_.sessions[id] = rig_.Session(id);
+  rig_.sim.RunFor(1s);
+  EXPECT_TRUE(IsDown("1"));
+  EXPECT_FALSE(IsDown("4"));
+}
+
+}  // namespace
+}  // namespace swarm::dispatcher
