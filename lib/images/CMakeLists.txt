@@ -12,12 +12,13 @@ swarm_add_library(swarm_image_store
 # A program of its own, so that a node's process parses no archive.
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 pkg_check_modules(zstd REQUIRED IMPORTED_TARGET libzstd)
+pkg_check_modules(isal REQUIRED IMPORTED_TARGET libisal)
 add_executable(swarm-unpack
-  helper/input.cpp helper/layer_stack.cpp helper/layer_writer.cpp helper/swarm_unpack.cpp
-  helper/pack.cpp helper/system.cpp)
+  helper/decompressor.cpp helper/input.cpp helper/layer_stack.cpp helper/layer_writer.cpp helper/swarm_unpack.cpp
+  helper/pack.cpp helper/progress.cpp helper/system.cpp)
 target_include_directories(swarm-unpack PRIVATE src)
 target_link_libraries(swarm-unpack
-  PRIVATE PkgConfig::archive PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
+  PRIVATE PkgConfig::archive PkgConfig::isal PkgConfig::zstd OpenSSL::Crypto swarm_basics swarm_warnings)
 install(TARGETS swarm-unpack RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(swarm_image_store swarm-unpack)
 

@@ -12,82 +12,13 @@ namespace swarm::images::helper {
 namespace {
 
 constexpr std::size_t kTarBlock = 512;
-// 512 MiB, as in Docker. libarchive cannot be told to go beyond 128 MiB.
-constexpr int kLargestZstdWindowLog = 29;
-
-[[noreturn]] void FailToRead(archive* from) {
-  const char* why = archive_error_string(from);
-  Fail(kHelperBadArchive,
-       std::string("it is no complete tar archive: ") + (why ? why : "it is damaged"));
-}
 
 }  // namespace
 
-bool HasZstd(int file) {
-  std::string magic(4, '\0');
-  // Such a stream may also begin with a frame that is skipped.
-  return pread(file, magic.data(), magic.size(), 0) == 4 &&
-         (magic == "\x28\xb5\x2f\xfd" ||
-          ((magic[0] & 0xf0) == 0x50 && magic.ends_with("\x2a\x4d\x18")));
-}
-
-Input::Input(int file) : file_(file) {
-  if (HasZstd(file)) {
-    zstd_ = ZSTD_createDCtx();
-    if (zstd_ == nullptr) Fail(kHelperCannotWork, "no memory is left");
-    ZSTD_DCtx_setParameter(zstd_, ZSTD_d_windowLogMax, kLargestZstdWindowLog);
-    packed_.resize(ZSTD_DStreamInSize());
-    return;
-  }
-  // Any other result means that libarchive would run a program for the job.
-  for (const auto support : {archive_read_support_filter_gzip, archive_read_support_filter_zstd,
-                             archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
-    if (support(archive_) != ARCHIVE_OK) {
-      Fail(kHelperCannotWork, "libarchive was built without gzip, zstd, bzip2 or xz");
-    }
-  }
-  archive_read_support_format_raw(archive_);
-  archive_read_support_format_empty(archive_);
-  if (archive_read_open_fd(archive_, file, buffer_.size()) != ARCHIVE_OK) FailToRead(archive_);
-  archive_entry* entry = nullptr;
-  const int result = archive_read_next_header(archive_, &entry);
-  ended_ = result == ARCHIVE_EOF;
-  if (!ended_ && result != ARCHIVE_OK) FailToRead(archive_);
-}
-
-Input::~Input() {
-  ZSTD_freeDCtx(zstd_);
-  archive_read_free(archive_);
-}
-
-std::size_t Input::ReadZstd() {
-  ZSTD_outBuffer out{buffer_.data(), buffer_.size(), 0};
-  while (out.pos < out.size) {
-    if (unread_.pos == unread_.size) {
-      const int size = Check(static_cast<int>(read(file_, packed_.data(), packed_.size())), "read",
-                             "the archive");
-      unread_ = {packed_.data(), static_cast<std::size_t>(size), 0};
-      if (size == 0 && !in_frame_) break;
-    }
-    const std::size_t before = out.pos;
-    const std::size_t result = ZSTD_decompressStream(zstd_, &out, &unread_);
-    if (ZSTD_isError(result))
-      Fail(kHelperBadArchive, std::string("its zstd cannot be read: ") + ZSTD_getErrorName(result));
-    in_frame_ = result != 0;
-    if (in_frame_ && unread_.size == 0 && out.pos == before)
-      Fail(kHelperBadArchive, "its zstd is cut off");
-  }
-  return out.pos;
-}
-
 std::string_view Input::Next() {
   if (ended_) return {};
-  const la_ssize_t size = zstd_ != nullptr
-                              ? static_cast<la_ssize_t>(ReadZstd())
-                              : archive_read_data(archive_, buffer_.data(), buffer_.size());
-  if (size < 0) FailToRead(archive_);
-  ended_ = size == 0;
-  const std::string_view bytes(buffer_.data(), static_cast<std::size_t>(size));
+  const std::string_view bytes(buffer_.data(), decompressor_->Read(buffer_));
+  ended_ = bytes.empty();
   hash_.Add(bytes);
   return bytes;
 }

@@ -4,26 +4,24 @@
 #include <archive.h>
 #include <archive_entry.h>
 #include <unistd.h>
-#include <zstd.h>
 
 #include <cstdint>
+#include <memory>
 #include <string>
 #include <string_view>
 #include <vector>
 
+#include "decompressor.h"
 #include "sha256.h"
 
 namespace swarm::images::helper {
 
-bool HasZstd(int file);
-
 // The uncompressed bytes of a file.
 class Input {
  public:
-  explicit Input(int file = STDIN_FILENO);
-  ~Input();
-  Input(const Input&) = delete;
-  Input& operator=(const Input&) = delete;
+  // See Decompressor::Open.
+  explicit Input(int file = STDIN_FILENO, bool grows = false)
+      : decompressor_(Decompressor::Open(file, grows)) {}
 
   // Whole blocks of tar, except for the last bytes. Empty at the end. Valid until the next call.
   std::string_view Next();
@@ -31,14 +29,7 @@ class Input {
   std::string Digest();
 
  private:
-  std::size_t ReadZstd();
-
-  const int file_;
-  ZSTD_DCtx* zstd_ = nullptr;
-  std::vector<char> packed_;
-  ZSTD_inBuffer unread_{};  // of packed_
-  bool in_frame_ = false;
-  archive* const archive_ = archive_read_new();
+  const std::unique_ptr<Decompressor> decompressor_;
   std::vector<char> buffer_ = std::vector<char>(256 << 10);
   Sha256 hash_;
   bool ended_ = false;

@@ -5,9 +5,11 @@
 #include <sys/xattr.h>
 
 #include <cerrno>
+#include <ranges>
 #include <utility>
 
 #include "input.h"
+#include "progress.h"
 #include "system.h"
 
 namespace swarm::images::helper {
@@ -22,15 +24,26 @@ bool IsOpaque(int folder) {
 
 }  // namespace
 
-LayerStack::LayerStack(const std::vector<std::string>& folders) {
-  for (auto folder = folders.rbegin(); folder != folders.rend(); ++folder) {
-    layers_.emplace_back(Check(open(folder->c_str(), kOpenFolder), "open", *folder));
-  }
+LayerStack::LayerStack(const std::string& top)
+    : all_(Check(open(ParentOf(top).c_str(), O_PATH | O_CLOEXEC), "open", ParentOf(top))) {
+  layers_.emplace_back(Check(open(top.c_str(), kOpenFolder), "open", top));
 }
 
-std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const {
+bool LayerStack::Reach(std::size_t depth) {
+  if (depth > 0 && all_) {
+    const std::vector<std::string> names = AwaitLowerLayers();
+    for (const std::string& name : std::views::reverse(names)) {
+      layers_.emplace_back(Check(openat(all_.get(), name.c_str(), kOpenFolder), "open", name));
+    }
+    all_.Reset();
+  }
+  return depth < layers_.size();
+}
+
+std::optional<LayerStack::Found> LayerStack::Find(const std::string& path, bool below) {
   const std::vector<std::string> parents = ComponentsOf(ParentOf(path));
-  for (const base::Fd& layer : layers_) {
+  for (std::size_t depth = 0; Reach(depth); ++depth) {
+    const base::Fd& layer = layers_[depth];
     Found found{
         base::Fd(Check(openat(layer.get(), ".", kOpenFolder), "look for", path)), BaseOf(path), {}};
     bool hides_lower = false;
@@ -43,7 +56,7 @@ std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const
       if (!found.parent) break;
       hides_lower = hides_lower || IsOpaque(next);
     }
-    if (found.parent &&
+    if (found.parent && (depth > 0 || !below) &&
         fstatat(found.parent.get(), found.name.c_str(), &found.status, AT_SYMLINK_NOFOLLOW) == 0) {
       const bool whiteout = S_ISCHR(found.status.st_mode) && found.status.st_rdev == 0;
       if (whiteout) return std::nullopt;
@@ -54,10 +67,10 @@ std::optional<LayerStack::Found> LayerStack::Find(const std::string& path) const
   return std::nullopt;
 }
 
-std::set<std::string> LayerStack::NamesInRoot() const {
+std::set<std::string> LayerStack::NamesInRoot() {
   std::set<std::string> out;
-  for (const base::Fd& layer : layers_) {
-    DIR* folder = fdopendir(Check(openat(layer.get(), ".", kOpenFolder), "list", "/"));
+  for (std::size_t depth = 0; Reach(depth); ++depth) {
+    DIR* folder = fdopendir(Check(openat(layers_[depth].get(), ".", kOpenFolder), "list", "/"));
     if (folder == nullptr) Fail(kHelperCannotWork, "cannot list a lower layer");
     while (const dirent* entry = readdir(folder)) out.insert(entry->d_name);
     closedir(folder);

@@ -22,15 +22,21 @@ class LayerStack {
     struct stat status;
   };
 
-  // Opens the folders, the base first, so that they can be reached after a chroot.
-  explicit LayerStack(const std::vector<std::string>& folders);
+  // Opens the new layer and the folder of all layers, so that they can be reached after a chroot.
+  // A question that the new layer does not settle waits for the lower ones.
+  explicit LayerStack(const std::string& top);
 
   // What is visible at a clean path. Follows no symbolic link, so it never leaves the layers.
-  std::optional<Found> Find(const std::string& path) const;
+  // `below`: as if the new layer had nothing at the path itself.
+  std::optional<Found> Find(const std::string& path, bool below = false);
   // The names in the roots of all layers.
-  std::set<std::string> NamesInRoot() const;
+  std::set<std::string> NamesInRoot();
 
  private:
+  // False if there is no layer at that depth.
+  bool Reach(std::size_t depth);
+
+  base::Fd all_;                  // empty once the lower layers are open
   std::vector<base::Fd> layers_;  // the top first
 };
 

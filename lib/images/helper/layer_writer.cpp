@@ -113,6 +113,7 @@ std::uint64_t LayerWriter::WriteAll(TarReader& tar) {
     disk_.Count(kBytesOfEntry);
     Add(tar, entry);
   }
+  for (const std::string& path : implicit_folders_) CopyLowerFolder(path);
   ApplyWhiteouts();
   for (const auto& [path, time] : folder_times_) {
     if (TypeAt(path) == S_IFDIR) SetTime(path, time);
@@ -138,9 +139,14 @@ void LayerWriter::Add(TarReader& tar, archive_entry* entry) {
   if (target == path) return;
   const mode_t type = linked ? 0 : archive_entry_filetype(entry);
   const mode_t present = TypeAt(path);
+  if (present == S_IFDIR) implicit_folders_.erase(path);
   // Nothing that exists is ever opened for writing: it could be a device, or belong to a lower
   // layer.
   if (present != 0 && !(present == S_IFDIR && type == S_IFDIR)) {
+    last_folder_.reset();
+    // '0' follows '/', so these are all that lie inside.
+    implicit_folders_.erase(implicit_folders_.lower_bound(path + "/"),
+                            implicit_folders_.lower_bound(path + "0"));
     std::error_code error;
     std::filesystem::remove_all(path, error);
     errno = error.value();
@@ -222,6 +228,7 @@ void LayerWriter::AddHardLink(const std::string& target, const std::string& path
 }
 
 std::string LayerWriter::MakeFolders(const std::string& path) {
+  if (last_folder_ && last_folder_->first == path) return last_folder_->second;
   std::string real;
   for (const std::string& name : ComponentsOf(path)) {
     real.append("/").append(name);
@@ -233,16 +240,22 @@ std::string LayerWriter::MakeFolders(const std::string& path) {
     Check(realpath(real.c_str(), resolved) ? 0 : -1, "follow the symbolic link", real);
     real = CleanPath(resolved);
   }
+  last_folder_.emplace(path, real);
   return real;
+}
+
+void LayerWriter::MakeImplicitFolder(const std::string& path) {
+  disk_.Count(kBytesOfEntry);
+  Check(mkdir(path.c_str(), 0700), "create", path);
+  implicit_folders_.insert(path);
+  remembered_ += 2 * (path.size() + 100);
 }
 
 // overlayfs shows the owner and the mode of the topmost folder, so those of the lower one are
 // copied.
-void LayerWriter::MakeImplicitFolder(const std::string& path) {
-  auto lower = stack_.Find(path);
+void LayerWriter::CopyLowerFolder(const std::string& path) {
+  auto lower = stack_.Find(path, true);
   if (lower && !S_ISDIR(lower->status.st_mode)) lower.reset();
-  disk_.Count(kBytesOfEntry);
-  Check(mkdir(path.c_str(), 0700), "create", path);
   Check(lchown(path.c_str(), lower ? lower->status.st_uid : 0, lower ? lower->status.st_gid : 0),
         "set the owner of", path);
   Check(chmod(path.c_str(), lower ? lower->status.st_mode & 07777 : 0755), "set the mode of", path);
@@ -252,7 +265,6 @@ void LayerWriter::MakeImplicitFolder(const std::string& path) {
             "open", path));
   CopyAttributes(folder.get(), path);
   folder_times_[path] = lower->status.st_mtim;
-  remembered_ += path.size() + 100;
 }
 
 // A folder sorts before its contents, so it is opaque before they are looked up.

@@ -5,8 +5,10 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "input.h"
 #include "layer_stack.h"
@@ -18,7 +20,7 @@ namespace swarm::images::helper {
 class LayerWriter {
  public:
   // `stack` has this layer on top.
-  LayerWriter(const LayerStack& stack, DiskWriter& disk) : stack_(stack), disk_(disk) {}
+  LayerWriter(LayerStack& stack, DiskWriter& disk) : stack_(stack), disk_(disk) {}
 
   // Returns the bytes of the files.
   std::uint64_t WriteAll(TarReader& tar);
@@ -31,16 +33,21 @@ class LayerWriter {
   // Makes the missing folders of a path, and returns it without symbolic links.
   std::string MakeFolders(const std::string& path);
   void MakeImplicitFolder(const std::string& path);
+  void CopyLowerFolder(const std::string& path);
   void ApplyWhiteouts();
 
-  const LayerStack& stack_;
+  LayerStack& stack_;
   DiskWriter& disk_;
   std::uint64_t bytes_ = 0;
+  // The last argument of MakeFolders and its result, unless something was replaced since.
+  std::optional<std::pair<std::string, std::string>> last_folder_;
   // These wait for the end. A whiteout hides only what lower layers have, wherever it stands in the
-  // archive, and each new entry changes the time of its folder.
+  // archive, and each new entry changes the time of its folder. Lower layers may not be unpacked
+  // yet.
+  std::set<std::string> implicit_folders_;
   std::set<std::string> whiteouts_;
   std::map<std::string, timespec> folder_times_;
-  std::size_t remembered_ = 0;  // about the bytes of these two
+  std::size_t remembered_ = 0;  // about the bytes of these three
 };
 
 }  // namespace swarm::images::helper

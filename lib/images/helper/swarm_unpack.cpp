@@ -17,6 +17,7 @@
 #include "layer_stack.h"
 #include "layer_writer.h"
 #include "pack.h"
+#include "progress.h"
 #include "system.h"
 
 namespace swarm::images::helper {
@@ -28,13 +29,22 @@ int OpenFolder(const std::string& path) {
   return Check(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open", path);
 }
 
-// `folders` are the lower layers, and then the new one.
-void UnpackLayer(std::uint64_t reserve, const std::vector<std::string>& folders) {
-  const LayerStack stack(folders);
-  const base::Fd root(OpenFolder(folders.back()));
+// A download renames its file when it is complete.
+int OpenArchive(const std::string& complete, const std::string& partial) {
+  do {
+    for (const std::string& path : {complete, partial}) {
+      if (const int file = open(path.c_str(), O_RDONLY | O_CLOEXEC); file >= 0) return file;
+    }
+  } while (AwaitDownload());
+  return Check(open(complete.c_str(), O_RDONLY | O_CLOEXEC), "open", complete);
+}
+
+void UnpackLayer(std::uint64_t reserve, const std::string& folder, const base::Fd& archive) {
+  LayerStack stack(folder);
+  const base::Fd root(OpenFolder(folder));
   // Libraries load settings and modules at their first use. After the chroot they would find those
   // of the archive, so OpenSSL (in Input) and iconv, which libarchive calls, are used before it.
-  Input input;
+  Input input(archive.get(), true);
   iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
   Check(reinterpret_cast<std::intptr_t>(converter) == -1 ? -1 : iconv_close(converter), "load",
         "iconv");
@@ -105,10 +115,8 @@ int Run(const std::vector<std::string>& arguments) {
   const std::size_t count = arguments.size();
   const std::string command = count >= 2 ? arguments[0] : "";
   const std::uint64_t reserve = count >= 2 ? std::strtoull(arguments[1].c_str(), nullptr, 10) : 0;
-  if (command == "layer" && count >= 3) {
-    std::vector<std::string> folders(arguments.begin() + 3, arguments.end());
-    folders.push_back(arguments[2]);
-    UnpackLayer(reserve, folders);
+  if (command == "unpack" && count == 5) {
+    UnpackLayer(reserve, arguments[2], base::Fd(OpenArchive(arguments[3], arguments[4])));
     // Exit handlers must not run in the layer's root: LeakSanitizer's fails without /proc.
     std::fflush(stdout);
     _exit(0);

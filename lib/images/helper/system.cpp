@@ -20,6 +20,12 @@ void Fail(HelperExit code, const std::string& why) {
   _exit(code);
 }
 
+void FailToRead(archive* from) {
+  const char* why = archive_error_string(from);
+  Fail(kHelperBadArchive,
+       std::string("it is no complete tar archive: ") + (why ? why : "it is damaged"));
+}
+
 int Check(int result, std::string_view action, std::string_view path) {
   if (result >= 0) return result;
   const int error = errno;

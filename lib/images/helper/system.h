@@ -1,6 +1,8 @@
 // How swarm-unpack reports, fails and writes.
 #pragma once
 
+#include <archive.h>
+
 #include <cstdint>
 #include <string>
 #include <string_view>
@@ -11,6 +13,7 @@ namespace swarm::images::helper {
 
 void PrintField(std::string_view field);
 [[noreturn]] void Fail(HelperExit code, const std::string& why);
+[[noreturn]] void FailToRead(archive* from);
 // Fails with errno's text if `result` is negative, and else returns it.
 int Check(int result, std::string_view action, std::string_view path);
 

@@ -53,26 +53,43 @@ Result<std::vector<std::string>> Helper::Run(const std::string& command,
                                              const std::stop_token& stop, int output_file) const {
   const base::Fd input(open(archive.c_str(), O_RDONLY | O_CLOEXEC));
   if (!input) return SystemError("open", archive);
+  SWARM_ASSIGN_OR_RETURN(const auto process, Start(command, arguments, input.get(), output_file));
+  return process->Wait(stop);
+}
+
+Result<std::unique_ptr<HelperProcess>> Helper::Start(const std::string& command,
+                                                     const std::vector<std::string>& arguments,
+                                                     int input, int third) const {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return SystemError("make a pipe for", program_);
   base::Fd reading(ends[0]);
-  base::Fd writing(ends[1]);
+  const base::Fd writing(ends[1]);
   base::SpawnOptions helper;
   helper.command = {program_, command, std::to_string(disk_.Look().reserve)};
   helper.command.insert(helper.command.end(), arguments.begin(), arguments.end());
-  helper.descriptors = {input.get(), writing.get(), STDERR_FILENO};
-  static_assert(kHelperOutputFile == STDERR_FILENO + 1);
-  if (output_file >= 0) helper.descriptors.push_back(output_file);
+  helper.descriptors = {input, writing.get(), STDERR_FILENO};
+  static_assert(kHelperOutputFile == STDERR_FILENO + 1 && kHelperProgress == STDERR_FILENO + 1);
+  if (third >= 0) helper.descriptors.push_back(third);
   const pid_t pid = base::Spawn(std::move(helper));
   if (pid < 0) return SystemError("run", program_);
-  writing.Reset();
+  return std::make_unique<HelperProcess>(disk_, program_, pid, std::move(reading));
+}
+
+HelperProcess::~HelperProcess() {
+  if (pid_ < 0) return;
+  kill(pid_, SIGKILL);
+  base::WaitForChild(pid_);
+}
+
+Result<std::vector<std::string>> HelperProcess::Wait(const std::stop_token& stop) {
+  const pid_t pid = std::exchange(pid_, -1);
   std::vector<std::string> fields;
   bool hung = false;
   {
     const std::stop_callback on_stop(stop, [pid] { kill(pid, SIGKILL); });
-    fields = ReadFields(reading.get(), pid, &hung);
+    fields = ReadFields(output_.get(), pid, &hung);
   }
-  reading.Reset();
+  output_.Reset();
   const int status = base::WaitForChild(pid);
   if (status < 0) return SystemError("wait for", program_);
   if (stop.stop_requested()) return Stopped();

@@ -1,21 +1,49 @@
 // Runs swarm-unpack.
 #pragma once
 
+#include <sys/types.h>
+
+#include <memory>
 #include <stop_token>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "base/fd.h"
 #include "disk.h"
 #include "swarm/status.h"
 
 namespace swarm::images {
+
+// Destroying it kills the program. Threading: [blocking].
+class HelperProcess {
+ public:
+  HelperProcess(Disk& disk, const std::string& program, pid_t pid, base::Fd output)
+      : disk_(disk), program_(program), pid_(pid), output_(std::move(output)) {}
+  ~HelperProcess();
+  HelperProcess(const HelperProcess&) = delete;
+  HelperProcess& operator=(const HelperProcess&) = delete;
+
+  // Once. Returns the fields that it printed. InvalidArgument if the fault lies with the archive.
+  Result<std::vector<std::string>> Wait(const std::stop_token& stop);
+
+ private:
+  Disk& disk_;
+  const std::string& program_;
+  pid_t pid_;  // -1 once it has been waited for
+  base::Fd output_;
+};
 
 // Threading: [blocking].
 class Helper {
  public:
   Helper(Disk& disk, std::string program) : disk_(disk), program_(std::move(program)) {}
 
-  // Returns the fields that it printed. InvalidArgument if the fault lies with the archive.
+  // `third` becomes its descriptor 3, unless it is negative.
+  Result<std::unique_ptr<HelperProcess>> Start(const std::string& command,
+                                               const std::vector<std::string>& arguments, int input,
+                                               int third) const;
+  // Starts it with the archive as its standard input, and waits for it.
   Result<std::vector<std::string>> Run(const std::string& command,
                                        const std::vector<std::string>& arguments,
                                        const std::string& archive, const std::stop_token& stop,

@@ -1,11 +1,15 @@
-// How the store and swarm-unpack talk to each other. The archive is the program's standard input.
+// How the store and swarm-unpack talk to each other.
 //
-//   swarm-unpack layer RESERVE FOLDER [LOWER...]
-//       Unpacks a layer into the empty FOLDER, on top of the LOWER folders (the base first). Prints
-//       the digest of the uncompressed archive and the bytes of its files.
+//   swarm-unpack unpack RESERVE FOLDER ARCHIVE PARTIAL
+//       Unpacks a layer into the empty FOLDER. Prints the digest of the uncompressed archive and
+//       the bytes of its files. It may begin while the archive is still downloaded to PARTIAL, and
+//       while lower layers are unpacked. On descriptor 3, the store writes a line with the names of
+//       their folders beside FOLDER when they are done, the base first. It closes that descriptor
+//       when the archive is complete.
 //   swarm-unpack split RESERVE FOLDER
-//       Stores each file in FOLDER under its digest's hexadecimal digits. Prints three fields for
-//       each entry: "file", name and digest, or "link", name and the name that it leads to.
+//       Reads an archive from standard input, and stores each file in FOLDER under its digest's
+//       hexadecimal digits. Prints three fields for each entry: "file", name and digest, or "link",
+//       name and the name that it leads to.
 //   swarm-unpack pack RESERVE MANIFEST [NAME PATH]...
 //       Writes an archive to descriptor 3: these files, without zstd, and the text manifest.json.
 //
@@ -17,6 +21,7 @@ namespace swarm::images {
 
 inline constexpr const char* kHelperName = "swarm-unpack";
 inline constexpr int kHelperOutputFile = 3;
+inline constexpr int kHelperProgress = 3;
 
 enum HelperExit : int {
   kHelperBadArchive = 1,

@@ -1,12 +1,16 @@
 #include "layers.h"
 
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include <array>
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
+#include <utility>
 
+#include "base/child_process.h"
 #include "sha256.h"
 
 namespace swarm::images {
@@ -46,40 +50,86 @@ std::optional<std::vector<std::string>> Layers::PathsOf(
   return out;
 }
 
-Status Layers::Unpack(const std::vector<std::string>& chain_ids, const std::string& archive,
-                      const std::string& diff_id, const std::stop_token& stop) {
-  const auto lock = unpacking_.Lock(chain_ids.back(), stop);
+Result<std::unique_ptr<Layers::Unpacking>> Layers::Begin(std::vector<std::string> chain_ids,
+                                                         Archive archive,
+                                                         const std::stop_token& stop) {
+  auto lock = unpacking_.Lock(chain_ids.back(), stop);
   if (!lock) return Stopped();
-  if (PathsOf({chain_ids.back()})) return Status::Ok();
-  const std::string folder = disk_.NewName();
-  const std::string path = disk_.Path("l", folder);
-  if (mkdir(path.c_str(), 0755) != 0 || chmod(path.c_str(), 0755) != 0)
-    return disk_.Explain(SystemError("create", path));
-  const Status filled = Fill(folder, chain_ids, archive, diff_id, stop);
-  if (!filled.ok()) (void)disk_.files().RemoveAll(path);
-  return disk_.Explain(filled);
+  if (PathsOf({chain_ids.back()})) return std::unique_ptr<Unpacking>();
+  auto layer =
+      std::make_unique<Unpacking>(*this, std::move(lock), std::move(chain_ids), std::move(archive));
+  SWARM_RETURN_IF_ERROR(layer->Start());
+  return layer;
 }
 
-Status Layers::Fill(const std::string& folder, const std::vector<std::string>& chain_ids,
-                    const std::string& archive, const std::string& diff_id,
-                    const std::stop_token& stop) {
-  auto folders = PathsOf({chain_ids.begin(), chain_ids.end() - 1});
-  if (!folders) return {Code::kInternal, "the layers below it are not unpacked"};
-  folders->insert(folders->begin(), disk_.Path("l", folder));
-  SWARM_ASSIGN_OR_RETURN(const auto fields, helper_.Run("layer", *folders, archive, stop));
+Layers::Unpacking::Unpacking(Layers& layers, std::shared_ptr<void> lock,
+                             std::vector<std::string> chain_ids, Archive archive)
+    : layers_(layers),
+      lock_(std::move(lock)),
+      chain_ids_(std::move(chain_ids)),
+      archive_(std::move(archive)) {}
+
+void Layers::Unpacking::Discard() {
+  process_.reset();
+  if (folder_.empty()) return;
+  (void)layers_.disk_.files().RemoveAll(layers_.disk_.Path("l", std::exchange(folder_, "")));
+}
+
+Status Layers::Unpacking::Start() {
+  Discard();
+  Disk& disk = layers_.disk_;
+  const std::string folder = disk.NewName();
+  const std::string path = disk.Path("l", folder);
+  if (mkdir(path.c_str(), 0755) != 0) return disk.Explain(SystemError("create", path));
+  folder_ = folder;
+  if (chmod(path.c_str(), 0755) != 0) return SystemError("set the mode of", path);
+  // Unlike a pipe, it raises no signal if the program has ended.
+  std::array<int, 2> ends{};
+  if (socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()) != 0)
+    return SystemError("make a socket for", path);
+  progress_.Reset(ends[0]);
+  const base::Fd theirs(ends[1]);
+  SWARM_ASSIGN_OR_RETURN(
+      process_, layers_.helper_.Start("unpack", {path, archive_.complete, archive_.partial},
+                                      base::kDevNull, theirs.get()));
+  return Status::Ok();
+}
+
+Status Layers::Unpacking::UseLowerLayers() {
+  const auto paths = layers_.PathsOf({chain_ids_.begin(), chain_ids_.end() - 1});
+  if (!paths) return {Code::kInternal, "the layers below it are not unpacked"};
+  std::string line;
+  for (const std::string& path : *paths) line += path.substr(path.rfind('/') + 1) + " ";
+  line += '\n';
+  // It fits into the socket's buffer. If the program has ended, Finish says how.
+  (void)send(progress_.get(), line.data(), line.size(), MSG_NOSIGNAL);
+  return Status::Ok();
+}
+
+Status Layers::Unpacking::Finish(const std::string& diff_id, const std::stop_token& stop) {
+  progress_.Reset();
+  SWARM_ASSIGN_OR_RETURN(const auto fields, process_->Wait(stop));
   if (fields.size() != 2 || fields[0] != diff_id) {
     return {Code::kDataLoss,
             "its content is not the " + diff_id + " that the image's configuration names"};
   }
-  const std::string record = disk_.Path("layers", HexOf(chain_ids.back()));
-  if (symlink((folder + " " + fields[1]).c_str(), record.c_str()) != 0)
+  SWARM_RETURN_IF_ERROR(
+      layers_.disk_.Explain(layers_.Record(chain_ids_.back(), folder_, fields[1])));
+  folder_.clear();
+  return Status::Ok();
+}
+
+Status Layers::Record(const std::string& chain_id, const std::string& folder,
+                      const std::string& bytes) {
+  const std::string record = disk_.Path("layers", HexOf(chain_id));
+  if (symlink((folder + " " + bytes).c_str(), record.c_str()) != 0)
     return SystemError("create", record);
   if (const Status synced = disk_.files().SyncDirectory(disk_.Path("layers")); !synced.ok()) {
     unlink(record.c_str());
     return synced;
   }
   const std::lock_guard lock(mutex_);
-  layers_[chain_ids.back()] = {folder, std::strtoull(fields[1].c_str(), nullptr, 10)};
+  layers_[chain_id] = {folder, std::strtoull(bytes.c_str(), nullptr, 10)};
   return Status::Ok();
 }
 

@@ -1,6 +1,7 @@
 #include "pull.h"
 
 #include <algorithm>
+#include <deque>
 #include <map>
 #include <optional>
 #include <utility>
@@ -12,6 +13,7 @@ namespace swarm::images {
 namespace {
 
 constexpr int kMostFailures = 4;
+constexpr std::size_t kLayersAtOnce = 4;
 constexpr Duration kLongestPause = std::chrono::minutes(1);
 
 std::string ShortDigest(const std::string& digest) { return HexOf(digest).substr(0, 12); }
@@ -188,6 +190,7 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
 
   // The first failure ends the other downloads, and so does the end of this function.
   std::stop_source batch;
+  const std::shared_ptr<void> end_batch(nullptr, [&batch](void*) { batch.request_stop(); });
   const std::stop_callback on_cancel(stop_.get_token(), [&batch] { batch.request_stop(); });
   const auto failure = std::make_shared<Outcome<Status>>();
   std::map<std::string, std::shared_ptr<Outcome<Status>>> downloads;
@@ -201,31 +204,53 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
           batch.request_stop();
         });
   }
-  Status result;
-  for (std::size_t i = 0; i < image.chain_ids.size() && result.ok(); ++i) {
-    if (const auto download =
-            image.layers.empty() ? downloads.end() : downloads.find(image.layers[i].digest);
-        download != downloads.end()) {
-      SetProgress("pulling the image", missing);
-      if (!download->second->Wait(batch.get_token()).ok()) return failure->Wait(stop_.get_token());
-      downloads.erase(download);
+  const std::size_t count = image.chain_ids.size();
+  std::deque<std::unique_ptr<Layers::Unpacking>> begun;  // from layer i on
+  for (std::size_t i = 0; i < count; ++i, begun.pop_front()) {
+    while (begun.size() < std::min(kLayersAtOnce, count - i)) {
+      SWARM_ASSIGN_OR_RETURN(auto next, BeginLayer(image, i + begun.size()));
+      begun.push_back(std::move(next));
     }
-    if (request_.unpack) result = UnpackLayer(image, i);
+    Layers::Unpacking* const layer = begun.front().get();
+    if (layer != nullptr) SWARM_RETURN_IF_ERROR(layer->UseLowerLayers());
+    const auto download =
+        image.layers.empty() ? downloads.end() : downloads.find(image.layers[i].digest);
+    if (download != downloads.end() && download->second) {
+      SetProgress("pulling the image", missing);
+      if (!std::exchange(download->second, nullptr)->Wait(batch.get_token()).ok())
+        return failure->Wait(stop_.get_token());
+    }
+    if (layer != nullptr)
+      SWARM_RETURN_IF_ERROR(FinishLayer(image, i, *layer, download != downloads.end()));
   }
-  batch.request_stop();
-  return result;
+  return Status::Ok();
 }
 
-Status Pull::UnpackLayer(const Image& image, std::size_t index) {
+Result<std::unique_ptr<Layers::Unpacking>> Pull::BeginLayer(const Image& image, std::size_t index) {
+  if (!request_.unpack) return std::unique_ptr<Layers::Unpacking>();
+  Layers::Archive archive{"/dev/null", ""};
+  if (!image.layers.empty()) {
+    const std::string& digest = image.layers[index].digest;
+    archive = {parts_.blobs.Path(digest), parts_.blobs.PartialPath(digest)};
+  }
+  const auto end = image.chain_ids.begin() + static_cast<std::ptrdiff_t>(index) + 1;
+  return parts_.layers.Begin({image.chain_ids.begin(), end}, std::move(archive), stop_.get_token());
+}
+
+Status Pull::FinishLayer(const Image& image, std::size_t index, Layers::Unpacking& layer,
+                         bool early) {
   const std::stop_token stop = stop_.get_token();
-  if (image.layers.empty())
-    return parts_.layers.Unpack(image.chain_ids, "/dev/null", registry::DigestOf(""), stop);
+  if (image.layers.empty()) return layer.Finish(registry::DigestOf(""), stop);
   SetProgress("unpacking layer " + std::to_string(index + 1) + " of " +
               std::to_string(image.layers.size()));
   const std::string& digest = image.layers[index].digest;
-  const auto end = image.chain_ids.begin() + static_cast<std::ptrdiff_t>(index) + 1;
-  Status result = parts_.layers.Unpack({image.chain_ids.begin(), end}, parts_.blobs.Path(digest),
-                                       image.configuration.diff_ids[index], stop);
+  Status result = layer.Finish(image.configuration.diff_ids[index], stop);
+  // It may have read bytes that the download has replaced since.
+  if (!result.ok() && early && !IsDiskFull(result) && !stop.stop_requested()) {
+    SWARM_RETURN_IF_ERROR(layer.Start());
+    SWARM_RETURN_IF_ERROR(layer.UseLowerLayers());
+    return FinishLayer(image, index, layer, false);
+  }
   if (result.code() == Code::kInvalidArgument || result.code() == Code::kDataLoss) {
     if (Status verified = parts_.blobs.Verify(digest, stop); !verified.ok())
       result = std::move(verified);

@@ -58,7 +58,9 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // Follows indexes, which it adds to `indexes`, and fetches the configuration.
   Result<ImagePtr> FetchDocuments(const Target& target, std::vector<std::string>& indexes);
   Status FetchAndUnpackLayers(const Image& image, const std::vector<Source>& sources);
-  Status UnpackLayer(const Image& image, std::size_t index);
+  Result<std::unique_ptr<Layers::Unpacking>> BeginLayer(const Image& image, std::size_t index);
+  // `early`: the layer was begun before its blob was complete and checked.
+  Status FinishLayer(const Image& image, std::size_t index, Layers::Unpacking& layer, bool early);
   Status FetchBlob(const Descriptor& blob, bool manifest, const std::vector<Source>& sources,
                    const std::stop_token& stop);
   Status Transfer(registry::Download download, IncomingBlob& incoming, std::vector<Source> sources,

@@ -34,6 +34,7 @@ struct Waiter {
   ImageRequest request;
   bool unpack = true;
   bool registry_only = false;
+  bool prefetch = false;
   Function<void(std::string)> progress;
   Function<void(Result<UnpackedImage>)> done;
   std::atomic<bool> cancelled = false;
@@ -99,6 +100,23 @@ class DiskStore final : public Store {
                    std::move(done));
   }
 
+  void Prefetch(ImageRequest request, Function<void(Status)> done) noexcept override {
+    loop_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
+      const ImagePtr present = parts_.catalog.LeasedBy(request.task_id);
+      if (!present || !IsReady(*present, true)) return done(Status::Ok());
+      const auto waiter = std::make_shared<Waiter>();
+      waiter->request = std::move(request);
+      const std::string& lease = waiter->request.task_id.insert(0, kPrefetchPrefix);
+      waiter->prefetch = true;
+      waiter->done = [done = std::move(done)](const Result<UnpackedImage>& image) mutable {
+        done(image.status());
+      };
+      // The task's service has changed again.
+      FailWaitersOf(lease, {Code::kCancelled, "another image is wanted now"});
+      Begin(waiter);
+    });
+  }
+
   void Release(std::string_view task_id) noexcept override {
     if (!IsLeaseName(task_id)) return;
     std::string task(task_id);
@@ -107,13 +125,8 @@ class DiskStore final : public Store {
       // An earlier Acquire must not leave a lease behind, whether it has ended since or not.
       parts_.catalog.Release(task);
       parts_.catalog.StoreRelease(task, manifest);
-      for (const auto& [key, job] : jobs_) {
-        for (const WaiterPtr& waiter : job.waiters) {
-          if (waiter->request.task_id == task)
-            Fail(*waiter, {Code::kCancelled, "the task has released it"});
-        }
-      }
-      DropCancelled();
+      for (const std::string& name : {task, std::string(kPrefetchPrefix) + task})
+        FailWaitersOf(name, {Code::kCancelled, "the task has released it"});
     });
   }
 
@@ -241,9 +254,9 @@ class DiskStore final : public Store {
                             (wanted.registry_only ? " 1 " : " 0 ") + wanted.registry_auth;
     Job& job = jobs_[key];
     job.waiters.push_back(waiter);
-    if (job.pull) return;
+    if (job.pull) return AskPeers(job);
     job.pull = std::make_shared<Pull>(parts_, std::move(wanted));
-    job.pull->AskPeersFor({request.task_id, request.image});
+    AskPeers(job);
     pulls_.Run(
         [this, key, pull = job.pull, answers]() mutable {
           Result<ImagePtr> result = pull->Run();
@@ -305,6 +318,8 @@ class DiskStore final : public Store {
     const std::string& task = waiter->request.task_id;
     if (ImagePtr leased = parts_.catalog.LeasedBy(task)) image = std::move(leased);
     Status result = parts_.catalog.Lease(task, image->manifest);
+    // The lease only marks the image as used now, which keeps it from being collected soon.
+    if (waiter->prefetch) parts_.catalog.StoreRelease(task, parts_.catalog.Release(task));
     const auto layers =
         waiter->unpack ? parts_.layers.PathsOf(image->chain_ids) : std::vector<std::string>();
     if (result.ok() && layers) {
@@ -325,6 +340,23 @@ class DiskStore final : public Store {
     Finish(waiter, why.WithContext("image " + Printable(waiter.request.image, 400)));
   }
 
+  void FailWaitersOf(const std::string& task, const Status& why) {
+    for (const auto& [key, job] : jobs_) {
+      for (const WaiterPtr& waiter : job.waiters) {
+        if (waiter->request.task_id == task) Fail(*waiter, why);
+      }
+    }
+    DropCancelled();
+  }
+
+  // The right of a prefetch ends with the task before it, so a task that needs the image goes
+  // first.
+  static void AskPeers(const Job& job) {
+    const auto needs = std::ranges::find(job.waiters, false, &Waiter::prefetch);
+    const ImageRequest& request = (needs == job.waiters.end() ? job.waiters[0] : *needs)->request;
+    job.pull->AskPeersFor({request.task_id, request.image});
+  }
+
   void DropCancelled() {
     for (auto at = jobs_.begin(); at != jobs_.end();) {
       Job& job = at->second;
@@ -334,8 +366,7 @@ class DiskStore final : public Store {
         at = jobs_.erase(at);
         continue;
       }
-      const ImageRequest& first = job.waiters.front()->request;
-      job.pull->AskPeersFor({first.task_id, first.image});
+      AskPeers(job);
       ++at;
     }
   }

@@ -3,6 +3,7 @@
 #include <condition_variable>
 #include <cstdlib>
 #include <fstream>
+#include <set>
 
 #include "base/encoding.h"
 #include "http/transport.h"
@@ -382,6 +383,77 @@ TEST_F(PullTest, CopesWithIgnoredRangesAndDamagedBeginnings) {
   });
   EXPECT_THAT(node_.Fetch("a", name_), Succeeds());
   EXPECT_EQ(Count(server_, image_.layers[0]), 1);
+}
+
+TEST_F(PullTest, UnpacksLayersWhileTheyAndThoseBelowAreStillDownloaded) {
+  SKIP_UNLESS_ROOT();
+  // Each layer is larger than the pieces in which it is decompressed.
+  const BuiltImage large = BuildImage(
+      {.layers = {Tar({{"base", Noise(300'000, 1)}}), Tar({{"top", Noise(300'000, 2)}})}});
+  Push(server_, "team/app:v1", large);
+  server_.Intercept([this, base = large.layers[0]](const Request& request) -> std::string {
+    if (!request.path.ends_with(base)) return "";
+    const std::string whole = server_.Answer(request);
+    if (++count_ == 1) return whole.substr(0, whole.size() - 10'000);
+    gate_.Pass();
+    return "";
+  });
+  Node::Pending pending = node_.Begin({"a", name_, ""}, true);
+  ASSERT_TRUE(Eventually([this] {
+    std::set<std::string> files;
+    for (const std::string& layer : NamesIn(node_.folder + "/l")) {
+      for (const std::string& name : NamesIn(node_.folder + "/l/" + layer)) files.insert(name);
+    }
+    return files == std::set<std::string>{"base", "top"};
+  }));
+  EXPECT_THAT(NamesIn(node_.folder + "/layers"), IsEmpty());
+  gate_.Open();
+  const auto image = pending.result.get();
+  ASSERT_THAT(image, Succeeds());
+  EXPECT_EQ(ReadText(image->layers[0] + "/base"), Noise(300'000, 1));
+}
+
+TEST_F(PullTest, KeepsNothingThatWasUnpackedFromWrongBytes) {
+  SKIP_UNLESS_ROOT();
+  const std::string forged = Compress(Tar({{"forged", Noise(280'000, 2)}}), Compression::kGzip);
+  WriteText(node_.folder + "/partial/" + image_.layers[0].substr(7), forged);
+  server_.Intercept([this](const Request& request) {
+    if (request.path.ends_with(image_.layers[0])) gate_.Pass();
+    return std::string();
+  });
+  Node::Pending pending = node_.Begin({"a", name_, ""}, true);
+  ASSERT_TRUE(Eventually([this] {
+    return std::ranges::any_of(NamesIn(node_.folder + "/l"), [this](const std::string& layer) {
+      return std::filesystem::exists(node_.folder + "/l/" + layer + "/forged");
+    });
+  }));
+  gate_.Open();
+  const auto image = pending.result.get();
+  ASSERT_THAT(image, Succeeds());
+  EXPECT_THAT(NamesIn(image->layers[0]), ElementsAre("base"));
+  EXPECT_EQ(NamesIn(node_.folder + "/l").size(), 2U);
+}
+
+TEST_F(PullTest, PrefetchesOnlyForATaskThatRunsAnUnpackedImage) {
+  SKIP_UNLESS_ROOT();
+  const BuiltImage next = ImageWith("", "next");
+  Push(server_, "team/app:v2", next);
+  const std::string next_name = server_.host() + "/team/app:v2";
+  const auto prefetch = [&](const std::string& task) {
+    return Await<Status>(
+        [&](const auto& done) { node_.store->Prefetch({task, next_name, ""}, done); });
+  };
+  ASSERT_THAT(node_.Fetch("a", name_), Succeeds());
+  EXPECT_EQ(prefetch("a"), Status::Ok());
+  EXPECT_EQ(prefetch("unknown"), Status::Ok());
+  EXPECT_EQ(Count(server_, "v2/team/app/manifests/v2"), 0);
+
+  ASSERT_THAT(node_.Unpack("a", name_), Succeeds());
+  EXPECT_EQ(prefetch("a"), Status::Ok());
+  EXPECT_THAT(node_.store->Leases(), ElementsAre("a"));
+  EXPECT_EQ(NamesIn(node_.folder + "/layers").size(), 3U);
+  EXPECT_THAT(node_.Unpack("b", next_name), Succeeds());
+  EXPECT_EQ(Count(server_, next.layers[0]), 1);
 }
 
 TEST_F(PullTest, FetchesAgainWhatTheDiskHasDamaged) {

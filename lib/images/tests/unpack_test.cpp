@@ -241,6 +241,31 @@ TEST_F(UnpackTest, ReadsZstdWithALongWindow) {
   EXPECT_THAT(node_.Unpack("b", image.name), Succeeds());
 }
 
+TEST_F(UnpackTest, ReadsEveryMemberOfGzipAndRefusesDamage) {
+  const std::string tar = Tar({{"a", Noise(600'000, 1)}});
+  BuiltImage image = BuildImage({.name = "app.invalid/app", .layers = {tar}});
+  // Each header has a name, which is so long that reads of the file end inside of it.
+  std::string packed;
+  for (std::size_t at = 0; at < tar.size(); at += 10'007) {
+    std::string member = Compress(tar.substr(at, 10'007), Compression::kGzip);
+    ASSERT_EQ(member[3], 0) << "it has no optional fields";
+    member[3] = 8;
+    packed += member.insert(10, std::string(30'000, 'n') + '\0');
+  }
+  int tasks = 0;
+  const auto unpack = [&](const std::string& blob) {
+    image.blobs[image.layers[0]] = blob;
+    EXPECT_THAT(node_.Load(DockerArchive({image})), Succeeds());
+    return node_.Unpack("t" + std::to_string(++tasks), image.name);
+  };
+  std::string wrong_sum = packed;
+  wrong_sum[packed.size() - 6] ^= 1;
+  EXPECT_THAT(unpack(wrong_sum), FailsWith(Code::kInvalidArgument, "its gzip is damaged"));
+  for (const std::size_t size : {std::size_t{5}, std::size_t{35'000}, packed.size() - 1})
+    EXPECT_THAT(unpack(packed.substr(0, size)), FailsWith(Code::kInvalidArgument, "cut off"));
+  EXPECT_THAT(unpack(packed + std::string(100, '\0')), Succeeds());
+}
+
 TEST_F(UnpackTest, WhiteoutsOfAFolderThatALinkReplacesLeaveItsTargetAlone) {
   ASSERT_NO_FATAL_FAILURE(
       Mount({Tar({{"a/d/x"}, {"b/d/x"}, {"c/d/x"}}), Tar({{"a", "c", kSymbolicLink},

@@ -10,6 +10,7 @@
 
 #include "catalog.h"
 #include "directory.h"
+#include "prefetcher.h"
 #include "registry/reference.h"
 #include "relay.h"
 #include "removal.h"
@@ -38,6 +39,7 @@ class CacheService final : public ComponentLogic {
         directory_(context,
                    [this](const std::string& node, bool first) { OnInventory(node, first); }),
         relay_(context, directory_),
+        prefetcher_(context, directory_),
         handlers_(host.router()) {}
 
   void Begin(const ViewPtr& view) override {
@@ -57,6 +59,8 @@ class CacheService final : public ComponentLogic {
         const std::string& node = static_cast<const pb::Node&>(*event.object).id();
         directory_.Review(node);
         if (event.change == Change::kRemove) pulls_.erase(node);
+      } else if (event.table == Table::kService) {
+        prefetcher_.OnService(event);
       } else if (event.table == Table::kResource) {
         catalog_changed |= static_cast<const pb::Resource&>(*event.object).kind() == kImageKind;
       }
@@ -228,11 +232,16 @@ class CacheService final : public ComponentLogic {
   Result<std::string> Authorize(const CallContext& call, const api::WantedImage& wanted) const {
     const ViewPtr view = context_.Read();
     if (IsManager(call, *view)) return images::FullName(wanted.image());
-    const TaskPtr task = view->GetTask(wanted.task_id());
-    if (!task || task->node_id != call.caller()->node_id) {
-      return Status(Code::kPermissionDenied, "a worker gets only the images of its own tasks");
+    std::string_view id = wanted.task_id();
+    const bool prefetch = id.starts_with(images::kPrefetchPrefix);
+    if (prefetch) id.remove_prefix(images::kPrefetchPrefix.size());
+    if (const TaskPtr task = view->GetTask(id); task && task->node_id == call.caller()->node_id) {
+      if (!prefetch) return images::FullName(task->spec->container().image());
+      const auto service = ServiceToPrefetch(*task, *view);
+      if (service && service->spec().task().container().image() == wanted.image())
+        return images::FullName(wanted.image());
     }
-    return images::FullName(task->spec->container().image());
+    return Status(Code::kPermissionDenied, "a worker gets only the images of its own tasks");
   }
 
   // What the name means, by the word of a manager or by its own digest. Null if that is unknown.
@@ -492,6 +501,7 @@ class CacheService final : public ComponentLogic {
   Catalog catalog_;
   Directory directory_;
   Relay relay_;
+  Prefetcher prefetcher_;
   std::map<std::string, std::map<std::string, OrderedPull>> pulls_;  // by manager and name
   std::set<std::string> unchecked_;  // nodes whose images managers may still have to pull
   std::optional<SteadyTime> last_resolved_;
@@ -505,7 +515,7 @@ class CacheService final : public ComponentLogic {
 
 Result<std::unique_ptr<Instance>> CreateCacheService(InstanceContext& host) {
   return MakeComponent(
-      host, {"image-cache", {Table::kResource, Table::kNode}},
+      host, {"image-cache", {Table::kResource, Table::kNode, Table::kService}},
       [&host](ComponentContext& context) { return std::make_unique<CacheService>(context, host); });
 }
 

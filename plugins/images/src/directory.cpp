@@ -9,6 +9,7 @@ namespace {
 // Of orders that a node has not taken, and of those that it has not answered.
 constexpr std::size_t kMaxOpenOrders = 4096;
 constexpr Duration kRemovalTimeout = std::chrono::seconds(25);
+constexpr Duration kPrefetchTimeout = std::chrono::minutes(10);
 
 }  // namespace
 
@@ -120,7 +121,8 @@ void Directory::Send(const std::string& node, api::ImageOrder order, ReplyDone d
   if (done) {
     order.set_id(++last_id_);
     session.waiting.emplace(order.id(),
-                            Waiting{std::move(done), context_.SteadyNow(), order.has_read()});
+                            Waiting{std::move(done), context_.SteadyNow(), order.has_read(),
+                                    order.has_prefetch() ? kPrefetchTimeout : kRemovalTimeout});
   }
   ++session.unsent;
   session.stream->Send(Payload::Of(std::move(order)),
@@ -150,7 +152,7 @@ void Directory::Expire(const std::string& node) {
   if (stalled) return Close(node, silent);
   std::vector<ReplyDone> late;
   for (auto it = session.waiting.begin(); it != session.waiting.end();) {
-    const bool expired = !it->second.is_read && now - it->second.sent >= kRemovalTimeout;
+    const bool expired = !it->second.is_read && now - it->second.sent >= it->second.timeout;
     if (expired) late.push_back(std::move(it->second.done));
     it = expired ? session.waiting.erase(it) : std::next(it);
   }

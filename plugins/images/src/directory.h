@@ -60,6 +60,7 @@ class Directory {
     ReplyDone done;
     SteadyTime sent;
     bool is_read;
+    Duration timeout;  // unless it is a read
   };
   struct Session {
     ServerStreamPtr stream;

@@ -51,6 +51,16 @@ void NodeSession::Fail(const Status& why) {
   timer_ = context_.loop->After(random_->Between(delay / 2, delay), [this] { Restart(); });
 }
 
+void NodeSession::Verify() {
+  if (!stream_) return;
+  uplink_.Call<api::CheckLeasesResponse>(kCheckLeasesMethod, api::CheckLeasesRequest(),
+                                         std::chrono::seconds(1),
+                                         [this, generation = generation_](const auto& answer) {
+                                           if (!answer.ok() && generation == generation_)
+                                             Fail(answer.status());
+                                         });
+}
+
 void NodeSession::OnImagesChanged() {
   if (!stream_) return;
   report_again_ = std::exchange(reporting_, true);
@@ -97,6 +107,17 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
       return copies_.Keep(order->keep());
     case api::ImageOrder::kPull:
       return copies_.Pull(order->pull());
+    case api::ImageOrder::kPrefetch: {
+      const api::ImageOrder::Prefetch& next = order->prefetch();
+      return store_.Prefetch(
+          {next.task_id(), next.image(), next.registry_auth()},
+          [done = std::move(done)](const Status& status) mutable {
+            if (status.ok()) return done(Reply());
+            const bool refused =
+                status.code() == Code::kUnauthenticated || status.code() == Code::kPermissionDenied;
+            done(Status(refused ? Code::kNotFound : status.code(), status.message()));
+          });
+    }
     case api::ImageOrder::kRemove:
       return RemoveFrom(0, order, {}, std::move(done));
     case api::ImageOrder::kPrune:

@@ -27,6 +27,8 @@ class NodeSession {
   // Ends the session, and opens another if the node is in a cluster.
   void Restart();
   void OnImagesChanged();
+  // Turns to another manager unless the leader answers within a second.
+  void Verify();
 
  private:
   using Reply = api::ImageReport::Reply;

@@ -43,6 +43,9 @@ class FakeStore final : public images::Store {
                                             Done) noexcept override {
     return nullptr;
   }
+  void Prefetch(images::ImageRequest request, Function<void(Status)> done) noexcept override {
+    prefetches.emplace_back(std::move(request), std::move(done));
+  }
   void Tag(images::ImageInfo, std::string,
            Function<void(Result<images::ImageInfo>)>) noexcept override {}
   void Release(std::string_view task) noexcept override { leases.erase(std::string(task)); }
@@ -92,6 +95,7 @@ class FakeStore final : public images::Store {
   std::vector<images::ImageInfo> all;
   std::map<std::string, std::string> blobs;
   std::set<std::string> leases;
+  std::vector<std::pair<images::ImageRequest, Function<void(Status)>>> prefetches;
   std::vector<images::ImageRequest> requests;
   Status failure;  // of every pull
   int prunes = 0;

@@ -14,6 +14,7 @@
 #include "fake_store.h"
 #include "lease_collector.h"
 #include "node_session.h"
+#include "prefetcher.h"
 #include "relay.h"
 #include "rpc/loopback.h"
 #include "rpc/router.h"
@@ -88,6 +89,38 @@ class SharingTest : public testing::Test {
       container->mutable_pull_options()->set_registry_auth("login");
     });
     world_.AddTask(id, id, [&](Task& task) { task.node_id = node; });
+  }
+  // The service "web" gets a running task on each of so many new workers. It has its node's id.
+  void RunOnWorkers(std::size_t count) {
+    world_.AddService("web", count);
+    for (std::size_t i = 1; i <= count; ++i) {
+      const std::string id = "w" + std::to_string(i);
+      AddNode(id);
+      world_.AddTask(id, "web", [&](Task& task) {
+        task.node_id = id;
+        task.desired_state = task.status.state = pb::RUNNING;
+      });
+    }
+  }
+  void UpdateWeb(const std::string& image, const std::string& constraint = "node.id!=none",
+                 std::uint64_t parallelism = 1) {
+    world_.UpdateService("web", [&](pb::ServiceSpec& spec) {
+      spec.mutable_task()->mutable_container()->set_image(image);
+      spec.mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth("login");
+      spec.mutable_task()->mutable_placement()->add_constraints(constraint);
+      spec.mutable_update()->set_parallelism(parallelism);
+    });
+    Settle();
+  }
+  // Ends those that are under way, and returns their number.
+  std::size_t EndPrefetches(const Status& outcome) {
+    std::size_t count = 0;
+    for (auto& [id, node] : nodes_) {
+      count += node->store.prefetches.size();
+      for (auto& [request, done] : std::exchange(node->store.prefetches, {})) done(outcome);
+    }
+    Settle();
+    return count;
   }
   void Settle() { world_.sim().RunFor(100ms); }
 
@@ -181,6 +214,40 @@ TEST_F(SharingTest, AWorkerGetsOnlyTheImagesOfItsOwnTasks) {
   EXPECT_EQ(
       Call<api::ListImagesResponse>(worker, kListMethod, api::ListImagesRequest()).status().code(),
       Code::kPermissionDenied);
+}
+
+TEST_F(SharingTest, InARollingUpdateNodesThatMayRunTheNextImageGetItAhead) {
+  Lead();
+  ASSERT_TRUE(Load(AddNode("m1"), "next", "content").ok());
+  RunOnWorkers(3);
+  UpdateWeb("next", "node.id!=w3");
+  const auto& prefetches = nodes_["w1"]->store.prefetches;
+  ASSERT_EQ(prefetches.size(), 1U);
+  EXPECT_EQ(prefetches[0].first.task_id, "w1");
+  EXPECT_EQ(prefetches[0].first.image, "next");
+  EXPECT_EQ(prefetches[0].first.registry_auth, "login");
+  EXPECT_EQ(Resolve(*nodes_["w1"], "next-w1", "next").value().digest, DigestOf("content"));
+  EXPECT_EQ(Resolve(*nodes_["w1"], "next-w1", "other").status().code(), Code::kPermissionDenied);
+  EXPECT_EQ(Resolve(*nodes_["w3"], "next-w1", "next").status().code(), Code::kPermissionDenied);
+  EXPECT_EQ(Resolve(*nodes_["w3"], "next-w3", "next").status().code(), Code::kPermissionDenied);
+  EXPECT_EQ(EndPrefetches({}), 2U);
+
+  UpdateWeb("next");
+  EXPECT_EQ(EndPrefetches({}), 0U) << "the image is the same";
+  UpdateWeb("later", "node.id!=none", 3);
+  EXPECT_EQ(EndPrefetches({}), 0U) << "no task waits for its turn";
+}
+
+TEST_F(SharingTest, FewNodesPrefetchAtOnceAndNoMoreAfterARefusedLogin) {
+  Lead();
+  RunOnWorkers(Prefetcher::kMostAtOnce + 2);
+  UpdateWeb("next");
+  world_.sim().RunFor(1min);
+  EXPECT_EQ(EndPrefetches({Code::kResourceExhausted, "no space"}), Prefetcher::kMostAtOnce);
+  EXPECT_EQ(EndPrefetches({}), 2U);
+  UpdateWeb("private");
+  EXPECT_EQ(EndPrefetches({Code::kUnauthenticated, "who?"}), Prefetcher::kMostAtOnce);
+  EXPECT_EQ(EndPrefetches({}), 0U);
 }
 
 TEST_F(SharingTest, OnlyManagersSayWhatATagMeans) {

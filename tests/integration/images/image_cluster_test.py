@@ -206,6 +206,16 @@ class ImageClusterTest(unittest.TestCase):
         self.first.ctl("image", "load", "-", data=old.saved("marker:1"))
         until(lambda: "app:1" not in second.holders(), "the removal from the manager that was away")
 
+    def test_nodes_get_the_next_image_before_the_update_reaches_them(self):
+        self.add("w1"), self.add("w2")
+        for version in "12":
+            self.first.ctl("image", "load", "-", data=Image(version).saved(f"app:{version}"))
+        self.first.ctl("service", "create", "--name", "web", "--image", "app:1", "--mode", "global",
+                       "--constraint", "node.role==worker", "--update-delay", "1h", "--wait")
+        self.first.ctl("service", "update", "web", "--image", "app:2")
+        until(lambda: self.first.holders()["app:2"] == "m1,w1,w2", "the image on both workers")
+        self.assertLessEqual(self.first.ctl("service", "ps", "web").count("app:2"), 1)
+
     def test_pulled_images_run_without_their_registry_and_their_node(self):
         registry, name = self.serve(Image("pulled-version"))
         puller, other = self.add("w1"), self.add("w2")

@@ -64,6 +64,9 @@ struct PeerImage {
   WallTime named_at;
 };
 
+// Before the id of a task: the request is of Store::Prefetch.
+inline constexpr std::string_view kPrefetchPrefix = "next-";
+
 // The other nodes of the cluster. The store checks every byte that it gets from them.
 // Threading: [any]. No call blocks. `done` is called once, on any thread, or is destroyed.
 class Peers {
@@ -143,6 +146,9 @@ class Store : public Images {
   virtual std::shared_ptr<void> AcquireFromRegistry(
       ImageRequest request, Function<void(std::string)> progress,
       Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // Gets and unpacks the image that the successor of a task will need, and leaves no lease. It does
+  // nothing unless the task runs an image that this store has unpacked.
+  virtual void Prefetch(ImageRequest request, Function<void(Status)> done) noexcept = 0;
   // The ids of the tasks that hold a lease. Release those that are gone.
   virtual std::vector<std::string> Leases() const noexcept = 0;
 

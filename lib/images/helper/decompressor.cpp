@@ -1,0 +1,202 @@
+#include "decompressor.h"
+
+#include <archive.h>
+#include <isa-l/igzip_lib.h>
+#include <unistd.h>
+#include <zstd.h>
+
+#include <cstdint>
+#include <cstring>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "progress.h"
+#include "system.h"
+
+namespace swarm::images::helper {
+namespace {
+
+constexpr std::size_t kMagicBytes = 4;
+constexpr std::string_view kGzipMagic = "\x1f\x8b\x08";
+// 512 MiB, as in Docker. libarchive cannot be told to go beyond 128 MiB.
+constexpr int kLargestZstdWindowLog = 29;
+
+// Such a stream may also begin with a frame that is skipped.
+bool IsZstd(std::string_view bytes) {
+  return bytes.starts_with("\x28\xb5\x2f\xfd") ||
+         (bytes.size() >= kMagicBytes && (bytes[0] & 0xf0) == 0x50 &&
+          bytes.substr(1).starts_with("\x2a\x4d\x18"));
+}
+
+class CompressedFile {
+ public:
+  CompressedFile(int file, bool grows) : file_(file), grows_(grows) {}
+
+  // The bytes that are not consumed yet. They are fewer than `least` only at the end.
+  std::string_view Peek(std::size_t least = 1) {
+    while (end_ - begin_ < least) {
+      std::memmove(buffer_.data(), buffer_.data() + begin_, end_ - begin_);
+      end_ -= std::exchange(begin_, 0);
+      const auto size = static_cast<int>(read(file_, &buffer_[end_], buffer_.size() - end_));
+      end_ += static_cast<std::size_t>(Check(size, "read", "the archive"));
+      if (size > 0) continue;
+      if (!grows_) break;
+      grows_ = AwaitDownload();
+    }
+    return {buffer_.data() + begin_, end_ - begin_};
+  }
+  void Consume(std::size_t bytes) { begin_ += bytes; }
+
+ private:
+  int file_;
+  bool grows_;
+  std::vector<char> buffer_ = std::vector<char>(256 << 10);
+  std::size_t begin_ = 0;
+  std::size_t end_ = 0;
+};
+
+// ISA-L is about three times as fast as zlib, and unlike libdeflate it needs no whole file.
+class Gzip final : public Decompressor {
+ public:
+  explicit Gzip(CompressedFile file) : file_(std::move(file)) {}
+
+  std::size_t Read(std::span<char> out) override {
+    std::size_t filled = 0;
+    while (filled < out.size() && (in_member_ || BeginMember())) {
+      state_.next_out = reinterpret_cast<std::uint8_t*>(&out[filled]);
+      state_.avail_out = static_cast<std::uint32_t>(out.size() - filled);
+      const bool ended = file_.Peek().empty();
+      if (Step([this] { return isal_inflate(&state_); }) != ISAL_DECOMP_OK) Damaged();
+      const std::size_t before = std::exchange(filled, out.size() - state_.avail_out);
+      in_member_ = state_.block_state != ISAL_BLOCK_FINISH;
+      if (in_member_ && ended && filled == before) CutOff();
+    }
+    return filled;
+  }
+
+ private:
+  [[noreturn]] static void Damaged() { Fail(kHelperBadArchive, "its gzip is damaged"); }
+  [[noreturn]] static void CutOff() { Fail(kHelperBadArchive, "its gzip is cut off"); }
+
+  template <class Call>
+  int Step(Call call) {
+    const std::string_view bytes = file_.Peek();
+    // ISA-L only reads them.
+    state_.next_in = reinterpret_cast<std::uint8_t*>(const_cast<char*>(bytes.data()));
+    state_.avail_in = static_cast<std::uint32_t>(bytes.size());
+    const int result = call();
+    file_.Consume(bytes.size() - state_.avail_in);
+    return result;
+  }
+
+  // A file may have many members. Whatever else follows them is ignored, as gzip does.
+  bool BeginMember() {
+    if (!file_.Peek(kGzipMagic.size()).starts_with(kGzipMagic)) return false;
+    isal_inflate_init(&state_);
+    // isal_inflate could read it too, but forgets its flags if it comes in several parts.
+    isal_gzip_header header{};
+    int result = ISAL_END_INPUT;
+    while (result == ISAL_END_INPUT) {
+      if (file_.Peek().empty()) CutOff();
+      result = Step([&] { return isal_read_gzip_header(&state_, &header); });
+    }
+    if (result != ISAL_DECOMP_OK) Damaged();
+    state_.crc_flag = ISAL_GZIP_NO_HDR_VER;
+    return true;
+  }
+
+  CompressedFile file_;
+  inflate_state state_{};
+  bool in_member_ = false;
+};
+
+class Zstd final : public Decompressor {
+ public:
+  explicit Zstd(CompressedFile file) : file_(std::move(file)) {
+    if (!context_) Fail(kHelperCannotWork, "no memory is left");
+    ZSTD_DCtx_setParameter(context_.get(), ZSTD_d_windowLogMax, kLargestZstdWindowLog);
+  }
+
+  std::size_t Read(std::span<char> out) override {
+    ZSTD_outBuffer to{out.data(), out.size(), 0};
+    while (to.pos < to.size) {
+      const std::string_view bytes = file_.Peek();
+      if (bytes.empty() && !in_frame_) break;
+      ZSTD_inBuffer from{bytes.data(), bytes.size(), 0};
+      const std::size_t before = to.pos;
+      const std::size_t result = ZSTD_decompressStream(context_.get(), &to, &from);
+      if (ZSTD_isError(result) != 0) {
+        Fail(kHelperBadArchive,
+             std::string("its zstd cannot be read: ") + ZSTD_getErrorName(result));
+      }
+      file_.Consume(from.pos);
+      in_frame_ = result != 0;
+      if (in_frame_ && bytes.empty() && to.pos == before)
+        Fail(kHelperBadArchive, "its zstd is cut off");
+    }
+    return to.pos;
+  }
+
+ private:
+  CompressedFile file_;
+  const std::unique_ptr<ZSTD_DCtx, decltype(&ZSTD_freeDCtx)> context_{ZSTD_createDCtx(),
+                                                                      ZSTD_freeDCtx};
+  bool in_frame_ = false;
+};
+
+// bzip2, xz, or no compression.
+class OtherFormat final : public Decompressor {
+ public:
+  explicit OtherFormat(CompressedFile file) : file_(std::move(file)) {
+    // Any other result means that libarchive would run a program for the job.
+    for (const auto support : {archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
+      if (support(archive_.get()) != ARCHIVE_OK)
+        Fail(kHelperCannotWork, "libarchive was built without bzip2 or xz");
+    }
+    archive_read_support_format_raw(archive_.get());
+    archive_read_support_format_empty(archive_.get());
+    const auto feed = [](archive*, void* from, const void** buffer) {
+      const std::string_view bytes = static_cast<CompressedFile*>(from)->Peek();
+      static_cast<CompressedFile*>(from)->Consume(bytes.size());
+      *buffer = bytes.data();
+      return static_cast<la_ssize_t>(bytes.size());
+    };
+    if (archive_read_open(archive_.get(), &file_, nullptr, feed, nullptr) != ARCHIVE_OK)
+      FailToRead(archive_.get());
+    archive_entry* entry = nullptr;
+    const int result = archive_read_next_header(archive_.get(), &entry);
+    empty_ = result == ARCHIVE_EOF;
+    if (!empty_ && result != ARCHIVE_OK) FailToRead(archive_.get());
+  }
+
+  std::size_t Read(std::span<char> out) override {
+    const la_ssize_t size = empty_ ? 0 : archive_read_data(archive_.get(), out.data(), out.size());
+    if (size < 0) FailToRead(archive_.get());
+    return static_cast<std::size_t>(size);
+  }
+
+ private:
+  CompressedFile file_;
+  const std::unique_ptr<archive, decltype(&archive_read_free)> archive_{archive_read_new(),
+                                                                        archive_read_free};
+  bool empty_ = false;
+};
+
+}  // namespace
+
+bool HasZstd(int file) {
+  std::string magic(kMagicBytes, '\0');
+  return pread(file, magic.data(), magic.size(), 0) == std::ssize(magic) && IsZstd(magic);
+}
+
+std::unique_ptr<Decompressor> Decompressor::Open(int file, bool grows) {
+  CompressedFile compressed(file, grows);
+  const std::string_view first = compressed.Peek(kMagicBytes);
+  if (first.starts_with(kGzipMagic)) return std::make_unique<Gzip>(std::move(compressed));
+  if (IsZstd(first)) return std::make_unique<Zstd>(std::move(compressed));
+  return std::make_unique<OtherFormat>(std::move(compressed));
+}
+
+}  // namespace swarm::images::helper
