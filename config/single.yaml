@@ -60,8 +60,9 @@ listen:
     mode: "0660"
     # Group that owns the socket. Empty: the group swarmd runs as.
     group: ""
-    # Also accept HTTP/2 without TLS on the socket.
-    plaintext: false
+    # Also accept HTTP/2 without TLS on the socket, with which swarmctl is quicker. Before version
+    # 3, the default is false.
+    plaintext: true
 
 # How the node joins a cluster. This counts at its first start only.
 join:

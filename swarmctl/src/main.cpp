@@ -15,6 +15,7 @@
 #include <utility>
 #include <vector>
 
+#include "access/local_socket.h"
 #include "cli/programs.h"
 #include "contexts/contexts.h"
 #include "output/terminal_screen.h"
@@ -135,8 +136,10 @@ int main(int argc, char** argv) {
   environment.registry_timeout = std::chrono::seconds(10);
   // Threads and all: made by commands that call somebody only.
   environment.connect = [&network](const std::string& socket) {
+    swarm::DialOptions options;
+    options.plaintext = swarm::ctl::AcceptsPlaintext(socket);
     if (!network) network = swarm::rpc::MakeNetwork({});
-    return network->Dial("unix://" + socket, {});
+    return network->Dial("unix://" + socket, std::move(options));
   };
   environment.connect_remote = [&network](const std::string& address,
                                           swarm::Credentials credentials) {

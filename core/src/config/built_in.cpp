@@ -12,7 +12,7 @@
 namespace swarm::config {
 namespace {
 
-// The sections in which version 2 differs. Version 3 changes only the cluster that a node founds.
+// The sections in which version 2 differs. Version 3 has the same plugins.
 constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}

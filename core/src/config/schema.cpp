@@ -71,7 +71,9 @@ constexpr std::array<SettingDescriptor, 4> kControl = {{
          "Path of the socket. A socket that an earlier run left behind is replaced."),
     Text("mode", "\"0660\"", "Permission bits of the socket, in octal."),
     Text("group", "\"\"", "Group that owns the socket. Empty: the group swarmd runs as."),
-    {"plaintext", SettingType::kBool, "false", "Also accept HTTP/2 without TLS on the socket."},
+    {"plaintext", SettingType::kBool, "true",
+     "Also accept HTTP/2 without TLS on the socket, with which swarmctl is quicker. Before version "
+     "3, the default is false."},
 }};
 
 constexpr std::array<SettingDescriptor, 3> kJoin = {{
@@ -285,6 +287,9 @@ void FillCore(const Node& root, NodeConfig& config, Errors& errors) {
   config.listen.control = {control.GetString("socket"),
                            CheckMode(root, control.GetString("mode"), errors),
                            control.GetString("group"), control.GetBool("plaintext")};
+  if (config.version < 3 && At(root, "listen.control.plaintext") == nullptr) {
+    config.listen.control.plaintext = false;
+  }
   const Settings& join = values.at("join");
   config.join = {join.GetString("address"), join.GetString("token"), join.GetString("token_file")};
   CheckAddress(root, "join.address", config.join.address, errors);

@@ -58,7 +58,9 @@ class TlsNetwork final : public Network {
     forwarding.plaintext = options.plaintext;
     forwarding.server_name = options.server_name;
     forwarding.logger = logger_;
-    SWARM_ASSIGN_OR_RETURN(forwarding.context, ContextSource(options));
+    if (!options.plaintext) {
+      SWARM_ASSIGN_OR_RETURN(forwarding.context, ContextSource(options));
+    }
     GrpcChannelOptions channel;
     channel.authority = forwarding.target.is_unix() ? "localhost" : forwarding.target.Printed();
     channel.address = forwarding.target.Printed();

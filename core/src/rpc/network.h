@@ -3,6 +3,7 @@
 
 #include <functional>
 #include <memory>
+#include <string_view>
 
 #include "rpc/server.h"
 #include "swarm/export.h"
@@ -10,6 +11,9 @@
 #include "swarm/network.h"
 
 namespace swarm::rpc {
+
+// What a socket that accepts plaintext answers to a peer that ends its half without a word.
+inline constexpr std::string_view kPlaintextOffer = "h2c\n";
 
 struct NetworkOptions {
   std::shared_ptr<tls::IoThread> io;  // null: one of its own

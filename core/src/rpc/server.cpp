@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "http2/server.h"
+#include "rpc/network.h"
 #include "swarm/check.h"
 #include "tls/gate.h"
 
@@ -86,6 +87,7 @@ Result<std::string> RpcServer::Start() {
   auto address = tls::BoundAddress(listener.get());
   tls::GateOptions gate_options;
   gate_options.plaintext = options.plaintext;
+  gate_options.plaintext_offer = kPlaintextOffer;
   gate_options.handshake_timeout = options.handshake_timeout;
   gate_options.greeting_timeout =
       std::min(gate_options.greeting_timeout, options.handshake_timeout);

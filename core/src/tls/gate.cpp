@@ -150,6 +150,10 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
     Unfinished::One one = unfinished_.Take(id);
     if (!one.greeting) return;  // given up
     Fd fd = one.greeting->TakeSocket();
+    if (options_.plaintext && kind.status().code() == Code::kCancelled) {
+      const std::string& offer = options_.plaintext_offer;
+      (void)send(fd.get(), offer.data(), offer.size(), MSG_NOSIGNAL | MSG_DONTWAIT);
+    }
     if (const Status status = Admit(kind); !status.ok()) return Refuse(one.address, status);
     if (*kind == Greeting::Kind::kPlaintext) {
       return ShakeHands(std::make_shared<ServedConnection>(io_, std::move(fd)), one.address);

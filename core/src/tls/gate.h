@@ -30,6 +30,8 @@ struct StrangerLimits {
 struct GateOptions {
   // Also admits HTTP/2 in plaintext. For unix sockets only.
   bool plaintext = false;
+  // With that, the answer to a peer that ends its half of the connection without a word.
+  std::string plaintext_offer;
   Duration handshake_timeout = std::chrono::seconds(10);
   // Connections that have not shown who they are yet; for another one the oldest of the host that
   // has the most of them goes.

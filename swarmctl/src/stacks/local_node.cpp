@@ -1,11 +1,11 @@
 #include "stacks/local_node.h"
 
 #include <sys/socket.h>
-#include <sys/un.h>
 
 #include <filesystem>
 #include <fstream>
 
+#include "access/local_socket.h"
 #include "access/remote.h"
 #include "base/fd.h"
 #include "stacks/cluster_state.h"
@@ -16,16 +16,10 @@ namespace {
 
 // Returns 0 if that process is not known in this namespace.
 pid_t ListeningProcess(const std::string& path) {
-  sockaddr_un address{};
-  address.sun_family = AF_UNIX;
-  if (path.size() >= sizeof address.sun_path) return 0;
-  path.copy(address.sun_path, path.size());
-  const base::Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
+  const base::Fd fd = ConnectToSocket(path);
   ucred peer{};
   socklen_t size = sizeof peer;
-  const bool known =
-      fd && connect(fd.get(), reinterpret_cast<const sockaddr*>(&address), sizeof address) == 0 &&
-      getsockopt(fd.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
+  const bool known = fd && getsockopt(fd.get(), SOL_SOCKET, SO_PEERCRED, &peer, &size) == 0;
   return known ? peer.pid : 0;
 }
 

@@ -79,6 +79,17 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }
 
+TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextFromVersion3On) {
+  const std::string plugins =
+      "plugins: {executor: [{use: process, default: true}], network: {use: none}, components: "
+      "[]}\n";
+  EXPECT_FALSE(Good("").listen.control.plaintext);
+  EXPECT_FALSE(Good(plugins + "version: 2").listen.control.plaintext);
+  EXPECT_TRUE(Good(plugins + "version: 3").listen.control.plaintext);
+  EXPECT_FALSE(
+      Good(plugins + "version: 3\nlisten: {control: {plaintext: false}}").listen.control.plaintext);
+}
+
 TEST_F(ConfigTest, EveryKeyOfTheFileArrives) {
   const NodeConfig config = Good(R"(
 node: {hostname: m1, state_dir: /s, on_stop: leave, force_new_cluster: true, auto_lock: true,

@@ -280,6 +280,11 @@ TEST_F(ConnectionsTest, PlaintextIsServedOnTheSocketOnlyWhenConfigured) {
   plaintext.plaintext = true;
   EXPECT_EQ(Call(*Dial(address, plaintext)).value().Bytes(), "self");
   EXPECT_EQ(Call(*Dial(address)).value().Bytes(), "self") << "TLS works beside it";
+  const RawPeer asking(SocketPath());
+  shutdown(asking.fd(), SHUT_WR);
+  std::string offer(kPlaintextOffer.size(), ' ');
+  EXPECT_EQ(recv(asking.fd(), offer.data(), offer.size(), MSG_WAITALL), std::ssize(offer));
+  EXPECT_EQ(offer, kPlaintextOffer);
   EXPECT_EQ(network_->Dial("127.0.0.1:1", plaintext).status().code(), Code::kInvalidArgument);
 }
 
