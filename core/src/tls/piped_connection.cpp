@@ -57,6 +57,10 @@ void PipedConnection::PumpIn() {
     if (sent < 0 && errno != EAGAIN) return Close(Status::Ok());  // the process is done with it
     const auto taken = static_cast<std::size_t>(std::max<ssize_t>(sent, 0));
     if (taken < read.bytes) in_tail_.assign(space.data() + taken, read.bytes - taken);
+    // Most of the time that was all: asking the socket again only costs.
+    if (in_tail_.empty() && read.bytes < space.size() && !HasUnread() && !closed()) {
+      return Wait(net(), Step::kReadable, &PipedConnection::PumpIn);
+    }
   }
   Again(&PipedConnection::PumpIn);
 }
@@ -103,6 +107,7 @@ void PipedConnection::PumpOut() {
       }
       done += written.bytes;
     }
+    if (size < space.size()) return Wait(app_, Step::kReadable, &PipedConnection::PumpOut);
   }
   Again(&PipedConnection::PumpOut);
 }

@@ -38,6 +38,11 @@ bool Satisfies(const pb::Node& node, const pb::Placement& placement) {
 }
 
 bool FitsTask(const pb::TaskSpec& wanted, const Task& task, const pb::Node* node) {
+  // Most updates change one of these, and a comparison of whole messages copies both.
+  if (wanted.force_update() != task.spec->force_update() ||
+      wanted.container().image() != task.spec->container().image()) {
+    return false;
+  }
   if (MessageDifferencer::Equals(wanted, *task.spec)) return true;
   const bool placed = MessageDifferencer::Equals(wanted.placement(), task.spec->placement()) ||
                       (node && Satisfies(*node, wanted.placement()));

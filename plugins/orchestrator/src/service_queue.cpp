@@ -14,7 +14,9 @@ namespace {
 constexpr std::size_t kMostUnderWay = 1000;
 // A task that takes longer waits for something that does not say so, such as a plugin.
 constexpr Duration kLongestStart = std::chrono::seconds(2);
+// Commits wait behind a turn of the loop, so it ends with the first of these.
 constexpr std::uint64_t kWorkOfTurn = 2000;
+constexpr Duration kTimeOfTurn = std::chrono::milliseconds(5);
 
 // Neither has it a node, nor does it say what it waits for.
 bool IsStarting(const Task& task) {
@@ -105,7 +107,9 @@ void ServiceQueue::Arm() {
 }
 
 void ServiceQueue::Run() {
-  for (work_ = 0; work_ < kWorkOfTurn;) {
+  const SteadyTime end = context_.SteadyNow() + kTimeOfTurn;
+  bool spent = false;
+  for (work_ = 0; !spent; spent = work_ >= kWorkOfTurn || context_.SteadyNow() > end) {
     const auto turn = ready_.Pop([this](std::uint64_t size) {
       const Lane lane = LaneOf(size);
       return under_way_[lane] < kMostUnderWay && (lane == kSmall || !large_paused_);
@@ -120,7 +124,7 @@ void ServiceQueue::Run() {
     ready_.Charge(*turn, work_ - before);
   }
   armed_ = false;
-  if (work_ >= kWorkOfTurn) return Arm();
+  if (spent) return Arm();
   if (ready_.empty() || look_again_) return;
   look_again_ = context_.loop().After(kLongestStart / 8, [this] {
     const auto ended = std::exchange(look_again_, nullptr);

@@ -1,6 +1,7 @@
 #include "pipeline.h"
 
 #include <algorithm>
+#include <chrono>
 #include <string>
 #include <utility>
 
@@ -15,6 +16,9 @@ constexpr std::size_t kBatchChanges = 200;
 constexpr std::size_t kBatchBytes = kMaxEntryBytes / 4 * 3;
 // Steps that change nothing must not hold the loop for ever either.
 constexpr std::size_t kBatchSteps = 2000;
+// Every update waits for the part that is being made, and on a slow machine 200 changes take long.
+constexpr Duration kBatchTime = std::chrono::milliseconds(5);
+constexpr std::size_t kStepsBetweenClocks = 50;
 
 }  // namespace
 
@@ -149,9 +153,14 @@ bool Pipeline::RunBatchPart(const JobPtr& job, Run& run) {
   std::string changes;
   bool more = true;
   std::vector<Event> overflow;  // of a step that did not fit into this part
+  const SteadyTime end = clock_.SteadyNow() + kBatchTime;
   for (std::size_t steps = 0; more && steps < kBatchSteps && tx.events().size() < kBatchChanges &&
                               changes.size() < kBatchBytes;
        ++steps) {
+    // Nodes that fail together must be down together, or they would get each other's tasks.
+    const bool among_nodes = !tx.events().empty() && tx.events().back().table == Table::kNode;
+    if (steps > 0 && steps % kStepsBetweenClocks == 0 && !among_nodes && clock_.SteadyNow() > end)
+      break;
     const std::size_t events_before = tx.events().size();
     const std::size_t bytes_before = changes.size();
     Result<bool> step = job->step(tx);

@@ -123,8 +123,11 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
   if (!node || node->status().state() == pb::NodeStatus::DOWN) return;
   std::vector<TaskReport> tasks;
   tasks.reserve(static_cast<std::size_t>(report.tasks_size()));
+  const NodeReport* last = FindIn(nodes_, node_id);
   for (const api::UsageReport::Task& reported : report.tasks()) {
-    TaskPtr task = view.GetTask(reported.id());
+    // A task that ends is dropped from the last report, and the store is far slower to search.
+    const TaskReport* known = last != nullptr ? last->Find(reported.id()) : nullptr;
+    TaskPtr task = known != nullptr ? known->task : view.GetTask(reported.id());
     if (!task || task->node_id != node_id || task->status.state != pb::RUNNING) continue;
     const Figures figures = Plausible(reported.usage());
     if (!figures.known() || task->service_id.empty()) continue;
