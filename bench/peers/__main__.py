@@ -10,6 +10,7 @@ from dataclasses import asdict
 from pathlib import Path
 
 from hosts import IMAGE, ROOT
+from large_image import make_large_image
 from options import parse, trials
 from plot import plot
 from results import Cell, Results, number
@@ -33,6 +34,8 @@ def check_programs(row: str, contender: str, build: Path) -> None:
 
 def measure(options: argparse.Namespace, results: Results) -> None:
     image = subprocess.run([ROOT / "tools/busybox-image", IMAGE], check=True, stdout=subprocess.PIPE).stdout
+    if "image" in options.rows:
+        make_large_image(image)
     for row, contender in trials(options):
         cell = results.cells.get(row, {}).get(contender, Cell())
         if cell.failure:

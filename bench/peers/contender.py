@@ -23,6 +23,14 @@ class ContainerRunner(Protocol):
         """Returns when all of them run."""
 
 
+class Unpacker(Protocol):
+    def start_with_registry(self) -> None:
+        """Starts a node that lacks the large image, and a registry that has it."""
+
+    def run_large_image(self) -> None:
+        """Returns when a container of it runs."""
+
+
 class Orchestrator(ContainerRunner, Protocol):
     def start_node(self) -> Server:
         """Starts a cluster of one node, which manages it and takes tasks."""

@@ -4,7 +4,7 @@ from contender import Server
 from hosts import ROOT, Host, run, wait_until
 
 
-def start_engine(host: Host, *settings: str) -> Server:
+def start_engine(host: Host, *settings: str, pulls: bool = False) -> Server:
     """`settings` are variables for tests/support/own-root. The engine may not answer yet."""
     folder = host.folder / "engine"
     folder.mkdir()
@@ -13,8 +13,9 @@ def start_engine(host: Host, *settings: str) -> Server:
     api = str(folder / "docker.sock")
     # With the variable, its swarm takes the engine's image and asks no registry.
     return Server(api, host.start(
-        "engine", "env", "DOCKER_SERVICE_PREFER_OFFLINE_IMAGE=1", "nsenter", f"--mount={folder}/own/mnt",
-        "dockerd", "--data-root", folder / "data", "--exec-root", folder / "exec",
+        "engine", "env", f"DOCKER_SERVICE_PREFER_OFFLINE_IMAGE={int(not pulls)}",
+        "nsenter", f"--mount={folder}/own/mnt", "dockerd",
+        "--data-root", folder / "data", "--exec-root", folder / "exec",
         "--pidfile", folder / "pid", "--host", "unix://" + api, "--cgroup-parent", "/" + host.cgroup))
 
 

@@ -1,15 +1,18 @@
 """What is measured. Each function starts its contender, and returns the figures of one round by name."""
 import itertools
 import json
+import random
 import signal
 import statistics
 import time
 
 from client import CallFailed, Connections, encode
-from contender import ContainerRunner, Orchestrator
-from hosts import megabytes, wait_for_quiet
+from contender import ContainerRunner, Orchestrator, Unpacker
+from hosts import megabytes, run, wait_for_quiet
+from swarms import Swarm
 
 IDLE_SECONDS = 3
+HEARTBEAT_SECONDS = 5
 WRITE_INTERVAL = 0.01
 
 
@@ -21,6 +24,39 @@ def containers(contender: ContainerRunner, count: int) -> dict[str, float]:
     memory, begun = megabytes("Pss"), time.monotonic()
     contender.run_containers("measured", count)
     return {"seconds": time.monotonic() - begun, "megabytes": (megabytes("Pss") - memory) / count}
+
+
+def large_image(contender: Unpacker) -> dict[str, float]:
+    contender.start_with_registry()
+    run("sync")
+    wait_for_quiet()
+    begun = time.monotonic()
+    contender.run_large_image()
+    return {"seconds": time.monotonic() - begun}
+
+
+def machine_dies(contender: Swarm, leader: bool) -> dict[str, float]:
+    host, survivor = contender.start_with_task_on_each(leader)
+    # At any time between two heartbeats.
+    time.sleep(IDLE_SECONDS + random.uniform(0, HEARTBEAT_SECONDS))
+    while not (before := contender.running_tasks(survivor)):
+        pass
+    host.cut_off()
+    begun = time.monotonic()
+    while not contender.running_tasks(survivor) - before:
+        time.sleep(0.05)
+    return {"seconds": time.monotonic() - begun}
+
+
+def command(contender: Swarm) -> dict[str, float]:
+    words = contender.start_with_services(10)
+    wait_for_quiet()
+    seconds = []
+    for _ in range(21):
+        begun = time.monotonic()
+        run(*words)
+        seconds.append(time.monotonic() - begun)
+    return {"milliseconds": statistics.median(seconds) * 1000}
 
 
 def create(contender: Orchestrator, count: int, clients: int) -> dict[str, float]:

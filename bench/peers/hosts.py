@@ -73,6 +73,10 @@ class Host:
         for interface in ("lo", INTERFACE):
             run("ip", "-n", self.name, "link", "set", interface, "up")
 
+    def cut_off(self) -> None:
+        """To all others this is a machine that has lost its power: no connection is closed."""
+        run("ip", "link", "set", self.name, "nomaster")
+
     def start(self, log: str, *words: object) -> subprocess.Popen[bytes]:
         # `ip netns exec` would hide /sys/fs/cgroup.
         with (self.folder / f"{log}.log").open("w") as output:

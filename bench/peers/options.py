@@ -32,7 +32,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     add("--services", type=positive, default=Sizes.services, metavar="N",
         help="to create by 64 clients (%(default)s); one client creates a quarter")
     add("--tasks", type=positive, default=Sizes.tasks, metavar="N", help="to list (%(default)s)")
-    add("--limit", type=positive, default=60, metavar="SECONDS",
+    add("--limit", type=positive, default=150, metavar="SECONDS",
         help="for one round of one contender, with its start (%(default)s)")
     add("--json", type=Path, default=ROOT / "build/peers.json", metavar="FILE",
         help="gets the figures of every round (build/peers.json)")

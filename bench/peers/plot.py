@@ -38,7 +38,7 @@ def text(x: float, y: float, content: str, attributes: str = "") -> str:
 
 def draw_panel(title: str, figure: Figure, bars: list[Bar], x: int, y: int) -> list[str]:
     better = "more" if figure.more_is_better else "less"
-    parts = [text(x, y + 12, title[0].upper() + title[1:], 'font-weight="600"'),
+    parts = [text(x, y + 12, (title[0].upper() + title[1:]).replace("`", ""), 'font-weight="600"'),
              text(x, y + 28, f"{UNIT_NAMES[figure.unit]}; {better} is better", f'fill="{GREY}"')]
     scale = BAR_WIDTH / (max((bar.spread.most for bar in bars if bar.spread), default=0) or 1)
     left = x + LABEL_WIDTH

@@ -2,9 +2,10 @@
 from dataclasses import dataclass
 
 CONTENDERS = {"swarmd": "swarmd", "before": "swarmd before", "docker": "Docker", "nomad": "Nomad",
-              "crun": "bare crun"}
+              "crun": "bare crun", "tar": "bare tar"}
 OURS = ("swarmd", "before")
 ORCHESTRATORS = (*OURS, "docker", "nomad")
+SWARMS = (*OURS, "docker")
 
 
 @dataclass(frozen=True)
@@ -33,11 +34,17 @@ class Row:
 
 FAILED_CALLS = Figure("failed", "calls that fail meanwhile, of 100 a second", "", plotted=False)
 ROWS = {
-    "containers": Row(tuple(CONTENDERS), 3, (
+    "containers": Row((*ORCHESTRATORS, "crun"), 3, (
         Figure("seconds", "{containers:,} containers, from the request until all run", "s"),
         Figure("megabytes", "memory that each of them adds", "MB", plotted=False))),
     "containers-docker": Row(OURS, 3, (
         Figure("seconds", "{containers:,} containers with the executor `docker`", "s"),)),
+    "image": Row((*SWARMS, "tar"), 3, (
+        Figure("seconds", "an image that the node lacks, until it runs", "s"),)),
+    "worker-dies": Row(SWARMS, 3, (Figure("seconds", "a worker dies, until its task runs elsewhere", "s"),)),
+    "leader-dies": Row(SWARMS, 3, (
+        Figure("seconds", "the leader dies, until its task runs elsewhere", "s"),)),
+    "command": Row(SWARMS, 3, (Figure("milliseconds", "`service ls`, as a whole process", "ms"),)),
     "create": Row(ORCHESTRATORS, 5, (
         Figure("rate", "create services with one task, 64 clients", "a second", more_is_better=True),)),
     "create-one": Row(ORCHESTRATORS, 3, (

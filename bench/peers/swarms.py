@@ -1,21 +1,25 @@
 """The contenders behind Docker's API: swarmd and Docker's own swarm. Both get the same requests."""
 import abc
 import json
+import os
+import shutil
+import time
 import urllib.parse
 from pathlib import Path
 
-from client import call, encode
+from client import CallFailed, Connections, call, encode
 from contender import Server
 from engine import load_image, start_engine
-from hosts import COMMAND, IMAGE, Host, Hosts, run, wait_until
+from hosts import COMMAND, IMAGE, ROOT, Host, Hosts, run, wait_until
+from large_image import LARGE_IMAGE, serve_large_image
 
 PORT = 2377
 NO_NODE = ("node.labels.none==x",)
 
 
-def service(name: str, replicas: int, constraints: tuple[str, ...] = ()) -> object:
+def service(name: str, replicas: int, constraints: tuple[str, ...] = (), image: str = IMAGE) -> object:
     return {"Name": name, "Mode": {"Replicated": {"Replicas": replicas}},
-            "TaskTemplate": {"ContainerSpec": {"Image": IMAGE, "Command": COMMAND},
+            "TaskTemplate": {"ContainerSpec": {"Image": image, "Command": COMMAND},
                              "Placement": {"Constraints": constraints}}}
 
 
@@ -23,12 +27,21 @@ class Swarm(abc.ABC):
     def __init__(self, hosts: Hosts) -> None:
         self.hosts = hosts
         self.servers: list[Server] = []
+        self.pulls = False
 
     @abc.abstractmethod
     def start_server(self, host: Host) -> Server:
         """Starts a node that is in no cluster yet."""
 
-    def form_cluster(self, hosts: list[Host]) -> None:
+    @abc.abstractmethod
+    def load_image(self, host: Host, server: Server) -> None:
+        """Gives the small image to a node of the cluster."""
+
+    @abc.abstractmethod
+    def client(self, host: Host) -> list[str]:
+        """Returns the beginning of a command for that node."""
+
+    def form_cluster(self, hosts: list[Host], managers: int = 3) -> None:
         self.servers = [self.start_server(host) for host in hosts]
         first = self.servers[0].api
         for number, (host, server) in enumerate(zip(hosts, self.servers)):
@@ -37,13 +50,15 @@ class Swarm(abc.ABC):
             if number == 0:
                 call(first, "POST", "/swarm/init", addresses)
             else:
-                token = call(first, "GET", "/swarm")["JoinTokens"]["Manager"]
+                role = "Manager" if number < managers else "Worker"
+                token = call(first, "GET", "/swarm")["JoinTokens"][role]
                 call(server.api, "POST", "/swarm/join",
                      {**addresses, "RemoteAddrs": [f"{hosts[0].address}:{PORT}"], "JoinToken": token})
             wait_until(lambda: number + 1 == sum(
                 node["Status"]["State"] == "ready"
-                and node.get("ManagerStatus", {}).get("Reachability") == "reachable"
-                for node in call(server.api, "GET", "/nodes")), starting=True)
+                and (node["Spec"]["Role"] == "worker"
+                     or node.get("ManagerStatus", {}).get("Reachability") == "reachable")
+                for node in call(server.api if number < managers else first, "GET", "/nodes")), starting=True)
 
     def version(self) -> str:
         server = next(server for server in self.servers if server.process.poll() is None)
@@ -53,13 +68,61 @@ class Swarm(abc.ABC):
         self.form_cluster([self.hosts.add()])
         return self.servers[0]
 
+    def leader_among(self, hosts: list[Host]) -> int:
+        managers = [node.get("ManagerStatus", {}) for node in call(self.servers[0].api, "GET", "/nodes")]
+        address = next(manager["Addr"] for manager in managers if manager.get("Leader"))
+        return [f"{host.address}:{PORT}" for host in hosts].index(address)
+
     def start_managers(self) -> tuple[Server, Server]:
         hosts = [self.hosts.add() for _ in range(3)]
         self.form_cluster(hosts)
-        managers = [node["ManagerStatus"] for node in call(self.servers[0].api, "GET", "/nodes")]
-        address = next(manager["Addr"] for manager in managers if manager.get("Leader"))
-        leader = [f"{host.address}:{PORT}" for host in hosts].index(address)
+        leader = self.leader_among(hosts)
         return self.servers[leader], self.servers[leader - 1]
+
+    def start_with_image(self) -> None:
+        host = self.hosts.add()
+        self.form_cluster([host])
+        self.load_image(host, self.servers[0])
+
+    def start_with_registry(self) -> None:
+        host = self.hosts.add()
+        serve_large_image(host)
+        self.pulls = True
+        self.form_cluster([host])
+
+    def run_large_image(self) -> None:
+        self.run_containers("large", 1, LARGE_IMAGE)
+
+    def start_with_task_on_each(self, leader_dies: bool) -> tuple[Host, Server]:
+        """Starts three managers and a worker. Returns the host that is to die, and a manager that stays."""
+        hosts = [self.hosts.add() for _ in range(4)]
+        self.form_cluster(hosts)
+        for host, server in zip(hosts, self.servers):
+            self.load_image(host, server)
+        self.run_containers("spread", len(hosts))
+        if len({task["NodeID"] for task in call(self.servers[0].api, "GET", "/tasks")}) != len(hosts):
+            raise CallFailed("not every node has got a task")
+        leader = self.leader_among(hosts)
+        return hosts[leader if leader_dies else 3], self.servers[(leader + 1) % 3]
+
+    def running_tasks(self, server: Server) -> set[str]:
+        """Empty if there is no answer within half a second: the call may wait for a dead leader."""
+        with Connections(server.api) as connections:
+            connections.send(encode("GET", "/tasks"))
+            deadline = time.monotonic() + 0.5
+            while (left := deadline - time.monotonic()) > 0:
+                for reply, _ in connections.receive(left):
+                    tasks = json.loads(reply.body()) if reply.status < 300 else []
+                    return {task["ID"] for task in tasks if task["Status"]["State"] == "running"}
+        return set()
+
+    def start_with_services(self, count: int) -> list[str]:
+        """Returns the command that lists them."""
+        host = self.hosts.add()
+        self.form_cluster([host])
+        for number in range(count):
+            call(self.servers[0].api, "POST", "/services/create", service(f"s{number}", 1, NO_NODE))
+        return [*self.client(host), "service", "ls"]
 
     def start_with_tasks(self, count: int) -> tuple[Server, str]:
         server = self.start_node()
@@ -72,9 +135,9 @@ class Swarm(abc.ABC):
     def creation(self, name: str) -> bytes:
         return encode("POST", "/services/create", service(name, 1, NO_NODE))
 
-    def run_containers(self, name: str, count: int) -> None:
+    def run_containers(self, name: str, count: int, image: str = IMAGE) -> None:
         api = self.servers[0].api
-        call(api, "POST", "/services/create", service(name, count))
+        call(api, "POST", "/services/create", service(name, count, image=image))
         path = "/tasks?filters=" + urllib.parse.quote(json.dumps({"service": {name: True}}))
         wait_until(lambda: count == sum(
             task["Status"]["State"] == "running" for task in call(api, "GET", path)))
@@ -82,22 +145,24 @@ class Swarm(abc.ABC):
 
 class Docker(Swarm):
     def start_server(self, host: Host) -> Server:
-        return start_engine(host)
+        return start_engine(host, pulls=self.pulls)
 
-    def start_with_image(self) -> None:
-        host = self.hosts.add()
-        self.form_cluster([host])
-        load_image(host, self.servers[0])
+    def load_image(self, host: Host, server: Server) -> None:
+        load_image(host, server)
+
+    def client(self, host: Host) -> list[str]:
+        programs = run(ROOT / "tools/newer-engine", "--where")
+        return [shutil.which("docker", path=programs) or "docker", "--host", f"unix://{self.servers[0].api}"]
 
 
 class Swarmd(Swarm):
-    """It has the defaults of a new installation, but pulls no image."""
+    """It has the defaults of a new installation, but pulls only the large image."""
 
     def __init__(self, hosts: Hosts, build: Path, executor: str) -> None:
         super().__init__(hosts)
         self.build, self.executor = build, executor
         # A copy of a build would otherwise load the libraries of the original.
-        self.environment = ("env", f"LD_LIBRARY_PATH={build}/lib")
+        os.environ["LD_LIBRARY_PATH"] = f"{build}/lib"
 
     def start_server(self, host: Host) -> Server:
         executor: dict[str, object] = {"use": "oci", "cgroup_parent": host.cgroup}
@@ -106,19 +171,20 @@ class Swarmd(Swarm):
             load_image(host, engine)
             executor = {"use": "docker", "engine": f"unix://{engine.api}", "pull": "never"}
         (host.folder / "swarmd.yaml").write_text(json.dumps({
-            "version": 2,
+            "version": 3,
             "node": {"hostname": host.name, "state_dir": str(host.folder / "state")},
             "listen": {"remote": f"{host.address}:{PORT}",
                        "control": {"socket": str(host.folder / "swarmd.sock")}},
             "plugins": {
                 "executor": [{**executor, "default": True}, {"use": "process", "cgroup_parent": host.cgroup}],
-                "components": [{"use": "defaults"}, {"use": "images", "pull": "never"}]}}))
+                "components": [{"use": "defaults"},
+                               {"use": "images", "pull": "always" if self.pulls else "never"}]}}))
         return Server(str(host.folder / "swarmd-docker.sock"), host.start(
-            "swarmd", *self.environment, self.build / "bin/swarmd", "--config", host.folder / "swarmd.yaml"))
+            "swarmd", self.build / "bin/swarmd", "--config", host.folder / "swarmd.yaml"))
 
-    def start_with_image(self) -> None:
-        host = self.hosts.add()
-        self.form_cluster([host])
+    def load_image(self, host: Host, server: Server) -> None:
         if self.executor == "oci":
-            run(*self.environment, self.build / "bin/swarmctl", "--socket", host.folder / "swarmd.sock",
-                "image", "load", host.image)
+            run(*self.client(host), "image", "load", host.image)
+
+    def client(self, host: Host) -> list[str]:
+        return [str(self.build / "bin/swarmctl"), "--socket", str(host.folder / "swarmd.sock")]

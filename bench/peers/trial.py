@@ -12,9 +12,10 @@ import experiments
 from contender import Orchestrator
 from crun import Crun
 from hosts import Hosts
+from large_image import Tar
 from nomad import Nomad
 from rows import Sizes
-from swarms import Docker, Swarmd
+from swarms import Docker, Swarm, Swarmd
 
 
 def orchestrator(name: str, row: str, hosts: Hosts, build: Path) -> Orchestrator:
@@ -36,6 +37,14 @@ def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]
         "stop": lambda: experiments.failover(contender, signal.SIGTERM),
         "memory": lambda: experiments.idle_memory(contender),
     }
+    if isinstance(contender, Swarm):
+        swarm: Swarm = contender
+        by_row |= {
+            "image": lambda: experiments.large_image(swarm),
+            "worker-dies": lambda: experiments.machine_dies(swarm, leader=False),
+            "leader-dies": lambda: experiments.machine_dies(swarm, leader=True),
+            "command": lambda: experiments.command(swarm),
+        }
     return by_row[row]()
 
 
@@ -57,6 +66,9 @@ def main() -> None:
         # Nothing of crun stays beside a container, so there is no memory to report.
         figures = {"seconds": experiments.containers(crun, sizes.containers)["seconds"]}
         version = crun.version()
+    elif name == "tar":
+        tar = Tar(hosts)
+        figures, version = experiments.large_image(tar), tar.version()
     else:
         contender = orchestrator(name, row, hosts, Path(request["build"]))
         figures = measure(contender, row, sizes)
