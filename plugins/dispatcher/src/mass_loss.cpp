@@ -39,8 +39,10 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   const SteadyTime horizon =
       parts_.runtime.clock().SteadyNow() +
       period_ * std::max(parts_.options.grace_multiplier, parts_.options.unknown_grace_multiplier);
-  return record.id != parts_.node.node_id && record.deadline <= horizon &&
-         !record.IsBeingDemoted() && !constraint::IsShuttingDown(record.node->description());
+  // The deadline of a session may be later too, because its period has a random part.
+  const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
+  return record.id != parts_.node.node_id && !awaited_after_restore && !record.IsBeingDemoted() &&
+         !constraint::IsShuttingDown(record.node->description());
 }
 
 std::vector<NodeRecord*> Hub::FindMassLoss(

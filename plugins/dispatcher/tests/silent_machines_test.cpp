@@ -6,6 +6,7 @@
 #include <map>
 #include <set>
 #include <string>
+#include <utility>
 
 #include "constraint/defaults.h"
 #include "constraint/mass_loss.h"
@@ -17,8 +18,12 @@ namespace {
 
 class SilentMachinesTest : public testing::Test {
  protected:
-  static fakes::PluginUnderTest With(TaskNetworks& networks) {
-    fakes::PluginUnderTest plugin = CalmDispatcher({{"manager_poll", "200ms"}});
+  explicit SilentMachinesTest(Rig::Texts settings = {})
+      : rig_(With(networks_, std::move(settings))) {}
+
+  static fakes::PluginUnderTest With(TaskNetworks& networks, Rig::Texts settings) {
+    settings.emplace("manager_poll", "200ms");
+    fakes::PluginUnderTest plugin = CalmDispatcher(std::move(settings));
     plugin.prepare = [&networks](fakes::FakeContext& context) {
       context.Provide(TaskNetworks::kRole, networks);
     };
@@ -29,12 +34,12 @@ class SilentMachinesTest : public testing::Test {
     constraint::SetFoundingDefaults(defaults, &cluster);
     rig_.Put(cluster);
     rig_.Start();
-    for (const std::string id : {"1", "2", "3", "4"}) {
-      sessions_[id] = rig_.Connect(id);
-      rig_.Edit<pb::Node>(id,
-                          [&id](auto& node) { node.mutable_status()->set_addr("10.0.1." + id); });
-    }
+    for (const std::string id : {"1", "2", "3", "4"}) Connect(id);
     rig_.sim.RunFor(1s);
+  }
+  void Connect(const std::string& id) {
+    sessions_[id] = rig_.Connect(id);
+    rig_.Edit<pb::Node>(id, [&id](auto& node) { node.mutable_status()->set_addr("10.0.1." + id); });
   }
   // Reports the machine as silent since now, as the networks do some seconds later.
   void Report(const std::string& id, bool confirmed = true) {
@@ -49,7 +54,7 @@ class SilentMachinesTest : public testing::Test {
   bool IsDown(const std::string& id) { return rig_.NodeStatus(id).state() == pb::NodeStatus::DOWN; }
 
   attachment::SilentNetworks networks_;
-  conformance::DispatcherRig rig_{With(networks_)};
+  conformance::DispatcherRig rig_;
   std::map<std::string, std::string> sessions_;
 };
 
@@ -116,6 +121,24 @@ TEST_F(SilentMachinesTest, ANewLeaderWaitsOnlyUntilMostOtherNodesAreBack) {
   rig_.sim.RunFor(1s);
   EXPECT_TRUE(IsDown("1"));
   EXPECT_FALSE(IsDown("4"));
+}
+
+class SilentMachinesWithLongGraceTest : public SilentMachinesTest {
+ protected:
+  SilentMachinesWithLongGraceTest()
+      : SilentMachinesTest({{"grace_multiplier", "1000"}, {"heartbeat_epsilon", "500ms"}}) {}
+};
+
+TEST_F(SilentMachinesWithLongGraceTest, TheNodeIsDownWhicheverPeriodItWasGiven) {
+  Start();
+  for (int number = 5; number < 15; ++number) {
+    const std::string id = std::to_string(number);
+    Connect(id);
+    RunWithHeartbeatsOf({id}, 1);
+    Report(id);
+    RunWithHeartbeatsOf({"1", "2", "3", "4"}, 7);
+    EXPECT_TRUE(IsDown(id)) << id;
+  }
 }
 
 }  // namespace

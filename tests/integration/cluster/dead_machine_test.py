@@ -1,6 +1,7 @@
 #!/usr/bin/python3
 """Machines die, and their tasks run elsewhere although the time for heartbeats never runs out."""
 import json
+import re
 import signal
 from pathlib import Path
 
@@ -33,8 +34,13 @@ class DeadMachineTest(NamespaceCluster):
         until(lambda: f"n{number}" in self.down())
         until(lambda: len(tasks := self.running()) == 6 and tasks - before)
 
-    def lost_members(self):
-        return Path("n1.log").read_text().count("does not answer any more")
+    def stays_up(self, number):
+        until(lambda: re.search(rf"does not answer any more.*=10\.77\.0\.{number}", Path("n1.log").read_text()))
+        self.assertEqual(self.down(), set())
+
+    def has_a_session(self, number):
+        self.ctl("service", "create", "--name", f"on{number}", "--constraint", f"node.hostname==n{number}",
+                 "--wait", "sleeper")
 
     def test_only_machines_that_are_off_are_down(self):
         self.make_cluster(6)
@@ -42,19 +48,23 @@ class DeadMachineTest(NamespaceCluster):
         self.ctl("service", "create", "--name", "web", "--replicas", "6", "--wait", "sleeper")
         until(lambda: self.attempt("network", "check").returncode == 0)
 
+        # Each fault comes alone: a manager that misses most workers suspects its own link.
         self.nodes[4].send_signal(signal.SIGSTOP)
-        until(lambda: self.lost_members() == 1)
-        self.nodes[5].kill()
-        until(lambda: self.lost_members() == 2)
-        self.assertEqual(self.down(), set())
+        self.stays_up(4)
         self.nodes[4].send_signal(signal.SIGCONT)
+        self.has_a_session(4)
+
+        self.nodes[5].kill()
+        self.stays_up(5)
         self.nodes[5].wait()
         Path("/run/n5.sock").unlink()
         self.start_node(5)
+        self.has_a_session(5)
 
         self.dies(6)
         self.dies(1)
         self.assertEqual(self.down(), {"n1", "n6"})
+        self.assertEqual(Path("n1.log").read_text().count("machine answers nothing"), 1)
 
 
 main("ip", "nsenter", "crun")
