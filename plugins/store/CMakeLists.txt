@@ -10,7 +10,7 @@ if(SWARM_TESTS)
   swarm_add_test(store_memory_test LABEL unit
     SOURCES tests/any_text_test.cpp tests/memory_test.cpp tests/large_steps_test.cpp tests/queries_test.cpp
             tests/turns_test.cpp
-    LINK store_lib swarm_fakes)
+    LINK store_lib swarm_fakes swarm_test_support)
   swarm_add_test(store_threads_test LABEL unit TSAN
     SOURCES tests/threads_test.cpp LINK store_lib swarm_fakes swarm_core_internal)
   swarm_add_test(store_conformance_test LABEL conformance

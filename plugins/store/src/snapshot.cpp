@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <iterator>
+#include <vector>
 
 #include "wal/wire.h"
 #include "wire.h"
@@ -15,6 +16,22 @@ constexpr Table kSnapshotTables[] = {
     Table::kSecret, Table::kResource, Table::kExtension, Table::kConfig, Table::kVolume};
 
 Status NoSnapshot() { return {Code::kDataLoss, "the snapshot is not a store snapshot"}; }
+
+// A task is several blocks of memory, and none is in the cache. The processor fetches those of many
+// tasks at once if it is asked early: first for the task, then for what that points to.
+// g++ takes this function for one without effect, and drops the call unless it is inlined.
+[[gnu::always_inline]] inline void PrefetchTasksAfter(const std::vector<const void*>& tasks,
+                                                      std::size_t at) {
+  constexpr std::size_t kAhead = 4;
+  if (at + 2 * kAhead >= tasks.size()) return;
+  PrefetchBytes(tasks[at + 2 * kAhead], sizeof(Task));
+  const Task& task = AsTask(tasks[at + kAhead]);
+  for (const std::string* text :
+       {&task.id, &task.service_id, &task.node_id, &task.status.message, &task.status.applied_by}) {
+    __builtin_prefetch(text->data());
+  }
+  __builtin_prefetch(task.status.container.get());
+}
 
 }  // namespace
 
@@ -37,21 +54,24 @@ bool SnapshotWriter::Write(std::size_t count) {
   for (; table_ < std::size(kSnapshotTables); ++table_) {
     const Table table = kSnapshotTables[table_];
     const std::size_t bytes_before = out_.size();
-    std::size_t written = 0;
+    std::vector<const void*> objects;
     bool more = false;
     root_.table(table).VisitFrom(std::exchange(next_id_, {}), [&](const ObjectPtr& object) {
-      more = written == count;
+      more = objects.size() == count;
       if (more) {
         next_id_ = IdOf(table, object.get());
       } else {
-        AppendObject(static_cast<int>(table_ + 1), table, object.get(), tasks_, out_);
-        ++written;
+        objects.push_back(object.get());
       }
       return !more;
     });
-    count -= written;
+    for (std::size_t i = 0; i < objects.size(); ++i) {
+      if (table == Table::kTask) PrefetchTasksAfter(objects, i);
+      AppendObject(static_cast<int>(table_ + 1), table, objects[i], tasks_, out_);
+    }
+    count -= objects.size();
     if (!more) continue;
-    if (table == Table::kTask) ReserveForTasks(out_.size() - bytes_before, written);
+    if (table == Table::kTask) ReserveForTasks(out_.size() - bytes_before, objects.size());
     return true;
   }
   return false;

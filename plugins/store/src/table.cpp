@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <string>
+#include <unordered_map>
 #include <unordered_set>
 #include <utility>
 
@@ -72,6 +73,26 @@ Status CheckSelector(Table table, const By& by) {
   if (by.kind == By::Kind::kNamePrefix && table == Table::kExtension) return InvalidSelector();
   for (const By& branch : by.any) SWARM_RETURN_IF_ERROR(CheckSelector(table, branch));
   return Status::Ok();
+}
+
+using AnchorsByValue = std::unordered_map<std::string, std::vector<const Anchor*>>;
+
+// In the order of the values. The anchors of one value keep theirs.
+std::vector<ByValuePolicy::Entry> SortedEntries(const AnchorsByValue& anchors) {
+  std::vector<const AnchorsByValue::value_type*> groups;
+  std::size_t count = 0;
+  for (const auto& group : anchors) {
+    groups.push_back(&group);
+    count += group.second.size();
+  }
+  std::ranges::sort(groups, {}, &AnchorsByValue::value_type::first);
+  std::vector<ByValuePolicy::Entry> entries;
+  entries.reserve(count);
+  for (const auto* group : groups) {
+    const Ref<KeyBlock> value = KeyBlock::Make(group->first);
+    for (const Anchor* anchor : group->second) entries.push_back({value, anchor});
+  }
+  return entries;
 }
 
 }  // namespace
@@ -262,28 +283,42 @@ void TableData::Put(ObjectPtr object, std::uint64_t edit) {
 }
 
 void TableData::Load(const std::vector<ObjectPtr>& objects, std::uint64_t edit) {
-  auto next = objects.begin();
-  if (table_ == Table::kTask) {
-    // In the order of ids, each task goes to the end of its service and of its node.
-    const auto indices = IndicesOf(table_);
-    for (std::string_view last; next != objects.end() && IdOf(table_, next->get()) > last; ++next) {
-      const Anchor* anchor = AddById(*next, edit);
-      last = anchor->id();
-      for (std::size_t i = 0; i < indices.size(); ++i) {
-        if (indices[i] == IndexId::kSlot) continue;
-        for (const std::string& v : ValuesOf(table_, indices[i], next->get()))
-          AddValue(i, v, anchor, edit);
+  if (table_ == Table::kTask) LoadSortedTasks(objects, edit);
+  for (std::size_t next = size(); next < objects.size(); ++next) Put(objects[next], edit);
+}
+
+void TableData::LoadSortedTasks(const std::vector<ObjectPtr>& tasks, std::uint64_t edit) {
+  const auto indices = IndicesOf(table_);
+  std::vector<AnchorsByValue> values(indices.size());
+  std::vector<ByIdPolicy::Entry> by_id;
+  by_id.reserve(tasks.size());
+  for (const ObjectPtr& task : tasks) {
+    if (!by_id.empty() && IdOf(table_, task.get()) <= by_id.back().anchor->id()) break;
+    by_id.emplace_back(table_, MakeAnchor(table_, task.get()), task);
+    for (std::size_t i = 0; i < indices.size(); ++i) {
+      if (indices[i] == IndexId::kSlot) continue;
+      for (const std::string& value : ValuesOf(table_, indices[i], task.get())) {
+        values[i][value].push_back(by_id.back().anchor.get());
       }
     }
-    // Names and slots of one service are neighbours, so service by service they stay in the cache.
-    const auto services = static_cast<std::size_t>(PositionOf(table_, IndexId::kService));
-    by_value_[services].WalkAll([&](const ByValuePolicy::Entry& entry) {
-      names_.Put(entry.anchor, edit);
-      slots_.Put(entry, edit);
-      return true;
-    });
   }
-  for (; next != objects.end(); ++next) Put(*next, edit);
+  objects_ = Tree<ByIdPolicy>::FromSorted(std::move(by_id), edit);
+  for (std::size_t i = 0; i < indices.size(); ++i) {
+    by_value_[i] = Tree<ByValuePolicy>::FromSorted(SortedEntries(values[i]), edit);
+  }
+  auto& services = values[static_cast<std::size_t>(PositionOf(table_, IndexId::kService))];
+  std::vector<const Anchor*> names;
+  names.reserve(size());
+  for (auto& [service, anchors] : services) {
+    std::ranges::stable_sort(anchors, {}, &Anchor::slot);
+    names.insert(names.end(), anchors.begin(), anchors.end());
+  }
+  slots_ = Tree<BySlotPolicy>::FromSorted(SortedEntries(services), edit);
+  // The names of one service are neighbours already, so a merge sort stays mostly in the cache.
+  std::ranges::stable_sort(names, [](const Anchor* a, const Anchor* b) {
+    return ByNamePolicy::Compare(a, ByNamePolicy::ToProbe(b)) < 0;
+  });
+  names_ = Tree<ByNamePolicy>::FromSorted(std::move(names), edit);
 }
 
 void TableData::Erase(std::string_view id, std::uint64_t edit) {

@@ -58,6 +58,10 @@ struct ByIdPolicy {
     std::string_view id;
     std::uint64_t prefix;
   };
+  // The object comes while the id is compared. Inlined, or g++ drops the call.
+  [[gnu::always_inline]] static void PrefetchFor(const Entry& entry, const Probe& probe) {
+    if (entry.prefix == probe.prefix) PrefetchBytes(entry.object.get(), sizeof(Task));
+  }
   static Handle ToHandle(const Entry& entry) { return {entry.anchor.get(), entry.prefix}; }
   static Probe ToProbe(const Handle& handle) { return Probe(handle.anchor->id()); }
   struct Hint {};
@@ -82,6 +86,7 @@ struct ByNamePolicy {
     std::string_view name;
     std::string_view id;
   };
+  static void PrefetchFor(Entry entry, const Probe&) { __builtin_prefetch(entry); }
   static Handle ToHandle(Entry entry) { return entry; }
   static Probe ToProbe(Handle handle) { return {handle->name(), handle->id()}; }
   static int Compare(Handle handle, const Probe& probe) {
@@ -113,6 +118,7 @@ struct ByValuePolicy {
     std::string_view id;
     bool with_slot = false;
   };
+  static void PrefetchFor(const Entry& entry, const Probe&) { __builtin_prefetch(entry.anchor); }
   static Handle ToHandle(const Entry& entry) { return {entry.value.get(), entry.anchor}; }
   static Probe ToProbe(const Handle& handle) {
     return {handle.value->text(), 0, handle.anchor->id(), false};
@@ -161,10 +167,20 @@ struct BySlotPolicy : ByValuePolicy {
     if (handle.anchor->slot != probe.slot) return Order(handle.anchor->slot, probe.slot);
     return handle.anchor->id().compare(probe.id);
   }
+  struct Hint {
+    std::uint64_t value;
+    std::uint64_t slot;
+  };
+  static Hint HintOf(const Handle& handle) {
+    return {Prefix(handle.value->text()), handle.anchor->slot};
+  }
+  static Hint HintOf(const Probe& probe) { return {Prefix(probe.value), probe.slot}; }
   static int Compare(const Handle& handle, const Hint& hint, const Probe& probe,
                      const Hint& probe_hint) {
     if (hint.value != probe_hint.value) return Order(hint.value, probe_hint.value);
-    return Compare(handle, probe);
+    if (const int by_value = CompareValue(handle, probe)) return by_value;
+    if (hint.slot != probe_hint.slot) return Order(hint.slot, probe_hint.slot);
+    return handle.anchor->id().compare(probe.id);
   }
 };
 
@@ -195,6 +211,8 @@ class TableData {
 
  private:
   class Search;
+  // Loads the first tasks, as far as their ids ascend.
+  void LoadSortedTasks(const std::vector<ObjectPtr>& tasks, std::uint64_t edit);
   const Anchor* AddById(ObjectPtr object, std::uint64_t edit);
   void AddToIndices(const Anchor* anchor, const void* object, std::uint64_t edit);
   void RemoveFromIndices(const Anchor* anchor, const void* object, std::uint64_t edit);

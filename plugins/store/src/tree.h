@@ -17,6 +17,7 @@
 // It may also give:
 //   FlagsOf(Entry)   bits by which WalkFlagged finds entries; inner nodes keep each child's union
 //   Prefetch(Entry)  asks the processor for the counters that a copy of the entry changes
+//   PrefetchFor(Entry, Probe)  the same for what a search for the probe will read of the entry
 // Threading: a tree has one user at a time; its versions may be used and dropped on any thread.
 #pragma once
 
@@ -27,10 +28,18 @@
 #include <cstdint>
 #include <type_traits>
 #include <utility>
+#include <vector>
 
 namespace swarm::store {
 
 using Flags = std::uint32_t;
+
+inline void PrefetchBytes(const void* begin, std::size_t size) {
+  constexpr std::size_t kCacheLine = 64;
+  for (std::size_t at = 0; at < size; at += kCacheLine) {
+    __builtin_prefetch(static_cast<const char*>(begin) + at);
+  }
+}
 
 template <class P>
 class Tree {
@@ -50,6 +59,28 @@ class Tree {
     return *this;
   }
   ~Tree() { Release(root_); }
+
+  // Compares nothing: the entries must ascend.
+  static Tree FromSorted(std::vector<Entry> entries, std::uint64_t edit) {
+    std::vector<Node*> level;
+    for (Entry& entry : entries) {
+      if (level.empty() || level.back()->count == kLeafWidth) level.push_back(new Leaf(edit));
+      auto& leaf = *static_cast<Leaf*>(level.back());
+      leaf.entries[leaf.count++] = std::move(entry);
+    }
+    for (std::uint16_t height = 1; level.size() > 1; ++height) {
+      for (Node* child : std::exchange(level, {})) {
+        if (level.empty() || level.back()->count == kInnerWidth) {
+          level.push_back(new Inner(height, edit));
+        }
+        AddChild(*static_cast<Inner*>(level.back()), level.back()->count, child, edit);
+      }
+    }
+    Tree tree;
+    tree.root_ = level.empty() ? nullptr : level.front();
+    tree.size_ = entries.size();
+    return tree;
+  }
 
   std::size_t size() const { return size_; }
 
@@ -149,10 +180,7 @@ class Tree {
   }
   // A search would otherwise wait for one cache line of the node after another.
   static void FetchNode(const Node* node, bool leaf) {
-    constexpr std::size_t kCacheLine = 64;
-    for (std::size_t at = 0; at < (leaf ? sizeof(Leaf) : sizeof(Inner)); at += kCacheLine) {
-      __builtin_prefetch(reinterpret_cast<const char*>(node) + at);
-    }
+    PrefetchBytes(node, leaf ? sizeof(Leaf) : sizeof(Inner));
   }
   static void FetchEntries(const Leaf& leaf) {
     if constexpr (requires { P::Prefetch(leaf.entries[0]); }) {
@@ -191,6 +219,9 @@ class Tree {
   }
 
   static std::size_t LowerBound(const Leaf& leaf, const Probe& probe) {
+    if constexpr (requires { P::PrefetchFor(leaf.entries[0], probe); }) {
+      for (std::size_t i = 0; i < leaf.count; ++i) P::PrefetchFor(leaf.entries[i], probe);
+    }
     std::size_t low = 0;
     std::size_t high = leaf.count;
     while (low < high) {
@@ -233,6 +264,7 @@ class Tree {
     const auto* inner = static_cast<const Inner*>(node);
     for (std::size_t i = from ? ChildFor(*inner, *from, P::HintOf(*from)) : 0; i < inner->count;
          ++i) {
+      FetchNode(inner->child[i], inner->height == 1);
       if (!Walk(inner->child[i], from, visit)) return false;
       from = nullptr;
     }
@@ -332,7 +364,7 @@ class Tree {
     return right;
   }
 
-  Node* AddChild(Inner& inner, std::size_t at, Node* added, std::uint64_t edit) {
+  static Node* AddChild(Inner& inner, std::size_t at, Node* added, std::uint64_t edit) {
     Inner* target = &inner;
     Inner* right = nullptr;
     if (inner.count == kInnerWidth) {

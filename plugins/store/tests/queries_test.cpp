@@ -27,6 +27,9 @@ class TaskQueriesTest : public testing::Test {
     if (runtime == 1) spec->mutable_attachment();
     if (runtime == 2) spec->mutable_generic()->set_kind("Container");
     if (runtime > 2) spec->mutable_container();
+    for (std::uint64_t count = Below(3); count > 0; --count) {
+      spec->add_networks()->set_target("net" + std::to_string(Below(3)));
+    }
     auto task = std::make_shared<Task>();
     task->id = "t" + std::to_string(Below(3000));
     task->spec = std::move(spec);
@@ -69,6 +72,10 @@ class TaskQueriesTest : public testing::Test {
     }
     Expect(table, By::Runtime(""), [](const Task&) { return false; });
     Expect(table, By::Service("s1"), [](const Task& t) { return t.service_id == "s1"; });
+    Expect(table, By::ReferencedNetwork("net1"), [](const Task& t) {
+      return std::ranges::count(t.spec->networks(), "net1", &pb::NetworkAttachmentConfig::target) >
+             0;
+    });
     Expect(table, By::Slot("s2", 1),
            [](const Task& t) { return t.service_id == "s2" && t.slot == 1; });
     Expect(table, By::NamePrefix(".n2."),
@@ -109,6 +116,9 @@ TEST_F(TaskQueriesTest, AfterASnapshotInAnyOrder) {
   TableData in_order(Table::kTask);
   in_order.Load(objects, 1);
   ExpectAll(in_order);
+  // An erasure checks that each index has the task where a search looks for it.
+  for (const auto& [id, task] : model_) in_order.Erase(id, 2);
+  EXPECT_EQ(in_order.size(), 0U);
 
   for (int i = 0; i < 500; ++i) {
     const TaskPtr task = AnyTask();

@@ -71,6 +71,29 @@ TEST(TreeTest, EveryVersionKeepsItsContentThroughRandomChanges) {
   }
 }
 
+TEST(TreeTest, OneThatIsBuiltFromSortedEntriesCanBeSearchedAndChanged) {
+  // Around the sizes that fill one, two and three levels.
+  for (const int size : {0, 1, 8, 9, 120, 121, 1800, 1801}) {
+    std::vector<NumberTree::Entry> entries;
+    std::set<int> even;
+    for (int i = 0; i < size; ++i) {
+      entries.push_back(std::make_shared<int>(2 * i));
+      even.insert(2 * i);
+    }
+    const NumberTree built = NumberTree::FromSorted(entries, 1);
+    NumberTree changed = built;
+    std::set<int> odd;
+    for (int i = size - 1; i >= 0; --i) {
+      ASSERT_TRUE(changed.Erase(2 * i, 2)) << i << " of " << size;
+      changed.Put(std::make_shared<int>(2 * i + 1), 2);
+      odd.insert(2 * i + 1);
+    }
+    EXPECT_EQ(Content(built), Content(even));
+    EXPECT_EQ(Content(changed), Content(odd));
+    EXPECT_EQ(changed.size(), odd.size());
+  }
+}
+
 TEST(TreeTest, WalksFromAnyPlaceUntilToldToStop) {
   NumberTree tree;
   for (int i = 0; i < 1000; ++i) tree.Put(std::make_shared<int>(i * 2), 1);

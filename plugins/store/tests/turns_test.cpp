@@ -1,11 +1,14 @@
 // Long batches hold up neither updates nor each other.
 #include <gtest/gtest.h>
 
+#include <chrono>
 #include <memory>
 #include <string>
+#include <vector>
 
 #include "fakes/memory_consensus.h"
 #include "store_impl.h"
+#include "support/stalling_runtime.h"
 #include "swarm/simulation.h"
 
 namespace swarm::store {
@@ -36,10 +39,30 @@ class TurnsTest : public testing::Test {
         [](const Result<Index>&) {});
   }
 
+  // Creates 200 objects of which each takes a millisecond. Returns the sizes of the commits.
+  template <class Create>
+  std::vector<std::size_t> PartsOfSlowBatch(Create create) {
+    std::vector<std::size_t> sizes;
+    const auto loop = runtime_.NewLoop("watcher", LoopKind::kShared);
+    const auto watch =
+        store_.Watch({{Table::kTask, Table::kNode}}, *loop,
+                     [&sizes](const CommitPtr& commit) { sizes.push_back(commit->events.size()); });
+    writer_->Batch(
+        [&](Transaction& tx) -> Result<bool> {
+          runtime_.stalled += std::chrono::milliseconds(1);
+          SWARM_RETURN_IF_ERROR(create(tx, std::to_string(++steps_)));
+          return steps_ < kChangesOfAPart;
+        },
+        [](const Result<Index>&) {});
+    sim_.Settle();
+    return sizes;
+  }
+
   Simulation sim_{1};
   Machine& machine_ = sim_.AddMachine("m");
   fakes::MemoryConsensus consensus_{machine_.runtime()};
-  StoreImpl store_{machine_.runtime(), consensus_, Logger()};
+  test::StallingRuntime runtime_{machine_.runtime()};
+  StoreImpl store_{runtime_, consensus_, Logger()};
   WriterPtr writer_;
   int steps_ = 0;
   int update_at_ = 0;
@@ -80,6 +103,24 @@ TEST_F(TurnsTest, StepsThatChangeNothingLetAnUpdateIn) {
   EXPECT_EQ(outcome, Status::Ok());
   EXPECT_GE(steps_before_update_, 0);
   EXPECT_LT(steps_before_update_, 10'000);
+}
+
+TEST_F(TurnsTest, SlowStepsMakeSmallerParts) {
+  const auto parts = PartsOfSlowBatch([](Transaction& tx, const std::string& id) {
+    auto task = std::make_shared<Task>();
+    task->id = id;
+    return tx.CreateTask(std::move(task));
+  });
+  EXPECT_EQ(parts, (std::vector<std::size_t>{50, 50, 50, 50}));
+}
+
+TEST_F(TurnsTest, NodesStayInOnePartHoweverSlowItIs) {
+  const auto parts = PartsOfSlowBatch([](Transaction& tx, const std::string& id) {
+    auto node = std::make_shared<pb::Node>();
+    node->set_id(id);
+    return tx.Create(std::move(node));
+  });
+  EXPECT_EQ(parts, std::vector<std::size_t>{200});
 }
 
 }  // namespace
