@@ -8,6 +8,11 @@ namespace {
 
 bool Runs(const Task& task) { return task.status.state == pb::RUNNING && !task.service_id.empty(); }
 
+bool RunsAsBefore(const Task& task, const Task& before) {
+  return Runs(task) && Runs(before) && task.node_id == before.node_id &&
+         task.service_id == before.service_id;
+}
+
 bool IsDown(const pb::Node& node) { return node.status().state() == pb::NodeStatus::DOWN; }
 
 }  // namespace
@@ -32,7 +37,10 @@ void RunningTasks::Apply(const Event& event) {
     const auto& node = static_cast<const pb::Node&>(*event.object);
     SetUp(node.id(), !removed && !IsDown(node));
   } else if (event.table == Table::kTask) {
-    if (event.old_task && !removed) Count(*event.old_task, -1);
+    if (event.old_task && !removed) {
+      if (RunsAsBefore(*event.task, *event.old_task)) return;
+      Count(*event.old_task, -1);
+    }
     Count(*event.task, removed ? -1 : 1);
   }
 }

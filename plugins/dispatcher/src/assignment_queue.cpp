@@ -12,6 +12,9 @@ namespace {
 // The messages of this time may be sent at once.
 constexpr Duration kBurst = std::chrono::seconds(1);
 constexpr Duration kServeInterval = std::chrono::milliseconds(10);
+// A busy manager lengthens the interval by this many times the delay of its timer, up to a limit.
+constexpr int kIntervalPerDelay = 8;
+constexpr Duration kLongestServeInterval = 4 * kServeInterval;
 // Tasks that were sent and whose reports are not written yet. Beyond this, large services wait, so
 // that they fill no queue on the way through the agents and back.
 constexpr std::size_t kMostUnderWay = 1000;
@@ -54,8 +57,11 @@ void AssignmentQueue::Serve() {
     assignee->feed->Wake();
   }
   if (timer_ || (queue_.empty() && large_messages_ == 0)) return;
-  timer_ = parts_.loop.After(kServeInterval, [this] {
+  const Duration interval =
+      std::min(kServeInterval + kIntervalPerDelay * timer_delay_, kLongestServeInterval);
+  timer_ = parts_.loop.After(interval, [this, due = now + interval] {
     auto fired = std::move(timer_);
+    timer_delay_ += (parts_.clock.SteadyNow() - due - timer_delay_) / 4;
     large_messages_ = 0;
     Serve();
   });

@@ -60,6 +60,7 @@ class AssignmentQueue {
   // Sent for large services since the timer last fired. They get the share of one interval, however
   // late it fires. So a busy manager sends fewer and fuller messages, which cost less for a task.
   std::int64_t large_messages_ = 0;
+  Duration timer_delay_{};  // a moving average
   bool large_paused_ = false;
   std::unique_ptr<Timer> timer_;
 };

@@ -223,8 +223,12 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
 
 Duration Hub::DrawPeriod() {
   Duration epsilon = std::min(parts_.options.heartbeat_epsilon, period_ / 2);
-  if (epsilon <= Duration::zero()) return period_;
-  return random_->Between(period_ - epsilon, period_ + epsilon);
+  // Periods end at multiples of this. Heartbeats that arrive together share the wake-ups of the
+  // threads, which cost more than the calls do.
+  const Duration step = epsilon / 2;
+  if (step <= Duration::zero()) return period_;
+  const Duration drawn = random_->Between(period_ - epsilon + step, period_ + epsilon);
+  return drawn - (parts_.runtime.clock().SteadyNow() + drawn).time_since_epoch() % step;
 }
 
 void Hub::Heartbeat(const CallContext& context, const pb::HeartbeatRequest& request,

@@ -4,6 +4,7 @@
 
 #include "rig.h"
 #include "service/small_service_priority.h"
+#include "support/stalling_runtime.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -16,8 +17,9 @@ class OverloadTest : public testing::Test {
     std::unique_ptr<Received<pb::AssignmentsMessage>> stream;
   };
 
+  virtual void Start() { rig_.Start(); }
   void SetUp() override {
-    rig_.Start();
+    Start();
     for (const auto& [id, replicas] : {std::pair("small", 3U), std::pair("large", 100'000U)}) {
       pb::Service service;
       service.set_id(id);
@@ -61,6 +63,9 @@ class OverloadTest : public testing::Test {
       update->mutable_status()->set_state(pb::RUNNING);
     }
     return rig_.Call<pb::UpdateTaskStatusResponse>(node.id, "UpdateTaskStatus", all).status();
+  }
+  std::ptrdiff_t Served() const {
+    return std::ranges::count_if(nodes_, [](const Node& n) { return !n.stream->messages.empty(); });
   }
   static std::string TaskId(int number) { return "t" + std::to_string(number); }
   static bool WasSent(const Node& node, const std::string& task_id) {
@@ -165,16 +170,13 @@ TEST_F(OverloadTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
 
 TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {
   Connect(8);
-  const auto served = [this] {
-    return std::ranges::count_if(nodes_, [](const Node& n) { return !n.stream->messages.empty(); });
-  };
   rig_.sim.RunFor(1s);
   for (const Node& node : std::span(nodes_).first(4)) Assign("large", node);
-  EXPECT_EQ(served(), 1);
+  EXPECT_EQ(Served(), 1);
   for (const Node& node : std::span(nodes_).last(4)) Assign("small", node);
-  EXPECT_EQ(served(), 5);
+  EXPECT_EQ(Served(), 5);
   rig_.sim.RunFor(35ms);
-  EXPECT_EQ(served(), 8);
+  EXPECT_EQ(Served(), 8);
 }
 
 TEST_F(OverloadTest, ReportsOfALargeServiceAreWrittenOldestFirst) {
@@ -211,50 +213,58 @@ TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
 }
 
-// To the dispatcher, a jump of this clock looks like a process that has not run for so long.
-class StallingRuntime final : public Runtime, public Clock {
- public:
-  explicit StallingRuntime(Runtime& base) : base_(base) {}
-  WallTime Now() const noexcept override { return base_.clock().Now(); }
-  SteadyTime SteadyNow() const noexcept override { return base_.clock().SteadyNow() + stalled; }
-  const Clock& clock() const noexcept override { return *this; }
-  FileSystem& files() noexcept override { return base_.files(); }
-  std::unique_ptr<Loop> NewLoop(std::string_view name, LoopKind kind) noexcept override {
-    return base_.NewLoop(name, kind);
+class StallingLeaderTest : public OverloadTest {
+ protected:
+  ~StallingLeaderTest() override { rig_.Stop(); }
+
+  void Start() override {
+    const PluginDescriptor& plugin = swarm_plugin_dispatcher;
+    context_.router_part = &rig_.router;
+    context_.values = fakes::SettingReader::Read({plugin.settings, plugin.setting_count},
+                                                 CalmDispatcher({}).settings);
+    context_.Provide<Store>(kStoreRole, rig_.store);
+    rig_.instances.push_back(*plugin.units[0].create(context_));
+    rig_.instances.back()->Start([](const Status& started) { EXPECT_TRUE(started.ok()); });
+    rig_.Settle();
   }
-  std::unique_ptr<Random> NewRandom() noexcept override { return base_.NewRandom(); }
+  // The nodes that get their first message within 200 ms, in which each millisecond ends late.
+  std::ptrdiff_t ServedWithDelay(Duration delay) {
+    const std::ptrdiff_t before = Served();
+    for (int i = 0; i < 200; ++i) {
+      runtime_.stalled += delay;
+      rig_.sim.RunFor(1ms);
+    }
+    return Served() - before;
+  }
 
-  Duration stalled{};
-
- private:
-  Runtime& base_;
+  test::StallingRuntime runtime_{rig_.runtime};
+  fakes::FakeContext context_{runtime_};
 };
 
-TEST(BusyLeaderTest, ALeaderThatHasStoodStillGivesNodesTheirTimeAgain) {
-  Rig rig;
-  StallingRuntime runtime(rig.runtime);
-  fakes::FakeContext context(runtime);
-  const PluginDescriptor& plugin = swarm_plugin_dispatcher;
-  context.router_part = &rig.router;
-  context.values = fakes::SettingReader::Read({plugin.settings, plugin.setting_count},
-                                              CalmDispatcher({}).settings);
-  context.Provide<Store>(kStoreRole, rig.store);
-  rig.instances.push_back(*plugin.units[0].create(context));
-  rig.instances.back()->Start([](const Status& started) { EXPECT_TRUE(started.ok()); });
-  rig.Settle();
-  const std::string session = rig.Connect("alive");
-  rig.Connect("dead");
-  rig.sim.RunFor(14500ms);
-  runtime.stalled = 20s;
-  rig.sim.RunFor(10s);
-  EXPECT_TRUE(rig.Beat("alive", session).ok());
-  rig.sim.RunFor(14s);
-  EXPECT_TRUE(rig.Beat("alive", session).ok());
-  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::READY);
-  rig.sim.RunFor(2s);
-  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN);
-  EXPECT_EQ(rig.NodeStatus("alive").state(), pb::NodeStatus::READY);
-  rig.Stop();
+TEST_F(StallingLeaderTest, LargeServicesGetAQuarterOfTheMessagesOnlyWhileItIsBusy) {
+  Connect(800);
+  for (const Node& node : nodes_) Assign("large", node);
+  EXPECT_EQ(ServedWithDelay(0ms), 200);
+  ServedWithDelay(200us);
+  EXPECT_EQ(ServedWithDelay(200us), 50);
+  ServedWithDelay(0ms);
+  ServedWithDelay(0ms);
+  EXPECT_GE(ServedWithDelay(0ms), 190);
+}
+
+TEST_F(StallingLeaderTest, ALeaderThatHasStoodStillGivesNodesTheirTimeAgain) {
+  const std::string session = rig_.Connect("alive");
+  rig_.Connect("dead");
+  rig_.sim.RunFor(14500ms);
+  runtime_.stalled = 20s;
+  rig_.sim.RunFor(10s);
+  EXPECT_TRUE(rig_.Beat("alive", session).ok());
+  rig_.sim.RunFor(14s);
+  EXPECT_TRUE(rig_.Beat("alive", session).ok());
+  EXPECT_EQ(rig_.NodeStatus("dead").state(), pb::NodeStatus::READY);
+  rig_.sim.RunFor(2s);
+  EXPECT_EQ(rig_.NodeStatus("dead").state(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(rig_.NodeStatus("alive").state(), pb::NodeStatus::READY);
 }
 
 }  // namespace

@@ -73,8 +73,10 @@ TEST(SessionTest, DrawnPeriodsLieAroundTheSetOne) {
   std::string id = rig.Connect("n1");
   std::set<std::int64_t> drawn;
   for (int i = 0; i < 1024; ++i) {
+    rig.sim.RunFor(1001us);
     auto period = rig.Beat("n1", id)->period();
     Duration d = std::chrono::seconds(period.seconds()) + Duration(period.nanos());
+    EXPECT_EQ((rig.sim.Now() + d).time_since_epoch() % 250ms, 0ms) << "heartbeats come in groups";
     EXPECT_GE(d, 4500ms);
     EXPECT_LT(d, 5500ms);
     drawn.insert(d.count());

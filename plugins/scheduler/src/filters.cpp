@@ -140,7 +140,7 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kImages:
       return !state.ignores_images();
     case Filter::kUnavailable:
-      return !constraint::OutageOf(node.description(), executor_.name());
+      return !state.has_outage() || !constraint::OutageOf(node.description(), executor_.name());
     case Filter::kDisk:
       return state.restriction().refusal.empty();
     case Filter::kPlatform:

@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "conditions/placement.h"
+#include "constraint/availability.h"
 #include "constraint/needs.h"
 #include "swarm/placement.h"
 #include "swarm/runtime.h"
@@ -62,11 +63,13 @@ class NodeState final : public NodeFacts {
   void SetNode(NodePtr node) {
     node_ = std::move(node);
     ignores_images_ = node_ && constraint::IgnoresImages(*node_);
+    has_outage_ = node_ && constraint::HasOutage(node_->description());
     restriction_ =
         node_ ? conditions::RestrictionOf(node_->description()) : conditions::Restriction();
   }
   // Known beforehand, because nearly every task asks it of every node.
   bool ignores_images() const { return ignores_images_; }
+  bool has_outage() const { return has_outage_; }
   const conditions::Restriction& restriction() const { return restriction_; }
   // Ready and active: new tasks may come.
   bool open() const;
@@ -118,6 +121,7 @@ class NodeState final : public NodeFacts {
   std::uint32_t leaving_count_ = 0;
   std::map<ServiceNumber, std::set<std::string>> leaving_;
   bool ignores_images_ = false;
+  bool has_outage_ = false;
   conditions::Restriction restriction_;
   // Sorted. A large cluster has about as many entries as tasks, so they must be small.
   std::vector<std::pair<ServiceNumber, std::uint32_t>> active_by_service_;

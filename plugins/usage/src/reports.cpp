@@ -1,6 +1,8 @@
 #include "reports.h"
 
 #include <algorithm>
+#include <functional>
+#include <tuple>
 #include <utility>
 
 #include "base/status_text.h"
@@ -45,7 +47,15 @@ std::optional<std::uint64_t> ValueIf(bool present, std::uint64_t value) {
   return present ? std::optional(value) : std::nullopt;
 }
 
-const std::string& IdOf(const TaskReport& report) { return report.task->id; }
+std::size_t HashOf(const std::string& task_id) { return std::hash<std::string>()(task_id); }
+auto KeyOf(const TaskReport& report) { return std::tie(report.id_hash, report.task->id); }
+
+// Null unless it is the task of a service, and runs on this node.
+TaskPtr FindRunning(const View& view, const std::string& task_id, const std::string& node_id) {
+  TaskPtr task = view.GetTask(task_id);
+  const bool runs = task && task->node_id == node_id && task->status.state == pb::RUNNING;
+  return runs && !task->service_id.empty() ? task : nullptr;
+}
 
 template <class Map>
 const typename Map::mapped_type* FindIn(const Map& map, const std::string& key) {
@@ -77,8 +87,10 @@ void Extend(const View& view, Table table, FiguresById present, std::size_t most
 }  // namespace
 
 const TaskReport* NodeReport::Find(const std::string& task_id) const {
-  const auto found = std::ranges::lower_bound(tasks, task_id, {}, IdOf);
-  return found != tasks.end() && IdOf(*found) == task_id ? &*found : nullptr;
+  const std::size_t hash = HashOf(task_id);
+  const auto key = std::tie(hash, task_id);
+  const auto found = std::ranges::lower_bound(tasks, key, {}, KeyOf);
+  return found != tasks.end() && KeyOf(*found) == key ? &*found : nullptr;
 }
 
 void Reports::OnCommit(const Commit& commit) {
@@ -112,9 +124,8 @@ void Reports::DropTask(const Task& task) {
 }
 
 void Reports::TakeFromService(const TaskReport& report) {
-  const auto service = services_.find(report.task->service_id);
-  service->second.Remove(report.figures);
-  if (service->second.parts() == 0) services_.erase(service);
+  report.service_sum->Remove(report.figures);
+  if (report.service_sum->parts() == 0) services_.erase(report.task->service_id);
 }
 
 void Reports::Take(const View& view, const std::string& node_id, const api::UsageReport& report,
@@ -127,24 +138,25 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
   for (const api::UsageReport::Task& reported : report.tasks()) {
     // A task that ends is dropped from the last report, and the store is far slower to search.
     const TaskReport* known = last != nullptr ? last->Find(reported.id()) : nullptr;
-    TaskPtr task = known != nullptr ? known->task : view.GetTask(reported.id());
-    if (!task || task->node_id != node_id || task->status.state != pb::RUNNING) continue;
+    TaskPtr task = known != nullptr ? known->task : FindRunning(view, reported.id(), node_id);
     const Figures figures = Plausible(reported.usage());
-    if (!figures.known() || task->service_id.empty()) continue;
+    if (!task || !figures.known()) continue;
+    FigureSum* service_sum = known != nullptr ? known->service_sum : &services_[task->service_id];
     const api::UsageCounters& c = reported.counters();
-    tasks.push_back({std::move(task), figures, c.cpu_nanoseconds(), c.processes(),
+    tasks.push_back({HashOf(reported.id()), std::move(task), service_sum, figures,
+                     c.cpu_nanoseconds(), c.processes(),
                      ValueIf(c.has_network_received_bytes(), c.network_received_bytes()),
                      ValueIf(c.has_network_sent_bytes(), c.network_sent_bytes()),
                      ValueIf(c.has_disk_read_bytes(), c.disk_read_bytes()),
                      ValueIf(c.has_disk_written_bytes(), c.disk_written_bytes())});
   }
-  std::ranges::sort(tasks, {}, IdOf);
-  tasks.erase(std::ranges::unique(tasks, {}, IdOf).begin(), tasks.end());
+  std::ranges::sort(tasks, {}, KeyOf);
+  tasks.erase(std::ranges::unique(tasks, {}, KeyOf).begin(), tasks.end());
   tasks.shrink_to_fit();
   FigureSum sum;
   for (const TaskReport& task : tasks) {
     sum.Add(task.figures);
-    services_[task.task->service_id].Add(task.figures);
+    task.service_sum->Add(task.figures);
   }
   DropNode(node_id);
   nodes_[node_id] = {now, wall_now,       Plausible(report.machine()), std::move(tasks),

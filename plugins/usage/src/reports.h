@@ -20,7 +20,10 @@ namespace swarm::usage {
 namespace api = ::swarmd::v1;
 
 struct TaskReport {
-  TaskPtr task;  // as it was when the report came
+  // Reports are sorted by this, so that a search reads only the task that it finds.
+  std::size_t id_hash = 0;
+  TaskPtr task;                      // as it was when its first report came
+  FigureSum* service_sum = nullptr;  // which has `figures` as a part
   Figures figures;
   std::uint64_t cpu_nanos = 0;
   std::uint64_t processes = 0;
@@ -44,7 +47,7 @@ struct NodeReport {
   SteadyTime time;
   WallTime wall_time;
   Figures machine;
-  std::vector<TaskReport> tasks;  // sorted by ID
+  std::vector<TaskReport> tasks;  // sorted by hash, then by ID
   FigureSum sum;                  // of `tasks`
   std::optional<api::DiskSpace> disk;
   conditions::Messages reported_conditions;

@@ -22,7 +22,7 @@ namespace {
 using namespace std::chrono_literals;
 using testing::ElementsAre;
 
-using TaskCpus = std::map<std::string, double>;
+using TaskCpus = std::multimap<std::string, double>;
 
 // Each task has 100 bytes of memory.
 api::UsageReport ReportOf(const TaskCpus& tasks) {
@@ -178,6 +178,21 @@ TEST_F(UsageTest, TheFiguresOfATaskThatEndsLeaveTheSums) {
   EXPECT_EQ(Web().measured_tasks(), 1U);
   EXPECT_EQ(Web().usage().cpus(), 0.1);
   EXPECT_EQ(Get().nodes(0).tasks().memory_bytes(), 100U);
+}
+
+TEST_F(UsageTest, EachReportReplacesTheLastAndCountsATaskOnce) {
+  AddRunning("w3", "a", 3);
+  world_.Start(swarm_plugin_usage);
+  const auto cpus_after = [this](const TaskCpus& tasks) {
+    world_.sim().RunFor(5s);
+    Report("a", tasks);
+    return Web().usage().cpus();
+  };
+  EXPECT_EQ(cpus_after({{"w1", 1}}), 1);
+  EXPECT_EQ(cpus_after({{"w1", 2}, {"w3", 4}, {"w1", 2}}), 6);
+  EXPECT_EQ(cpus_after({{"w3", 8}}), 8);
+  EXPECT_EQ(cpus_after({}), 0);
+  EXPECT_EQ(cpus_after({{"w3", 16}}), 16);
 }
 
 TEST_F(UsageTest, SumsAndMetricsLookAtNoTask) {
