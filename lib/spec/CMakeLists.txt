@@ -3,7 +3,7 @@
 swarm_add_library(swarm_spec
   SOURCES src/defaults.cpp src/payload_version.cpp src/up_to_date.cpp src/version.cpp src/warnings.cpp
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
-          src/limits.cpp src/validation.cpp src/small_service_priority.cpp
+          src/limits.cpp src/validation.cpp
           src/label_table.cpp src/label_warnings.cpp src/releases.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
 target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_domains swarm_registry)
@@ -13,8 +13,6 @@ swarm_compile_alone(swarm_spec src/logins.cpp)
 swarm_compile_alone(swarm_spec src/limits.cpp)
 # Only the control API and swarmctl need this.
 swarm_compile_alone(swarm_spec src/validation.cpp)
-# Only the orchestrator and the dispatcher need this.
-swarm_compile_alone(swarm_spec src/small_service_priority.cpp)
 # Only the control API and its clients need these.
 swarm_compile_apart(swarm_spec src/label_table.cpp src/label_warnings.cpp)
 # Workers need only these.
@@ -27,6 +25,6 @@ endif()
 swarm_add_test(spec_test LABEL unit
   SOURCES tests/up_to_date_test.cpp tests/warnings_test.cpp tests/placement_test.cpp
           tests/volumes_test.cpp tests/generic_resources_test.cpp tests/tmpfs_test.cpp
-          tests/payload_version_test.cpp tests/spec_fields_test.cpp tests/small_service_priority_test.cpp
+          tests/payload_version_test.cpp tests/spec_fields_test.cpp
           tests/label_warnings_test.cpp
   LINK swarm_domains swarm_spec swarm_spec_fields swarm_consensus swarm_fakes)

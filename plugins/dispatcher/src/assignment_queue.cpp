@@ -40,8 +40,7 @@ void AssignmentQueue::Serve() {
   ExpireUnanswered(now);
   const auto may_go = [this](std::uint64_t size) {
     return size < services::kLargeService ||
-           (!large_paused_ &&
-            large_messages_ * (std::chrono::seconds(1) / kServeInterval) < parts_.rate &&
+           (large_messages_ * (std::chrono::seconds(1) / kServeInterval) < parts_.rate &&
             unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay);
   };
   while (next_message_ < now) {

@@ -36,7 +36,6 @@ class AssignmentQueue {
   void OnSent(const std::string& node_id, std::size_t tasks);
   // Any report shows that the node has got to its last message.
   void OnReport(const std::string& node_id);
-  void SetLargePaused(bool paused) { large_paused_ = paused; }
   void Stop() { timer_.reset(); }
 
  private:
@@ -61,7 +60,6 @@ class AssignmentQueue {
   // late it fires. So a busy manager sends fewer and fuller messages, which cost less for a task.
   std::int64_t large_messages_ = 0;
   Duration timer_delay_{};  // a moving average
-  bool large_paused_ = false;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -38,12 +38,6 @@ Hub::Hub(Parts parts)
       bulk_writes_(NewWriteQueue(kBulkBatchSize)),
       assignments_(
           {parts_.loop, parts_.runtime.clock(), parts_.options.assignment_rate, *bulk_writes_}),
-      priority_(
-          parts_.loop, [this] { return parts_.runtime.clock().SteadyNow(); },
-          [this](bool paused) {
-            bulk_writes_->SetPaused(paused);
-            assignments_.SetLargePaused(paused);
-          }),
       period_(parts_.options.heartbeat_period) {}
 
 std::shared_ptr<WriteQueue> Hub::NewWriteQueue(std::size_t batch_size) const {
@@ -92,7 +86,6 @@ void Hub::Stop() {
   names_timer_.reset();
   return_timer_.reset();
   assignments_.Stop();
-  priority_.Stop();
   machine_watcher_.reset();
   // Whom the agents turn to next may have become a manager since the list was last compared.
   common_ = WithManagers();
@@ -186,7 +179,6 @@ void Hub::WakeSessions() {
 
 void Hub::OnCommit(const Commit& commit) {
   ViewPtr view = parts_.store.Read();
-  priority_.OnCommit(commit, *view);
   for (const Event& event : commit.events) {
     switch (event.table) {
       case Table::kTask:

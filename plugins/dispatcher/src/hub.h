@@ -19,7 +19,6 @@
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
-#include "service/small_service_priority.h"
 #include "swarm/bind.h"
 #include "swarm/consensus.h"
 #include "swarm/log.h"
@@ -160,7 +159,6 @@ class Hub : public std::enable_shared_from_this<Hub> {
   // For the tasks of large services, so that all other reports pass them.
   const std::shared_ptr<WriteQueue> bulk_writes_;
   AssignmentQueue assignments_;
-  services::SmallServicePriority priority_;
   task_wire::TaskWriter task_writer_;
   NameDirectory names_;
   std::unique_ptr<Timer> names_timer_;

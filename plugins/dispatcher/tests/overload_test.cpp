@@ -3,7 +3,6 @@
 #include <span>
 
 #include "rig.h"
-#include "service/small_service_priority.h"
 #include "support/stalling_runtime.h"
 
 namespace swarm::dispatcher {
@@ -149,23 +148,6 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   rig_.sim.RunFor(200ms);
   EXPECT_EQ(rig_.store.Read()->GetTask(TaskId(4999))->status.state, pb::RUNNING);
   EXPECT_TRUE(WasSent(nodes_[1], held));
-}
-
-TEST_F(OverloadTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
-  Connect(3);
-  const std::string reported =
-      Assign("large", nodes_[0], services::SmallServicePriority::kLeastTasks);
-  const std::string small = Assign("small", nodes_[1]);
-  ASSERT_TRUE(rig_.Report(nodes_[0].id, nodes_[0].session, reported, pb::RUNNING).ok());
-  const std::string held = Assign("large", nodes_[2]);
-  rig_.sim.RunFor(500ms);
-  EXPECT_TRUE(WasSent(nodes_[1], small));
-  EXPECT_FALSE(WasSent(nodes_[2], held));
-  EXPECT_EQ(rig_.store.Read()->GetTask(reported)->status.state, pb::ASSIGNED);
-  ASSERT_TRUE(rig_.Report(nodes_[1].id, nodes_[1].session, small, pb::RUNNING).ok());
-  rig_.sim.RunFor(20ms);
-  EXPECT_TRUE(WasSent(nodes_[2], held));
-  EXPECT_EQ(rig_.store.Read()->GetTask(reported)->status.state, pb::RUNNING);
 }
 
 TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {

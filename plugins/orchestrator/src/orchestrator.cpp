@@ -40,12 +40,6 @@ Orchestrator::Orchestrator(ComponentContext& context, audit::Author author)
       context_(context),
       queue_(context),
       writes_(context),
-      priority_(
-          context.loop(), [&context] { return context.SteadyNow(); },
-          [this](bool paused) {
-            queue_.SetLargePaused(paused);
-            writes_.SetLargePaused(paused);
-          }),
       restarts_(
           context, parts_, queue_, writes_,
           [this](const std::string& service_id, const std::string& task_id) {
@@ -125,7 +119,6 @@ void Orchestrator::AfterScan(const View& view) {
 
 void Orchestrator::Follow(const Commit& commit) {
   const ViewPtr view = context_.Read();
-  priority_.OnCommit(commit, *view);
   // Tasks before services: a reconcile must see what was restarted.
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {

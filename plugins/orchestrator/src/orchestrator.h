@@ -17,7 +17,6 @@
 #include "jobs.h"
 #include "reaper.h"
 #include "replicated.h"
-#include "service/small_service_priority.h"
 #include "standbys.h"
 #include "swarm/component.h"
 #include "task_writes.h"
@@ -79,7 +78,6 @@ class Orchestrator final : public base::ScanningLogic {
   PartsCache parts_;
   ServiceQueue queue_;
   TaskWrites writes_;
-  services::SmallServicePriority priority_;
   RestartSupervisor restarts_;
   UpdateSupervisor updates_;
   Tools tools_;

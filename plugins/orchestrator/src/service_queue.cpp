@@ -96,11 +96,6 @@ void ServiceQueue::ForgetSlowTasks() {
   });
 }
 
-void ServiceQueue::SetLargePaused(bool paused) {
-  large_paused_ = paused;
-  Arm();
-}
-
 void ServiceQueue::Arm() {
   if (ready_.empty() || std::exchange(armed_, true)) return;
   context_.loop().Post([this] { Run(); });
@@ -110,10 +105,8 @@ void ServiceQueue::Run() {
   const SteadyTime end = context_.SteadyNow() + kTimeOfTurn;
   bool spent = false;
   for (work_ = 0; !spent; spent = work_ >= kWorkOfTurn || context_.SteadyNow() > end) {
-    const auto turn = ready_.Pop([this](std::uint64_t size) {
-      const Lane lane = LaneOf(size);
-      return under_way_[lane] < kMostUnderWay && (lane == kSmall || !large_paused_);
-    });
+    const auto turn =
+        ready_.Pop([this](std::uint64_t size) { return under_way_[LaneOf(size)] < kMostUnderWay; });
     if (!turn) break;
     Service& service = services_.at(turn->item);
     Waiting next = std::move(service.works.front());

@@ -37,7 +37,6 @@ class ServiceQueue {
   // The work that is beginning has read so many tasks of other services.
   void Reads(std::size_t tasks) { work_ += tasks; }
   void OnTask(const Event& event);
-  void SetLargePaused(bool paused);
 
  private:
   struct Waiting {
@@ -72,7 +71,6 @@ class ServiceQueue {
   std::unordered_map<std::string, Starting> starting_;  // by service
   std::array<std::size_t, 2> under_way_{};  // by lane: tasks that are being written or are starting
   std::uint64_t work_ = 0;                  // of this turn of the loop
-  bool large_paused_ = false;
   bool armed_ = false;
   std::unique_ptr<Timer> look_again_;
 };

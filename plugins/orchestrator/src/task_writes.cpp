@@ -76,17 +76,12 @@ void TaskWrites::Batch(const std::string& service_id, std::size_t changes, Batch
   Arm();
 }
 
-void TaskWrites::SetLargePaused(bool paused) {
-  large_paused_ = paused;
-  Arm();
-}
-
 void TaskWrites::Arm() {
   if (std::exchange(armed_, true)) return;
   context_.loop().Post([this] {
     armed_ = false;
     while (!small_.empty()) Write(small_, [] {});
-    if (large_paused_ || large_.empty() || std::exchange(writing_large_, true)) return;
+    if (large_.empty() || std::exchange(writing_large_, true)) return;
     Write(large_, [this] {
       writing_large_ = false;
       Arm();

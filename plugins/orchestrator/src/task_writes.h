@@ -47,7 +47,6 @@ class TaskWrites {
   // undoes nothing. An error of the store may be due to another service.
   void Batch(const std::string& service_id, std::size_t changes, BatchStep step,
              Function<void(Status)> done);
-  void SetLargePaused(bool paused);
 
  private:
   struct Part {
@@ -65,7 +64,6 @@ class TaskWrites {
   std::deque<Part> small_;
   std::deque<Part> large_;
   bool writing_large_ = false;
-  bool large_paused_ = false;
   bool armed_ = false;
 };
 

@@ -37,29 +37,6 @@ TEST(ReplicatedTest, AnotherWriteWaitsForOnlyOneBatchOfLargeServices) {
   EXPECT_EQ(world.view()->Count(Table::kTask), 450U);
 }
 
-TEST(ReplicatedTest, AmongManyTasksLargeServicesPauseWhileASmallOneStarts) {
-  constexpr std::size_t kMany = services::SmallServicePriority::kLeastTasks;
-  World world;
-  world.AddTask("first", "");
-  world.Write([first = world.GetTask("first")](Transaction& tx) {
-    for (std::size_t i = 1; i < kMany; ++i) {
-      auto task = std::make_shared<Task>(*first);
-      task->id = std::to_string(i);
-      SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(task)));
-    }
-    return Status::Ok();
-  });
-  StartOrchestrator(world);
-  ASSERT_EQ(world.view()->Count(Table::kTask), kMany);
-  world.AddService("small", 1);
-  world.AddService("large", 100);
-  world.sim().RunFor(500ms);
-  EXPECT_TRUE(world.Tasks("large").empty());
-  ASSERT_EQ(world.Tasks("small").size(), 1U);
-  world.SetState(world.Tasks("small")[0]->id, pb::RUNNING);
-  EXPECT_EQ(world.Tasks("large").size(), 100U);
-}
-
 // Pinned by SwarmKit.
 TEST(ReplicatedTest, MakesTheTasksOfAServiceThatWasThereBefore) {
   World world;
