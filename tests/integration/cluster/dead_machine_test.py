@@ -35,7 +35,8 @@ class DeadMachineTest(NamespaceCluster):
         until(lambda: len(tasks := self.running()) == 6 and tasks - before)
 
     def stays_up(self, number):
-        until(lambda: re.search(rf"does not answer any more.*=10\.77\.0\.{number}", Path("n1.log").read_text()))
+        lost = rf"does not answer any more.*=10\.77\.0\.{number}"
+        until(lambda: re.search(lost, Path("n1.log").read_text()))
         self.assertEqual(self.down(), set())
 
     def has_a_session(self, number):
