@@ -105,10 +105,6 @@ class Tree {
   void WalkFrom(const Probe& from, Visit&& visit) const {
     if (root_) Walk(root_, &from, visit);
   }
-  template <class Visit>
-  void WalkAll(Visit&& visit) const {
-    if (root_) Walk(root_, nullptr, visit);
-  }
   // The same for the entries that have one of these flags. Subtrees without one are skipped.
   template <class Visit>
   void WalkFlagged(Flags wanted, Visit&& visit) const {

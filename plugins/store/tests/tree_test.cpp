@@ -33,7 +33,7 @@ using NumberTree = Tree<NumberPolicy>;
 
 std::vector<int> Content(const NumberTree& tree) {
   std::vector<int> out;
-  tree.WalkAll([&](const std::shared_ptr<int>& v) {
+  tree.WalkFrom(0, [&](const std::shared_ptr<int>& v) {
     out.push_back(*v);
     return true;
   });

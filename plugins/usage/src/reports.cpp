@@ -158,6 +158,7 @@ void Reports::Take(const View& view, const std::string& node_id, const api::Usag
     sum.Add(task.figures);
     task.service_sum->Add(task.figures);
   }
+  // Only now: it erases the sums without parts, and `tasks` points to some of the same.
   DropNode(node_id);
   nodes_[node_id] = {now, wall_now,       Plausible(report.machine()), std::move(tasks),
                      sum, DiskOf(report), KnownConditionsOf(report)};
