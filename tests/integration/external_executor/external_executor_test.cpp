@@ -35,10 +35,15 @@ class ExternalExecutorTest : public testing::Test {
     ASSERT_THAT(text, HasSubstr(from));
     WriteText(Program(), text.replace(text.find(from), from.size(), to));
   }
+  // Each case starts Python, so a busy machine needs more time than `Execute` allows. Output of
+  // both kinds is in `out`.
   Finished Conformance(const Words& arguments) const {
+    const std::string log = folder_ / "conformance.log";
+    WriteText(log, "");
     // Its cases are not those of this suite.
-    return Execute(Words{folder_ / "usr/bin/swarm-executor-conformance", "--gtest_output="} +
-                   arguments);
+    Process command(
+        Words{folder_ / "usr/bin/swarm-executor-conformance", "--gtest_output="} + arguments, log);
+    return {.code = command.Wait(6min), .out = ReadText(log), .err = ""};
   }
   Finished WithFault(const std::string& fault, const std::string& cases) const {
     WriteText(folder_ / "fault", fault);
@@ -86,21 +91,19 @@ INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest, testing::Values("installe
                          [](const auto& release) { return release.param; });
 
 TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
-  // Each part has the time limit of one command.
-  for (const char* part :
-       {"ExecutorSuite.A*", "ExecutorSuite.*-*.A*", "ProgramSuite.*", "CallSuite.*:FieldSuite.*"}) {
-    const Finished run = Conformance({std::string("--gtest_filter=") + part, Program()});
-    EXPECT_EQ(run.code, 0) << run.out << run.err;
-    EXPECT_THAT(run.out, HasSubstr("[       OK ]"));
-    EXPECT_THAT(run.out, Not(HasSubstr("SKIPPED")));
+  const Finished run = Conformance({Program()});
+  EXPECT_EQ(run.code, 0) << run.out;
+  for (const std::string suite : {"ExecutorSuite", "ProgramSuite", "(Call|Field)Suite"}) {
+    EXPECT_THAT(run.out, testing::ContainsRegex(" OK ] " + suite));
   }
+  EXPECT_THAT(run.out, Not(HasSubstr("SKIPPED")));
 }
 
 TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
   if (geteuid() != 0) GTEST_SKIP() << "only root can mount images";
   const Finished run =
       Conformance({Program(), "--images", "--gtest_filter=FieldSuite.*:*.Exec_*:*Reboot*"});
-  EXPECT_EQ(run.code, 0) << run.out << run.err;
+  EXPECT_EQ(run.code, 0) << run.out;
   EXPECT_THAT(run.out, HasSubstr("[       OK ] FieldSuite.root/0"));
   EXPECT_THAT(run.out, Not(HasSubstr("ExecutorSuite.")));
 }
@@ -137,7 +140,7 @@ TEST_F(ExternalExecutorTest, WrongProgramsFailTheConformanceCommand) {
   }
   const Finished silent = Conformance({"false"});
   EXPECT_EQ(silent.code, 1);
-  EXPECT_THAT(silent.err, HasSubstr("cannot be tested: its program ended with exit code 1"));
+  EXPECT_THAT(silent.out, HasSubstr("cannot be tested: its program ended with exit code 1"));
   EXPECT_EQ(Conformance({}).code, 2);
 }
 
