@@ -12,6 +12,7 @@ set(release [["${SWARM_BUILD_DIR:?must name a release build: use ./test --stage}
 set(earlier [["${SWARM_EARLIER_BUILD:?run ./test --stage upgrade}"]])
 swarm_add_script_test(lintian_test package try-lintian "${release}")
 swarm_add_script_test(package_test package try-packages "${release}")
+swarm_add_script_test(tour_test package try-tour "${release}")
 swarm_add_script_test(guide_test package try-guide "${release}")
 swarm_add_script_test(three_hosts_12_test package try-three-hosts "${release} bookworm")
 swarm_add_script_test(three_hosts_13_test package try-three-hosts "${release} trixie")
