@@ -52,6 +52,10 @@ class Drawing {
       : panel_(panel), left_(left), most_y_(most_y), step_(step) {
     least_x_ = panel.lines.front().points.front().first;
     most_x_ = panel.lines.front().points.back().first;
+    for (const Line& line : panel.lines) {
+      least_x_ = std::min(least_x_, line.points.front().first);
+      most_x_ = std::max(most_x_, line.points.back().first);
+    }
   }
 
   std::string Draw() const {
