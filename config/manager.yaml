@@ -32,5 +32,5 @@ plugins:
   # Forwards calls to the leader.
   proxy: {use: proxy-raft}
   # Adds a component of your own to the built-in ones, for which `defaults` stands.
-  #path: [/usr/local/lib/swarmd]
+  #path: [/usr/local/lib/swarmd-plugins]
   #components: [{use: defaults}, {use: my-component}]

@@ -6,7 +6,6 @@
 #include <grp.h>
 #include <unistd.h>
 
-#include <array>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -20,26 +19,13 @@
 #include "base/open_files.h"
 #include "default_executor.h"
 #include "flags.h"
-#include "host/registry.h"
 #include "inspect.h"
+#include "plugin_finder.h"
 #include "run.h"
 #include "runtime/process_end.h"
 
 namespace swarm::daemon {
 namespace {
-
-// Where this build's or installation's plugins lie, seen from the program itself.
-std::vector<std::string> OwnPlugins() {
-  std::error_code error;
-  const auto program = std::filesystem::read_symlink("/proc/self/exe", error);
-  if (error) return {};
-  const auto root = program.parent_path().parent_path();
-  std::vector<std::string> out;
-  for (const auto& folder : {root / "plugins", root / SWARM_PLUGIN_DIR}) {
-    if (std::filesystem::is_directory(folder, error)) out.push_back(folder.string());
-  }
-  return out;
-}
 
 Result<std::string> ReadConfig(const std::string& file) {
   const auto refuse = [&file](const std::string& why) {
@@ -75,33 +61,27 @@ std::vector<std::string> MachineWarnings(const config::NodeConfig& config) {
   return out;
 }
 
-// Plugins of earlier releases. Their successors do the same work and take the same settings, so a
-// configuration that names one goes on as it is.
-constexpr std::array<std::pair<std::string_view, std::string_view>, 2> kSuccessors = {
-    {{"standalone", "raft"}, {"proxy-direct", "proxy-raft"}}};
-
 class Program {
  public:
-  explicit Program(Flags flags) : flags_(std::move(flags)), own_(OwnPlugins()), executor_(flags_) {
-    own_.insert(own_.begin(), flags_.plugin_path.begin(), flags_.plugin_path.end());
-  }
+  explicit Program(Flags flags)
+      : flags_(std::move(flags)), plugins_(flags_.plugin_path), executor_(flags_) {}
 
   int Run() {
     if (flags_.command == Flags::Command::kConfigDefault)
-      return PrintDefaultConfig(registry_, own_);
+      return PrintDefaultConfig(plugins_.registry(), plugins_.Path({}));
     const bool check = flags_.command == Flags::Command::kConfigCheck;
     config::NodeConfig config;
     const bool good = Load(check ? flags_.check_file : flags_.config_file, &config);
     // A listing helps to mend a configuration: it does not wait for a good one.
-    if (!good && flags_.command != Flags::Command::kPlugins) return 1;
-    switch (flags_.command) {
-      case Flags::Command::kPlugins:
-        return ListPlugins(registry_, Path(config), config);
-      case Flags::Command::kConfigCheck:
-        return Check(config);
-      default:
-        return FitTogether(config) ? RunNode(std::move(config), Finder(), executor_) : 1;
+    if (flags_.command == Flags::Command::kPlugins) {
+      ExplainPlugins(config, std::cerr);
+      return ListPlugins(plugins_.registry(), plugins_.Path(config.plugin_path), config);
     }
+    if (!good || !FitTogether(config)) {
+      ExplainPlugins(config, std::cerr);
+      return 1;
+    }
+    return check ? Check(config) : RunNode(std::move(config), plugins_, executor_);
   }
 
  private:
@@ -125,32 +105,20 @@ class Program {
 
   config::FindPlugin Finder() {
     return [this](std::string_view name, const std::vector<std::string>& path) {
-      std::vector<std::string> folders = own_;
-      folders.insert(folders.end(), path.begin(), path.end());
-      return registry_.Load(PresentName(name), folders);
+      return plugins_.Find(name, path);
     };
   }
 
-  std::string_view PresentName(std::string_view name) {
-    for (const auto& [former, successor] : kSuccessors) {
-      if (name != former) continue;
-      notes_.push_back(std::string(successor) + " does the work of " + std::string(former) +
-                       " now, with the same settings");
-      return successor;
-    }
-    return name;
-  }
-
-  std::vector<std::string> Path(const config::NodeConfig& config) const {
-    std::vector<std::string> path = own_;
-    path.insert(path.end(), config.plugin_path.begin(), config.plugin_path.end());
-    return path;
+  void ExplainPlugins(const config::NodeConfig& config, std::ostream& notes) const {
+    for (const std::string& warning : plugins_.Warnings(config.plugin_path))
+      std::cerr << "Warning: " << warning << "\n";
+    for (const std::string& note : plugins_.notes()) notes << "Note: " << note << "\n";
   }
 
   // What could fill a gap.
   std::vector<const PluginDescriptor*> Available(const config::NodeConfig& config) {
     std::vector<const PluginDescriptor*> out;
-    for (const auto& file : registry_.LoadAll(Path(config))) {
+    for (const auto& file : plugins_.registry().LoadAll(plugins_.Path(config.plugin_path))) {
       if (file.descriptor != nullptr) out.push_back(file.descriptor);
     }
     return out;
@@ -165,25 +133,22 @@ class Program {
   }
 
   int Check(const config::NodeConfig& config) {
-    if (!FitTogether(config)) return 1;
     for (const std::string& warning : MachineWarnings(config))
       std::cerr << "Warning: " << warning << "\n";
     std::cout << flags_.check_file << ": OK, " << config.plugins.size() << " plugins\n";
+    ExplainPlugins(config, std::cout);
     if (config.version < 2) {
-      notes_.emplace_back(
-          "without `version: 3` this file has the defaults of earlier releases; `swarmd config "
-          "default` explains the difference");
+      std::cout << "Note: without `version: 3` this file has the defaults of earlier releases; "
+                   "`swarmd config default` explains the difference\n";
     }
-    if (std::string note = executor_.Note(); !note.empty()) notes_.push_back(std::move(note));
-    for (const std::string& note : notes_) std::cout << "Note: " << note << "\n";
+    if (const std::string note = executor_.Note(); !note.empty())
+      std::cout << "Note: " << note << "\n";
     return 0;
   }
 
   const Flags flags_;
-  std::vector<std::string> own_;
+  PluginFinder plugins_;
   DefaultExecutor executor_;
-  std::vector<std::string> notes_;  // for `config check`
-  host::PluginRegistry registry_;
 };
 
 }  // namespace

@@ -169,7 +169,7 @@ Status ReadUnlockKey(config::NodeConfig::Node& node, const Logger& logger) {
 
 }  // namespace
 
-int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExecutor& executor) {
+int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecutor& executor) {
   // Secrets and keys are in this memory: a crash must not put it on a disk.
   prctl(PR_SET_DUMPABLE, 0);
   const ServiceManager service_manager;
@@ -180,6 +180,8 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
   const auto levels = std::make_shared<LogLevels>();
   const Logger logger = MakeLogger({*level, format, levels});
   RouteProtobufLog(logger);
+  for (const std::string& warning : plugins.Warnings(config.plugin_path)) logger.Warn(warning);
+  for (const std::string& note : plugins.notes()) logger.Info(note);
   const auto fail = [&logger, format](const Status& status, int code = kFailed) {
     return Fail(logger, format, status, code);
   };
@@ -248,8 +250,8 @@ int RunNode(config::NodeConfig config, config::FindPlugin find, const DefaultExe
     };
     setup.kept_sockets = kept_sockets;
     // They come from the same folders as this node's.
-    setup.guest_plugins = [&find, &config](std::string_view name, const auto&) {
-      return find(name, config.plugin_path);
+    setup.guest_plugins = [&plugins, &config](std::string_view name, const auto&) {
+      return plugins.Find(name, config.plugin_path);
     };
     setup.guest_runtime = guest_runtime.get();
     setup.metrics = &monitoring.metrics();

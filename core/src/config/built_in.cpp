@@ -37,6 +37,7 @@ void SetEntryKey(Node& item, const std::string& key, const std::string& text) {
   value.kind = Node::Kind::kScalar;
   value.place = item.place;
   value.scalar = text;
+  value.if_known = true;
   std::erase_if(item.entries, [&key](const Entry& entry) { return entry.key == key; });
   item.entries.push_back({key, item.place, std::move(value)});
 }
@@ -85,6 +86,13 @@ void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
   list = std::move(complete);
 }
 
+// The name in a built-in entry may stand for a user's plugin, which has other settings.
+void MarkAsBuiltIn(Node& node) {
+  node.if_known = true;
+  for (Node& item : node.items) MarkAsBuiltIn(item);
+  for (Entry& entry : node.entries) MarkAsBuiltIn(entry.value);
+}
+
 }  // namespace
 
 int ReadVersion(const Node& root, Errors& errors) {
@@ -110,7 +118,8 @@ Node BuiltInPlugins(int version) {
 void AddBuiltIn(Node& root, int version, Errors& errors) {
   if (root.kind == Node::Kind::kNull) root.kind = Node::Kind::kMap;
   if (root.kind != Node::Kind::kMap) return;
-  const Node defaults = BuiltInPlugins(version);
+  Node defaults = BuiltInPlugins(version);
+  MarkAsBuiltIn(defaults);
   Node* plugins = root.Find("plugins");
   if (plugins == nullptr) {
     root.entries.push_back({"plugins", defaults.place, defaults});

@@ -25,7 +25,7 @@ int ReadVersion(const Node& root, Errors& errors);
 Node BuiltInPlugins(int version);
 
 // Adds the sections of plugins that the file leaves out, and puts the built-in entries in place of
-// `use: defaults`, except for those that the list names itself.
+// `use: defaults`, except for those that the list names itself. All that it adds has `if_known`.
 void AddBuiltIn(Node& root, int version, Errors& errors);
 
 // Replaces `use: auto` with the executor of the flag --executor, or else with the one from

@@ -1,4 +1,5 @@
 #include <algorithm>
+#include <set>
 #include <utility>
 
 #include "config/built_in.h"
@@ -59,6 +60,11 @@ class Loader {
       if (value) config_.plugin_path = std::get<std::vector<std::string>>(*value);
     }
     for (const PluginSection& section : PluginSections()) {
+      // One executor may run under several names.
+      const Node* node = plugins.Find(section.key);
+      if (node != nullptr && section.key != "executor") NoteNamedPlugins(section, *node);
+    }
+    for (const PluginSection& section : PluginSections()) {
       const Node* node = plugins.Find(section.key);
       if (node == nullptr) continue;
       const std::string name = "plugins." + std::string(section.key);
@@ -72,6 +78,26 @@ class Loader {
       }
     }
     ChooseDefaultExecutor();
+  }
+
+  Result<const PluginDescriptor*> FindUsed(const PluginSection& section, const std::string& used) {
+    auto found = find_(PluginName(section.key, used), config_.plugin_path);
+    const bool settled =
+        found.ok() ? Provides(**found, section.roles) : found.status().code() != Code::kNotFound;
+    if (section.key != "consensus" || settled) return found;
+    // The prefix is optional here, because `raft` and the plugins of authors have none. A plugin of
+    // another role does not hide the one with the prefix.
+    auto prefixed = find_("consensus-" + used, config_.plugin_path);
+    return prefixed.status().code() == Code::kNotFound ? found : prefixed;
+  }
+
+  // `node` is an entry or a list of them. Mistakes are left to LoadPlugin.
+  void NoteNamedPlugins(const PluginSection& section, const Node& node) {
+    for (const Node& item : node.items) NoteNamedPlugins(section, item);
+    const Node* use = node.Find("use");
+    if (use == nullptr || node.if_known || use->scalar == kNone) return;
+    if (const auto found = FindUsed(section, use->scalar); found.ok())
+      named_by_file_.insert(*found);
   }
 
   void LoadPlugin(const PluginSection& section, const Node& node, const std::string& path) {
@@ -90,19 +116,15 @@ class Loader {
     if (!value) return;
     const auto& used = std::get<std::string>(*value);
     if (used == kNone && !section.list) return;
-    auto found = find_(PluginName(section.key, used), config_.plugin_path);
-    // The prefix is optional here, because `raft` and the plugins of authors have none.
-    if (!found.ok() && section.key == "consensus") {
-      if (auto prefixed = find_("consensus-" + used, config_.plugin_path);
-          prefixed.status().code() != Code::kNotFound)
-        found = std::move(prefixed);
-    }
+    const auto found = FindUsed(section, used);
     if (!found.ok()) {
       const bool nearly = section.list && !host::Nearest(used, {std::string(kDefaults)}).empty();
       errors_.Add(use->place, path + ".use: " + found.status().message() +
                                   (nearly ? "; did you mean defaults, the built-in ones?" : ""));
       return;
     }
+    // A user's plugin with the name of a built-in one runs only where the file puts it.
+    if (node.if_known && section.list && named_by_file_.contains(*found)) return;
     if (!Provides(**found, section.roles)) {
       errors_.Add(use->place, path + ".use: plugin " + (*found)->name + " provides " +
                                   RolesOf(**found) + ", not " +
@@ -161,6 +183,7 @@ class Loader {
   const FindPlugin& find_;
   NodeConfig& config_;
   Errors& errors_;
+  std::set<const PluginDescriptor*> named_by_file_;
   std::string default_place_;
 };
 

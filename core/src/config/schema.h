@@ -23,7 +23,7 @@ SWARM_EXPORT std::span<const CoreSection> CoreSections();
 std::vector<std::string> SubsectionsOf(std::string_view path);
 
 // plugins.path, the one key of `plugins` that is not a section.
-const SettingDescriptor& PluginPathSetting();
+SWARM_EXPORT const SettingDescriptor& PluginPathSetting();
 
 // A section of `plugins`.
 struct PluginSection {
@@ -33,7 +33,7 @@ struct PluginSection {
   const char* roles;
   bool list = false;
 };
-std::span<const PluginSection> PluginSections();
+SWARM_EXPORT std::span<const PluginSection> PluginSections();
 
 // What the names of a section's plugins begin with, and `use` may leave out: "executor-".
 std::string_view PluginPrefix(std::string_view section);

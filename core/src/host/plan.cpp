@@ -44,10 +44,20 @@ class Planner {
     }
   }
 
+  // Whether Host::MakeInstance looks for it.
+  static bool IsFoundByName(const ConfiguredPlugin& plugin) {
+    const UnitDescriptor* units = plugin.descriptor->units;
+    return std::any_of(units, units + plugin.descriptor->unit_count,
+                       [](const UnitDescriptor& unit) { return unit.scope == Scope::kInstance; });
+  }
+
   void FindDuplicates() {
     for (std::size_t i = 0; i < plugins_.size(); ++i) {
       for (std::size_t j = 0; j < i; ++j) {
         if (plugins_[i].name != plugins_[j].name) continue;
+        // Users choose the names of executors, and a later release may ship a component of that
+        // name.
+        if (IsFoundByName(plugins_[i]) != IsFoundByName(plugins_[j])) continue;
         plan_.errors.push_back(PluginLabel(plugins_[i]) + " is named twice; the first time at " +
                                PlaceOf(plugins_[j]));
         duplicated_.insert(i);

@@ -38,7 +38,7 @@ Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view
     who = "its owner, user " + std::to_string(info.st_uid);
     cure =
         "as root, copy it to a folder for plugins.path: install -D -t "
-        "/usr/local/lib/swarmd/plugins " +
+        "/usr/local/lib/swarmd-plugins " +
         file.string();
   } else if ((info.st_mode & S_IWOTH) != 0) {
     who = "everybody";
@@ -175,20 +175,16 @@ Result<const PluginDescriptor*> PluginRegistry::Load(std::string_view name,
                   "\"" + std::string(name) +
                       "\" is not the name of a plugin: lower-case letters, digits and '-'");
   }
-  for (const std::string& folder : path) {
-    const std::string file = PluginFile(folder, name);
-    std::error_code error;
-    if (!fs::exists(fs::symlink_status(file, error))) continue;
-    const Result<const PluginDescriptor*> opened = Open(file, PluginId(name));
-    if (!opened.ok()) return opened.status().WithContext("plugin file " + file + " refused");
-    if ((*opened)->name != name) {
-      return FileRefused("plugin file " + file + " refused: its descriptor names it " +
-                         (*opened)->name + ", the configuration " + std::string(name));
-    }
-    impl_->known.push_back({*opened, file});
-    return *opened;
+  const std::optional<std::string> file = FindPluginFile(path, name);
+  if (!file) return NotFound(name, path);
+  const Result<const PluginDescriptor*> opened = Open(*file, PluginId(name));
+  if (!opened.ok()) return opened.status().WithContext("plugin file " + *file + " refused");
+  if ((*opened)->name != name) {
+    return FileRefused("plugin file " + *file + " refused: its descriptor names it " +
+                       (*opened)->name + ", the configuration " + std::string(name));
   }
-  return NotFound(name, path);
+  impl_->known.push_back({*opened, *file});
+  return *opened;
 }
 
 const PluginDescriptor* PluginRegistry::Find(std::string_view name) const {
@@ -222,6 +218,16 @@ std::vector<FoundFile> PluginRegistry::LoadAll(const std::vector<std::string>& p
 
 std::string PluginFile(std::string_view folder, std::string_view name) {
   return std::string(folder) + "/" + std::string(kPrefix) + PluginId(name) + std::string(kSuffix);
+}
+
+std::optional<std::string> FindPluginFile(const std::vector<std::string>& path,
+                                          std::string_view name) {
+  for (const std::string& folder : path) {
+    std::string file = PluginFile(folder, name);
+    std::error_code error;
+    if (fs::exists(fs::symlink_status(file, error))) return file;
+  }
+  return std::nullopt;
 }
 
 }  // namespace swarm::host

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <memory>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -56,5 +57,8 @@ class SWARM_EXPORT PluginRegistry {
 
 // "a/b/libswarm_proxy_direct.so" for ("a/b", "proxy-direct").
 SWARM_EXPORT std::string PluginFile(std::string_view folder, std::string_view name);
+// That file in the first folder of `path` that has it. A broken link counts.
+SWARM_EXPORT std::optional<std::string> FindPluginFile(const std::vector<std::string>& path,
+                                                       std::string_view name);
 
 }  // namespace swarm::host

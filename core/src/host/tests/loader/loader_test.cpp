@@ -242,7 +242,7 @@ TEST_F(LoaderTest, FileOfAnotherUser) {
   }
   EXPECT_THAT(Reason("good"),
               AllOf(HasSubstr("can be written by its owner, user 12345"),
-                    EndsWith("install -D -t /usr/local/lib/swarmd/plugins " + file)));
+                    EndsWith("install -D -t /usr/local/lib/swarmd-plugins " + file)));
 }
 
 TEST_F(LoaderTest, LinkIsJudgedByWhatItPointsTo) {
