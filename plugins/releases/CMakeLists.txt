@@ -3,4 +3,5 @@ swarm_add_plugin(releases
           src/versions.cpp
   LINK swarm_access_roles swarm_base swarm_constraint swarm_spec swarm_task_counts
        OpenSSL::Crypto)
-swarm_add_test(releases_test LABEL unit SOURCES tests/releases_test.cpp LINK releases_lib swarm_fakes)
+swarm_add_test(releases_test LABEL unit SOURCES tests/release_service_test.cpp tests/releases_test.cpp
+  LINK releases_descriptor swarm_fakes)

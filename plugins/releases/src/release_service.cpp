@@ -26,26 +26,6 @@ Status CheckBegin(const api::BeginReleaseRequest& request) {
   return {Code::kInvalidArgument, "the names of a release's services exceed 256 KiB"};
 }
 
-api::ListReleaseNeedsResponse NeedsOf(const Reader& reader) {
-  std::map<std::string, std::set<std::string>> payloads;
-  std::map<std::string, std::set<std::string>> images;
-  services::ForEachKeptSpec(reader, [&](const pb::ServiceSpec& spec) {
-    const std::string stack = StackOf(spec);
-    const pb::ContainerSpec& container = spec.task().container();
-    images[stack].insert(container.image());
-    for (const auto& use : container.secrets()) payloads[stack].insert(use.secret_id());
-    for (const auto& use : container.configs()) payloads[stack].insert(use.config_id());
-  });
-  api::ListReleaseNeedsResponse out;
-  for (const auto& [stack, names] : images) {
-    api::ReleaseNeeds& needs = *out.add_needs();
-    needs.set_stack(stack);
-    needs.mutable_images()->Assign(names.begin(), names.end());
-    needs.mutable_payload_ids()->Assign(payloads[stack].begin(), payloads[stack].end());
-  }
-  return out;
-}
-
 }  // namespace
 
 ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
@@ -102,8 +82,12 @@ void ReleaseService::OnCommit(const Commit& commit) {
     }
     if (stack.empty()) continue;
     const std::string user = written && authors_ != nullptr ? authors_->Take(service->spec()) : "";
-    RecorderOf(stack).Observe(name, service, user, context_.Now());
+    Recorder& recorder = RecorderOf(stack);
+    const std::uint64_t newest = recorder.newest().number();
+    recorder.Observe(name, service, user, context_.Now());
     LookSoon(stack);
+    // A new release changes which ones are kept, and other plugins read that from the store.
+    if (recorder.newest().number() != newest) Look(stack);
   }
 }
 
@@ -195,12 +179,14 @@ void ReleaseService::Save(const std::string& stack) {
     release = std::make_shared<api::Release>(
         std::move(unsaved.releases.extract(unsaved.releases.begin()).mapped()));
   }
+  unsaved.being_written = release;
   const auto write = [stack, release, keep = keep_](Transaction& tx) {
     return release ? SaveRelease(tx, *release, keep) : RemoveReleases(tx, stack);
   };
   context_.Update(write, [this, stack, release](const Status& status) {
     Unsaved& rest = unsaved_[stack];
     rest.writing = false;
+    rest.being_written.reset();
     if (status.ok()) return Save(stack);
     if (!release) rest.removes = true;
     if (!rest.removes) rest.releases.try_emplace(release->number(), *release);
@@ -234,9 +220,54 @@ void ReleaseService::List(const CallContext&, const api::ListReleasesRequest& re
   });
 }
 
+void ReleaseService::AnswerAfterWrites(UnaryReply reply, Function<Payload()> answer) {
+  context_.Update(
+      [](Transaction&) { return Status::Ok(); },
+      [reply = std::move(reply), answer = std::move(answer)](const Status& status) mutable {
+        if (!status.ok()) return reply(status);
+        reply(answer());
+      });
+}
+
+api::ListReleaseNeedsResponse ReleaseService::Needs() const {
+  std::map<std::string, std::set<std::string>> payloads;
+  std::map<std::string, std::set<std::string>> images;
+  const auto add = [&](const pb::ServiceSpec& spec) {
+    const std::string stack = StackOf(spec);
+    const pb::ContainerSpec& container = spec.task().container();
+    images[stack].insert(container.image());
+    for (const auto& use : container.secrets()) payloads[stack].insert(use.secret_id());
+    for (const auto& use : container.configs()) payloads[stack].insert(use.config_id());
+  };
+  const auto add_release = [&add](const api::Release& release) {
+    for (const auto& [name, service] : release.services()) add(service.spec());
+  };
+  services::ForEachKeptSpec(*context_.Read(), add);
+  for (const auto& [stack, unsaved] : unsaved_) {
+    if (unsaved.being_written) add_release(*unsaved.being_written);
+    for (const auto& [number, release] : unsaved.releases) add_release(release);
+  }
+  api::ListReleaseNeedsResponse out;
+  for (const auto& [stack, names] : images) {
+    api::ReleaseNeeds& needs = *out.add_needs();
+    needs.set_stack(stack);
+    needs.mutable_images()->Assign(names.begin(), names.end());
+    needs.mutable_payload_ids()->Assign(payloads[stack].begin(), payloads[stack].end());
+  }
+  return out;
+}
+
 void ReleaseService::ListNeeds(const CallContext&, const api::ListReleaseNeedsRequest&,
                                UnaryReply reply) {
-  reply(Payload::Of(NeedsOf(*context_.Read())));
+  LookAtDue();
+  // A stack whose write fails must not hold up the deployments of others. Its needs count anyway.
+  const auto count_down = [this, left = std::make_shared<std::size_t>(unsaved_.size() + 1),
+                           shared = std::make_shared<UnaryReply>(std::move(reply))](const Status&) {
+    if (--*left > 0) return;
+    AnswerAfterWrites(std::move(*shared), [this] { return Payload::Of(Needs()); });
+  };
+  for (auto& [stack, unsaved] : unsaved_) unsaved.waiting.emplace_back(count_down);
+  count_down(Status::Ok());
 }
 
 void ReleaseService::BeginRelease(const CallContext& call, const api::BeginReleaseRequest& request,
@@ -260,16 +291,12 @@ void ReleaseService::EndRelease(const CallContext&, const api::EndReleaseRequest
 
 void ReleaseService::GetTarget(const CallContext&, const api::GetRollbackTargetRequest& request,
                                UnaryReply reply) {
-  // The record of the client's last update may still be on its way to the disk.
-  context_.Update(
-      [](Transaction&) { return Status::Ok(); },
-      [this, id = request.service_id(), reply = std::move(reply)](const Status& status) mutable {
-        if (!status.ok()) return reply(status);
-        const ViewPtr view = context_.Read();
-        const auto service = view->Get<pb::Service>(id);
-        reply(Payload::Of(service ? RollbackTarget(*service, ReadVersions(*view, id))
-                                  : api::GetRollbackTargetResponse()));
-      });
+  AnswerAfterWrites(std::move(reply), [this, id = request.service_id()] {
+    const ViewPtr view = context_.Read();
+    const auto service = view->Get<pb::Service>(id);
+    return Payload::Of(service ? RollbackTarget(*service, ReadVersions(*view, id))
+                               : api::GetRollbackTargetResponse());
+  });
 }
 
 }  // namespace swarm::releases

@@ -30,6 +30,7 @@ class ReleaseService final : public ComponentLogic {
     bool removes = false;  // the stored releases go first
     std::map<std::uint64_t, api::Release> releases;
     bool writing = false;
+    std::shared_ptr<const api::Release> being_written;  // no longer in `releases`
     bool warned = false;
     std::vector<Function<void(Status)>> waiting;
   };
@@ -42,8 +43,12 @@ class ReleaseService final : public ComponentLogic {
   void EndRelease(const CallContext& call, const api::EndReleaseRequest& request, UnaryReply reply);
   void GetTarget(const CallContext& call, const api::GetRollbackTargetRequest& request,
                  UnaryReply reply);
-  // Answers once the stack's releases are stored.
+  // Records are written later than the changes that they describe. So that an answer covers all
+  // changes before its call, each goes through one of these two. The first waits until the stack's
+  // releases are stored, the second until the writes that have begun are.
   void AnswerWhenSaved(const std::string& stack, UnaryReply reply, Function<Payload()> answer);
+  void AnswerAfterWrites(UnaryReply reply, Function<Payload()> answer);
+  api::ListReleaseNeedsResponse Needs() const;
 
   Recorder& RecorderOf(const std::string& stack);
   void TrackVersions(const ServicePtr& before, const ServicePtr& after);
