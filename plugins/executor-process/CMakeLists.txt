@@ -33,3 +33,7 @@ if(SWARM_TESTS)
   endforeach()
   add_dependencies(executor_process_test swarm-process-victim)
 endif()
+if(SWARM_TESTS)
+  swarm_add_variant(executor_process_test executor_process_test_confined tests/support/without-namespaces
+    HealthTest.ATaskThatNeverBecomesHealthyFailsItsStart)
+endif()

@@ -113,8 +113,8 @@ std::string JoinTask(const Surroundings& around, const Streams& streams,
   if (std::string why = EnterSession(streams); !why.empty()) return why;
   if (std::string why = EnterGroups(around.plan.control_groups); !why.empty()) return why;
   // A mount namespace cannot be joined while a thread shares the working directory; ThreadSanitizer
-  // has one, in every process.
-  if (unshare(CLONE_FS) != 0) return WithErrno("cannot join the task");
+  // has one, in every process. Docker forbids the call in a container without privileges.
+  if (!namespaces.empty() && unshare(CLONE_FS) != 0) return WithErrno("cannot join the task");
   for (const base::Fd& space : namespaces) {
     if (setns(space.get(), 0) != 0) return WithErrno("cannot join the task");
   }

@@ -66,6 +66,7 @@ TEST_F(FieldsTest, TheNodesUserIsForTasksWithoutOne) {
 
 TEST_F(FieldsTest, Capabilities) {
   SWARM_NEEDS(CAP_SETPCAP);
+  SWARM_NEEDS(CAP_SYS_TIME);
   rig_.options().rules.capabilities = *ParseCapabilities({"CHOWN", "KILL", "NET_RAW"});
   rig_.Restart();
   container().add_capability_add("CAP_SYS_TIME");
