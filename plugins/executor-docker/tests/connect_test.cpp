@@ -32,6 +32,10 @@ class ConnectTest : private Surroundings, public ControllerFixture {
     engine().pull_time = 1ms;
     engine().image_config = {{"Entrypoint", nullptr}, {"Cmd", {"forever"}}};
   }
+  void SetUp() override {
+    if (::geteuid() != 0) GTEST_SKIP() << "giving a file away needs root";
+    ControllerFixture::SetUp();
+  }
 
   static void AddNetwork(pb::Task& task, const std::string& name, const std::string& driver) {
     auto* network = task.add_networks()->mutable_network();

@@ -131,7 +131,9 @@ class FaultsTest : public conformance::ExecutorSuite {
 class FillTest : public FaultsTest {};
 
 TEST_P(FillTest, AVolumeGetsNothingOfAnInterruptedCopy) {
-  if (geteuid() != 0) GTEST_SKIP() << "only root can mount images";
+  if (test::Execute({"unshare", "--mount", "true"}).code != 0) {
+    GTEST_SKIP() << "this process lacks the right to mount";
+  }
   const std::filesystem::path file = conformance::kImageFile;
   const pb::Task task = TaskOf([&](pb::ContainerSpec& container) {
     program().RunForever(container);
