@@ -1,6 +1,8 @@
 // The client against a registry on loopback.
 #include <gtest/gtest.h>
 
+#include <atomic>
+#include <chrono>
 #include <cstdio>
 #include <cstdlib>
 #include <fstream>
@@ -169,14 +171,34 @@ TEST_F(HttpsTest, ADeadRegistryIsUnavailable) {
   EXPECT_EQ(answer.get_future().get().status().code(), Code::kUnavailable);
 }
 
-// Destroyed in the middle of a question, without a call afterwards.
+// The server answers only after the transport has ended, so a transport that waits never ends.
 TEST_F(HttpsTest, EndsWithoutWaiting) {
+  constexpr auto kNever = std::chrono::minutes(1);
+  std::promise<void> asked;
+  std::promise<void> may_answer;
   RegistryServer server;
-  for (int i = 0; i < 20; ++i) {
-    const auto transport = http::MakeTransport(*runtime_, {});
+  server.Intercept([&](const RegistryServer::Request&) {
+    asked.set_value();
+    may_answer.get_future().wait();
+    return std::string();
+  });
+  http::Options options;
+  options.timeout = std::chrono::hours(1);
+  options.most_at_once = 1;
+  auto transport = http::MakeTransport(*runtime_, options);
+  const auto calls = std::make_shared<std::atomic<int>>(0);
+  // The second request waits behind the first.
+  for (int i = 0; i < 2; ++i) {
     transport->Send({"GET", "http://" + server.host() + "/v2/", {}, ""},
-                    [](const Result<http::Reply>&) {});
+                    [calls](const Result<http::Reply>&) { ++*calls; });
   }
+  EXPECT_EQ(asked.get_future().wait_for(kNever), std::future_status::ready);
+
+  const auto ended = std::async(std::launch::async, [&transport] { transport.reset(); });
+  EXPECT_EQ(ended.wait_for(kNever), std::future_status::ready);
+  EXPECT_EQ(*calls, 0);
+  EXPECT_EQ(calls.use_count(), 1) << "a callback still exists, so it could run later";
+  may_answer.set_value();
 }
 
 }  // namespace
