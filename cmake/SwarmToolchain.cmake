@@ -57,9 +57,11 @@ string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
 # Packages have no debug information anyway.
 set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
 # A request passes through a dozen libraries. These options save the jump through the linker's table
-# on each call of a library's function.
+# on each call of a library's function. The second also saves looking for most symbols at each start.
 if(SWARM_BUILT_ONCE)
   add_compile_options(-fno-plt)
+endif()
+if(NOT SWARM_SANITIZE)
   add_link_options(-Wl,-Bsymbolic-functions)
 endif()
 if(CMAKE_CXX_COMPILER_ID STREQUAL "GNU")

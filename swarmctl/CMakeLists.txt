@@ -10,8 +10,8 @@ target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swa
 target_compile_definitions(swarm_ctl PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 
 add_executable(swarmctl src/main.cpp)
-if(SWARM_BUILT_ONCE)
-  add_subdirectory(release)
+if(NOT SWARM_SANITIZE)
+  add_subdirectory(linking)
 endif()
 target_link_libraries(swarmctl PRIVATE swarm_ctl swarm_core_internal swarm_warnings)
 set_target_properties(swarmctl PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")

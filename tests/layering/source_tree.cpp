@@ -19,7 +19,7 @@ std::vector<std::string> SourceTree::Sources(const std::string& folder) const {
   for (const auto& entry : fs::recursive_directory_iterator(root_ + "/" + folder)) {
     const std::string extension = entry.path().extension();
     if (extension != ".h" && extension != ".cpp" && extension != ".in") continue;
-    out.push_back(fs::relative(entry.path(), root_));
+    out.push_back(entry.path().string().substr(root_.size() + 1));
   }
   std::sort(out.begin(), out.end());
   return out;
@@ -57,9 +57,12 @@ std::vector<std::string> SourceTree::Lines(const std::string& file) const {
 }
 
 bool SourceTree::Exists(const std::string& path) const {
+  // Most paths are asked for many times.
+  const auto [known, is_new] = exists_.try_emplace(path);
+  if (!is_new) return known->second;
   const fs::path whole = root_ + "/" + path;
   // Git keeps no empty folder, so a clone would lack it.
-  return fs::exists(whole) && !(fs::is_directory(whole) && fs::is_empty(whole));
+  return known->second = fs::exists(whole) && !(fs::is_directory(whole) && fs::is_empty(whole));
 }
 
 }  // namespace swarm::layering

@@ -2,6 +2,7 @@
 #pragma once
 
 #include <string>
+#include <unordered_map>
 #include <vector>
 
 namespace swarm::layering {
@@ -27,6 +28,7 @@ class SourceTree {
 
  private:
   std::string root_;
+  mutable std::unordered_map<std::string, bool> exists_;
 };
 
 }  // namespace swarm::layering

@@ -62,21 +62,25 @@ std::vector<std::string> SpecKeys(Table table, const Message& message, By::Kind 
   return keys;
 }
 
-std::vector<std::string> TaskKeys(const pb::Task& task, By::Kind kind) {
+// The keys that need no message. Turning each task into one would take most of a search.
+std::optional<std::vector<std::string>> TaskKeys(const Task& task, By::Kind kind) {
   switch (kind) {
     case By::Kind::kNode:
-      return {task.node_id()};
+      return std::vector{task.node_id};
     case By::Kind::kService:
-      return {task.service_id()};
+      return std::vector{task.service_id};
     case By::Kind::kSlot:
-      return {task.service_id() + std::string(1, '\0') + std::to_string(task.slot())};
+      return std::vector{task.service_id + std::string(1, '\0') + std::to_string(task.slot)};
     case By::Kind::kDesiredState:
-      return {std::to_string(task.desired_state())};
+      return std::vector{std::to_string(task.desired_state)};
     case By::Kind::kTaskState:
-      return {std::to_string(task.status().state())};
+      return std::vector{std::to_string(task.status.state)};
     default:
-      break;
+      return std::nullopt;
   }
+}
+
+std::vector<std::string> VolumeKeys(const pb::Task& task) {
   std::vector<std::string> keys;
   for (const auto& v : task.volumes()) keys.push_back(v.id());
   return keys;
@@ -153,6 +157,7 @@ std::optional<std::vector<std::string>> Keys(Table table, const Object& object, 
     const auto name = NameKey(table, object);
     return name ? std::vector{*name} : std::vector<std::string>{};
   }
+  if (auto keys = object.task ? TaskKeys(*object.task, kind) : std::nullopt) return keys;
   const MessagePtr message = AsMessage(table, object);
   switch (kind) {
     case By::Kind::kCustom:
@@ -175,7 +180,7 @@ std::optional<std::vector<std::string>> Keys(Table table, const Object& object, 
     case By::Kind::kReferencedConfig:
       return SpecKeys(table, *message, kind);
     default:
-      return TaskKeys(static_cast<const pb::Task&>(*message), kind);
+      return VolumeKeys(static_cast<const pb::Task&>(*message));
   }
 }
 

@@ -184,7 +184,16 @@ class Fixture {
     return found.ok() ? static_cast<int>(found->size()) : -1;
   }
   bool Await(pb::TaskState state, int count, Duration limit = 10min) {
-    return sim.RunUntil([&] { return CountTasks(state) == count; }, limit);
+    // Most steps of the simulation change nothing in the store.
+    std::optional<Index> counted;
+    const auto reached = [&] {
+      const Index now = store.Read()->index();
+      if (counted == now) return false;
+      if (CountTasks(state) == count) return true;
+      counted = now;
+      return false;
+    };
+    return sim.RunUntil(reached, limit);
   }
 
   Simulation sim;

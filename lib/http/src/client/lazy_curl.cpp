@@ -16,7 +16,12 @@ struct Lazy<kSymbol, Returned(Handle, Option, ...)> {
     static auto* const kFunction =
         reinterpret_cast<Returned (*)(Handle, Option, ...)>(FindSymbol(kSymbol));
     std::va_list rest;
+    // libcurl dictates the enum. It is as large as an int, so its promotion moves no argument.
+    static_assert(sizeof(Option) == sizeof(int));
+#pragma GCC diagnostic push
+#pragma GCC diagnostic ignored "-Wvarargs"
     va_start(rest, option);
+#pragma GCC diagnostic pop
     void* value = va_arg(rest, void*);
     va_end(rest);
     return kFunction(handle, option, value);

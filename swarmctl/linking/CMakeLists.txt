@@ -1,12 +1,18 @@
-# Loading a hundred shared libraries would take most of the time of a command. So a release links the core,
-# gRPC and protobuf into swarmctl, and loads libcurl and libarchive only when they are needed. OpenSSL and
-# the other libraries that Debian updates for security stay shared.
-pkg_check_modules(grpc_plain QUIET grpc++_unsecure)
+# Loading a hundred shared libraries would take most of the time of a command. So the core, gRPC and protobuf
+# are linked into swarmctl, which loads libcurl and libarchive only when they are needed. OpenSSL and the
+# other libraries that Debian updates for security stay shared.
+
+# pkg_check_modules would ask a dozen questions, and each takes seconds with Abseil's many libraries.
+if(NOT SWARM_GRPC_LIBRARIES)
+  execute_process(COMMAND ${PKG_CONFIG_EXECUTABLE} --static --libs-only-l grpc++_unsecure
+    OUTPUT_VARIABLE flags OUTPUT_STRIP_TRAILING_WHITESPACE ERROR_QUIET)
+  set(SWARM_GRPC_LIBRARIES "${flags}" CACHE INTERNAL "")
+endif()
 # Only mold takes a symbol from an archive that stands before the code that needs it.
-if(NOT SWARM_MOLD OR NOT grpc_plain_FOUND OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
+if(NOT SWARM_MOLD OR NOT SWARM_GRPC_LIBRARIES OR NOT CMAKE_SIZEOF_VOID_P EQUAL 8)
   return()
 endif()
-set(names ${grpc_plain_STATIC_LIBRARIES})
+string(REGEX REPLACE " *-l" ";" names "${SWARM_GRPC_LIBRARIES}")
 list(FILTER names INCLUDE REGEX "^(grpc|gpr|absl_)")
 list(REMOVE_DUPLICATES names)
 set(archives "")
