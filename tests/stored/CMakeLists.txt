@@ -1,7 +1,10 @@
 # State folders of earlier releases, opened by this one.
 swarm_add_test(stored_state_test LABEL unit SOURCES stored_state_test.cpp
-  LINK raft_lib store_lib ca_lib swarm_test_support swarm_core_internal)
+  LINK raft_lib store_lib ca_lib swarm_domains swarm_test_support swarm_core_internal)
 
-add_test(NAME stored_node_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stored_node_test.py ${CMAKE_BINARY_DIR})
-set_tests_properties(stored_node_test PROPERTIES LABELS "integration;waits" TIMEOUT 600 SKIP_RETURN_CODE 77
-  ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/package")
+foreach(format 3 4)
+  set(suite stored_node_${format}_test)
+  add_test(NAME ${suite} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stored_node_test.py ${CMAKE_BINARY_DIR} ${format})
+  set_tests_properties(${suite} PROPERTIES LABELS "integration;waits" TIMEOUT 600 SKIP_RETURN_CODE 77
+    ENVIRONMENT "PYTHONDONTWRITEBYTECODE=1;PYTHONPATH=${CMAKE_SOURCE_DIR}/tests/package")
+endforeach()

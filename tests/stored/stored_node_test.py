@@ -1,19 +1,23 @@
 #!/usr/bin/env python3
-"""Starts real nodes on all that release 0.2.0 has left in 3/. See README.md.
+"""Starts real nodes on all that a release has left in the folder FORMAT. See README.md.
 
-usage: PYTHONPATH=tests/package stored_node_test.py BUILD      exit code 77: not possible on this machine
+usage: PYTHONPATH=tests/package stored_node_test.py BUILD FORMAT
+Exit code 77: not possible on this machine.
 """
 import contextlib
 import json
 import os
 import subprocess
+import sys
 import time
 from pathlib import Path
 
 import machines
 from machines import check, eventually, output, run
 
-STORED = Path(__file__).resolve().parent / "3"
+FORMAT = Path(sys.argv[-1]).name
+STORED = Path(__file__).resolve().parent / FORMAT
+DEFAULTS = "2" if FORMAT == "3" else "3"
 # The stored state names these addresses. They exist only in the network namespace of this test.
 NODE, ETCD = "10.77.0.1", "10.77.0.254"
 
@@ -24,6 +28,10 @@ def stored(kind):
 
 def shown(*words):
     return json.loads(run("swarmctl", *words, "--format", "json"))
+
+
+def only(objects, *keys):
+    return [{key: one[key] for key in keys} for one in objects]
 
 
 def is_past(moment):
@@ -49,6 +57,10 @@ def unpack(archive, *members):
 
 @contextlib.contextmanager
 def node(*flags):
+    # The files of the restored nodes have no version, so they would not load the gateway.
+    settings = Path("n1.yaml").read_text(encoding="utf-8")
+    if DEFAULTS == "3" and "version" not in settings:
+        Path("n1.yaml").write_text("version: 3\n" + settings, encoding="utf-8")
     with machines.running("swarmd", "--config", "n1.yaml", "--state-dir", os.path.abspath("n1"),
                           "--hostname", "n1", "--listen-remote-api", NODE + ":4242",
                           "--listen-control-api", os.environ["SWARM_SOCKET"], *flags) as server:
@@ -58,14 +70,41 @@ def node(*flags):
         yield
 
 
-def expect_objects():
+def expect_objects(restored):
     for kind in ("service", "network", "secret", "config"):
         found, expected = (sorted(objects, key=lambda one: one["id"])
                            for objects in (shown(kind, "ls"), stored(kind)))
         expect(kind, found, expected)
-    # The other fields describe the machine on which the node runs now.
-    expect("node", shown("node", "ls"),
-           [{key: one[key] for key in ("id", "spec", "role")} for one in stored("node")])
+    nodes = sorted(shown("node", "ls"), key=lambda one: "manager_status" in one)
+    if restored and DEFAULTS == "3":
+        # The restored manager is a new node, and the former one stays listed.
+        expect("node", nodes, only(stored("node"), "id") + [{"role": "MANAGER"}])
+    else:
+        # The other fields describe the machine on which the node runs now.
+        expect("node", nodes, only(stored("node"), "id", "spec", "role"))
+    expect("the defaults", shown("info"), {"Defaults": DEFAULTS})
+    if FORMAT != "3":
+        expect_records()
+
+
+def expect_records():
+    """What plugins store since format 4."""
+    expect("releases", shown("stack", "history", "shop"), stored("history"))
+    expect("receivers", shown("notify", "ls"), only(stored("notify"), "name", "created_by", "created_at"))
+    expect("volume", [one for one in shown("volume", "ls", "--local") if one["claims"]],
+           only(stored("volume"), "node_id", "stack", "claims"))
+    # The domain's certificate is renewed in time, but its root stays.
+    expect("domains", shown("gateway", "ls"), only(stored("gateway"), "host", "port", "service_id"))
+    expect("the local root", run("swarmctl", "gateway", "root"), (STORED / "root.pem").read_text())
+
+
+def expect_domain_and_rollback():
+    eventually("the domain answers", lambda: output(
+        "curl", "--max-time", "5", "--cacert", STORED / "root.pem", "--resolve", "shop.localhost:443:" + NODE,
+        "https://shop.localhost") == "two\n")
+    run("swarmctl", "stack", "rollback", "shop", "1", "--wait")
+    expect("the first release's secret", inside("shop_web.1", "cat /run/secrets/key"), "one\n")
+    expect("the volume", inside("shop_db.1", "cat /data/row"), "kept\n")
 
 
 def expect_grant():
@@ -98,6 +137,9 @@ def expect_application():
 
 
 def expect_writes():
+    if DEFAULTS == "3":
+        # After a restore, shop_db waits for the node that has its volume.
+        run("swarmctl", "service", "update", "shop_db", "--label-add", "swarm.volumes=disposable")
     run("swarmctl", "service", "update", "shop_db", "--replicas", "2", "--wait")
 
 
@@ -108,7 +150,7 @@ def backup():
     held = run("swarmctl", "cluster", "backup", "--verify", "cluster.backup")
     check(all(one["spec"]["annotations"]["name"] in held for one in stored("service")), "it holds " + held)
     with node("--restore", "cluster.backup", "--restore-key-file", "cluster.backup.key"):
-        expect_objects()
+        expect_objects(restored=True)
         expect_grant()
         expect_writes()
 
@@ -120,10 +162,12 @@ def cluster_in_etcd():
                           "--advertise-client-urls", address):
         eventually("etcd is healthy", lambda: "true" in machines.page(address + "/health"))
         with node():
-            expect_objects()
+            expect_objects(restored=True)
             # This change is in etcd's log, after the snapshot that the restore wrote.
-            expect("node", shown("node", "ls"), [{"spec": {"annotations": {"labels": {"after": "restore"}}}}])
-            expect("audit", shown("audit")[:1], [{"method": "UpdateNode", "name": "n1"}])
+            expect("node", [one for one in shown("node", "ls") if "manager_status" in one],
+                   [{"spec": {"annotations": {"labels": {"after": "restore"}}}}])
+            expect("audit", [one for one in shown("audit") if one["method"] != "RestoreBackup"][:1],
+                   [{"method": "UpdateNode", "name": "n1"}])
             expect_grant()
             expect_writes()
 
@@ -131,7 +175,7 @@ def cluster_in_etcd():
 def state_folder():
     unpack("raft.tar.xz")
     with node():
-        expect_objects()
+        expect_objects(restored=False)
         records = stored("audit")
         expect("audit", shown("audit")[:len(records)], records)
         expect_grant()
@@ -141,12 +185,13 @@ def state_folder():
                    lambda: output("swarmctl", "volume", "owner", "shop_data").split()[-1:] == ["shop"])
         run("swarmctl", "volume", "export", "shop_data", "data.tar")
         expect("the volume's export", run("tar", "-xOf", "data.tar", "--no-anchored", "row"), "kept\n")
-        expect("the defaults", shown("info"), {"Defaults": "2"})
         expect("image", shown("image", "ls"), stored("image"))
+        if FORMAT != "3":
+            expect_domain_and_rollback()
         expect_writes()
 
 
-def main(folder, build):
+def main(folder, build, _):
     if not is_past(stored("audit")[-1]["time"]):
         machines.skip("this machine has a date at which the stored certificates are not valid yet")
     machines.hide("/run")
@@ -168,4 +213,4 @@ def main(folder, build):
 
 
 if __name__ == "__main__":
-    machines.main(main, __doc__, [1], own_groups=True)
+    machines.main(main, __doc__, [2], own_groups=True)

@@ -7,6 +7,7 @@
 #include <algorithm>
 #include <future>
 
+#include "domains/mesh.h"
 #include "log_keys.h"
 #include "pki/text_keys.h"
 #include "raft_consensus.h"
@@ -82,11 +83,12 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
   std::string Stored(const std::string& ending) const {
     return SourceDirectory() + "/tests/stored/" + GetParam() + ending;
   }
-  // The folders of the third release share their lists, and have none of tasks.
-  static bool HasOwnLists() { return !std::string_view(GetParam()).starts_with("3/"); }
+  static char format() { return GetParam()[0]; }
+  // From the third release on, the folders share their lists, and have none of tasks.
+  static bool HasOwnLists() { return format() < '3'; }
   std::string List(const std::string& kind) const {
     if (HasOwnLists()) return Stored("." + kind + ".json");
-    return SourceDirectory() + "/tests/stored/3/" + kind + ".json";
+    return SourceDirectory() + "/tests/stored/" + format() + "/" + kind + ".json";
   }
 
   Result<LogKeys> ReadKeys() {
@@ -147,6 +149,16 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     ExpectObjects(List("volume"), objects->volumes());
     ExpectObjects(List("engine"), objects->resources());
   }
+  if (format() == '4') {
+    // Clients see neither the gateway's keys nor the port to which a domain leads.
+    const auto internal = [](const pb::Secret& secret) { return secret.internal(); };
+    EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), 2);
+    for (pb::Service& service : *objects->mutable_services()) {
+      if (service.spec().annotations().name() != "shop_web") continue;
+      EXPECT_EQ(domains::MeshPortOf(service, 80), 30093);
+      domains::SetMeshPorts({}, service.mutable_endpoint());
+    }
+  }
   ExpectObjects(List("service"), objects->services());
   if (HasOwnLists()) {
     ExpectObjects(List("task"), objects->tasks());
@@ -168,6 +180,7 @@ INSTANTIATE_TEST_SUITE_P(FirstRelease, StoredStateTest,
 INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest, testing::Values("2/plain", "2/locked"),
                          CaseName);
 INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("3/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(FourthRelease, StoredStateTest, testing::Values("4/raft"), CaseName);
 
 }  // namespace
 }  // namespace swarm::test
