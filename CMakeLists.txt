@@ -1,6 +1,6 @@
 # The table of contents: options, then the folders in dependency order.
 cmake_minimum_required(VERSION 3.22)
-project(swarmd VERSION 0.3.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
+project(swarmd VERSION 0.4.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
 
 option(SWARM_WERROR "Treat warnings as errors" OFF)
 option(SWARM_TESTS "Build the tests" ON)
@@ -30,7 +30,7 @@ add_subdirectory(sdk)
 add_subdirectory(plugins)
 swarm_optimise(swarm_simulation swarm_consensus swarm_constraint swarm_raft_core swarm_basics swarm_wal swarm_task_counts
   allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib usage_lib)
-swarm_optimise_for_tests(swarm_basics swarm_raft_core swarm_simulation swarm_task_wire store_lib)
+swarm_optimise_for_tests(swarm_base swarm_basics swarm_raft_core swarm_simulation swarm_task_wire store_lib)
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)
 swarm_use_wide_headers(swarm_ctl swarmctl swarm_engine_client swarm_image_store swarm_registry access_lib audit_lib

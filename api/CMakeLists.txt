@@ -75,6 +75,5 @@ install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/swarmkit ${CMAKE_CURRENT_BINARY_DI
 install(DIRECTORY proto/ DESTINATION share/swarmd/proto COMPONENT headers)
 
 swarm_add_test(wire_test LABEL unit SOURCES tests/wire_test.cpp
-  ENVIRONMENT "SWARM_WIRE_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/wire.golden"
-              "SWARM_OWN_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/own.golden")
+  ENVIRONMENT "SWARM_WIRE_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/wire.golden")
 swarm_add_test(any_text_test LABEL unit SOURCES tests/any_text_test.cpp)

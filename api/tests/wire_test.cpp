@@ -1,28 +1,17 @@
-// Holds every descriptor against wire.golden, so that no name, number, type, role or route drifts.
+// Holds SwarmKit's protocol against wire.golden. Unlike in our own files, which tests/frozen
+// compares, an addition is a fault here too.
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>
 
 #include <cstdlib>
+#include <filesystem>
 #include <fstream>
 #include <set>
 #include <sstream>
 #include <string>
 #include <vector>
 
-#include "etcd/raftpb.pb.h"
-#include "swarmd/v1/engine_hosts.pb.h"
-#include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/managers.pb.h"
 #include "swarmkit/v1/access.pb.h"
-#include "swarmkit/v1/ca.pb.h"
-#include "swarmkit/v1/control.pb.h"
-#include "swarmkit/v1/dispatcher.pb.h"
-#include "swarmkit/v1/health.pb.h"
-#include "swarmkit/v1/logbroker.pb.h"
-#include "swarmkit/v1/raft.pb.h"
-#include "swarmkit/v1/resource.pb.h"
-#include "swarmkit/v1/snapshot.pb.h"
-#include "swarmkit/v1/watch.pb.h"
 
 namespace swarm {
 namespace {
@@ -138,35 +127,21 @@ void Compare(const std::set<std::string>& golden, const std::set<std::string>& a
 
 TEST(WireTest, DescriptorsEqualTheGoldenTable) {
   Actual actual;
-  for (const FileDescriptor* file :
-       {pb::Task::descriptor()->file(), pb::TaskSpec::descriptor()->file(),
-        pb::TaskStatus::descriptor()->file(), pb::GetUnlockKeyRequest::descriptor()->file(),
-        pb::GetNodeRequest::descriptor()->file(), pb::SessionRequest::descriptor()->file(),
-        pb::HealthCheckRequest::descriptor()->file(), pb::LogMessage::descriptor()->file(),
-        pb::RaftMember::descriptor()->file(), pb::AttachNetworkRequest::descriptor()->file(),
-        pb::StoreSnapshot::descriptor()->file(), pb::WatchRequest::descriptor()->file(),
-        raftpb::Message::descriptor()->file()}) {
-    actual.Add(file);
+  const auto* pool = google::protobuf::DescriptorPool::generated_pool();
+  actual.Add(pool->FindFileByName("etcd/raftpb.proto"));
+  const char* source = std::getenv("SWARM_SOURCE_DIR");
+  ASSERT_NE(source, nullptr);
+  for (const auto& entry :
+       std::filesystem::directory_iterator(std::string(source) + "/api/proto/swarmkit/v1")) {
+    if (entry.path().extension() != ".proto") continue;
+    const auto* file = pool->FindFileByName("swarmkit/v1/" + entry.path().filename().string());
+    ASSERT_NE(file, nullptr) << entry.path();
+    // The options are ours, and never on the wire.
+    if (file != pb::Access::descriptor()->file()) actual.Add(file);
   }
   const std::set<std::string> golden = Golden("SWARM_WIRE_GOLDEN");
   EXPECT_GT(golden.size(), 300u);
   Compare(golden, actual.lines);
-}
-
-// What nodes of this make tell each other, in a package of its own: SwarmKit's stay as they are.
-TEST(WireTest, DescriptorsOfOurOwnEqualTheirTable) {
-  Actual actual;
-  actual.Add(swarmd::v1::AttendRequest::descriptor()->file());
-  actual.Add(swarmd::v1::GetTimingRequest::descriptor()->file());
-  actual.Add(swarmd::v1::Image::descriptor()->file());
-  for (const std::string name :
-       {"admission", "audit", "backup", "deployments", "gateway", "gateway_nodes", "grants",
-        "labels", "local_volumes", "node_volumes", "notifications", "plugins", "releases",
-        "shared_log", "task_lists", "task_streams", "usage", "webview"}) {
-    const auto* pool = google::protobuf::DescriptorPool::generated_pool();
-    actual.Add(pool->FindFileByName("swarmd/v1/" + name + ".proto"));
-  }
-  Compare(Golden("SWARM_OWN_GOLDEN"), actual.lines);
 }
 
 }  // namespace

@@ -34,4 +34,6 @@ if(SWARM_TESTS)
     LINK swarm_image_store swarm_test_images swarm_test_registry swarm_test_support
          swarm_core_internal)
   target_include_directories(image_store_test PRIVATE src)
+  # The short run installs no registry.
+  swarm_long_cases(image_store_test WHOLE PullTest.PullsFromDebiansRegistry*)
 endif()

@@ -24,8 +24,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 
 }  // namespace
 
-SWARM_PLUGIN(audit) = {SWARM_PLUGIN_HEADER,     "audit",
-                       swarm::kSdkVersion,      "Records who changed what, and who was refused",
-                       swarm::Maturity::kAlpha, kSettings,
-                       std::size(kSettings),    kUnits,
+SWARM_PLUGIN(audit) = {SWARM_PLUGIN_HEADER,      "audit",
+                       swarm::kSdkVersion,       "Records who changed what, and who was refused",
+                       swarm::Maturity::kStable, kSettings,
+                       std::size(kSettings),     kUnits,
                        std::size(kUnits)};

@@ -11,3 +11,4 @@ swarm_add_test(engine_pool_test LABEL unit
   LINK engine_pool_lib swarm_fakes)
 swarm_add_test(engine_pool_simulation_test LABEL simulation
   SOURCES tests/pool_cluster.cpp tests/simulation_test.cpp LINK engine_pool_lib swarm_fakes)
+swarm_long_cases(engine_pool_simulation_test SEEDED *.EnginesKeepOneHostThroughFaults)

@@ -43,8 +43,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 }  // namespace
 
 SWARM_PLUGIN(executor_external) = {
-    SWARM_PLUGIN_HEADER,     "executor-external",
-    swarm::kSdkVersion,      "Runs tasks through a program in any language",
-    swarm::Maturity::kAlpha, kSettings,
-    std::size(kSettings),    kUnits,
+    SWARM_PLUGIN_HEADER,      "executor-external",
+    swarm::kSdkVersion,       "Runs tasks through a program in any language",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
     std::size(kUnits)};

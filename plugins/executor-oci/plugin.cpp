@@ -47,8 +47,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 }  // namespace
 
 SWARM_PLUGIN(executor_oci) = {
-    SWARM_PLUGIN_HEADER,     "executor-oci",
-    swarm::kSdkVersion,      "Runs tasks as containers of an OCI runtime, without a daemon",
-    swarm::Maturity::kAlpha, kSettings,
-    std::size(kSettings),    kUnits,
+    SWARM_PLUGIN_HEADER,      "executor-oci",
+    swarm::kSdkVersion,       "Runs tasks as containers of an OCI runtime, without a daemon",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
     std::size(kUnits)};

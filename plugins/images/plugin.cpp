@@ -65,8 +65,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 }  // namespace
 
 SWARM_PLUGIN(images) = {
-    SWARM_PLUGIN_HEADER,     "images",
-    swarm::kSdkVersion,      "Keeps the images of a node and shares them within the cluster",
-    swarm::Maturity::kAlpha, kSettings,
-    std::size(kSettings),    kUnits,
+    SWARM_PLUGIN_HEADER,      "images",
+    swarm::kSdkVersion,       "Keeps the images of a node and shares them within the cluster",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
     std::size(kUnits)};

@@ -32,8 +32,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
 }  // namespace
 
 SWARM_PLUGIN(usage) = {
-    SWARM_PLUGIN_HEADER,     "usage",
-    swarm::kSdkVersion,      "Collects what tasks and nodes use of processors and memory",
-    swarm::Maturity::kAlpha, kSettings,
-    std::size(kSettings),    kUnits,
+    SWARM_PLUGIN_HEADER,      "usage",
+    swarm::kSdkVersion,       "Collects what tasks and nodes use of processors and memory",
+    swarm::Maturity::kStable, kSettings,
+    std::size(kSettings),     kUnits,
     std::size(kUnits)};

@@ -10,12 +10,12 @@ foreach(role executor network proxy consensus component placement admission)
 endforeach()
 if(SWARM_TESTS)
   swarm_add_test(templates_test LABEL conformance
-    SOURCES tests/templates_test.cpp component/tests/component_test.cpp
+    SOURCES tests/host_test.cpp tests/templates_test.cpp component/tests/component_test.cpp
     network/tests/network_test.cpp placement/tests/placement_test.cpp admission/tests/admission_test.cpp
     LINK swarm_template_admission swarm_template_executor swarm_template_network swarm_template_proxy swarm_template_consensus
          swarm_template_component swarm_template_placement swarm_fakes swarm_consensus_conformance
          swarm_executor_conformance swarm_network_conformance swarm_placement_conformance
-         swarm_proxy_conformance)
+         swarm_proxy_conformance swarm_core_internal)
 endif()
 
 install(DIRECTORY admission-python DESTINATION share/swarmd/templates USE_SOURCE_PERMISSIONS

@@ -140,6 +140,12 @@ class DocsTest(unittest.TestCase):
     def test_the_readme_names_the_version_of_the_build(self) -> None:
         self.assertEqual(matches(rf"This is version ({VERSION})", "README.md"), [version_of_the_build()])
 
+    def test_the_readme_names_the_alpha_plugins(self) -> None:
+        alpha = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")
+                 if "kAlpha" in file.read_text(encoding="utf-8")}
+        sentence = "".join(matches(r"The plugins ([^.]*) are \[alpha\]", "README.md"))
+        self.assertEqual(set(re.findall(r"`(.*?)`", sentence)), alpha)
+
     def test_the_index_lists_every_plugin(self) -> None:
         plugins = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")}
         index = (ROOT / "plugins/README.md").read_text(encoding="utf-8")

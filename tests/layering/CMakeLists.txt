@@ -13,5 +13,5 @@ if(SWARM_TESTS)
   # As tools/packages does it.
   add_test(NAME without_tests_test COMMAND ${CMAKE_COMMAND} -S ${CMAKE_SOURCE_DIR}
     -B ${CMAKE_BINARY_DIR}/without_tests -G Ninja -DCMAKE_BUILD_TYPE=Release -DSWARM_TESTS=OFF)
-  set_tests_properties(without_tests_test PROPERTIES LABELS unit TIMEOUT 120)
+  set_tests_properties(without_tests_test PROPERTIES LABELS long TIMEOUT 120)
 endif()

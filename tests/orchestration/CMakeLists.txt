@@ -15,3 +15,7 @@ swarm_add_test(orchestration_load_test LABEL simulation TIMEOUT 1800
   SOURCES load_simulation_test.cpp LINK scale_cluster)
 swarm_add_test(volume_placement_test LABEL unit SOURCES volume_placement_test.cpp
   LINK local_volumes_descriptor orchestrator_descriptor scheduler_descriptor allocator_descriptor swarm_fakes)
+foreach(suite chaos worlds steps)
+  swarm_long_cases(orchestration_${suite}_test SEEDED *SimulationTest.*)
+endforeach()
+swarm_long_cases(orchestration_load_test WHOLE LoadTest.SmallServicesPass*)

@@ -25,13 +25,18 @@ class RunnerTest(unittest.TestCase):
         self.write("CMakePresets.json", json.dumps(PRESETS))
         self.write("CMakeLists.txt",
                    "cmake_minimum_required(VERSION 3.22)\nproject(p NONE)\nenable_testing()\n"
-                   "add_custom_target(program_suites)\nadd_custom_target(memory_suites)\n")
+                   "foreach(target node_programs program_suites unit_suites memory_suites)\n"
+                   "add_custom_target(${target} ALL)\nendforeach()\n")
+        self.program("tools/setup", 'echo "$@" >> installed')
         self.write("tests/allowed-skips", "# A comment.\n\nmachine *needs root*\n")
         self.environment = dict(os.environ, CI="", SWARM_SOAK="", XDG_CACHE_HOME=str(self.root / "cache"))
         del self.environment["SWARM_SOAK"]
-        # One passing suite for each default stage.
-        self.script("format_test", "true", "format")
+        # Three passing suites for the short run, and three that it leaves out.
+        self.script("smoke_test", "true", "smoke")
         self.suite("unit_test", "Passes")
+        self.script("simulation_test", "true", "simulation")
+        self.script("format_test", "true", "format")
+        self.script("long_test", "true", "long")
         self.suite("program_test", "Passes", "integration")
 
     def write(self, name, text):
@@ -74,11 +79,39 @@ class RunnerTest(unittest.TestCase):
     def expect(self, total, *texts, arguments=""):
         return self.check(self.start(*arguments.split()), total, *texts)
 
+    def skips(self):
+        return sorted((self.root / "build/results/skipped.txt").read_text().splitlines())
+
     def test_a_good_run_shows_progress_and_times(self):
         output = self.expect((3, 0, 0), "[3/3] ok")
-        for name in ("build-dev", "format", "unit", "programs", "in all"):
+        for name in ("build-unit", "smoke", "unit", "in all"):
             self.assertRegex(output, rf"\n +\d+:\d\d {name}\n")
         self.assertFalse((self.root / "build/results/unit/unit_test/logs").exists())
+
+    def test_the_short_run_prepares_no_other_stage_and_names_them(self):
+        self.write("CMakeLists.txt", "add_custom_target(broken COMMAND false)\n"
+                                     "add_dependencies(program_suites broken)\n")
+        self.expect((3, 0, 0), "./test --ci    runs programs, format, long, memory, lint\n",
+                    "./test --full  runs asan, tsan, ")
+        self.assertNotIn("left out", self.expect((1, 0, 0), arguments="unit_test"))
+        self.assertFalse((self.root / "installed").exists())
+
+    def test_ci_runs_the_short_run_and_five_more_stages(self):
+        self.script("checked", "true", "memory")
+        self.script("linter", "true", "lint")
+        self.script("slow", "false", "faults")
+        self.assertNotIn("./test --ci", self.expect((8, 0, 0), "./test --full", arguments="--ci"))
+        self.assertEqual((self.root / "installed").read_text(), "--tests\n")
+
+    def test_a_named_suite_need_not_be_in_the_short_run(self):
+        self.expect((2, 0, 0), arguments="program_test format_test")
+
+    def test_the_last_screen_stays_short_however_much_is_skipped(self):
+        for number in range(30):
+            self.script(f"skips{number}", f"echo skipped: part {number // 2} needs root; exit 77")
+        output = self.expect((3, 0, 30), " 2 part ", " 18 this machine lacks something else\n")
+        self.assertLess(len(output.partition("== times")[2].splitlines()), 24)
+        self.assertEqual(len(self.skips()), 30)
 
     def test_a_deleted_program_fails(self):
         self.suite("plain", "Passes")
@@ -92,8 +125,9 @@ class RunnerTest(unittest.TestCase):
     def test_a_failure_keeps_the_logs_and_says_how_to_repeat_it(self):
         self.suite("bad", "Passes Fails", "integration")
         output = self.expect(
-            (4, 1, 0), "FAILED programs: bad: Planted.Fails",
-            "are in build/results/programs/bad. To repeat it: ./test --stage programs bad\n")
+            (2, 1, 0), "FAILED programs: bad: Planted.Fails",
+            "are in build/results/programs/bad. To repeat it: ./test --stage programs bad\n",
+            arguments="--stage programs")
         self.assertIn("bytes that are no text", output.partition("To repeat it")[2])
         self.assertEqual((self.root / "build/results/programs/bad/logs/node.log").read_text(), "last words\n")
         self.expect((1, 1, 0), arguments="--stage programs bad")
@@ -121,15 +155,17 @@ class RunnerTest(unittest.TestCase):
         self.script("script", "echo skipped: no mood; exit 77")
         self.write("tests/allowed-skips", "case listed Planted.Sk*\n")
         self.environment["CI"] = "true"
-        self.expect((3, 3, 1), "SKIPPED unit: listed: Planted.Skips: not today\n",
+        self.expect((3, 3, 1), " 1 they do not apply",
                     "FAILED unit: other: Planted.Skips: not today (skipped, but tests/allowed-skips",
                     "FAILED unit: other: Planted.DISABLED_IsDisabled", "FAILED unit: script: no mood")
+        self.assertEqual(self.skips(), ["unit: listed: Planted.Skips: not today"])
 
     def test_a_missing_right_skips_but_not_in_ci(self):
         self.suite("mounts", "Passes LacksARight")
         self.script("script", "echo skipped: this needs root; exit 77")
-        self.expect((4, 0, 2), "SKIPPED unit: mounts: Planted.LacksARight: mounting needs root\n",
-                    "SKIPPED unit: script: this needs root\n")
+        self.expect((4, 0, 2), " 1 mounting needs root\n", " 1 this needs root\n")
+        self.assertEqual(self.skips(), ["unit: mounts: Planted.LacksARight: mounting needs root",
+                                        "unit: script: this needs root"])
         self.environment["CI"] = "true"
         self.expect((4, 2, 0), "with CI=true")
 
@@ -138,7 +174,7 @@ class RunnerTest(unittest.TestCase):
         self.expect((0, 1, 0), "tests/allowed-skips:4: expected")
 
     def test_a_stage_without_results_fails(self):
-        self.expect((1, 1, 0), "FAILED packages: the stage has no results",
+        self.expect((2, 1, 0), "FAILED packages: the stage has no results",
                     arguments="--stage unit --stage packages")
 
     def test_a_suite_in_no_stage_fails(self):
@@ -146,21 +182,22 @@ class RunnerTest(unittest.TestCase):
         self.expect((3, 1, 0), "FAILED lost: it is in no stage")
 
     def test_a_broken_build_fails_and_runs_no_old_program(self):
-        self.write("CMakeLists.txt", "add_custom_target(broken ALL COMMAND false)\n")
-        self.expect((2, 2, 0), "FAILED build-dev", "FAILED unit: the stage has no results")
-        self.write("CMakeLists.txt", "add_dependencies(program_suites broken)\n")
-        self.expect((1, 3, 0), "FAILED build-programs", "FAILED unit: the stage has no results",
-                    "FAILED programs: the stage has no results")
+        self.build_with("false")
+        self.expect((1, 2, 0), "FAILED build-unit", "FAILED unit: the stage has no results")
+        self.write("CMakeLists.txt", "add_dependencies(node_programs compiled)\n")
+        self.expect((0, 3, 0), "FAILED build-node", "FAILED unit: the stage has no results",
+                    "FAILED smoke: the stage has no results")
 
     def build_with(self, text):
         self.program("compiler", text)
-        self.write("CMakeLists.txt", f"add_custom_target(compiled ALL COMMAND {self.root}/compiler)\n")
+        self.write("CMakeLists.txt", f"add_custom_target(compiled COMMAND {self.root}/compiler)\n"
+                                     "add_dependencies(unit_suites compiled)\n")
 
     def test_programs_run_while_unit_suites_are_built_at_idle_priority(self):
         # A pipe opens only once both of its ends do.
         os.mkfifo(self.root / "pipe")
         self.build_with("chrt --pid $$ > pipe; touch built")
-        self.script("meanwhile", "grep SCHED_IDLE pipe", "integration")
+        self.script("meanwhile", "grep SCHED_IDLE pipe", "smoke")
         self.script("afterwards", "test -e built")
         self.expect((5, 0, 0))
 
@@ -181,7 +218,7 @@ class RunnerTest(unittest.TestCase):
         self.suite("newer", "Passes", "newer-engine")
         self.program("tools/newer-engine", "echo skipped: fetching needs root; exit $(cat code)")
         for code, total, text in ((0, (1, 0, 0), ""), (1, (0, 2, 0), "FAILED fetch-engine"),
-                                  (77, (0, 0, 1), "SKIPPED newer-engine: newer: fetching needs root")):
+                                  (77, (0, 0, 1), " 1 fetching needs root")):
             (self.root / "code").write_text(str(code))
             self.expect(total, text, arguments="--stage newer-engine")
 
@@ -203,7 +240,7 @@ class RunnerTest(unittest.TestCase):
     def test_released_flags_are_accepted_and_leave_nothing_out(self):
         self.script("soaks", 'test "$SWARM_SOAK" = 1')
         self.environment["GTEST_SHARD_INDEX"], self.environment["GTEST_TOTAL_SHARDS"] = "1", "2"
-        self.expect((4, 0, 0), "--quick has no effect", "--within has no effect",
+        self.expect((7, 0, 0), "--quick has no effect", "--within has no effect",
                     arguments="--soak --quick --within 1")
 
     def test_waiting_suites_run_together_and_serial_ones_alone(self):
@@ -216,7 +253,7 @@ class RunnerTest(unittest.TestCase):
         for name, cost in (("short", 1), ("long", 2)):
             self.script(name, f"echo {name} >> order; cmake -E true; echo end >> order", "integration",
                         f"RUN_SERIAL ON COST {cost}")
-        self.expect((7, 0, 0))
+        self.expect((5, 0, 0), arguments="--stage programs")
         self.assertEqual((self.root / "order").read_text().split(),
                          ["long", "end", "short", "end", "waits", "waits"])
 

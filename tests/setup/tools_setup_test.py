@@ -67,6 +67,12 @@ class SetupTest(unittest.TestCase):
         self.assertEqual(self.run_setup(), "")
         self.assertEqual(self.read("calls"), set())
 
+    def test_the_short_run_gets_no_servers_and_no_linters(self):
+        self.program("unpacked", "false")
+        self.run_setup("--short-tests")
+        self.assertLessEqual({"cmake", "busybox-static", "iproute2"}, self.read("installed"))
+        self.assertFalse({"docker.io", "etcd-server", "chromium", "mypy"} & self.read("installed"))
+
     def test_takes_dockers_client_where_it_is_a_package(self):
         self.run_setup("--tests")
         self.assertLessEqual({"docker.io", "docker-cli"}, self.read("installed"))

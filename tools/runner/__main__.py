@@ -22,14 +22,16 @@ def positive(text: str) -> int:
 
 
 def parse_arguments() -> argparse.Namespace:
-    table = [f"  {'*' if stage in stages.DEFAULT else ' '} {stage.name:13} {stage.summary}"
-             for stage in stages.ALL]
+    table = [f"  {'*' if stage in stages.SHORT else '+' if stage in stages.CI else ' '} "
+             f"{stage.name:13} {stage.summary}"
+             for stage in sorted(stages.ALL, key=lambda stage: stage not in stages.SHORT)]
     parser = argparse.ArgumentParser(
         prog="./test", formatter_class=argparse.RawDescriptionHelpFormatter, allow_abbrev=False,
         description="Installs missing packages, builds, and runs the tests.",
-        epilog="\n".join(["stages (* by default):", *table]))
+        epilog="\n".join(["stages (* by default, + with --ci):", *table]))
     add = parser.add_argument
     add("names", nargs="*", metavar="SUITE", help="run only these suites; * matches any text")
+    add("--ci", action="store_true", help="run the stages that CI runs")
     add("--full", action="store_true", help="run all stages")
     add("--stage", action="append", choices=[stage.name for stage in stages.ALL], metavar="STAGE",
         help="run this stage instead of the default ones; may be repeated")
@@ -44,6 +46,14 @@ def parse_arguments() -> argparse.Namespace:
     add("--quick", action="store_true", help="has no effect")
     add("--within", type=positive, metavar="MINUTES", help="has no effect")
     return parser.parse_intermixed_args()
+
+
+def choose_stages(arguments: argparse.Namespace) -> list[stages.Stage]:
+    wanted = [stage for stage in stages.ALL if stage.name in (arguments.stage or [])]
+    wanted = wanted or list(stages.BY_NAME if arguments.names or arguments.soak else stages.SHORT)
+    wanted += [stages.LINT] * arguments.lint + [stages.MEMORY] * arguments.memory
+    wanted += stages.CI * arguments.ci
+    return [stage for stage in stages.ALL if arguments.full or stage in wanted]
 
 
 def list_stages() -> None:
@@ -69,14 +79,12 @@ def main() -> int:
         list_stages()
         return 0
     if arguments.quick:
-        say("--quick has no effect: only --full, --memory and --stage build the sanitizers.")
+        say("--quick has no effect: only --ci, --full, --memory and --stage build the sanitizers.")
     if arguments.within:
         say("--within has no effect: no suite is left out for lack of time.")
     if arguments.soak:
         os.environ["SWARM_SOAK"] = "1"
-    wanted = arguments.stage or [stage.name for stage in stages.DEFAULT]
-    wanted += [stages.LINT.name] * arguments.lint + [stages.MEMORY.name] * arguments.memory
-    chosen = [stage for stage in stages.ALL if arguments.full or stage.name in wanted]
+    chosen = choose_stages(arguments)
     try:
         allowed = AllowedSkips(Path("tests/allowed-skips"), os.environ.get("CI") == "true")
     except (OSError, ValueError) as error:
@@ -93,7 +101,7 @@ def main() -> int:
         run.fail("the run was interrupted")
     except (OSError, subprocess.CalledProcessError) as error:
         run.fail(f"the run broke off: {error}")
-    return 0 if run.conclude() else 1
+    return 0 if run.conclude(chosen) else 1
 
 
 if __name__ == "__main__":

@@ -48,7 +48,7 @@ def kind_of(suite: Suite) -> Kind:
         return Kind.ALONE
     if "waits" in suite.labels:
         return Kind.WAITS
-    return Kind.VIRTUAL if suite.labels & {"simulation", "fuzz", "format"} else Kind.COMPUTES
+    return Kind.VIRTUAL if suite.labels & {"simulation", "fuzz", "format", "long"} else Kind.COMPUTES
 
 
 class Job:

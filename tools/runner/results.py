@@ -11,12 +11,21 @@ from jobs import Job
 SKIP_CODE = 77
 
 
+@dataclass(frozen=True)
+class Skip:
+    # The case and the reason.
+    text: str
+    reason: str
+    # Whether another machine would run it.
+    of_machine: bool
+
+
 @dataclass
 class Result:
     """Counts cases. A suite that reports no cases counts as one."""
     passed: int = 0
     failed: list[str] = field(default_factory=list)
-    skipped: list[str] = field(default_factory=list)
+    skipped: list[Skip] = field(default_factory=list)
 
     def __str__(self) -> str:
         return f"{self.passed} passed, {len(self.failed)} failed, {len(self.skipped)} skipped"
@@ -41,13 +50,13 @@ class AllowedSkips:
         reason = " ".join(reason.split()) or "no reason is given"
         text = f"{case}: {reason}" if case else reason
         if any(fnmatchcase(suite, suites) and fnmatchcase(case, cases) for suites, cases in self._cases):
-            result.skipped.append(text)
+            result.skipped.append(Skip(text, reason, of_machine=False))
         elif not any(fnmatchcase(reason, pattern) for pattern in self._reasons):
             result.failed.append(f"{text} (skipped, but {self._file} does not name it)")
         elif self._in_ci:
             result.failed.append(f"{text} (skipped, but with CI=true the machine must be able to run it)")
         else:
-            result.skipped.append(text)
+            result.skipped.append(Skip(text, reason, of_machine=True))
 
 
 def skip_reason(output: str) -> str:

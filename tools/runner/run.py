@@ -11,6 +11,7 @@ from fnmatch import fnmatchcase
 from pathlib import Path
 
 import stages
+import summary
 from jobs import Job, processor_seconds
 from results import SKIP_CODE, AllowedSkips, Result, judge, skip_reason
 from schedule import Limits, run_jobs
@@ -19,6 +20,7 @@ from steps import StepResult, Steps
 from suites import Suite, read_suites
 
 RESULTS = Path("build/results")
+SKIPS = RESULTS / "skipped.txt"
 SHOWN_LINES = 60
 CAUSE_LINES = 8
 
@@ -99,7 +101,7 @@ class Run:
         for name in sorted(self._unmatched):
             self.fail(f"{name}: no such suite in the chosen stages; ./test --list shows them")
 
-    def conclude(self) -> bool:
+    def conclude(self, chosen: Sequence[Stage]) -> bool:
         """Prints the summary, and tells whether the run has passed."""
         if self._total == Result():
             self.fail("nothing has run")
@@ -107,8 +109,10 @@ class Run:
         totals = [("in all", time.monotonic() - self._begun), ("of processor time", processor_seconds())]
         for name, seconds in self._times + totals:
             say(f"{minutes(seconds):>7} {name}")
-        for line in self._total.skipped:
-            say(f"SKIPPED {line}")
+        for line in summary.skipped(self._total.skipped, SKIPS):
+            say(line)
+        for line in [] if self._options.names else summary.left_out(chosen):
+            say(line)
         for line in self._total.failed:
             say(f"FAILED {line}")
         for line in self._advice:
@@ -150,8 +154,9 @@ class Run:
         return any(selected)
 
     def _steps_of(self, stage: Stage) -> list[Step]:
+        setup = [] if stage in stages.SHORT else [stages.SETUP]
         # Only the step itself can tell the value of its variable.
-        return [step for step in stage.steps if self._options.build or step.variable]
+        return setup + [step for step in stage.steps if self._options.build or step.variable]
 
     def _jobs_of(self, stage: Stage) -> list[Job]:
         """The jobs of a stage whose steps were taken. If there are none, this notes why."""
@@ -178,7 +183,9 @@ class Run:
     def _add(self, stage: str, suite: Suite, result: Result) -> None:
         self._total.passed += result.passed
         self._total.failed += [f"{stage}: {suite.name}: {line}" for line in result.failed]
-        self._total.skipped += [f"{stage}: {suite.name}: {line}" for line in result.skipped]
+        self._total.skipped += result.skipped
+        with SKIPS.open("a", encoding="utf-8") as listing:
+            listing.writelines(f"{stage}: {suite.name}: {skip.text}\n" for skip in result.skipped)
 
     def _run_together(self, together: Sequence[Stage]) -> None:
         """The suites of each stage begin as soon as its steps have ended."""

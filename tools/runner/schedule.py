@@ -50,8 +50,9 @@ def may_start(job: Job, running: list[Job], serial_pending: bool, limits: Limits
         return False
     if job.kind is Kind.WAITS:
         return count[Kind.WAITS] < limits.waiting
-    # Suites with real programs have deadlines, so half of the cores are left to them.
-    cores = max(1, limits.cores // 2) if count[Kind.ALONE] or count[Kind.WAITS] else limits.cores
+    # Suites with real programs have deadlines, so half of the cores are left to them. Without such suites,
+    # one more than there are cores fills the time in which others wait.
+    cores = max(1, limits.cores // 2) if count[Kind.ALONE] or count[Kind.WAITS] else limits.cores + 1
     return count[Kind.COMPUTES] + count[Kind.VIRTUAL] < cores
 
 

@@ -74,6 +74,10 @@ def sanitizer_stage(preset: str, summary: str) -> Stage:
                  (Selection(preset, frozenset([preset]), options), against(preset, to_files)))
 
 
+# ./test has installed only the packages of the short run. Every other stage needs this first.
+SETUP = Step("setup", (("tools/setup", "--tests"),))
+NODE = build("dev", "node_programs", name="node")
+UNIT = build("dev", "unit_suites", name="unit")
 # All but the suites of the stage `unit`.
 PROGRAMS = build("dev", "program_suites", name="programs")
 DEV = build("dev", "all")
@@ -81,22 +85,29 @@ DEV = build("dev", "all")
 RELEASE = Step("build-release", (("cmake", "--preset", "release", "-DSWARM_TESTS=OFF"),
                                  ("cmake", "--build", "--preset", "release")))
 
-# Suites with real programs leave processor time unused, so they begin while the later stages are built.
-DEFAULT = (
-    Stage("programs", "real programs, with Debian's Docker Engine", (PROGRAMS,),
+SHORT = (
+    Stage("smoke", "one pass through the main job, with real programs", (NODE,), of_dev("smoke")),
+    Stage("unit", "unit, conformance and simulation suites, seeded fuzzing, and the frozen interfaces",
+          (NODE, UNIT), of_dev("unit", "conformance", "simulation", "fuzz")),
+)
+# The stages of a run that names suites or has --soak. Suites with real programs leave processor time
+# unused, so they begin while the later stages are built.
+BY_NAME = (
+    Stage("programs", "each feature with real programs, and with Debian's Docker Engine", (PROGRAMS,),
           of_dev("integration", "interop", "loader")),
     Stage("format", "clang-format would change no file", (), of_dev("format")),
-    Stage("unit", "unit, conformance and simulation suites, and seeded fuzzing", (PROGRAMS, DEV),
-          of_dev("unit", "conformance", "simulation", "fuzz")),
+    *SHORT,
+    Stage("long", "the longest cases of the stage unit, and more seeds of its simulations", (NODE, UNIT),
+          of_dev("long")),
 )
 MEMORY = Stage("memory", "a few unit suites under AddressSanitizer, with the compiler of the release",
                (build("memory", "memory_suites"),),
                (Selection("memory", frozenset(["memory"]), sanitizer_options()),))
-SIDE_BY_SIDE = (*DEFAULT, MEMORY)
+SIDE_BY_SIDE = (*BY_NAME, MEMORY)
 LINT = Stage("lint", "clang-tidy, flake8 and mypy", (DEV,), of_dev("lint"))
+CI = (*SIDE_BY_SIDE, LINT)
 ALL = (
-    *SIDE_BY_SIDE,
-    LINT,
+    *CI,
     sanitizer_stage("asan", "AddressSanitizer and UBSan, also for a real swarmd under clients"),
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
     Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",

@@ -1,5 +1,6 @@
 # The core alone: its link line is all the core needs.
 add_executable(raft_alone_test alone.cpp)
+swarm_needed_by_unit_suites(raft_alone_test)
 target_link_libraries(raft_alone_test PRIVATE swarm_raft_core swarm_warnings)
 set_target_properties(raft_alone_test PROPERTIES RUNTIME_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
 add_test(NAME raft_alone_test COMMAND raft_alone_test)
@@ -60,3 +61,5 @@ swarm_add_test(raft_group_profile_test LABEL simulation
 swarm_add_test(raft_chaos_test LABEL simulation TIMEOUT 36000
   SOURCES group/chaos_test.cpp group/group_rig.cpp
   LINK raft_lib swarm_core_internal swarm_consensus_conformance)
+swarm_long_cases(raft_group_profile_test WHOLE *.ANewLeaderGoesOnWithASwitch *.AForeignMemberComesAndGoes*)
+swarm_long_cases(raft_simulation_test WHOLE All/PlantedFaultTest.*)

@@ -157,7 +157,7 @@ TEST_F(OutsideTest, TheSuitesOfDispatcherAndControlBuildOutsideTheTree) {
 }
 
 TEST_F(OutsideTest, AProjectThatAsksForAnEarlierReleaseGetsThisOne) {
-  for (const std::string version : {"0.1.0", "0.2", "0.2.0"}) {
+  for (const std::string version : {"0.1.0", "0.2", "0.2.0", "0.3.0"}) {
     const Finished configured = Configure("find_package(swarmd " + version + " REQUIRED)\n");
     EXPECT_EQ(configured.code, 0) << configured.output;
   }

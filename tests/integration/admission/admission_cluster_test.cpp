@@ -47,9 +47,10 @@ class AdmissionClusterTest : public testing::Test {
   }
 
   // Returns its URL. With `tls`, it shows the certificate server.pem of `files_`.
-  std::string StartTemplate(bool tls = false) {
+  std::string StartTemplate(bool tls = false,
+                            const std::string& templates = SourceDirectory() + "/sdk/templates") {
     const std::string port = std::to_string(FreePort());
-    const std::string folder = SourceDirectory() + "/sdk/templates/admission-python";
+    const std::string folder = templates + "/admission-python";
     const std::string with_tls = R"(import ssl, sys
 sys.path.insert(0, sys.argv[1])
 from server import *
@@ -136,6 +137,19 @@ TEST_F(AdmissionClusterTest, TheTemplateRefusesLatestForAllClientsAndUnderTheNex
   EXPECT_THAT(WarningsOf(follower.Ctl(Deployment("app:2"))), HasSubstr(kNoTeam));
   EXPECT_THAT(WarningsOf(follower.Docker({"service", "create", "-d", "--no-resolve-image", "a:1"})),
               HasSubstr(kNoTeam));
+}
+
+TEST_F(AdmissionClusterTest, TheTemplatesOfEarlierReleasesStillWork) {
+  ASSERT_TRUE(cluster_.StartNode("n1"));
+  TestNode& manager = cluster_["n1"];
+  for (const std::string& release : ReleasesWithTemplate("admission-python")) {
+    SCOPED_TRACE(release);
+    const std::string templates = SourceDirectory() + "/sdk/compatibility/" + release;
+    manager.GoodCtl({"admission", "add", "rules", StartTemplate(false, templates)});
+    EXPECT_THAT(ErrorOf(manager.Ctl(Creation("bad", "app:latest"))), HasSubstr(kNoLatest));
+    EXPECT_THAT(WarningsOf(manager.Ctl(Creation("of-" + release))), HasSubstr(kNoTeam));
+    manager.GoodCtl({"admission", "rm", "rules"});
+  }
 }
 
 TEST_F(AdmissionClusterTest, ASilentServerDelaysNothingElseAndCanBeRemoved) {

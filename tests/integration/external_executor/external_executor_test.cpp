@@ -87,7 +87,9 @@ class PythonTemplateTest : public ExternalExecutorTest,
   }
 };
 
-INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest, testing::Values("installed", "31b4383"),
+INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest,
+                         testing::ValuesIn(Words{"installed"} +
+                                           ReleasesWithTemplate("executor-python")),
                          [](const auto& release) { return release.param; });
 
 TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
@@ -100,7 +102,9 @@ TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
 }
 
 TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
-  if (geteuid() != 0) GTEST_SKIP() << "only root can mount images";
+  if (Execute({"unshare", "--mount", "true"}).code != 0) {
+    GTEST_SKIP() << "this process lacks the right to mount";
+  }
   const Finished run =
       Conformance({Program(), "--images", "--gtest_filter=FieldSuite.*:*.Exec_*:*Reboot*"});
   EXPECT_EQ(run.code, 0) << run.out;

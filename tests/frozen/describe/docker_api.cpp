@@ -1,0 +1,51 @@
+// The routes of Docker's API, and the fields of its objects that a running node may leave out.
+#include "api.h"
+#include "describe.h"
+#include "rights/route_rules.h"
+#include "swarm/shapes.h"
+
+namespace swarm::frozen {
+namespace {
+
+std::string Below(const std::string& path, std::string_view name) {
+  return name.empty() ? path : path + "." + std::string(name);
+}
+
+// `source` is the path of the same place in the cluster's message.
+void DescribeShape(const std::string& path, const std::string& source,
+                   const dockerapi::Shape& shape) {
+  for (const dockerapi::Field& field : shape) {
+    const std::string name = Below(path, field.json);
+    const std::string from = Below(source, field.message);
+    DescribeShape(name, from, field.shape);
+    if (field.json.empty()) continue;
+    Fact("docker ", name, ": is ", from.empty() ? "." : from,
+         field.presence == dockerapi::Presence::kAlways ? ", always" : "",
+         field.presence == dockerapi::Presence::kHidden ? ", hidden" : "",
+         field.missing.empty() ? "" : ", default ", field.missing);
+  }
+}
+
+}  // namespace
+
+void DescribeRoutes() {
+  for (const dockerapi::Route* route : dockerapi::AllRoutes()) {
+    const std::string subject =
+        "docker " + std::string(route->method) + " " + std::string(route->pattern);
+    const access::Role least = dockerapi::LeastRoleFor(*route).value_or(access::Role::kAdmin);
+    Fact(subject, ": ", access::RoleName(least));
+    if (route->needs == dockerapi::Needs::kAnyNode) Fact(subject, ": on every node");
+  }
+}
+
+void DescribeDockerObjects() {
+  DescribeShape("Swarm", "", dockerapi::kClusterShape);
+  DescribeShape("Node", "", dockerapi::kNodeShape);
+  DescribeShape("Service", "", dockerapi::kServiceShape);
+  DescribeShape("Task", "", dockerapi::kTaskShape);
+  DescribeShape("Secret", "", dockerapi::kSecretShape);
+  DescribeShape("Config", "", dockerapi::kConfigShape);
+  DescribeShape("ClusterVolume", "", dockerapi::kVolumeShape);
+}
+
+}  // namespace swarm::frozen

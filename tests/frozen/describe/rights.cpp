@@ -1,0 +1,29 @@
+// Who may call each method, and who answers it.
+#include <absl/strings/str_join.h>
+
+#include "describe.h"
+#include "rules.h"
+#include "swarmkit/v1/access.pb.h"
+
+namespace swarm::frozen {
+
+void DescribeRights(const Paths& sets) {
+  for (const auto* method : MethodsOfNodes(sets)) {
+    const std::string path = MethodPath(*method);
+    const pb::Access& options = method->options().GetExtension(pb::access);
+    Fact(path, " nodes: [", absl::StrJoin(options.roles(), ", "), "]",
+         options.anonymous() ? ", anonymous" : "", ", remote ", pb::Answer_Name(options.remote()),
+         ", local ", pb::Answer_Name(options.local()));
+    const access::Rule* rule = access::RuleFor(path);
+    if (rule == nullptr || !rule->least) {
+      Fact(path, " grants: none");
+      continue;
+    }
+    Fact(path, " grants: ", access::RoleName(*rule->least),
+         rule->check != nullptr ? ", request checked" : "",
+         rule->check_later != nullptr ? ", later messages checked" : "",
+         rule->filter != nullptr ? ", answer filtered" : "");
+  }
+}
+
+}  // namespace swarm::frozen
