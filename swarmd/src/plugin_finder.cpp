@@ -1,11 +1,7 @@
 #include "plugin_finder.h"
 
-#include <unistd.h>
-
 #include <algorithm>
 #include <array>
-#include <cerrno>
-#include <cstring>
 #include <filesystem>
 #include <utility>
 
@@ -36,6 +32,21 @@ std::string ShippedName(std::string_view name) {
   return std::string(name);
 }
 
+bool IsSameFile(const std::string& a, const std::string& b) {
+  std::error_code missing;
+  return std::filesystem::equivalent(a, b, missing);
+}
+
+// Empty if the folder has a plugin.
+std::string FolderFault(const std::string& folder) {
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
+       at.increment(error)) {
+    if (at->path().extension() == ".so") return "";
+  }
+  return error ? "cannot be searched: " + error.message() : "has no plugin";
+}
+
 }  // namespace
 
 PluginFinder::PluginFinder(Folders from_flags)
@@ -46,10 +57,8 @@ PluginFinder::Folders PluginFinder::UserFolders(const Folders& configured) const
   out.insert(out.end(), configured.begin(), configured.end());
   // The shipped folder stays last, also if the user lists it.
   std::erase_if(out, [this](const std::string& folder) {
-    return std::ranges::any_of(shipped_, [&folder](const std::string& shipped) {
-      std::error_code missing;
-      return std::filesystem::equivalent(folder, shipped, missing);
-    });
+    return std::ranges::any_of(
+        shipped_, [&folder](const std::string& shipped) { return IsSameFile(folder, shipped); });
   });
   return out;
 }
@@ -71,22 +80,31 @@ Result<const PluginDescriptor*> PluginFinder::Find(std::string_view name,
     return Find(shipped, configured);
   }
   auto found = registry_.Load(name, Path(configured));
-  if (!users_file || !host::FindPluginFile(shipped_, shipped)) return found;
+  if (!users_file) return found;
+  const bool hides_shipped = host::FindPluginFile(shipped_, shipped).has_value();
   if (!found.ok()) {
-    return Status(found.status().code(), found.status().message() + "; to use the shipped plugin " +
-                                             shipped + " instead, remove that file");
+    if (!hides_shipped) return found;
+    return Status(found.status().code(), found.status().message() +
+                                             "; it comes before the shipped plugin " + shipped +
+                                             ", so mend or remove it");
   }
-  notes_.insert(*users_file + " is used in place of the shipped plugin " + shipped);
+  const std::string used = *users_file + " is used in place of ";
+  for (const std::string& folder : UserFolders(configured)) {
+    const auto other = host::FindPluginFile({folder}, name);
+    if (other && !IsSameFile(*other, *users_file)) hidden_.push_back(used + *other);
+  }
+  if (hides_shipped) hidden_.push_back(used + "the shipped plugin " + shipped);
   return found;
 }
 
 std::vector<std::string> PluginFinder::Warnings(const Folders& configured) const {
-  std::vector<std::string> out;
+  std::vector<std::string> out = hidden_;
   for (const std::string& folder : UserFolders(configured)) {
-    if (access((folder + "/.").c_str(), X_OK) == 0) continue;
-    const char* why = std::strerror(errno);
-    out.push_back("the plugin folder " + folder + " cannot be searched: " + why +
-                  "; correct plugins.path or --plugin-path");
+    const std::string fault = FolderFault(folder);
+    if (fault.empty()) continue;
+    std::error_code ignored;
+    out.push_back("the plugin folder " + std::filesystem::absolute(folder, ignored).string() + " " +
+                  fault + "; check plugins.path and --plugin-path");
   }
   return out;
 }

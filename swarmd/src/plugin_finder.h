@@ -25,9 +25,9 @@ class PluginFinder {
   // A user's file that is refused is an error, also if a shipped plugin has its name.
   Result<const PluginDescriptor*> Find(std::string_view name, const Folders& configured);
 
-  // A sentence for each name that Find has not resolved to the shipped plugin of that name.
+  // A sentence for each former name that Find has taken for its successor.
   const std::set<std::string>& notes() const { return notes_; }
-  // A sentence for each of the user's folders that cannot be searched.
+  // A sentence for each file that Find has passed over, and for each folder that gives no plugin.
   std::vector<std::string> Warnings(const Folders& configured) const;
 
   host::PluginRegistry& registry() { return registry_; }
@@ -38,6 +38,7 @@ class PluginFinder {
   const Folders from_flags_;
   const Folders shipped_;
   std::set<std::string> notes_;
+  std::vector<std::string> hidden_;  // sentences
   host::PluginRegistry registry_;
 };
 

@@ -181,7 +181,6 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
   const Logger logger = MakeLogger({*level, format, levels});
   RouteProtobufLog(logger);
   for (const std::string& warning : plugins.Warnings(config.plugin_path)) logger.Warn(warning);
-  for (const std::string& note : plugins.notes()) logger.Info(note);
   const auto fail = [&logger, format](const Status& status, int code = kFailed) {
     return Fail(logger, format, status, code);
   };

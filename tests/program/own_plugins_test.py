@@ -59,13 +59,14 @@ class OwnPluginsTest(unittest.TestCase):
         uses = (name.removeprefix("libswarm_").removesuffix(".so").replace("_", "-") for name in names)
         said = self.check("components: [%s]" % ", ".join("{use: %s}" % use for use in uses), code=1)
         for name in names:
-            self.assertRegex(said, f"plugin file mine/{name} refused: .* instead, remove that file")
+            self.assertRegex(said, f"plugin file mine/{name} refused: .* so mend or remove it")
 
     def test_the_flag_comes_first_and_the_shipped_folder_last(self):
         self.install("schedules")
         self.install("schedules", "flag")
-        self.assertIn("Note: mine/libswarm_schedules.so", self.check(path=f"{BUILD}/plugins/, mine"))
-        self.assertIn("Note: flag/libswarm_schedules.so", self.check("", "--plugin-path", "flag"))
+        self.assertIn("Warning: mine/libswarm_schedules.so", self.check(path=f"{BUILD}/plugins/, mine"))
+        self.assertIn("flag/libswarm_schedules.so is used in place of mine/libswarm_schedules.so",
+                      self.check("", "--plugin-path", "flag"))
         self.assertNotIn("in place of", self.check(path=f"{BUILD}/plugins"))
 
     def test_the_defaults_do_not_add_it_to_another_section(self):
@@ -75,7 +76,7 @@ class OwnPluginsTest(unittest.TestCase):
 
     def test_an_error_about_it_names_its_file(self):
         self.install("dockerapi")
-        self.assertRegex(self.check(code=1), r"not control\nNote: mine/libswarm_dockerapi.so is used in")
+        self.assertRegex(self.check(code=1), r"not control\nWarning: mine/libswarm_dockerapi.so is used in")
 
     def test_a_former_name_of_a_shipped_plugin_is_free(self):
         self.install("standalone")
@@ -91,9 +92,10 @@ class OwnPluginsTest(unittest.TestCase):
         self.check("executor: [{use: sim, name: notify}]")
         self.assertIn("named twice", self.check("executor: [{use: sim, name: agent}]", code=1))
 
-    def test_a_folder_that_cannot_be_searched_is_named(self):
-        self.assertIn("Warning: the plugin folder mine cannot be searched: No such file", self.check())
+    def test_a_folder_that_gives_no_plugin_is_named(self):
+        self.assertIn(f"folder {self.home.resolve()}/mine cannot be searched: No such file", self.check())
         self.assertIn("c.yaml cannot be searched: Not a directory", self.check(path="c.yaml"))
+        self.assertIn("has no plugin", self.check(path="."))
 
 
 if __name__ == "__main__":
