@@ -203,7 +203,9 @@ class RunnerTest(unittest.TestCase):
 
     def test_an_interrupted_build_leaves_no_process(self):
         os.mkfifo(self.root / "pipe")
-        self.build_with("sleep 600 > pipe")
+        # The shell must not fork once the pipe is open. It blocks signals while it does, so its child
+        # could miss the only signal that ninja sends.
+        self.build_with("exec sleep 600 > pipe")
         runner = self.start("unit_test")
         with open(self.root / "pipe") as pipe:
             runner.send_signal(signal.SIGTERM)
