@@ -190,13 +190,14 @@ function(swarm_add_test name)
   endif()
 endfunction()
 
-# Runs cases of a suite through a program; by a name of their own, by which the results are told apart.
+# Runs cases of a suite by a name of their own, by which the results are told apart. `through` is a
+# program that starts them, or empty.
 function(swarm_add_variant suite variant through filter)
+  list(TRANSFORM through PREPEND ${CMAKE_SOURCE_DIR}/)
   set(program ${SWARM_TEST_OUTPUT_DIRECTORY}/${variant})
   file(MAKE_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
   file(CREATE_LINK ${suite} ${program} SYMBOLIC)
-  add_test(NAME ${variant}
-    COMMAND ${CMAKE_SOURCE_DIR}/${through} ${program} --gtest_brief=1 --gtest_filter=${filter})
+  add_test(NAME ${variant} COMMAND ${through} ${program} --gtest_brief=1 --gtest_filter=${filter})
   foreach(property LABELS TIMEOUT ENVIRONMENT RUN_SERIAL)
     get_test_property(${suite} ${property} value)
     set_tests_properties(${variant} PROPERTIES ${property} "${value}")
