@@ -16,3 +16,7 @@ install(DIRECTORY ../fakes ../conformance DESTINATION ${SWARMD_SDK_DIR} COMPONEN
 
 swarm_add_test(sdk_test LABEL loader WAITS TIMEOUT 1800 SOURCES tests/outside_test.cpp
   LINK swarm_core_internal)
+if(SWARM_TESTS)
+  # As in CMakePresets.json: the compiler is faster with its heap in huge pages.
+  set_property(TEST sdk_test APPEND PROPERTY ENVIRONMENT GLIBC_TUNABLES=glibc.malloc.hugetlb=1)
+endif()

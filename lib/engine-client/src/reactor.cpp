@@ -116,7 +116,7 @@ class ClientImpl final : public Client {
 };
 
 Status Readable(const std::string& path, const char* what) {
-  if (path.empty() || access(path.c_str(), R_OK) == 0) return Status::Ok();
+  if (path.empty() || ::access(path.c_str(), R_OK) == 0) return Status::Ok();
   return {Code::kInvalidArgument,
           std::string(what) + " \"" + path + "\" cannot be read: " + std::strerror(errno)};
 }

@@ -543,7 +543,7 @@ TEST_F(PullTest, TakesAPulledImageFromAnotherNodeWhenTheRegistryFails) {
 
 TEST_F(PullTest, PullsFromDebiansRegistryWithALogin) {
   SKIP_UNLESS_ROOT();
-  if (access("/usr/bin/docker-registry", X_OK) != 0 || access("/usr/bin/htpasswd", X_OK) != 0) {
+  if (::access("/usr/bin/docker-registry", X_OK) != 0 || ::access("/usr/bin/htpasswd", X_OK) != 0) {
     GTEST_SKIP() << "docker-registry or htpasswd is missing; run tools/setup --tests";
   }
   const TemporaryFolder folder;

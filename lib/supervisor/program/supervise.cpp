@@ -38,7 +38,7 @@ namespace {
 // Another one is at work, or has been.
 constexpr int kAlreadyStarted = 3;
 
-bool Exists(const std::string& path) { return access(path.c_str(), F_OK) == 0; }
+bool Exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
 int Fail(const char* what) {
   perror(what);

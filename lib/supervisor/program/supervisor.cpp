@@ -383,7 +383,7 @@ void Supervisor::TellExit() {
   // A full disk may pass: nobody else knows the status.
   while (!WriteAtomically(folder_ + "/exit", outcome + "\n", true)) {
     // A disk that has failed stays read-only, and the task must not look alive for that long.
-    if (errno == EROFS || access(folder_.c_str(), F_OK) != 0) return;
+    if (errno == EROFS || ::access(folder_.c_str(), F_OK) != 0) return;
     sleep(1);
   }
 }

@@ -101,7 +101,7 @@ ControlGroups ControlGroups::Detect(std::string_view mountinfo, std::string_view
 }
 
 bool ControlGroups::MakeParent(const std::string& folder) {
-  if (MakeFolders(folder, 0755) && access(folder.c_str(), W_OK) == 0) return true;
+  if (MakeFolders(folder, 0755) && ::access(folder.c_str(), W_OK) == 0) return true;
   why_not_ = WithErrno("cannot use " + folder);
   return false;
 }

@@ -51,7 +51,7 @@ void AppendRecords(const std::filesystem::path& list, std::span<const std::strin
   for (const std::string& change : changes) {
     const std::string path = change.substr(1);
     const bool adds = change[0] != '-';
-    if (adds && (access((path + "/").c_str(), F_OK) == 0 ? change[0] == '?' : errno != ENOENT))
+    if (adds && (::access((path + "/").c_str(), F_OK) == 0 ? change[0] == '?' : errno != ENOENT))
       continue;
     records.append({'\0', adds ? '+' : '-'}).append(path).append("\n");
   }

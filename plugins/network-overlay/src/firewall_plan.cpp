@@ -13,7 +13,6 @@ namespace {
 using links::FilterChain;
 using links::FilterRule;
 using links::FilterTable;
-using links::Verdict;
 
 const FilterChain* ChainNamed(const FilterTable& table, std::string_view name) {
   const auto found = std::ranges::find(table.chains, name, &FilterChain::name);
@@ -37,13 +36,13 @@ bool IsZoneOfFirewalld(std::string_view name) {
 
 bool MatchesAll(const FilterRule& rule) {
   return !rule.other_matches && rule.iifname.empty() && rule.oifname.empty() &&
-         (!rule.limited || rule.verdict == Verdict::kNone);
+         (!rule.limited || rule.verdict == links::Verdict::kNone);
 }
 
 // Such a rule before the default would log or count the packets of tasks as dropped.
 bool BelongsToDefault(const FilterRule& rule) {
   return MatchesAll(rule) &&
-         (rule.verdict == Verdict::kNone ||
+         (rule.verdict == links::Verdict::kNone ||
           (rule.target.starts_with("ufw") &&
            HasAnyOf(rule.target, {"-after-logging-forward", "-reject-forward", "-track-forward"})));
 }
@@ -53,8 +52,9 @@ std::string OwnerOf(const FilterTable& table, const FilterRule& rule) {
   std::string name = rule.iifname + rule.oifname;
   if (!IsSwitchName(name) || rule.other_matches) return {};
   // Earlier releases added theirs without a comment, and only beside Docker's.
-  const bool earlier = rule.comment.empty() && !rule.counts && rule.verdict == Verdict::kAccept &&
-                       table.family == "ip" && ChainNamed(table, "DOCKER-USER");
+  const bool earlier = rule.comment.empty() && !rule.counts &&
+                       rule.verdict == links::Verdict::kAccept && table.family == "ip" &&
+                       ChainNamed(table, "DOCKER-USER");
   return rule.comment == kFirewallComment || earlier ? name : std::string();
 }
 
@@ -80,11 +80,11 @@ class DefaultPath {
       if (!OwnerOf(table_, rule).empty()) continue;
       if (end.first == 0) end.first = rule.handle;
       if (MatchesAll(rule)) {
-        if (rule.verdict == Verdict::kAccept) return End();
-        if (rule.verdict == Verdict::kDrop) return end;
+        if (rule.verdict == links::Verdict::kAccept) return End();
+        if (rule.verdict == links::Verdict::kDrop) return end;
         // A chain that does nothing but drop stands for the rule that calls it.
         if (const auto inner = Call(rule)) return inner->whole_chain ? end : *inner;
-        if (rule.verdict == Verdict::kReturn || rule.verdict == Verdict::kGoto) break;
+        if (rule.verdict == links::Verdict::kReturn || rule.verdict == links::Verdict::kGoto) break;
       }
       if (!BelongsToDefault(rule)) end = {.drops = true, .chain = &chain};
     }

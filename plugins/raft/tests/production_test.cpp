@@ -82,10 +82,10 @@ class Proposer final : public ReplicatedState {
   Index restored_;
 };
 
-class ProductionTest : public testing::Test {
+class ProductionTest : public ::testing::Test {
  protected:
   ProductionTest() {
-    std::string name = testing::TempDir() + "raft-XXXXXX";
+    std::string name = ::testing::TempDir() + "raft-XXXXXX";
     folder_ = mkdtemp(name.data());
   }
   ~ProductionTest() override { std::filesystem::remove_all(folder_); }
