@@ -34,7 +34,12 @@ void DescribeRoutes() {
         "docker " + std::string(route->method) + " " + std::string(route->pattern);
     const access::Role least = dockerapi::LeastRoleFor(*route).value_or(access::Role::kAdmin);
     Fact(subject, ": ", access::RoleName(least));
-    if (route->needs == dockerapi::Needs::kAnyNode) Fact(subject, ": on every node");
+    const bool on_every_node = route->needs == dockerapi::Needs::kAnyNode;
+    if (on_every_node) Fact(subject, ": on every node");
+    // A route with a condition must not hide that the general one of the same path is gone.
+    if (route->applies != nullptr) continue;
+    Fact(subject, ": without a condition");
+    if (on_every_node) Fact(subject, ": without a condition, on every node");
   }
 }
 
