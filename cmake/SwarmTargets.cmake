@@ -190,8 +190,8 @@ function(swarm_add_test name)
   endif()
 endfunction()
 
-# Runs cases of a suite by a name of their own, by which the results are told apart. `through` is a
-# program that starts them, or empty.
+# Registers the cases of a suite that match `filter` as the suite `variant`. `through` is a program that
+# starts them, or empty.
 function(swarm_add_variant suite variant through filter)
   list(TRANSFORM through PREPEND ${CMAKE_SOURCE_DIR}/)
   set(program ${SWARM_TEST_OUTPUT_DIRECTORY}/${variant})

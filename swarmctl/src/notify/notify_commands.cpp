@@ -18,7 +18,7 @@ Result<Response> CallNotifications(Invocation& run, const std::string& method,
   return Status(Code::kFailedPrecondition,
                 "this manager or the leader sends no notifications\nboth must be swarmd 0.3 or "
                 "later, with {use: notify} or {use: defaults} in plugins.components, and "
-                "without another plugin of that name in plugins.path");
+                "without another plugin named notify in plugins.path");
 }
 
 Result<std::string> ReceiverUrl(Invocation& run) {
