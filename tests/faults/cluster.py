@@ -2,16 +2,30 @@
 import contextlib
 import http.client
 import json
+import os
 import re
 import socket
+import subprocess
 import time
 
-from machines import check
+from machines import check, skip
 from node import Node
 
 # Seconds. Only a run that fails waits this long.
 TIMEOUT = 180
 FAILURES = (RuntimeError, OSError, http.client.HTTPException)
+SOAK_RUNS = 5
+
+
+def seeds():
+    if "SWARM_SEED" in os.environ:
+        return [int(os.environ["SWARM_SEED"])]
+    return range(1, 1 + int(os.environ.get("SWARM_RUNS", SOAK_RUNS if "SWARM_SOAK" in os.environ else 1)))
+
+
+def need_loop_device():
+    if subprocess.run(["losetup", "--find"], capture_output=True).returncode:
+        skip("this machine has no free loop device")
 
 
 def retry(attempt):

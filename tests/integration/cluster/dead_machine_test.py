@@ -5,7 +5,8 @@ import re
 import signal
 from pathlib import Path
 
-from namespace_cluster import NamespaceCluster, image_archive, main, shell, until
+from image_archives import image_archive
+from namespace_cluster import NamespaceCluster, main, shell, until
 
 PATIENT = "dispatcher: {use: dispatcher, grace_multiplier: 1000, unknown_grace_multiplier: 1000}, "
 

@@ -9,7 +9,8 @@ import threading
 from contextlib import closing, contextmanager
 from pathlib import Path
 
-from namespace_cluster import HUB, NamespaceCluster, image_archive, shell, until
+from image_archives import image_archive
+from namespace_cluster import HUB, NamespaceCluster, shell, until
 
 APPLICATION = Path(__file__).with_name("application.py")
 DIRECTORY = f"https://{HUB}:14000/dir"

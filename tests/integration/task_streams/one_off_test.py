@@ -14,7 +14,8 @@ import termios
 from hashlib import sha256
 from pathlib import Path
 
-from namespace_cluster import BIN, NamespaceCluster, image_archive, main, until
+from image_archives import image_archive
+from namespace_cluster import BIN, NamespaceCluster, main, until
 
 WORKERS = {"oci": 4, "docker": 5}
 PROJECT = """

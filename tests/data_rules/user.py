@@ -1,0 +1,105 @@
+"""Plays steps on a cluster. The product may refuse any command, since a refusal loses no data."""
+import collections
+import shlex
+import subprocess
+import textwrap
+from pathlib import Path
+
+import steps
+from image_archives import image_archive
+from project import FOLDERS, IMAGE_VOLUME, IMAGE_WITH_VOLUME, PLAIN_IMAGE, SCRIPT, Project
+
+# Fewer than the cluster keeps, because one deployment by Docker's client can make several releases.
+KEPT_RELEASES = 3
+
+
+class User:
+    """`folder` is the laptop."""
+
+    def __init__(self, cluster, model, folder, verbose):
+        self.cluster, self.model, self.folder, self.verbose = cluster, model, folder, verbose
+        self.program = cluster.manager().build + "/bin/swarmctl"
+        self.project, self.checkouts, self.backup, self.plan = Project(), 1, None, None
+        # For each stack, the volumes of its last releases.
+        self.releases = collections.defaultdict(lambda: collections.deque(maxlen=KEPT_RELEASES))
+
+    def set_up(self):
+        self.cluster.found()
+        self.cluster.await_nodes()
+        archive = Path(self.folder, "image.tar")
+        for name, volumes in (PLAIN_IMAGE, {}), (IMAGE_WITH_VOLUME, {IMAGE_VOLUME: {}}):
+            settings = {"Cmd": ["/busybox", "sh", "-c", SCRIPT], "Volumes": volumes}
+            archive.write_bytes(image_archive(name, settings))
+            self.cluster.must(f"image load {archive}")
+        self.cluster.must(f"access grant laptop --role admin --out {self.folder}/grant")
+
+    def play(self, text):
+        name, function, words = steps.parse(text)
+        self.model.counters[name] += 1
+        if name in steps.EDITS:
+            return function(self.project, *words)
+        function(self, *words)
+        self.check()
+
+    def check(self):
+        if not self.cluster.settle():
+            self.model.counters["checks without rest"] += 1
+            self.show("the cluster has not come to rest\n" + self.cluster.manager().swarmctl("task", "ls"))
+        plan, self.plan = self.plan, None
+        self.model.check(self.cluster.files(), plan)
+
+    def finish(self):
+        """The leader acts on the lists of the nodes. The second list shows what the first one has caused."""
+        for _ in range(2):
+            self.cluster.must("volume ls")
+        self.check()
+
+    def show(self, text):
+        if self.verbose:
+            print(textwrap.indent(text, " " * 12), end="")
+
+    def outcome(self, done):
+        """Returns all that a command has printed, or None if it was refused."""
+        self.show(done.stdout + done.stderr)
+        self.model.counters["refusals"] += done.returncode != 0
+        return None if done.returncode else done.stdout + done.stderr
+
+    def on_manager(self, *words, folder="/"):
+        return self.outcome(self.cluster.manager().finish(f"cd {folder} && {shlex.join(words)}"))
+
+    def swarmctl(self, *words, folder="/"):
+        return self.on_manager(self.program, "-s", "/run/swarmd.sock", *words, folder=folder)
+
+    @staticmethod
+    def checkout(number):
+        return f"{FOLDERS}/checkout{number}"
+
+    def deploy(self, how, flags):
+        for folder in self.project.sources("prepared"):
+            for node in self.cluster.nodes:
+                node.path(folder).mkdir(exist_ok=True)
+        words = ["stack", "deploy", "-c", "compose.yaml", *flags, self.project.stack]
+        if how == "laptop":
+            printed = self.plan = self.deploy_from_laptop(words)
+        elif how.startswith("docker"):
+            printed = self.deploy_with_docker(words)
+        else:
+            printed = self.plan = self.swarmctl(*words, folder=self.write_checkout(self.project.text()))
+        volumes = set() if printed is None else self.project.sources("volume", "fixed-name")
+        self.releases[self.project.stack].append(volumes)
+
+    def write_checkout(self, text):
+        folder = self.checkout(self.checkouts)
+        self.cluster.manager().type(f"mkdir -p {folder} && cat > {folder}/compose.yaml", typed=text)
+        return folder
+
+    def deploy_with_docker(self, words):
+        folder = self.write_checkout(self.project.text(resolved_in=self.checkout(self.checkouts)))
+        return self.on_manager("docker", "--config", self.folder, "-H", "unix:///run/swarmd-docker.sock",
+                               *words, "--resolve-image", "never", folder=folder)
+
+    def deploy_from_laptop(self, words):
+        Path(self.folder, "compose.yaml").write_text(self.project.text())
+        manager = f"tcp://{self.cluster.manager().address}:4242"
+        return self.outcome(subprocess.run([self.program, "-s", manager, "--credentials", "grant", *words],
+                                           cwd=self.folder, capture_output=True, text=True, timeout=300))
