@@ -4,16 +4,16 @@ target_include_directories(swarm_volume_roles INTERFACE include)
 target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api)
 
 # Which volumes a task has on its node: for the agent and the executors.
-swarm_add_library(swarm_volume_mounts SOURCES src/task_mounts.cpp
+swarm_add_library(swarm_volume_mounts SOURCES src/task_mounts.cpp src/writers.cpp
   LINK swarm_volume_roles swarm_basics)
 
 # The files of volumes: for executors.
-swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp src/size_cache.cpp
+swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp src/prober.cpp src/size_cache.cpp
   LINK swarm_volume_mounts swarm_base swarm_task_io)
 
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-volume
-  program/import.cpp program/measure.cpp program/swarm_volume.cpp program/unpack.cpp)
+  program/import.cpp program/measure.cpp program/probe.cpp program/swarm_volume.cpp program/unpack.cpp)
 target_include_directories(swarm-volume PRIVATE include ${PROJECT_SOURCE_DIR}/core/include)
 target_link_libraries(swarm-volume PRIVATE swarm_basics PkgConfig::archive swarm_warnings)
 install(TARGETS swarm-volume RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

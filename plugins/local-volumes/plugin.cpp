@@ -6,6 +6,7 @@
 #include "automation/label_admission.h"
 #include "claims.h"
 #include "placement.h"
+#include "second_writers.h"
 #include "swarm/fingerprint.h"
 #include "swarm/gateway.h"
 #include "swarm/known_labels.h"
@@ -33,37 +34,73 @@ class VolumeAffinity final : public Provides<volumes::PlacementAffinity> {
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
   volumes::Affinity AffinityOf(const Task& task, const Reader& store) const noexcept override {
-    return AffinityToVolumes(task, store);
+    return AffinityToVolumes(task, store, ties_);
   }
-  Status OnAssigned(const Task& task, Transaction& tx) const noexcept override {
+  Status OnAssigned(Task& task, Transaction& tx) const noexcept override {
+    ExpectData(tx, &task);
     return ClaimMounts(tx, task);
   }
+
+  // Of the instance that the other units of this plugin require.
+  static Result<TieCache*> FindTies(InstanceContext& host) {
+    for (void* provider : host.FindAll(kRole)) {
+      auto* own = dynamic_cast<VolumeAffinity*>(static_cast<volumes::PlacementAffinity*>(provider));
+      if (own != nullptr) return &own->ties_;
+    }
+    return Status(Code::kFailedPrecondition, "the plugin's unit placement-affinity/1 does not run");
+  }
+
+ private:
+  mutable TieCache ties_;
+};
+
+class VolumeAdmission final : public Provides<Admission> {
+ public:
+  explicit VolumeAdmission(const TieCache& ties) : ties_(ties) {}
+  static Result<std::unique_ptr<VolumeAdmission>> Create(InstanceContext& host) {
+    SWARM_ASSIGN_OR_RETURN(const TieCache* ties, VolumeAffinity::FindTies(host));
+    return std::make_unique<VolumeAdmission>(*ties);
+  }
+  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+  Status Check(const ServiceRequest& request) noexcept override {
+    SWARM_RETURN_IF_ERROR(labels_.Check(request));
+    if (request.objects == nullptr) return Status::Ok();
+    if (KeepsData(*request.objects)) SWARM_RETURN_IF_ERROR(mount_count_.Check(request));
+    return CheckNoSecondWriter(*request.objects, ties_, request.spec, request.stored);
+  }
+
+ private:
+  const TieCache& ties_;
+  automation::LabelAdmission labels_{&CheckLabels};
+  automation::LabelAdmission mount_count_{&CheckMountCount};
 };
 
 Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
   Gateway* gateway = FindGateway(host);
   auto own = gateway != nullptr ? gateway->OpenChannel() : nullptr;
   if (!own) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
+  SWARM_ASSIGN_OR_RETURN(TieCache * ties, VolumeAffinity::FindTies(host));
   return MakeComponent(
-      host, {"local-volumes", {Table::kCluster, Table::kNode, Table::kService, Table::kTask}},
-      [&host, own, admissions = host.FindAll(Admission::kRole)](ComponentContext& context) {
-        return std::make_unique<VolumeService>(context, host, own, admissions);
+      host,
+      {"local-volumes",
+       {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kResource}},
+      [&host, own, ties, admissions = host.FindAll(Admission::kRole)](ComponentContext& context) {
+        return std::make_unique<VolumeService>(context, host, own, admissions, *ties);
       });
 }
 
-Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext&) {
-  return std::unique_ptr<Instance>(std::make_unique<automation::LabelAdmission>(&CheckLabels));
-}
-
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
-  return DeclareLabels({{std::string(volumes::kPolicyLabel)}, {std::string(volumes::kNearLabel)}});
+  return DeclareLabels({{std::string(volumes::kPolicyLabel)},
+                        {std::string(volumes::kNearLabel)},
+                        {std::string(volumes::kMachineLabel)}});
 }
 
 constexpr UnitDescriptor kUnits[] = {
     {"component/1", Scope::kLeader, "store/1", "", &CreateService},
     // It must outlive the store, which may still run a transaction of the last scheduler.
     UnitOf<VolumeAffinity>(Scope::kNode),
-    {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
+    UnitOf<VolumeAdmission>(Scope::kNode, volumes::PlacementAffinity::kRole),
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
 };
 

@@ -11,7 +11,11 @@ from rows import spans_of
 
 # The disk without what is mounted on it.
 BARE_DISK = "/run/disk"
-DATA_FOLDERS = ("/var/lib/swarmd/executor-oci/volumes", FOLDERS)
+VOLUMES = {"oci": "/var/lib/swarmd/executor-oci/volumes", "docker": "/var/lib/docker/volumes",
+           "process": "/var/lib/swarmd/executor-process/volumes"}
+# It keeps all its files on the machine's own disk and in its /run.
+ENGINE = """echo '{"deprecated-key-path": "/run/key"}' > /run/docker.json
+echo 'exec dockerd --config-file /run/docker.json --iptables=false' > /run/commands"""
 SETTLE_SECONDS = 30
 # A second writer shows only once both have written a few rows.
 LEAST_ROWS = 3
@@ -29,8 +33,9 @@ def is_settled(service, tasks, writing):
 
 
 class DataCluster(Cluster):
-    def __init__(self, folder, build, logs):
+    def __init__(self, folder, build, logs, executor="oci"):
         super().__init__(folder, build, logs)
+        self.executor = executor
         self.nodes, self.managers, self.restricted = self.nodes[:3], self.nodes[:1], []
 
     def node(self, name):
@@ -40,8 +45,13 @@ class DataCluster(Cluster):
         for node in nodes:
             node.boot()
             node.type(f"mkdir -p {BARE_DISK} {FOLDERS} && mount --bind --make-private /var/lib {BARE_DISK}")
-            for folder in [] if with_disk else DATA_FOLDERS:
+            for folder in [] if with_disk else (VOLUMES[self.executor], FOLDERS):
                 node.type(f"[ ! -d {folder} ] || mount --bind $(mktemp -d /var/lib/empty.XXXX) {folder}")
+            if self.executor != "oci":
+                node.type(f"echo 'plugins: {{executor: [{{use: {self.executor}}}]}}' >> /run/swarmd.yaml")
+            if self.executor == "docker":
+                node.type(ENGINE)
+                eventually("the engine listens", node.path("/run/docker.sock").exists)
             node.start()
 
     def reboot(self, name, with_disk):
@@ -57,7 +67,8 @@ class DataCluster(Cluster):
         for node in self.nodes:
             disk = node.path(BARE_DISK)
             for folder, _, names in os.walk(disk):
-                if "rows" in names:
+                # Such a folder is being deleted, or is not complete yet.
+                if "rows" in names and "/.swarm-tmp-" not in folder:
                     place = f"{node.name}:/var/lib/{os.path.relpath(folder, disk)}"
                     found[place] = spans_of(read(Path(folder, "rows")))
         return found

@@ -8,7 +8,9 @@ from rows import Writer
 SCRIPT = Path(__file__).with_name("writer.sh").read_text()
 # Each machine has its own.
 FOLDERS = "/var/lib/srv"
-PLAIN_IMAGE, IMAGE_WITH_VOLUME, IMAGE_VOLUME = "plain:1", "with-volume:1", "/state/current"
+# The executor `process` makes the targets of mounts on its machine.
+TARGETS = "/run/targets"
+PLAIN_IMAGE, IMAGE_WITH_VOLUME, IMAGE_VOLUME = "plain:1", "with-volume:1", TARGETS + "/state/current"
 MOUNTS = ("volume", "fixed-name", "folder", "prepared", "project", "image", "above-image")
 
 
@@ -19,14 +21,14 @@ class Service:
     mount: str
     # The last part of the name of its volume or folder.
     data: str
-    target: str = "/data"
+    target: str = TARGETS + "/data"
     replicas: int = 1
     update_order: str = "stop-first"
 
 
 class Project:
-    def __init__(self):
-        self.stack, self.release = "shop", 1
+    def __init__(self, has_images=True):
+        self.stack, self.release, self.has_images = "shop", 1, has_images
         # By application.
         self.services = {}
         self.names = 0
@@ -85,4 +87,8 @@ class Project:
                 "volumes": self.mounts_of(service, volumes),
                 "deploy": {"replicas": service.replicas, "restart_policy": {"delay": "1s"},
                            "update_config": {"order": service.update_order, "monitor": "100ms"}}}
+            if not self.has_images:
+                script = SCRIPT.replace("/busybox ", "").replace("$", "$$")
+                services[service.name]["entrypoint"] = ["/bin/sh", "-c", script]
+                services[service.name]["volumes"] += [IMAGE_VOLUME] if kind == "image" else []
         return json.dumps({"version": "3.8", "services": services, "volumes": volumes})

@@ -3,7 +3,7 @@ part of a sequence is a sequence too."""
 import random
 from dataclasses import replace
 
-from project import MOUNTS, Service
+from project import MOUNTS, TARGETS, Service
 
 APPLICATIONS, NODES = ("a", "b", "c"), ("n1", "n2", "n3")
 # By name: the function, and the values of each argument. A repeated value is chosen more often.
@@ -62,7 +62,7 @@ def mount_kind(project, service, mount):
 
 @edit_of_service()
 def mount_path(project, service):
-    service.target = project.new_name("/path")
+    service.target = project.new_name(TARGETS + "/path")
 
 
 @edit_of_service(("0", "1", "2", "2"))

@@ -19,7 +19,8 @@ class User:
     def __init__(self, cluster, model, folder, verbose):
         self.cluster, self.model, self.folder, self.verbose = cluster, model, folder, verbose
         self.program = cluster.manager().build + "/bin/swarmctl"
-        self.project, self.checkouts, self.backup, self.plan = Project(), 1, None, None
+        self.project = Project(has_images=cluster.executor != "process")
+        self.checkouts, self.backup, self.plan = 1, None, None
         # For each stack, the volumes of its last releases.
         self.releases = collections.defaultdict(lambda: collections.deque(maxlen=KEPT_RELEASES))
 

@@ -17,10 +17,11 @@ FAILURES = (RuntimeError, OSError, http.client.HTTPException)
 SOAK_RUNS = 5
 
 
-def seeds():
+def seeds(runs=1):
     if "SWARM_SEED" in os.environ:
         return [int(os.environ["SWARM_SEED"])]
-    return range(1, 1 + int(os.environ.get("SWARM_RUNS", SOAK_RUNS if "SWARM_SOAK" in os.environ else 1)))
+    usual = SOAK_RUNS if "SWARM_SOAK" in os.environ else runs
+    return range(1, 1 + int(os.environ.get("SWARM_RUNS", usual)))
 
 
 def need_loop_device():

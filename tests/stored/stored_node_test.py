@@ -98,6 +98,19 @@ def expect_records():
     expect("the local root", run("swarmctl", "gateway", "root"), (STORED / "root.pem").read_text())
 
 
+def expect_rules_for_data():
+    said = run("swarmctl", "stack", "deploy", "-c", "stack.yaml", "shop")
+    check(said.count(" unchanged") == len(stored("service")), "the same file changes something: " + said)
+    run("swarmctl", "service", "update", "shop_db", "--replicas", "0", "--wait")
+    volume = Path("n1/executor-oci/volumes/shop_data")
+    volume.rename("disk")
+    volume.mkdir()
+    run("swarmctl", "service", "update", "shop_db", "--replicas", "1")
+    eventually("the task waits", lambda: "no longer has" in output("swarmctl", "service", "ps", "shop_db"))
+    Path("disk").rename(volume)
+    expect("the volume", inside("shop_db.1", "cat /data/row"), "kept\n")
+
+
 def expect_domain_and_rollback():
     eventually("the domain answers", lambda: output(
         "curl", "--max-time", "5", "--cacert", STORED / "root.pem", "--resolve", "shop.localhost:443:" + NODE,
@@ -187,6 +200,7 @@ def state_folder():
         expect("the volume's export", run("tar", "-xOf", "data.tar", "--no-anchored", "row"), "kept\n")
         expect("image", shown("image", "ls"), stored("image"))
         if FORMAT != "3":
+            expect_rules_for_data()
             expect_domain_and_rollback()
         expect_writes()
 

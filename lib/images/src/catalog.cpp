@@ -176,6 +176,7 @@ ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, co
     out.named_at = name->named_at;
   }
   out.created = image.configuration.created;
+  out.volumes = image.configuration.container.volumes;
   out.last_used = entry.last_used;
   out.tasks = entry.tasks;
   return out;

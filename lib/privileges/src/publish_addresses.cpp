@@ -137,6 +137,13 @@ Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
   return out;
 }
 
+bool HasLoopbackAddress(const std::string& value) {
+  return std::ranges::any_of(base::SplitNonEmpty(value, ",= "), [](const std::string& word) {
+    const auto address = base::IpAddress::Parse(word);
+    return address && address->loopback();
+  });
+}
+
 std::string FormatAddresses(const std::vector<AddressedPort>& ports) {
   if (ports.empty()) return "";
   const std::vector<std::string>& common = ports.front().addresses;

@@ -46,7 +46,10 @@ Status CheckPath(const Request::Path& path) {
 }
 
 Status CheckVolumeRequest(const ::swarmd::v1::NodeVolumeRequest& request) {
-  if (request.action() == ::swarmd::v1::NodeVolumeRequest::LIST) return Status::Ok();
+  if (request.action() == ::swarmd::v1::NodeVolumeRequest::LIST ||
+      request.action() == ::swarmd::v1::NodeVolumeRequest::PROBE) {
+    return Status::Ok();
+  }
   const std::string& name = request.volume().name();
   return name.empty() ? Invalid("no volume was named") : CheckNoNul("a volume's name", name);
 }

@@ -7,8 +7,8 @@
 
 namespace swarm::volumes::program {
 
-// `measure` and `note` end by SIGALRM after this time without progress, so that later work gets a
-// new process. Exports and imports have the timeouts of their streams.
+// `measure`, `probe` and `note` end by SIGALRM after this time without progress, so that later work
+// gets a new process. Exports and imports have the timeouts of their streams.
 inline constexpr unsigned kIdleSeconds = 120;
 
 // Sends the outcome to swarmd and exits.
@@ -18,6 +18,7 @@ std::string ErrorPacket(int error, const std::string& action);
 [[noreturn]] void Fail(int error, const std::string& action);
 
 void MeasureFolders();
+void ProbeFolders();
 void Import(const std::string& parent, const std::string& target);
 void Sweep(const std::string& parent);
 // Unpacks standard input into `folder`, which becomes the root of this process. `replaced` is the

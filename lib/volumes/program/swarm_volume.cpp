@@ -2,6 +2,9 @@
 //
 //   measure               reads paths that each end with NUL. Prints a line for each: "DISK_BYTES
 //                         ENTRIES FILE_BYTES", or "!ERRNO"
+//   probe                 reads the same. Prints a line for each: "FLAGS IDENTITY INODE BOOT_ID",
+//   or
+//                         less if it is no folder or cannot be reached
 //   export FOLDER         prints a tar archive
 //   import PARENT FOLDER  unpacks its input below PARENT, and then gives it the place of FOLDER
 //   sweep PARENT          deletes the temporary folders in PARENT
@@ -73,6 +76,8 @@ void AppendRecords(const std::filesystem::path& list, std::span<const std::strin
   if (background > 0) _exit(0);
   if (operation == "measure") {
     MeasureFolders();
+  } else if (operation == "probe") {
+    ProbeFolders();
   } else if (operation == "export" && arguments.size() == 1) {
     Export(arguments[0]);
   } else if (operation == "import" && arguments.size() == 2) {

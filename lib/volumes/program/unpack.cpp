@@ -121,7 +121,8 @@ class Unpacker {
   void Add(archive_entry* entry) {
     const std::string name = NameInVolume(archive_entry_pathname(entry));
     const struct stat info = *archive_entry_stat(entry);
-    GuessRoot(info);
+    // pg_basebackup adds this file on its client, with an owner that it makes up.
+    if (!guess_ || name != "backup_manifest") GuessRoot(info);
     if (name == ".") {
       if (!S_ISDIR(info.st_mode)) RefuseInput("its root is not a folder");
       root_ = Root{info.st_uid, info.st_gid, info.st_mode & 07777, info.st_mtim};

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "companion/program.h"
 #include "helper.h"
+#include "prober.h"
 #include "size_cache.h"
 #include "swarm/bind.h"
 #include "volumes/task_mounts.h"
@@ -53,6 +54,7 @@ DiskVolumes::DiskVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::
       helper_(std::make_shared<Helper>(
           loop_, pump, companion::FindProgram(runtime.files(), "swarm-volume", ""))),
       sizes_(std::make_unique<SizeCache>(*loop_, runtime.clock(), *helper_)),
+      prober_(std::make_unique<Prober>(*loop_, *helper_)),
       folder_list_(state_dir.empty() ? "" : state_dir + "/bind-folders") {
   if (folder_list_.empty()) return;
   if (const auto records = ReadFile(runtime.files(), folder_list_))
@@ -85,11 +87,15 @@ void DiskVolumes::Inspect(const std::string& name, bool measure, Found done) {
     if (!volume.ok() || !measure || volume->path().empty()) return done(std::move(volume));
     sizes_->Measure(*std::move(volume), std::move(done));
   };
-  if (folders_.contains(name)) return found(FolderVolume(name));
+  if (name.starts_with('/') && !folder_list_.empty()) return found(FolderVolume(name));
   if (name.empty() || name.starts_with('/') || name.starts_with('.')) {
     return found(NoSuchVolume(name));
   }
   Find(name, std::move(found));
+}
+
+void DiskVolumes::Probe(const std::vector<std::string>& paths, Probed done) {
+  prober_->Probe(paths, std::move(done));
 }
 
 void DiskVolumes::CreateIfAbsent(const NodeVolume& volume, Done done) {
@@ -105,6 +111,7 @@ void DiskVolumes::CreateIfAbsent(const NodeVolume& volume, Done done) {
 
 void DiskVolumes::RemoveOrForget(const std::string& name, Done done) {
   if (folders_.contains(name)) return ChangeFolders({"-" + name}, std::move(done));
+  if (name.starts_with('/')) return done(Status::Ok());
   Inspect(name, false, [this, done = std::move(done)](const Result<NodeVolume>& volume) mutable {
     if (volume.status().code() == Code::kNotFound) return done(Status::Ok());
     if (!volume.ok()) return done(volume.status());
@@ -220,6 +227,11 @@ void DiskVolumeStore::ExportVolume(std::string name, StreamOpened opened) noexce
 
 void DiskVolumeStore::ImportVolume(NodeVolume volume, StreamOpened opened) noexcept {
   PostCall(&DiskVolumes::Import, std::move(volume), std::move(opened));
+}
+
+void DiskVolumeStore::ProbeFolders(const std::vector<std::string>& paths,
+                                   DiskVolumes::Probed done) noexcept {
+  PostCall(&DiskVolumes::Probe, paths, std::move(done));
 }
 
 }  // namespace swarm::volumes

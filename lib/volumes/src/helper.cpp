@@ -5,6 +5,7 @@
 #include <cstring>
 
 #include "base/child_process.h"
+#include "base/strings.h"
 #include "swarm/bind.h"
 #include "text/utf8.h"
 #include "volumes/helper_protocol.h"
@@ -125,6 +126,21 @@ void Helper::Run(std::vector<std::string> arguments, std::string input,
     Read(key);
   };
   Open(std::move(arguments), nullptr, Bind(loop_, weak_from_this(), opened), std::move(input));
+}
+
+void Helper::RunOnPaths(const std::string& operation, const std::vector<std::string>& paths,
+                        Function<void(std::size_t, const std::string&)> line,
+                        Function<void(Status)> done) {
+  auto output = [count = paths.size(), line = std::move(line), next = std::size_t{0},
+                 rest = std::string()](const std::string& piece) mutable {
+    std::vector<std::string> lines = base::Split(rest + piece, '\n');
+    rest = lines.back();
+    lines.pop_back();
+    for (const std::string& text : lines) {
+      if (next < count) line(next++, text);
+    }
+  };
+  Run({operation}, base::Join(paths, {"\0", 1}), std::move(output), std::move(done));
 }
 
 void Helper::Read(std::uint64_t key) {

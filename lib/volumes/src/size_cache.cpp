@@ -7,8 +7,6 @@
 #include <sstream>
 #include <utility>
 
-#include "base/strings.h"
-
 namespace swarm::volumes {
 namespace {
 
@@ -73,28 +71,19 @@ void SizeCache::RunBatch(Queue& queue) {
     const auto last = known_.find(path);
     return last == known_.end() ? 0 : last->second.size.entries();
   });
-  Run(std::move(paths), [this, &queue, keys = std::exchange(queue.listings, {})](const Status&) {
-    queue.busy = false;
-    for (const std::uint64_t key : keys) {
-      const auto listing = listings_.find(key);
-      if (listing != listings_.end() && --listing->second.batches == 0) Answer(key);
-    }
-    RunBatch(queue);
-  });
-}
-
-void SizeCache::Run(std::vector<std::string> paths, Function<void(Status)> done) {
-  std::string input = base::Join(paths, {"\0", 1});
-  auto output = [this, paths = std::move(paths), next = std::size_t{0},
-                 rest = std::string()](const std::string& piece) mutable {
-    std::vector<std::string> lines = base::Split(rest + piece, '\n');
-    rest = lines.back();
-    lines.pop_back();
-    for (const std::string& line : lines) {
-      if (next < paths.size()) known_[paths[next++]] = Parse(line);
-    }
+  const auto note = [this, paths](std::size_t index, const std::string& line) {
+    known_[paths[index]] = Parse(line);
   };
-  helper_.Run({"measure"}, std::move(input), std::move(output), std::move(done));
+  helper_.RunOnPaths("measure", paths, note,
+                     [this, &queue, keys = std::exchange(queue.listings, {})](const Status&) {
+                       queue.busy = false;
+                       for (const std::uint64_t key : keys) {
+                         const auto listing = listings_.find(key);
+                         if (listing != listings_.end() && --listing->second.batches == 0)
+                           Answer(key);
+                       }
+                       RunBatch(queue);
+                     });
 }
 
 SizeCache::Measurement SizeCache::Parse(const std::string& line) const {

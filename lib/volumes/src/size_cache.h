@@ -52,7 +52,6 @@ class SizeCache {
   };
 
   void RunBatch(Queue& queue);
-  void Run(std::vector<std::string> paths, Function<void(Status)> done);
   Measurement Parse(const std::string& line) const;
   void Answer(std::uint64_t key);
 

@@ -101,15 +101,12 @@ std::vector<BindFolder> BindFoldersOf(const pb::Task& task) {
   for (const pb::Mount& mount : task.spec().container().mounts()) {
     if (mount.type() != pb::Mount::BIND || mount.readonly()) continue;
     const std::string path = CleanPath(mount.source());
-    // These hold sockets and devices, and are empty after each boot.
-    const bool holds_no_data =
-        path.starts_with("/run/") || path.starts_with("/var/run/") || path.starts_with("/dev/");
     const bool of_project =
         std::ranges::any_of(task.service_annotations().labels(), [&](const auto& label) {
           return label.first.starts_with(kMountLabelPrefix) &&
                  label.second == MountLabelValue(task.node_id(), mount.source());
         });
-    if (of_project || (mount.bind_options().createmountpoint() && !holds_no_data)) {
+    if (of_project || (mount.bind_options().createmountpoint() && MayHoldData(path))) {
       out.push_back({path, of_project});
     }
   }

@@ -46,7 +46,8 @@ constexpr std::string_view kServiceLabels =
     "swarm.schedule.zone swarm.schedule.overlap swarm.schedule.missed swarm.rebalance "
     "swarm.autoscale.min swarm.autoscale.max swarm.autoscale.cpu swarm.autoscale.memory "
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
-    "swarm.image-updates.tried swarm.mount: swarm.run-of com.docker.swarm.constraints "
+    "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of "
+    "com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
     // CheckReach, CheckNearLabel and Domains decide about these.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "

@@ -23,6 +23,7 @@ class NewOwners {
   void Add(const pb::CreateServiceRequest& request) { Add(request.spec()); }
   void Add(const pb::UpdateServiceRequest& request) { Add(request.spec()); }
   void Add(const api::ImportLocalVolumeRequest& request) { AddVolume(request.name(), ""); }
+  void Add(const api::CopyLocalVolumeRequest& request) { AddVolume(request.target_name(), ""); }
   void Add(const api::CreateLocalVolumeRequest& request) {
     const auto label = request.labels().find(kStackLabel);
     AddVolume(request.name(), label == request.labels().end() ? "" : label->second);
@@ -69,6 +70,7 @@ ReadRequest ReaderOf(std::string_view method) {
       {"/docker.swarmkit.v1.Control/CreateService", Read<pb::CreateServiceRequest>},
       {"/docker.swarmkit.v1.Control/UpdateService", Read<pb::UpdateServiceRequest>},
       {"/swarmd.v1.LocalVolumes/CreateLocalVolume", Read<api::CreateLocalVolumeRequest>},
+      {"/swarmd.v1.LocalVolumes/CopyLocalVolume", Read<api::CopyLocalVolumeRequest>},
       {"/swarmd.v1.LocalVolumes/ImportLocalVolume", Read<api::ImportLocalVolumeRequest>},
       {"/swarmd.v1.Images/LoadImages", Read<api::LoadImagesRequest>}};
   for (const auto& [name, read] : kReaders) {

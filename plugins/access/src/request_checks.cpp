@@ -18,6 +18,7 @@
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "validation/writes.h"
 #include "volume_checks.h"
 
 namespace swarm::access {
@@ -399,6 +400,30 @@ Status Check(Lookups& lookups, const swarmd::v1::MoveLocalVolumeRequest& request
   return CheckOwnVolume(lookups, request.name());
 }
 
+Status Check(Lookups& lookups, const swarmd::v1::CopyLocalVolumeRequest& request,
+             Payload* /*payload*/) {
+  SWARM_RETURN_IF_ERROR(CheckOwnVolume(lookups, request.name()));
+  return CheckOwnVolume(lookups, request.target_name());
+}
+
+// The answer tells of all that the services mount, and have mounted under their names.
+Status Check(Lookups& lookups, const swarmd::v1::DataPlanRequest& request, Payload* /*payload*/) {
+  SWARM_RETURN_IF_ERROR(CheckOwnStack(lookups, request.stack()));
+  if (request.services_size() > validation::kMaxWrites)
+    return Denied("a plan has too many services");
+  for (const auto& service : request.services()) {
+    const std::string& name = service.spec().annotations().name();
+    SWARM_ASSIGN_OR_RETURN(const auto stored, lookups.from.view->Find<pb::Service>(By::Name(name)));
+    const pb::ServiceSpec* before = stored.empty() ? nullptr : &stored.front()->spec();
+    if (!lookups.names.OwnsService(name) ||
+        StackOf(service.spec().annotations()) != request.stack())
+      return Denied("service " + name + " is not in the stack " + request.stack());
+    SWARM_RETURN_IF_ERROR(CheckSize(service.spec()));
+    SWARM_RETURN_IF_ERROR(CheckReach(lookups, service.spec(), before));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 template <class Request>
@@ -451,5 +476,7 @@ template Status WithinStacks<swarmd::v1::LocalVolumeRequest>(Lookups&, Payload*)
 template Status WithinStacks<swarmd::v1::ExportLocalVolumeRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::ImportLocalVolumeRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::MoveLocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::CopyLocalVolumeRequest>(Lookups&, Payload*);
+template Status WithinStacks<swarmd::v1::DataPlanRequest>(Lookups&, Payload*);
 
 }  // namespace swarm::access

@@ -109,6 +109,9 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.LocalVolumes/ImportLocalVolume", kDeployer,
      WithinStacks<swarmd::v1::ImportLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>,
      CheckLaterImport},
+    {"swarmd.v1.LocalVolumes/GetDataPlan", kDeployer, WithinStacks<swarmd::v1::DataPlanRequest>},
+    {"swarmd.v1.LocalVolumes/CopyLocalVolume", kDeployer,
+     WithinStacks<swarmd::v1::CopyLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
     {"swarmd.v1.LocalVolumes/MoveLocalVolume", kDeployer,
      WithinStacks<swarmd::v1::MoveLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
 

@@ -1,5 +1,6 @@
 #include "volume_calls.h"
 
+#include <algorithm>
 #include <map>
 #include <string>
 
@@ -107,13 +108,14 @@ class VolumeCalls::Transfer final : public TaskStream {
 void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
   if (stores_.empty())
     return done(Status(Code::kUnimplemented, "no executor of the node has local volumes"));
-  if (request.action() < NodeVolumeRequest::LIST || request.action() > NodeVolumeRequest::IMPORT) {
+  if (request.action() < NodeVolumeRequest::LIST || request.action() > NodeVolumeRequest::PROBE) {
     return done(Status(Code::kUnimplemented, "the node is too old for this: upgrade swarmd there"));
   }
   if (const Status busy = CheckOtherCalls(request); !busy.ok()) return done(busy);
   const auto call = calls_.emplace_back(std::make_shared<Call>());
   call->request = request;
   call->done = std::move(done);
+  if (request.action() == NodeVolumeRequest::PROBE) return AnswerList(*call, {}, {});
   if (request.action() != NodeVolumeRequest::LIST) {
     HoldTasks(*call, request.volume());
     return Inspect(*call);
@@ -121,7 +123,7 @@ void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
   // An import that ends meanwhile may be in none of the lists.
   ListStores(stores_, request.fresh_sizes(), loop_, call,
              [this, own = call.get(), incoming = Incoming()](VolumeLists lists) {
-               Finish(*own, Merge(std::move(lists), incoming));
+               AnswerList(*own, std::move(lists), incoming);
              });
 }
 
@@ -134,11 +136,11 @@ std::vector<NodeVolume> VolumeCalls::Incoming() const {
   return out;
 }
 
-Result<VolumeAnswer> VolumeCalls::Merge(VolumeLists lists,
-                                        const std::vector<NodeVolume>& incoming) const {
+void VolumeCalls::AnswerList(Call& call, VolumeLists lists,
+                             const std::vector<NodeVolume>& incoming) {
   std::map<std::string, NodeVolume> by_name;
   for (auto& list : lists) {
-    if (!list.ok()) return list.status();
+    if (!list.ok()) return Finish(call, list.status());
     for (NodeVolume& volume : *list) {
       NodeVolume& first = by_name[volume.name()];
       if (first.name().empty()) {
@@ -150,12 +152,18 @@ Result<VolumeAnswer> VolumeCalls::Merge(VolumeLists lists,
   }
   for (const NodeVolume& volume : incoming) by_name.emplace(volume.name(), volume);
   for (const NodeVolume& volume : Incoming()) by_name.emplace(volume.name(), volume);
-  VolumeAnswer answer;
+  for (const std::string& path : call.request.folders())
+    by_name.emplace(path, PreexistingFolder(path));
+  std::vector<NodeVolume> all;
   for (auto& [name, volume] : by_name) {
     volume.set_in_use(volume.in_use() || !users_->UserOf(volume).empty());
-    answer.volumes.push_back(ForManagers(std::move(volume)));
+    all.push_back(ForManagers(std::move(volume)));
   }
-  return answer;
+  ProbeVolumes(stores_, std::move(all), loop_, call.weak_from_this(),
+               [this, &call](std::vector<NodeVolume> probed) {
+                 std::ranges::sort(probed, {}, &NodeVolume::name);
+                 Finish(call, VolumeAnswer{.volumes = std::move(probed)});
+               });
 }
 
 Status VolumeCalls::CheckOtherCalls(const NodeVolumeRequest& request) const {

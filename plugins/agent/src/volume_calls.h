@@ -39,7 +39,7 @@ class VolumeCalls {
   template <class Method>
   auto Then(Call& call, Method method);
   std::vector<NodeVolume> Incoming() const;
-  Result<VolumeAnswer> Merge(VolumeLists lists, const std::vector<NodeVolume>& incoming) const;
+  void AnswerList(Call& call, VolumeLists lists, const std::vector<NodeVolume>& incoming);
   Status CheckOtherCalls(const NodeVolumeRequest& request) const;
   void HoldTasks(Call& call, const NodeVolume& volume);
   void Inspect(Call& call);

@@ -100,6 +100,42 @@ void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_pt
   }
 }
 
+void ProbeVolumes(const VolumeStores& stores, std::vector<NodeVolume> volumes,
+                  const std::weak_ptr<Loop>& loop, const std::weak_ptr<void>& owner,
+                  Function<void(std::vector<NodeVolume>)> done) {
+  // The time may not suffice for all, and a folder may lie on a share that hangs.
+  std::ranges::stable_sort(volumes, {}, [](const NodeVolume& volume) {
+    return std::pair(!volume.in_use(), volume.kind() == NodeVolume::FOLDER);
+  });
+  std::vector<std::string> paths;
+  paths.reserve(volumes.size());
+  for (const NodeVolume& volume : volumes) paths.push_back(volume.path());
+  auto probed = Bind(loop, owner,
+                     [volumes = std::move(volumes), done = std::move(done)](
+                         const std::vector<volumes::FolderProbe>& probes) mutable {
+                       for (std::size_t i = 0; i < probes.size(); ++i) {
+                         if (probes[i].state() != volumes::FolderProbe::UNKNOWN)
+                           *volumes[i].mutable_probe() = probes[i];
+                       }
+                       done(std::move(volumes));
+                     });
+  const auto local = std::ranges::find_if(stores, [](const NamedStore& one) {
+    const Result<bool> uses = UsesNodeVolumes(one);
+    return one.store->IsOnThisMachine() && uses.ok() && *uses;
+  });
+  if (local == stores.end()) return probed(std::vector<volumes::FolderProbe>());
+  local->store->ProbeFolders(paths, std::move(probed));
+}
+
+NodeVolume PreexistingFolder(const std::string& path) {
+  NodeVolume folder;
+  folder.set_kind(NodeVolume::FOLDER);
+  folder.set_name(path);
+  folder.set_path(path);
+  folder.set_preexisting(true);
+  return folder;
+}
+
 NodeVolume ForManagers(NodeVolume volume) {
   if (volume.kind() == NodeVolume::FOLDER) volume.clear_executor();
   for (auto& [key, value] : *volume.mutable_options()) {

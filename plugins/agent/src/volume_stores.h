@@ -33,6 +33,13 @@ using VolumeLists = std::vector<Result<std::vector<NodeVolume>>>;
 void ListStores(const VolumeStores& stores, bool fresh_sizes, const std::weak_ptr<Loop>& loop,
                 const std::weak_ptr<void>& owner, Function<void(VolumeLists)> done);
 
+// Sets the probe of each volume whose path is known. `done` runs as that of ListStores.
+void ProbeVolumes(const VolumeStores& stores, std::vector<NodeVolume> volumes,
+                  const std::weak_ptr<Loop>& loop, const std::weak_ptr<void>& owner,
+                  Function<void(std::vector<NodeVolume>)> done);
+// A folder that no executor lists.
+NodeVolume PreexistingFolder(const std::string& path);
+
 // Returns the volume as managers may see it: without passwords, and small enough for one message.
 NodeVolume ForManagers(NodeVolume volume);
 

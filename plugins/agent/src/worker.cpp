@@ -12,8 +12,8 @@
 #include "swarm/task.h"
 #include "task_io/attachable.h"
 #include "template/expand.h"
-#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
+#include "volumes/ties.h"
 
 namespace swarm::agent {
 namespace {
@@ -71,7 +71,10 @@ Worker::Worker(Parts parts)
     : parts_(std::move(parts)),
       sharing_(std::make_shared<VolumeSharing>(
           parts_.loop, parts_.weak_loop, VolumeStoresOf(parts_.executors),
-          [this](const std::string& id, bool changed) { OnVolumesLocated(id, changed); })) {}
+          [this](const std::string& id, bool changed) { OnVolumesLocated(id, changed); })),
+      guard_(std::make_shared<DataGuard>(parts_.loop, parts_.weak_loop, parts_.clock,
+                                         VolumeStoresOf(parts_.executors),
+                                         [this](const std::string& id) { Continue(id); })) {}
 
 pb::Task Worker::Entry::Parse() const {
   pb::Task task;
@@ -223,7 +226,10 @@ void Worker::Assign(const pb::Task& task) {
   entry.data = std::move(data);
   if (!same) Store(task.id(), entry);
   Show(task.id(), entry);
-  if (task.desired_state() >= pb::SHUTDOWN) slots_.SetUnwanted(task.id());
+  if (task.desired_state() >= pb::SHUTDOWN) {
+    slots_.SetUnwanted(task.id());
+    guard_->SetStopping(task.id(), task.desired_state());
+  }
   if (entry.runner) return UpdateRunner(entry, task);
   Resolve(task.id(), &entry, task);
   Begin(task.id());
@@ -231,9 +237,7 @@ void Worker::Assign(const pb::Task& task) {
 
 bool Worker::GetsSlotVolumes(const pb::Task& task, const std::string& executor) const {
   if (!keeps_data_ || task.has_job_iteration() || task.service_id().empty()) return false;
-  const auto& labels = task.service_annotations().labels();
-  const auto policy = labels.find(std::string(volumes::kPolicyLabel));
-  if (policy != labels.end() && policy->second == volumes::kDisposable) return false;
+  if (volumes::HasPolicy(task.service_annotations(), volumes::kDisposable)) return false;
   return std::ranges::count(VolumeStoresOf(parts_.executors), executor, &NamedStore::executor) > 0;
 }
 
@@ -321,6 +325,7 @@ void Worker::Enlist(const Entry& entry, const pb::Task& task) {
   if (stray) slots_.SetUnwanted(task.id());
   parts_.volume_users->Add(task);
   sharing_->Add(task, entry.executor, keeps_data_);
+  guard_->Add(task, {keeps_data_, may_run, entry.restart_count() > 0});
   if (entry.status.state() >= pb::READY) (void)parts_.volume_users->Acquire(task.id());
   if (may_run && !entry.volumes.empty()) parts_.volumes->Keep(task.id(), entry.volumes);
 }
@@ -328,6 +333,7 @@ void Worker::Enlist(const Entry& entry, const pb::Task& task) {
 void Worker::Release(const std::string& id) {
   parts_.volume_users->End(id);
   sharing_->End(id);
+  guard_->End(id);
   for (const std::string& next : slots_.End(id)) Continue(next);
 }
 
@@ -391,7 +397,8 @@ Status Worker::CheckReady(const std::string& id, Operation operation) {
   SWARM_RETURN_IF_ERROR(parts_.volume_users->Acquire(id));
   SWARM_RETURN_IF_ERROR(sharing_->Locate(id));
   if (!entry.volumes.empty()) SWARM_RETURN_IF_ERROR(parts_.volumes->Take(id, entry.volumes));
-  return operation == Operation::kStart ? slots_.Start(id) : Status::Ok();
+  if (operation == Operation::kStart) SWARM_RETURN_IF_ERROR(slots_.Start(id));
+  return guard_->Check(id, operation == Operation::kStart);
 }
 
 void Worker::Continue(const std::string& id) {
@@ -428,6 +435,7 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   entry.status = status;
   entry.changed = parts_.clock.SteadyNow();
   entry.MentionRestarts();
+  if (status.state() == pb::RUNNING) guard_->SetRunning(id);
   if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
   if (IsTerminal(status.state()) && !entry.volumes.empty()) parts_.volumes->Release(id);
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, entry.status.SerializeAsString()});
@@ -528,6 +536,7 @@ void Worker::Remove(const std::string& id) {
   if (entry.empty()) return;
   CountTasks();
   slots_.SetUnwanted(id);
+  guard_->SetStopping(id, pb::REMOVE);
   parts_.forget(id);
   if (parts_.own_tasks) parts_.own_tasks->Remove(id);
   if (parts_.observer) parts_.observer->OnTaskEnded(id);

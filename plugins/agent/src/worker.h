@@ -12,6 +12,7 @@
 #include <vector>
 
 #include "attachment/roles.h"
+#include "data_guard.h"
 #include "dependencies.h"
 #include "executor_choice.h"
 #include "log_tasks.h"
@@ -187,6 +188,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   std::unordered_map<std::string, std::shared_ptr<TaskRunner>> ending_;
   SlotOrder slots_;
   const std::shared_ptr<VolumeSharing> sharing_;
+  const std::shared_ptr<DataGuard> guard_;
   std::unique_ptr<StrayTasks> strays_;  // only during Restore
   bool keeps_data_ = false;
   bool refusing_ = false;

@@ -17,6 +17,7 @@ namespace swarm::agent {
 namespace {
 
 using testing::HasSubstr;
+using volumes::FolderProbe;
 
 class ExecutorWithVolumes final : public FakeExecutor,
                                   public volumes::VolumeStore,
@@ -54,7 +55,20 @@ class ExecutorWithVolumes final : public FakeExecutor,
   void ImportVolume(NodeVolume, StreamOpened opened) noexcept override {
     ExportVolume("", std::move(opened));
   }
+  void ProbeFolders(const std::vector<std::string>& paths,
+                    Function<void(std::vector<FolderProbe>)> done) noexcept override {
+    std::vector<FolderProbe> out;
+    out.reserve(paths.size());
+    for (const std::string& path : paths) out.push_back(probes[path]);
+    done(out);
+  }
+  FolderProbe& AddProbed(const std::string& name) {
+    FolderProbe& probe = probes[Add(name).path()];
+    probe.set_state(FolderProbe::FOLDER);
+    return probe;
+  }
 
+  std::map<std::string, FolderProbe> probes;  // by path
   std::map<std::string, NodeVolume> kept;
   std::deque<TaskSide> sides;
   bool down = false;
@@ -112,6 +126,14 @@ class LocalVolumesTest : public testing::Test {
     mount.set_type(pb::Mount::VOLUME);
     mount.set_source(source);
     mount.set_target("/data");
+    return task;
+  }
+  static pb::Task Writer(const std::string& id, const std::string& service,
+                         std::uint64_t slot = 1) {
+    pb::Task task = User(id, "db");
+    task.set_service_id(service);
+    task.mutable_service_annotations()->set_name(service);
+    task.set_slot(slot);
     return task;
   }
   pb::TaskStatus StatusOf(const std::string& id) {
@@ -304,6 +326,52 @@ TEST_F(LocalVolumesTest, ATaskKeepsItsKindOfVolumesOverASwitchAndARestart) {
   ASSERT_EQ(StatusOf("next").state(), pb::RUNNING);
   EXPECT_EQ(second.tasks["next"].updates.at(0).spec().container().mounts(0).source(),
             "/disk/" + slot.name());
+}
+
+TEST_F(LocalVolumesTest, ATaskIsNotPreparedWithoutTheDataThatItExpects) {
+  pb::Task task = User("t", "db");
+  (*task.mutable_annotations()->mutable_labels())["swarm.expects:db"] = "first";
+  rig.Change(task);
+  EXPECT_THAT(StatusOf("t").err(), HasSubstr("volume db, which this node no longer has"));
+  first.AddProbed("db").set_state(FolderProbe::TIMED_OUT);
+  EXPECT_THAT(StatusOf("t").err(), HasSubstr("does not answer"));
+  first.AddProbed("db").set_identity("second");
+  EXPECT_THAT(StatusOf("t").err(), HasSubstr("no longer has"));
+  EXPECT_EQ(StatusOf("t").state(), pb::PREPARING);
+  first.AddProbed("db").set_identity("first");
+  EXPECT_EQ(StatusOf("t").state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAgent) {
+  SwitchDefaults();
+  FolderProbe& probe = first.AddProbed("db");
+  rig.Change(Writer("one", "db", 1));
+  rig.Change(Writer("two", "db", 2));
+  rig.sim.RunFor(1s);
+  probe.set_database(true);
+  pb::Task backup = Writer("backup", "backup");
+  backup.mutable_spec()->mutable_container()->add_args("pg_dump");
+  rig.Change(backup);
+  EXPECT_EQ(StatusOf("backup").state(), pb::RUNNING);
+  EXPECT_THAT(StatusOf("two").err(), HasSubstr("written by task one (db.1): a second server"));
+  rig.Stop();
+  rig.Start();
+  rig.Assign({Writer("one", "db", 1), Writer("two", "db", 2)});
+  EXPECT_EQ(StatusOf("two").state(), pb::STARTING);
+  rig.Assign({Writer("two", "db", 2)});
+  EXPECT_EQ(StatusOf("two").state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, ReplicasShareOtherDataUnlessTheLabelForbidsIt) {
+  SwitchDefaults();
+  first.AddProbed("db").set_has_files(true);
+  rig.Assign({Writer("one", "web", 1), Writer("two", "web", 2)});
+  rig.sim.RunFor(2s);
+  for (const char* id : {"one", "two"}) EXPECT_EQ(StatusOf(id).state(), pb::RUNNING);
+  pb::Task alone = Writer("alone", "other");
+  (*alone.mutable_service_annotations()->mutable_labels())["swarm.volumes"] = "exclusive";
+  rig.Change(alone);
+  EXPECT_THAT(StatusOf("alone").err(), HasSubstr("exclusive allows one writer"));
 }
 
 }  // namespace

@@ -551,6 +551,8 @@ Rules MakeRules() {
        VolumeRule<api::ImportLocalVolumeRequest, api::VolumeTransfer>()},
       {"/swarmd.v1.LocalVolumes/MoveLocalVolume",
        VolumeRule<api::MoveLocalVolumeRequest, api::VolumeTransfer>()},
+      {"/swarmd.v1.LocalVolumes/CopyLocalVolume",
+       VolumeRule<api::CopyLocalVolumeRequest, api::VolumeTransfer>()},
       // An export that never ends has given away data too.
       {"/swarmd.v1.LocalVolumes/ExportLocalVolume",
        VolumeRule<api::ExportLocalVolumeRequest, api::VolumeTransfer>(

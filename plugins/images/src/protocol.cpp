@@ -7,6 +7,8 @@
 
 namespace swarm::image_sharing {
 
+constexpr std::size_t kMaxImageBytes = 1024;
+
 api::Image ToImage(const images::ImageInfo& info) {
   api::Image out;
   out.set_id(info.id);
@@ -24,6 +26,9 @@ api::Image ToImage(const images::ImageInfo& info) {
   constexpr std::int64_t kYear2200 = 7'258'118'400;
   const std::int64_t created = out.created_at().seconds();
   if (created <= 0 || created > kYear2200) out.clear_created_at();
+  // They only serve a warning, which must not cost the image its report.
+  out.mutable_volumes()->Assign(info.volumes.begin(), info.volumes.end());
+  if (out.ByteSizeLong() > kMaxImageBytes * 3 / 4) out.clear_volumes();
   return out;
 }
 
@@ -45,13 +50,12 @@ bool Means(std::string_view full_name, const api::Image& image) {
 }
 
 bool IsWellFormed(const api::Image& image) {
-  constexpr std::size_t kMaxBytes = 1024;
   constexpr std::int64_t kMaxSeconds = 9'000'000'000;  // what fits into a WallTime
   for (const auto* time : {&image.named_at(), &image.created_at()}) {
     if (time->seconds() < 0 || time->seconds() > kMaxSeconds) return false;
     if (time->nanos() < 0 || time->nanos() > 999'999'999) return false;
   }
-  if (image.ByteSizeLong() > kMaxBytes || image.nodes_size() > 0) return false;
+  if (image.ByteSizeLong() > kMaxImageBytes || image.nodes_size() > 0) return false;
   if (!registry::IsDigest(image.id()) || !registry::IsDigest(image.digest()) ||
       !registry::IsDigest(image.manifest())) {
     return false;

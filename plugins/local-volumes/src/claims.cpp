@@ -6,6 +6,8 @@
 
 #include "access/caller.h"
 #include "users.h"
+#include "volumes/expectation.h"
+#include "volumes/labels.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -50,6 +52,7 @@ bool IsConstrainedAway(const Reader& store, const Task& task, const Copy& copy) 
 }
 
 Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, Copy copy) {
+  if (FindClaim(copy, ServiceName(service))) ClaimOf(service, &copy).set_service_id(service.id());
   if (IsClaimedBy(copy, task)) return PutCopy(tx, copy);
   if (IsFull(copy)) DropClaimsOfRemovedServices(tx, &copy);
   const bool known = FindClaim(copy, service.spec().annotations().name()) != nullptr;
@@ -85,19 +88,43 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   const ServicePtr service = tx.Get<pb::Service>(task.service_id);
   const NodePtr node = tx.Get<pb::Node>(task.node_id);
   if (!service || !node || IsDisposable(*service)) return Status::Ok();
+  int added = 0;
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
-    // Only the node knows whether it had to make a folder.
+    // Only the node knows whether the source of a bind mount is a folder.
     if (!mount.ties || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
     if (copy->state() == Copy::MISSING || !Counts(*copy)) {
-      if (!is_new) continue;
-      copy->set_state(Copy::ASSUMED);
+      if (!is_new || (Counts(*copy) && KeepsData(tx))) continue;
+      AssumeNew(&*copy);
     }
+    // A transaction has a limit of size. The node's next lists lead to the other claims.
+    if (!IsClaimedBy(*copy, task) && ++added > kMaxMounts) break;
     SWARM_RETURN_IF_ERROR(AddClaim(tx, task, *service, *std::move(copy)));
   }
   return DepartFromOtherNodes(tx, task, *service);
+}
+
+// The copies that the task will use on its node, and those on other nodes that it will reach
+// through a share.
+Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& service) {
+  Copies out = IsGlobal(service) ? FindCopies(store, OnNode(task.node_id)) : OwnCopies(store, task);
+  std::erase_if(out, [&](const Copy& copy) {
+    if (IsDisposable(service)) return true;
+    if (copy.node_id() == task.node_id)
+      return !copy.volume().has_slot() || !WouldUse(task, {}, copy);
+    return !IsFolder(copy) || IsJob(service) ||
+           !(ProbeOf(copy).has_files() || ProbeOf(copy).shared());
+  });
+  for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(task.node_id).get())) {
+    auto copy = GetCopy(store, mount.name, task.node_id);
+    if (!copy || IsShare(*copy)) continue;
+    // A task that can do without it must still not put an empty one in the place of another's data.
+    if ((mount.ties && !IsDisposable(service)) || HasDependents(store, *copy))
+      out.push_back(*std::move(copy));
+  }
+  return out;
 }
 
 }  // namespace
@@ -118,6 +145,25 @@ bool IsClaimedBy(const Copy& copy, const Task& task) {
   const Copy::Claim* claim = FindClaim(copy, task.service_annotations->name());
   return claim && ((claim->global() && task.slot == 0) ||
                    std::count(claim->slots().begin(), claim->slots().end(), task.slot) > 0);
+}
+
+bool IsLive(const Reader& store, const Copy::Claim& claim) {
+  const ServicePtr service = IsActive(claim) ? FindService(store, claim.service()) : nullptr;
+  return service && (claim.service_id().empty() || claim.service_id() == service->id());
+}
+
+bool HasLiveClaim(const Reader& store, const Copy& copy) {
+  return std::ranges::any_of(copy.claims(),
+                             [&store](const auto& claim) { return IsLive(store, claim); });
+}
+
+bool HasDependents(const Reader& store, const Copy& copy) {
+  return std::ranges::any_of(copy.claims(), [&](const Copy::Claim& claim) {
+    if (!IsLive(store, claim)) return false;
+    const ServicePtr service = FindService(store, claim.service());
+    const std::uint64_t slot = claim.slots().empty() ? 0 : claim.slots(0);
+    return !IsDisposable(*service) && WouldUse(store, ExampleTask(service, slot), copy);
+  });
 }
 
 std::uint64_t CountOtherSlots(const Reader& store, const Task& task, const Copy& copy) {
@@ -142,6 +188,7 @@ Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy) {
   }
   Copy::Claim& claim = *copy->add_claims();
   claim.set_service(annotations.name());
+  claim.set_service_id(service.id());
   return claim;
 }
 
@@ -154,6 +201,14 @@ Copies OwnCopies(const Reader& store, const Task& task) {
     return !WouldUse(task, there->second, copy);
   });
   return own;
+}
+
+Copies CopiesAround(const Reader& store, const ServicePtr& service) {
+  std::vector<By> any = {OfService(ServiceName(*service))};
+  for (const VolumeMount& mount : MountsOf(service)) {
+    if (mount.ties) any.push_back(Named(mount.name));
+  }
+  return FindCopies(store, By::Or(std::move(any)));
 }
 
 Copies RankedCopies(const Reader& store, const std::string& name) {
@@ -178,6 +233,23 @@ Rank RankOf(const Copy& copy) {
 
 bool FollowsService(const pb::Service& job, const Copies& ranked) {
   return IsJob(job) && !ranked.empty() && RankOf(ranked.front()) < Rank::kJob;
+}
+
+void ExpectData(const Reader& store, Task* task) {
+  if (store.Count(Table::kResource) == 0) return;
+  const ServicePtr service = store.Get<pb::Service>(task->service_id);
+  const Copies copies = service ? ExpectedCopies(store, *task, *service) : Copies();
+  if (copies.empty() || !KeepsData(store)) return;
+  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
+  auto& labels = *extras->annotations.mutable_labels();
+  for (const Copy& copy : copies) {
+    const std::string expectation = volumes::ExpectationOf(copy.volume());
+    if (!HasExisted(copy) || (IsFolder(copy) && expectation.empty())) continue;
+    // The task has to fit into the log. Only a service from before kMaxMounts has so many.
+    if (std::ssize(labels) / 2 >= kMaxMounts) break;
+    labels[std::string(volumes::kExpectedPrefix) + NameOf(copy)] = expectation;
+  }
+  task->extras = std::move(extras);
 }
 
 Status ClaimCopy(Transaction& tx, const Task& task, Copy copy) {

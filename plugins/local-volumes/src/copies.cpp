@@ -9,23 +9,26 @@
 #include "base/canonical_bytes.h"
 #include "base/encoding.h"
 #include "base/strings.h"
+#include "constraint/defaults.h"
 #include "swarm/placement.h"
 #include "volumes/labels.h"
 #include "volumes/stored_copies.h"
+#include "volumes/writers.h"
 
 namespace swarm::local_volumes {
 namespace {
 
 constexpr const char* kKind = volumes::kCopyKind;
+constexpr const char* kRetirementKind = "swarmd.retired-volume";
 
 std::string IdOf(const std::string& name, const std::string& node_id) {
   return DerivedId(node_id + "/" + name);
 }
 
-std::optional<Copy> CopyIn(const pb::Resource& resource) {
-  Copy copy;
-  if (resource.kind() != kKind || !copy.ParseFromString(resource.payload().value())) return {};
-  return copy;
+std::string RetirementId(const Copy& copy) {
+  return DerivedId(base::Join(
+      {"retired", copy.hostname(), NameOf(copy), base::CanonicalBytes(copy.volume().created_at())},
+      "/"));
 }
 
 void AddIndices(const Copy& copy, pb::Annotations* annotations) {
@@ -36,6 +39,8 @@ void AddIndices(const Copy& copy, pb::Annotations* annotations) {
   };
   add(Named(NameOf(copy)));
   add(OnNode(copy.node_id()));
+  if (copy.volume().preexisting()) add(PreexistingOn(copy.hostname()));
+  if (copy.state() == Copy::MISSING) add(MissingOn(copy.node_id()));
   if (!copy.operation().empty()) add(Locked(NameOf(copy)));
   for (const Copy::Claim& claim : copy.claims()) {
     add(OfService(claim.service()));
@@ -43,12 +48,12 @@ void AddIndices(const Copy& copy, pb::Annotations* annotations) {
   }
 }
 
-Status RegisterKind(Transaction& tx) {
-  SWARM_ASSIGN_OR_RETURN(const auto kinds, tx.Find<pb::Extension>(By::Name(kKind)));
+Status RegisterKind(Transaction& tx, const char* name) {
+  SWARM_ASSIGN_OR_RETURN(const auto kinds, tx.Find<pb::Extension>(By::Name(name)));
   if (!kinds.empty()) return Status::Ok();
   auto kind = std::make_shared<pb::Extension>();
-  kind->set_id(DerivedId(kKind));
-  kind->mutable_annotations()->set_name(kKind);
+  kind->set_id(DerivedId(name));
+  kind->mutable_annotations()->set_name(name);
   kind->set_description("The volumes on the disks of nodes: see `swarmctl volume`.");
   return tx.Create(std::move(kind));
 }
@@ -58,12 +63,20 @@ Status RegisterKind(Transaction& tx) {
 By AllCopies() { return By::OfKind(kKind); }
 By Named(const std::string& name) { return By::Custom(volumes::kCopyNameIndex, name); }
 By OnNode(const std::string& node_id) { return By::Custom("volume-node", node_id); }
+By MissingOn(const std::string& node_id) { return By::Custom("volume-missing", node_id); }
+By PreexistingOn(const std::string& hostname) { return By::Custom("folder-host", hostname); }
 By OfService(const std::string& service_name) { return By::Custom("volume-user", service_name); }
 By OfSlot(const std::string& service_name, std::uint64_t slot) {
   return By::Custom("volume-slot", service_name + "/" + std::to_string(slot));
 }
 By Locked(const std::string& name) {
   return name.empty() ? By::CustomPrefix("volume-lock", "") : By::Custom("volume-lock", name);
+}
+
+std::optional<Copy> CopyIn(const pb::Resource& resource) {
+  Copy copy;
+  if (resource.kind() != kKind || !copy.ParseFromString(resource.payload().value())) return {};
+  return copy;
 }
 
 Copies FindCopies(const Reader& store, const By& by, std::size_t limit) {
@@ -108,13 +121,32 @@ Status PutCopy(Transaction& tx, const Copy& copy) {
     *resource->mutable_meta() = stored->meta();
     return tx.Update(std::move(resource));
   }
-  SWARM_RETURN_IF_ERROR(RegisterKind(tx));
+  SWARM_RETURN_IF_ERROR(RegisterKind(tx, kKind));
   return tx.Create(std::move(resource));
 }
 
 Status DeleteCopy(Transaction& tx, const Copy& copy) {
   const std::string id = IdOf(NameOf(copy), copy.node_id());
   return tx.Get<pb::Resource>(id) ? tx.Remove<pb::Resource>(id) : Status::Ok();
+}
+
+Status RetireCopy(Transaction& tx, const Copy& copy) {
+  SWARM_RETURN_IF_ERROR(DeleteCopy(tx, copy));
+  const std::string id = RetirementId(copy);
+  if (!WasReported(copy) || copy.volume().preexisting() || tx.Get<pb::Resource>(id))
+    return Status::Ok();
+  SWARM_RETURN_IF_ERROR(RegisterKind(tx, kRetirementKind));
+  auto resource = std::make_shared<pb::Resource>();
+  resource->set_id(id);
+  resource->set_kind(kRetirementKind);
+  resource->mutable_annotations()->set_name("swarm-volume-" + id);
+  return tx.Create(std::move(resource));
+}
+
+Result<bool> TakeRetirement(Transaction& tx, const Copy& found) {
+  if (!tx.Get<pb::Resource>(RetirementId(found))) return false;
+  SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(RetirementId(found)));
+  return true;
 }
 
 std::string DerivedId(const std::string& text) {
@@ -129,6 +161,10 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
   NodeVolume volume = reported;
   volume.clear_in_use();
   volume.clear_incoming();
+  if (volume.probe().state() != FolderProbe::FOLDER) {
+    volume.clear_probe();
+    if (copy->volume().has_probe()) *volume.mutable_probe() = ProbeOf(*copy);
+  }
   // Each change is a write to the log, so the stored size follows only in large steps.
   constexpr std::uint64_t kLeastStep = 1 << 20;
   const std::uint64_t before = copy->volume().size().disk_bytes();
@@ -143,13 +179,14 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
 }
 
 std::string Describe(const Copy& copy) {
-  const char* noun = copy.volume().kind() == NodeVolume::FOLDER ? "folder " : "volume ";
-  return noun + NameOf(copy) + " on node " + copy.hostname();
+  return volumes::DescribeData(NameOf(copy)) + " on node " + copy.hostname();
 }
 
 std::string CommandFor(const std::string& verb, const Copy& copy) {
   return "`swarmctl volume " + verb + " " + NameOf(copy) + " --node " + copy.hostname() + "`";
 }
+
+bool KeepsData(const Reader& store) { return constraint::KeepsData(constraint::DefaultsOf(store)); }
 
 std::string HostnameOf(const pb::Node& node) {
   return node.description().hostname().empty() ? node.id() : node.description().hostname();

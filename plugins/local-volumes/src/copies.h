@@ -16,6 +16,7 @@
 namespace swarm::local_volumes {
 
 namespace api = ::swarmd::v1;
+using api::FolderProbe;
 using api::NodeVolume;
 using Copy = api::LocalVolume;
 using Copies = std::vector<Copy>;
@@ -29,11 +30,15 @@ inline constexpr std::size_t kMaxComparedCopies = 64;
 By AllCopies();
 By Named(const std::string& name);
 By OnNode(const std::string& node_id);
+By MissingOn(const std::string& node_id);
+// Only folders that their nodes do not list by themselves.
+By PreexistingOn(const std::string& hostname);
 By OfService(const std::string& service_name);
 By OfSlot(const std::string& service_name, std::uint64_t slot);
 // Those with an operation; for an empty name, of all volumes.
 By Locked(const std::string& name);
 
+std::optional<Copy> CopyIn(const pb::Resource& resource);
 Copies FindCopies(const Reader& store, const By& by,
                   std::size_t limit = std::numeric_limits<std::size_t>::max());
 std::optional<Copy> GetCopy(const Reader& store, const std::string& name,
@@ -42,6 +47,10 @@ Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state);
 // Writes nothing if the stored copy is equal.
 Status PutCopy(Transaction& tx, const Copy& copy);
 Status DeleteCopy(Transaction& tx, const Copy& copy);
+// Deletes the record of a copy that is set aside, because its node is gone. If the machine joins
+// again, TakeRetirement returns true for that copy, once.
+Status RetireCopy(Transaction& tx, const Copy& copy);
+Result<bool> TakeRetirement(Transaction& tx, const Copy& found);
 // An object's id that follows from a text.
 std::string DerivedId(const std::string& text);
 
@@ -50,6 +59,19 @@ void SetReported(const NodeVolume& reported, Copy* copy);
 
 inline const std::string& NameOf(const Copy& copy) { return copy.volume().name(); }
 inline bool Counts(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
+inline bool HasExisted(const Copy& copy) {
+  return copy.state() == Copy::PRESENT || copy.state() == Copy::MISSING;
+}
+// Its node may make it anew.
+inline void AssumeNew(Copy* copy) {
+  copy->set_state(Copy::ASSUMED);
+  copy->mutable_volume()->clear_probe();
+}
+inline bool IsFolder(const Copy& copy) { return copy.volume().kind() == NodeVolume::FOLDER; }
+inline const FolderProbe& ProbeOf(const Copy& copy) { return copy.volume().probe(); }
+inline bool IsEmptyFolder(const FolderProbe& probe) {
+  return probe.state() == FolderProbe::FOLDER && !probe.has_files();
+}
 // Whether the node has ever told of it.
 inline bool WasReported(const Copy& copy) {
   return copy.volume().has_created_at() || !copy.volume().path().empty();
@@ -59,6 +81,8 @@ std::string Describe(const Copy& copy);
 // "`swarmctl volume rm data --node n1`".
 std::string CommandFor(const std::string& verb, const Copy& copy);
 
+// Whether the cluster has the defaults with which the rules for data hold.
+bool KeepsData(const Reader& store);
 std::string HostnameOf(const pb::Node& node);
 // For a node that was removed, one that has only its id and hostname.
 NodePtr NodeOf(const Reader& store, const Copy& copy);
@@ -68,6 +92,9 @@ Copy::NodeState StateOfNode(const Reader& store, const std::string& node_id);
 std::string StateText(Copy::NodeState state);
 // Whether the node answers requests about its volumes.
 bool ServesVolumes(const pb::Node& node);
+inline bool CanBeAsked(const pb::Node* node) {
+  return node != nullptr && node->status().state() == pb::NodeStatus::READY && ServesVolumes(*node);
+}
 // Whether a task on the copy's node would not find the data: it is gone, or its executor is.
 bool IsLost(const Reader& store, const Copy& copy);
 

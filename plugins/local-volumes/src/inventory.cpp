@@ -5,7 +5,6 @@
 #include <utility>
 
 #include "claims.h"
-#include "constraint/defaults.h"
 #include "constraint/nodes.h"
 #include "swarm/batch.h"
 #include "users.h"
@@ -15,16 +14,13 @@ namespace {
 
 constexpr int kNodesAtOnce = 16;
 constexpr int kRemovalsAtOnce = 16;
-constexpr std::size_t kRememberedServices = 1000;
 constexpr Duration kRefreshTimeout = std::chrono::seconds(3);
 constexpr Duration kRetryDelay = std::chrono::seconds(10);
+// While a node lacks data, since its disk may be mounted at any time.
+constexpr Duration kMissingPoll = std::chrono::seconds(3);
 // Between two questions to one node, unless a client waits.
 constexpr Duration kLeastPause = std::chrono::milliseconds(500);
 constexpr Duration kPausePerVolume = std::chrono::milliseconds(1);
-
-bool CanBeAsked(const pb::Node* node) {
-  return node && node->status().state() == pb::NodeStatus::READY && ServesVolumes(*node);
-}
 
 // The other copies of a removed node stay, since tasks wait for them.
 Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
@@ -34,13 +30,23 @@ Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
   const bool only_global =
       !claims.empty() &&
       std::all_of(claims.begin(), claims.end(), [](const auto& claim) { return claim.global(); });
-  return only_global || !Counts(*copy) ? DeleteCopy(tx, *copy) : Status::Ok();
+  if (!Counts(*copy)) return RetireCopy(tx, *copy);
+  return only_global ? DeleteCopy(tx, *copy) : Status::Ok();
+}
+
+// By the hostname, so that a machine which has joined again is asked for its former folders.
+std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node) {
+  if (!KeepsData(store)) return {};
+  std::set<std::string> folders = NodeUsers(store, node.id()).folders();
+  for (const Copy& copy : FindCopies(store, PreexistingOn(HostnameOf(node))))
+    folders.insert(NameOf(copy));
+  return folders;
 }
 
 }  // namespace
 
 void Inventory::Begin(const View& view) {
-  keeps_data_ = constraint::KeepsData(constraint::DefaultsOf(view));
+  keeps_data_ = KeepsData(view);
   (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if (ServesVolumes(node)) AskAfter(node.id(), nodes_[node.id()], Duration::zero());
@@ -55,11 +61,9 @@ void Inventory::OnCommit(const Commit& commit) {
     } else if (event.table == Table::kNode) {
       OnNodeEvent(event);
     } else if (event.table == Table::kCluster) {
-      keeps_data_ = constraint::KeepsData(constraint::DefaultsOf(*context_.Read()));
+      keeps_data_ = KeepsData(*context_.Read());
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
       const auto& service = static_cast<const pb::Service&>(*event.object);
-      removed_services_.push_back(service.id());
-      if (removed_services_.size() > kRememberedServices) removed_services_.pop_front();
       const By its = OfService(service.spec().annotations().name());
       for (const Copy& copy : FindCopies(*context_.Read(), its)) AskSoon(copy.node_id());
     }
@@ -68,8 +72,11 @@ void Inventory::OnCommit(const Commit& commit) {
 
 void Inventory::OnTask(const Event& event) {
   const Task& task = *event.task;
-  if (nodes_.empty() || task.status.state < pb::STARTING) return;
-  if (event.old_task && event.old_task->status.state == task.status.state) return;
+  // The error of a task that is being prepared may say that the node lacks its data.
+  const bool waits = task.status.state == pb::PREPARING && !task.status.err.empty();
+  if (nodes_.empty() || (task.status.state < pb::STARTING && !waits)) return;
+  const Task* old = event.old_task.get();
+  if (old && old->status.state == task.status.state && old->status.err == task.status.err) return;
   // Any image may have a VOLUME.
   if (keeps_data_ || HasVolumeMounts(*task.spec)) AskSoon(task.node_id);
 }
@@ -96,6 +103,7 @@ void Inventory::OnNodeEvent(const Event& event) {
   }
   const auto* old = static_cast<const pb::Node*>(event.old_object.get());
   if (!CanBeAsked(&node) || (CanBeAsked(old) && constraint::SamePlace(node, *old))) return;
+  if (!CanBeAsked(old)) nodes_[node.id()].was_away = true;
   AskAfter(node.id(), nodes_[node.id()], Duration::zero());
 }
 
@@ -135,6 +143,14 @@ NodeReports Inventory::Reports() const {
   return out;
 }
 
+bool Inventory::AwaitsList() const {
+  const ViewPtr view = context_.Read();
+  return std::ranges::any_of(nodes_, [&view](const auto& node) {
+    return node.second.was_away && node.second.report.status.ok() &&
+           StateOfNode(*view, node.first) < Copy::DOWN;
+  });
+}
+
 void Inventory::AskSoon(const std::string& node_id) {
   const auto found = nodes_.find(node_id);
   if (found == nodes_.end()) return;
@@ -167,9 +183,7 @@ void Inventory::AskQueued() {
       context_.loop().Post([this, skipped = id] { Finish(skipped, Status::Ok()); });
       continue;
     }
-    NodeRequest request;
-    request.set_node_id(id);
-    request.set_action(NodeRequest::LIST);
+    NodeRequest request = RequestForFolders(id, NodeRequest::LIST, FoldersToAskFor(*before, *node));
     request.set_fresh_sizes(std::exchange(entry.sizes, false));
     calls_.Ask(request, [this, node, before](Result<Listing> listing) {
       OnListed(node, before, std::move(listing));
@@ -182,15 +196,20 @@ void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<List
   auto volumes = std::make_shared<VolumesByName>();
   for (NodeVolume& volume : *listing) (*volumes)[volume.name()].Swap(&volume);
   nodes_.at(node->id()).report.volumes = volumes;
-  RemoveOrphanedSlotVolumes(node->id(), *volumes);
-  auto write = context_.Bind([this, id = node->id()](std::vector<TransactionFn> writes) {
-    if (writes.empty()) return Finish(id, Status::Ok());
+  RemoveExpired(node->id(), *volumes);
+  const auto finish = [this, id = node->id()](const Status& status) {
+    Entry& entry = nodes_.at(id);
+    entry.was_away = entry.was_away && !status.ok();
+    Finish(id, status);
+  };
+  auto write = context_.Bind([this, finish](std::vector<TransactionFn> writes) {
+    if (writes.empty()) return finish(Status::Ok());
     const auto run = [](Transaction& tx, TransactionFn& one) { return one(tx); };
-    context_.Batch(ForEach(std::move(writes), run),
-                   [this, id](const Status& status) { Finish(id, status); });
+    context_.Batch(ForEach(std::move(writes), run), finish);
   });
-  background_.Post([write, node, before, volumes, now = context_.Now()]() mutable {
-    write(Reconcile(before, *node, *volumes, now));
+  background_.Post([write, node, before, volumes, now = context_.Now(),
+                    was_away = nodes_.at(node->id()).was_away]() mutable {
+    write(Reconcile(before, *node, *volumes, now, was_away));
   });
 }
 
@@ -213,6 +232,8 @@ void Inventory::Finish(const std::string& node_id, const Status& status) {
     nodes_.erase(node_id);
   } else if (entry.again) {
     AskAfter(node_id, entry, pause);
+  } else if (!FindCopies(*context_.Read(), MissingOn(node_id), 1).empty()) {
+    AskAfter(node_id, entry, std::max(pause, kMissingPoll));
   } else {
     AskAfter(node_id, entry, status.ok() ? interval_ : std::min(interval_, kRetryDelay));
   }
@@ -224,19 +245,13 @@ void Inventory::Finish(const std::string& node_id, const Status& status) {
   AskQueued();
 }
 
-// A service that is merely unknown, as after the restore of an older backup, loses no volume.
-void Inventory::RemoveOrphanedSlotVolumes(const std::string& node_id,
-                                          const VolumesByName& volumes) {
+void Inventory::RemoveExpired(const std::string& node_id, const VolumesByName& volumes) {
   const ViewPtr view = context_.Read();
   int removals = 0;
   for (const auto& [name, volume] : volumes) {
-    const std::string& service_id = volume.slot().service_id();
-    if (volume.kind() != NodeVolume::SLOT || view->Get<pb::Service>(service_id)) continue;
-    Copy copy = GetCopy(*view, name, node_id).value_or(Copy());
-    const bool removed =
-        !copy.claims().empty() || std::ranges::count(removed_services_, service_id) > 0;
-    if (!removed || !copy.operation().empty()) continue;
+    if (!HasExpired(*view, node_id, volume, context_.Now())) continue;
     if (++removals > kRemovalsAtOnce) return;
+    Copy copy;
     copy.set_node_id(node_id);
     *copy.mutable_volume() = volume;
     calls_.Ask(RequestAbout(copy, NodeRequest::REMOVE),

@@ -33,6 +33,9 @@ class Inventory {
   // Its last answer is out of date.
   void Invalidate(const std::string& node_id);
   NodeReports Reports() const;
+  // Whether a node that is not down has yet to give its first list since it came or this leader
+  // began.
+  bool AwaitsList() const;
 
  private:
   struct Waiter {
@@ -49,8 +52,9 @@ class Inventory {
     bool busy = false;   // it is queued or being asked
     bool again = false;  // something has happened since it was asked
     bool sizes = false;
-    Waiters next;     // for the next answer
-    Waiters current;  // for the answer under way
+    bool was_away = true;  // since its last answer to this leader
+    Waiters next;          // for the next answer
+    Waiters current;       // for the answer under way
   };
 
   void OnTask(const Event& event);
@@ -60,7 +64,7 @@ class Inventory {
   void AskQueued();
   void OnListed(const NodePtr& node, const ViewPtr& before, Result<Listing> listing);
   void Finish(const std::string& node_id, const Status& status);
-  void RemoveOrphanedSlotVolumes(const std::string& node_id, const VolumesByName& volumes);
+  void RemoveExpired(const std::string& node_id, const VolumesByName& volumes);
 
   ComponentContext& context_;
   NodeCalls& calls_;
@@ -70,7 +74,6 @@ class Inventory {
   std::deque<std::string> queue_;
   int asking_ = 0;
   bool keeps_data_ = false;
-  std::deque<std::string> removed_services_;  // the last few
 };
 
 }  // namespace swarm::local_volumes

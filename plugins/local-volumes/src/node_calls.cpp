@@ -8,6 +8,8 @@ namespace {
 
 constexpr std::size_t kMaxVolumeBytes = 8192;
 constexpr Duration kNodeTimeout = std::chrono::minutes(1);
+// Tasks wait for the answer.
+constexpr Duration kProbeTimeout = std::chrono::seconds(3);
 
 // What a node reports is stored, so its size is bounded.
 Status AddVolumes(const api::NodeVolumeResponse& response, Listing* listing) {
@@ -30,6 +32,21 @@ NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action) {
   return request;
 }
 
+NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action action,
+                              const std::set<std::string>& folders) {
+  constexpr std::size_t kMaxFolderBytes = std::size_t{250} * 1024;
+  constexpr std::size_t kFramingBytes = 3;
+  NodeRequest request;
+  request.set_node_id(node_id);
+  request.set_action(action);
+  std::size_t bytes = 0;
+  for (const std::string& path : folders) {
+    bytes += path.size() + kFramingBytes;
+    if (bytes <= kMaxFolderBytes) request.add_folders(path);
+  }
+  return request;
+}
+
 Result<NodeResponsePtr> ResponseIn(const StreamRead& read) {
   SWARM_RETURN_IF_ERROR(read.status());
   if (!*read) return NodeResponsePtr();
@@ -48,6 +65,7 @@ void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> 
   CallOptions options;
   // A measurement takes as long as the volume is large.
   if (request.action() != NodeRequest::MEASURE) options.timeout = kNodeTimeout;
+  if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;
   calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});
   Read(next_id_);
 }

@@ -6,6 +6,8 @@
 #include <map>
 #include <memory>
 #include <optional>
+#include <set>
+#include <string>
 #include <vector>
 
 #include "copies.h"
@@ -23,6 +25,9 @@ using Listing = std::vector<NodeVolume>;
 inline constexpr std::size_t kMaxVolumesOfNode = 100'000;
 
 NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action);
+// LIST or PROBE. Folders beyond the size of a request get no answer, which changes no record.
+NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action action,
+                              const std::set<std::string>& folders);
 // Null if the call has ended well.
 Result<NodeResponsePtr> ResponseIn(const StreamRead& read);
 

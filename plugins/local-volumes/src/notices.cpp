@@ -3,12 +3,12 @@
 #include <utility>
 
 #include "access/caller.h"
-#include "base/strings.h"
 #include "claims.h"
-#include "constraint/defaults.h"
-#include "placement.h"
+#include "mount_warnings.h"
 #include "reports.h"
 #include "users.h"
+#include "volumes/expectation.h"
+#include "volumes/writers.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -19,15 +19,6 @@ constexpr int kMaxNotices = 4000;
 constexpr std::size_t kMaxOfOneKind = 3;
 constexpr std::size_t kMaxCopiesOfService = 1000;
 
-// "a, b, c and 7 more".
-std::string ShortList(std::vector<std::string> items) {
-  constexpr std::size_t kShown = 5;
-  if (items.size() <= kShown) return base::Join(items, ", ");
-  const std::size_t more = items.size() - kShown;
-  items.resize(kShown);
-  return base::Join(items, ", ") + " and " + std::to_string(more) + " more";
-}
-
 // "n1 (shop_db, backup)".
 std::string NodeWithUsers(const Reader& store, const Copy& copy) {
   std::vector<std::string> users;
@@ -37,6 +28,11 @@ std::string NodeWithUsers(const Reader& store, const Copy& copy) {
   return copy.hostname() + " (" + (users.empty() ? "unused" : ShortList(users)) + ")";
 }
 
+// A task that waits for a writer which is ending is told no cure.
+bool WaitsBriefly(const std::string& error) {
+  return error.find(volumes::kWrittenByTask) != std::string::npos && error.ends_with(')');
+}
+
 class ServiceNotices {
  public:
   ServiceNotices(const Reader& store, ServicePtr service, api::ListVolumeNoticesResponse* out)
@@ -44,7 +40,7 @@ class ServiceNotices {
         service_(std::move(service)),
         name_(service_->spec().annotations().name()),
         out_(out),
-        mounts_(MountsOf(ExampleTask(service_, 1), nullptr)),
+        mounts_(MountsOf(service_)),
         copies_(FindCopies(store, OfService(name_), kMaxCopiesOfService)) {}
 
   void AddAll(bool with_advice) {
@@ -57,7 +53,10 @@ class ServiceNotices {
       return !claim || !IsActive(*claim) || !Uses(copy, claim->global() ? 0 : claim->slots(0));
     });
     for (const Copy& copy : copies_) AddIfRecreated(copy);
-    AddTwoWriters();
+    std::erase_if(copies_,
+                  [](const Copy& copy) { return IsFolder(copy) && ProbeOf(copy).shared(); });
+    Add(VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service_));
+    if (with_advice) AddMountWarnings();
     std::erase_if(mounts_, [](const VolumeMount& mount) { return !mount.ties || mount.folder; });
     if (IsGlobal(*service_)) return;
     for (const VolumeMount& mount : mounts_) AddSeparateCopies(mount.name);
@@ -73,7 +72,8 @@ class ServiceNotices {
   }
 
   void Add(VolumeNotice::Kind kind, const std::string& text) {
-    if (said_[kind].size() >= kMaxOfOneKind || !said_[kind].insert(text).second) return;
+    if (text.empty() || said_[kind].size() >= kMaxOfOneKind || !said_[kind].insert(text).second)
+      return;
     VolumeNotice& notice = *out_->add_notices();
     notice.set_service_id(service_->id());
     notice.set_service(name_);
@@ -85,10 +85,13 @@ class ServiceNotices {
   void AddWaiting() {
     std::size_t asked = 0;
     (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
-      const bool waits = task->status.state == pb::PENDING && !task->status.err.empty();
-      if (!waits || !IsWanted(*task)) return true;
-      const volumes::Affinity affinity = AffinityToVolumes(*task, store_);
-      if (affinity.required) Add(VolumeNotice::WAITING, affinity.reason);
+      if (task->status.state > pb::STARTING || !IsWanted(*task)) return true;
+      // The scheduler puts its own words first.
+      const std::string& error = task->status.err;
+      const std::size_t at =
+          std::min(error.find("waiting for volume "), error.find("waiting for folder "));
+      if (at == std::string::npos) return true;
+      if (!WaitsBriefly(error)) Add(VolumeNotice::WAITING, error.substr(at));
       return ++asked < kMaxCopiesOfService;
     });
   }
@@ -99,6 +102,7 @@ class ServiceNotices {
       if (!claim) continue;
       for (const std::uint64_t slot : claim->departed_slots()) {
         if (!Uses(copy, slot) || TasksOf(store_, By::Slot(service_->id(), slot)).empty()) continue;
+        if (IsFolder(copy) && !LeavesFiles(copy, slot)) continue;
         left_behind_.insert(NameOf(copy));
         Add(VolumeNotice::LEFT_BEHIND,
             "the data of task " + SlotName(ExampleTask(service_, slot)) + " stayed behind in " +
@@ -106,6 +110,15 @@ class ServiceNotices {
                 "; after that, or to do without it, run " + CommandFor("forget", copy));
       }
     }
+  }
+
+  bool LeavesFiles(const Copy& folder, std::uint64_t slot) const {
+    if (IsEmptyFolder(ProbeOf(folder)) || ProbeOf(folder).shared()) return false;
+    const Copies own = OwnCopies(store_, ExampleTask(service_, slot));
+    const auto present = std::ranges::find(own, NameOf(folder), &NameOf);
+    // The new node has yet to list it.
+    if (present == own.end()) return !KeepsData(store_);
+    return !volumes::SeeSameFiles(ProbeOf(folder), ProbeOf(*present));
   }
 
   std::string WayBack(const Copy& copy, std::uint64_t slot) const {
@@ -128,23 +141,15 @@ class ServiceNotices {
             "service's next update ends this warning");
   }
 
-  void AddTwoWriters() {
-    const pb::ServiceSpec& spec = service_->spec();
-    const bool start_first = spec.update().order() == pb::UpdateConfig::START_FIRST ||
-                             spec.rollback().order() == pb::UpdateConfig::START_FIRST;
-    if (!start_first || IsJob(*service_)) return;
-    std::set<std::string> names;
-    for (const VolumeMount& mount : mounts_) {
-      if (mount.writable && !mount.folder) names.insert(mount.name);
-    }
-    for (const Copy& copy : copies_) {
-      if (copy.volume().kind() != NodeVolume::NAMED) names.insert(NameOf(copy));
-    }
-    if (names.empty()) return;
-    Add(VolumeNotice::TWO_WRITERS,
-        "with the order start-first, the old and the new task both write to " +
-            ShortList({names.begin(), names.end()}) +
-            " during an update: use stop-first for a database");
+  // For the client that has just written the service.
+  void AddMountWarnings() {
+    for (const auto& text : ReplicaWarnings(store_, service_)) Add(VolumeNotice::TWO_WRITERS, text);
+    for (const auto& text : ImageVolumeWarnings(store_, service_, {}))
+      Add(VolumeNotice::IMAGE_VOLUME, text);
+    if (!service_->has_previous_spec()) return;
+    for (const MountedCopy& former :
+         DataOf(store_, ServiceWith(service_->previous_spec(), service_->id())))
+      Add(VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service_));
   }
 
   void AddSeparateCopies(const std::string& volume) {
@@ -188,7 +193,7 @@ class ServiceNotices {
     for (const VolumeMount& mount : mounts_) {
       if (copies_.empty()) data.push_back("volume " + mount.name);
     }
-    if (constraint::KeepsData(constraint::DefaultsOf(store_))) {
+    if (KeepsData(store_)) {
       if (!said_.contains(VolumeNotice::WAITING)) {
         Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));
       }

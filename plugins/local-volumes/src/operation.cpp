@@ -43,7 +43,9 @@ void Operation::Remove(const api::LocalVolumeRequest& request) {
 }
 
 void Operation::Forget(const api::LocalVolumeRequest& request) {
-  Begin([request](Transaction& tx) { return local_volumes::Forget(tx, request); }, [] {});
+  Begin([request,
+         now = context_.Now()](Transaction& tx) { return local_volumes::Forget(tx, request, now); },
+        [] {});
 }
 
 void Operation::Export(const api::ExportLocalVolumeRequest& request) {
@@ -83,6 +85,18 @@ void Operation::Move(const api::MoveLocalVolumeRequest& request) {
           }
           Add([this] { SwitchToTargets(); });
           for (const Copy& source : plan_.sources) Add([this, &source] { Delete(source, true); });
+        });
+}
+
+void Operation::CopyFiles(const api::CopyLocalVolumeRequest& request) {
+  Begin([request, now = context_.Now()](Transaction& tx) { return BeginCopy(tx, request, now); },
+        [this, replace = request.replace()] {
+          if (plan_.targets.empty()) return;
+          Add([this] { WaitForUsers(plan_.sources.front()); });
+          Add([this] { WaitForUsers(plan_.targets.front()); });
+          Add([this, replace] { Stream(&plan_.sources.front(), &plan_.targets.front(), replace); });
+          Add([this] { Measure(plan_.targets.front()); });
+          Add([this] { SwitchToTargets(); });
         });
 }
 

@@ -34,6 +34,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void Export(const api::ExportLocalVolumeRequest& request);
   void Import(const api::ImportLocalVolumeRequest& request);
   void Move(const api::MoveLocalVolumeRequest& request);
+  void CopyFiles(const api::CopyLocalVolumeRequest& request);
 
  private:
   using Step = api::VolumeTransfer::Step;

@@ -7,9 +7,10 @@
 
 #include "base/strings.h"
 #include "claims.h"
-#include "constraint/defaults.h"
 #include "plans.h"
+#include "second_writers.h"
 #include "users.h"
+#include "volumes/expectation.h"
 #include "volumes/labels.h"
 
 namespace swarm::local_volumes {
@@ -25,45 +26,52 @@ std::string MoveCommand(const Reader& store, const Copy& copy, const std::string
          (several ? " --from " + copy.hostname() : "") + "`";
 }
 
-std::string WaitingText(const Reader& store, const Copy& copy) {
-  const Copy::NodeState state = StateOfNode(store, copy.node_id());
-  const bool lost = IsLost(store, copy);
-  std::string text = "waiting for " + Describe(copy) + ", which ";
-  if (lost) {
-    text += "no longer has it or its executor: bring that back";
-  } else if (state == Copy::READY) {
-    text += "cannot take the task: make the task fit there";
-  } else if (state == Copy::REMOVED) {
-    text += "was removed: let the machine join again under that hostname";
-  } else if (state == Copy::DOWN) {
-    text += "is down: bring the node back";
-  } else {
-    text += StateText(state) + ": bring the node back (`swarmctl node activate " + copy.hostname() +
-            "`)";
+bool CanTake(const Reader& store, const Copy& copy, const Task& task) {
+  return StateOfNode(store, copy.node_id()) == Copy::READY && !IsLost(store, copy) &&
+         Allows(*task.spec, *NodeOf(store, copy));
+}
+
+// A port at 127.0.0.1 serves the programs of one machine.
+Affinity AffinityToMachine(const Task& task, const pb::Service& service, const Reader& store) {
+  const std::string machine = LabelOf(service.spec().annotations(), volumes::kMachineLabel);
+  Affinity out;
+  const auto nodes = store.Find<pb::Node>(By::Name(machine));
+  for (const NodePtr& node : machine.empty() ? std::vector<NodePtr>() : *nodes) {
+    if (Allows(*task.spec, *node)) out.nodes.push_back(node->id());
   }
-  if (WhyImmovable(store, copy).empty())
-    text += ", move the data (" + MoveCommand(store, copy, "NODE") + ")";
-  if (copy.volume().kind() != NodeVolume::FOLDER && (lost || state >= Copy::DRAINED)) {
-    text += ", import a copy (`swarmctl volume import " + NameOf(copy) + " FILE`)";
+  out.required = !out.nodes.empty();
+  if (out.required) {
+    out.reason =
+        "waiting for node " + machine +
+        ", on which its port at 127.0.0.1 is expected: bring the node back, or choose another "
+        "(`swarmctl service update " +
+        ServiceName(service) + " --label-add swarm.machine=NODE`)";
+  } else if (const TaskPtr last = LastTaskOfSlot(store, service.id(), task.slot)) {
+    out.nodes = {last->node_id};
   }
-  return text + ", or start without the data (" + CommandFor("forget", copy) + ")";
+  return out;
 }
 
 // Narrows the nodes down, volume by volume.
 class NodeChoice {
  public:
-  NodeChoice(const Task& task, const pb::Service& service, const Reader& store)
+  NodeChoice(const Task& task, const pb::Service& service, const Reader& store, const Ties& ties)
       : task_(task),
         service_(service),
         name_(service.spec().annotations().name()),
         store_(store),
-        keeps_data_(constraint::KeepsData(constraint::DefaultsOf(store))) {}
+        ties_(ties),
+        keeps_data_(KeepsData(store)) {}
 
   Affinity Choose(Copies own, const std::vector<VolumeMount>& mounts) {
+    for (const Copy& copy : own) {
+      if (!IsFolder(copy)) node_of_volumes_ = copy.node_id();
+    }
     std::erase_if(own, [this](const Copy& copy) { return !AddOwn(copy); });
     for (const VolumeMount& mount : mounts) {
       const bool has_own = std::ranges::find(own, mount.name, &NameOf) != own.end();
-      if (mount.ties && !has_own && !IsGlobal(service_)) AddShared(mount);
+      if (!mount.ties || has_own || IsGlobal(service_)) continue;
+      mount.folder&& keeps_data_ ? AddSharedFolder(mount) : AddShared(mount);
     }
     if (required_.empty() && preferred_.empty()) AddNeighbours();
 
@@ -80,15 +88,16 @@ class NodeChoice {
       const bool swap = !WhyImmovable(store_, first).empty();
       const Copy& goes = swap ? chosen_.front() : first;
       const Copy& stays = swap ? first : chosen_.front();
-      return Nowhere("waiting for " + Describe(stays) + " and " + Describe(goes) +
-                     ": bring them together (" + MoveCommand(store_, goes, stays.hostname()) + ")");
+      return Nowhere("waiting for " + Describe(stays) + " and " + Describe(goes) + ": " +
+                     (IsFolder(goes) ? FolderToVolumeHint(goes)
+                                     : "bring them together (" +
+                                           MoveCommand(store_, goes, stays.hostname()) + ")"));
     }
     if (required_.empty()) {
       for (const Copies& options : preferred_) Narrow(options);
     }
     Affinity out;
     for (const Copy& copy : chosen_) out.nodes.push_back(copy.node_id());
-    std::ranges::sort(out.nodes);
     out.required = !required_.empty();
     if (out.required) out.reason = WaitingText(store_, chosen_.front());
     if (keeps_data_ && !out.required && task_.node_id.empty()) out.reserved = ReservedNodes();
@@ -96,7 +105,15 @@ class NodeChoice {
   }
 
  private:
-  bool IsOpen(const Copy& copy) const { return StateOfNode(store_, copy.node_id()) == Copy::READY; }
+  bool IsOpen(const Copy& copy) const {
+    return StateOfNode(store_, copy.node_id()) == Copy::READY &&
+           !(keeps_data_ && IsLost(store_, copy));
+  }
+
+  bool CanStay(const Copy& folder) const {
+    return CanTake(store_, folder, task_) &&
+           (node_of_volumes_.empty() || node_of_volumes_ == folder.node_id());
+  }
 
   // Returns false if the slot is not to return to the copy.
   bool AddOwn(const Copy& copy) {
@@ -106,8 +123,69 @@ class NodeChoice {
     const bool required =
         keeps_data_ || WasStopped(task_) || !FindCopies(store_, Locked(NameOf(copy)), 1).empty();
     if (!required && !IsOpen(copy)) return false;
-    (required ? required_ : preferred_).push_back({copy});
+    if (!IsFolder(copy) || (CanStay(copy) && !ProbeOf(copy).shared())) {
+      (required ? required_ : preferred_).push_back({copy});
+    } else if (!HoldsNothing(copy)) {
+      (required ? required_ : preferred_).push_back(PlacesOfFolder(copy));
+    }
     return true;
+  }
+
+  // Only a node that answers can tell, because the folder may have got files since its last list.
+  bool HoldsNothing(const Copy& folder) const {
+    const NodeProbes& probes = ties_.ProbesOf(NameOf(folder));
+    const auto now = probes.find(folder.node_id());
+    return now != probes.end() && IsEmptyFolder(now->second) && IsEmptyFolder(ProbeOf(folder)) &&
+           !ProbeOf(folder).shared() && now->second.identity() == ProbeOf(folder).identity();
+  }
+
+  // The folder, and its likes on the nodes that will do as well. If its node cannot take the task,
+  // any files will do, as another program may keep them equal. That is not so for a database, or a
+  // folder that a node has made.
+  Copies PlacesOfFolder(const Copy& folder) const {
+    const bool can_take = CanStay(folder);
+    const bool any_files =
+        !can_take && folder.volume().preexisting() && !ProbeOf(folder).database();
+    const NodeProbes& probes = ties_.ProbesOf(NameOf(folder));
+    Copies out;
+    if (can_take) out.push_back(folder);
+    for (const NodePtr& node : OpenNodes(store_, task_)) {
+      if (node->id() == folder.node_id()) continue;
+      const auto probe = probes.find(node->id());
+      const bool fits = probe == probes.end()
+                            ? ProbeOf(folder).shared()
+                            : volumes::SeeSameFiles(ProbeOf(folder), probe->second) ||
+                                  (any_files && probe->second.has_files());
+      if (!fits || (probe != probes.end() && probe->second.state() != FolderProbe::FOLDER))
+        continue;
+      out.push_back(NewCopy(NameOf(folder), *node, Copy::PRESENT));
+      *out.back().mutable_volume() = folder.volume();
+    }
+    return out.empty() ? Copies{folder} : out;
+  }
+
+  // For a folder in which the slot has no data yet. The folders of its fellow replicas bind it only
+  // if a second one would be a second database.
+  void AddSharedFolder(const VolumeMount& mount) {
+    if (IsPerNode(service_)) return AddShared(mount);
+    const NodeProbes& probes = ties_.ProbesOf(mount.name);
+    Copies places;
+    for (const Copy& copy : RankedCopies(store_, mount.name)) {
+      const NodePtr node = store_.Get<pb::Node>(copy.node_id());
+      const bool of_others = std::ranges::any_of(copy.claims(), [this](const Copy::Claim& claim) {
+        return IsActive(claim) && !claim.per_node() && claim.service() != name_;
+      });
+      const bool is_database = ProbeOf(copy).database() && RankOf(copy) == Rank::kService;
+      if (!(of_others || is_database) || (node && !Allows(*task_.spec, *node))) continue;
+      if (!CanStay(copy) && HoldsNothing(copy)) continue;
+      // Each machine has its own /var/log.
+      const bool is_everywhere = copy.volume().preexisting() && !is_database && !probes.empty() &&
+                                 !ties_.IsOnOneNode(mount.name);
+      if (is_everywhere && HasLiveClaim(store_, copy)) continue;
+      const Copies more = PlacesOfFolder(copy);
+      places.insert(places.end(), more.begin(), more.end());
+    }
+    if (!places.empty()) required_.push_back(std::move(places));
   }
 
   // For a volume in which the slot has no data yet.
@@ -189,11 +267,13 @@ class NodeChoice {
   const pb::Service& service_;
   const std::string& name_;
   const Reader& store_;
+  const Ties& ties_;
   const bool keeps_data_;
   // For each volume, the copies of which the task needs or prefers one.
   std::vector<Copies> required_;
   std::vector<Copies> preferred_;
   Copies chosen_;
+  std::string node_of_volumes_;
 };
 
 // `own`: the copies to which the task keeps while others of their names are locked.
@@ -211,14 +291,62 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
   return std::nullopt;
 }
 
+// Whether the task just returns to data that its service holds, so that no node has to be asked.
+bool OnlyReturns(const Task& task, const Reader& store, const Copies& own,
+                 const std::vector<VolumeMount>& mounts) {
+  const auto is_held = [&](const Copy& copy) {
+    return HasLiveClaim(store, copy) && copy.node_id() == own.front().node_id() &&
+           (!IsFolder(copy) || (CanTake(store, copy, task) && !ProbeOf(copy).shared()));
+  };
+  const bool has_all = std::ranges::all_of(mounts, [&](const VolumeMount& mount) {
+    if (task.node_id.empty())
+      return !mount.ties || std::ranges::count(own, mount.name, &NameOf) > 0;
+    const auto copy = GetCopy(store, mount.name, task.node_id);
+    return !mount.ties || !copy || HasLiveClaim(store, *copy);
+  });
+  return has_all && (!task.node_id.empty() || (!own.empty() && std::ranges::all_of(own, is_held)));
+}
+
 }  // namespace
 
-Affinity AffinityToVolumes(const Task& task, const Reader& store) {
-  if (store.Count(Table::kResource) == 0 || !task.spec->has_container()) return {};
-  Copies own = OwnCopies(store, task);
-  if (own.empty() && !HasVolumeMounts(*task.spec)) return {};
+std::string WaitingText(const Reader& store, const Copy& copy) {
+  const Copy::NodeState state = StateOfNode(store, copy.node_id());
+  const bool lost = IsLost(store, copy);
+  std::string text = "waiting for " + Describe(copy) + ", which ";
+  if (lost) {
+    text += copy.state() == Copy::MISSING ? "no longer has it: mount its disk or restore its files"
+                                          : "no longer has its executor: bring that back";
+  } else if (state == Copy::READY) {
+    text += "cannot take the task: make the task fit there";
+  } else if (state == Copy::REMOVED) {
+    text += "was removed: let the machine join again under that hostname";
+  } else if (state == Copy::DOWN) {
+    text += "is down: bring the node back";
+  } else {
+    text += StateText(state) + ": bring the node back (`swarmctl node activate " + copy.hostname() +
+            "`)";
+  }
+  if (WhyImmovable(store, copy).empty())
+    text += ", move the data (" + MoveCommand(store, copy, "NODE") + ")";
+  if (IsFolder(copy) && !lost && state < Copy::DOWN) text += ", " + FolderToVolumeHint(copy);
+  if (!IsFolder(copy) && (lost || state >= Copy::DRAINED)) {
+    text += ", import a copy (`swarmctl volume import " + NameOf(copy) +
+            (lost ? " FILE --replace`)" : " FILE`)");
+  }
+  const auto spare = SpareCopy(store, copy);
+  return text +
+         (spare ? ", or go on with the copy on node " + spare->hostname()
+                : ", or start without the data") +
+         " (" + CommandFor("forget", copy) + ")";
+}
+
+Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache) {
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
-  if (!service) return {};
+  if (!service || !task.spec->has_container()) return {};
+  Copies own = store.Count(Table::kResource) == 0 ? Copies() : OwnCopies(store, task);
+  if (own.empty() && !HasVolumeMounts(*task.spec) && !HasMachineLabel(*service) &&
+      !HasLoopbackPort(*service))
+    return {};
   const auto mounts = MountsOf(task, store.Get<pb::Node>(task.node_id).get());
   if (IsGlobal(*service)) {
     own.clear();
@@ -233,7 +361,21 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store) {
                    locked->operation());
   }
   if (IsDisposable(*service)) return {};
-  return NodeChoice(task, *service, store).Choose(std::move(own), mounts);
+  const bool needs_ties = KeepsData(store) && !OnlyReturns(task, store, own, mounts);
+  const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
+  if (!ties) return {.pending = true};
+  Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
+  if (needs_ties && task.node_id.empty() && !out.required) {
+    if (out.nodes.empty()) out.nodes = NodesOfGroup(store, *ties, task, service);
+    const Affinity machine =
+        HasLoopbackPort(*service) ? AffinityToMachine(task, *service, store) : Affinity();
+    if (machine.required || (out.nodes.empty() && !machine.empty())) out = machine;
+  }
+  std::ranges::sort(out.nodes);
+  out.nodes.erase(std::unique(out.nodes.begin(), out.nodes.end()), out.nodes.end());
+  AwaitWritersOfShares(store, *ties, task, mounts, &out);
+  out.expires = !ties->probes.empty() || (needs_ties && out.required);
+  return out;
 }
 
 }  // namespace swarm::local_volumes

@@ -1,11 +1,14 @@
 // The rules by which a task stays with its data. docs/volumes.md states them for operators.
 #pragma once
 
+#include "tie_cache.h"
 #include "volumes/affinity.h"
 
 namespace swarm::local_volumes {
 
-// Threading: [any]; a pure function.
-volumes::Affinity AffinityToVolumes(const Task& task, const Reader& store);
+// Threading: [any].
+volumes::Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache);
+// For which copy a task waits, and the ways out.
+std::string WaitingText(const Reader& store, const Copy& copy);
 
 }  // namespace swarm::local_volumes

@@ -1,6 +1,7 @@
 #include "plans.h"
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -73,7 +74,6 @@ std::string WhyUnreachable(const Reader& store, const Copy& copy) {
 }
 
 std::string WhyUnreadable(const Reader& store, const Copy& copy) {
-  if (copy.volume().kind() == NodeVolume::FOLDER) return "it is a folder of the machine";
   if (IsLost(store, copy)) return "the node no longer has it or its executor";
   return WhyUnreachable(store, copy);
 }
@@ -213,6 +213,13 @@ Copies WithCompanions(const Reader& store, const Copy& first, std::vector<std::s
         if (!WouldUse(store, task, copy)) continue;
         for (Copy& other : OwnCopies(store, task)) {
           if (other.node_id() != first.node_id() || !seen.insert(NameOf(other)).second) continue;
+          if (ProbeOf(other).shared() && IsFolder(other)) continue;
+          if (other.volume().preexisting()) {
+            warnings->push_back(
+                claim.service() + " also uses " + Describe(other) +
+                ", and waits unless that folder is empty or has files on the new node too");
+            continue;
+          }
           const bool along = other.stack() == first.stack();
           warnings->push_back(claim.service() + " also uses " + Describe(other) +
                               (along ? ", which moves too" : ", and waits until you move that"));
@@ -222,6 +229,26 @@ Copies WithCompanions(const Reader& store, const Copy& first, std::vector<std::s
     }
   }
   return out;
+}
+
+Result<Copy> SourceOfCopying(const Reader& store, const api::CopyLocalVolumeRequest& request) {
+  const std::string name =
+      request.name().starts_with('/') ? volumes::CleanPath(request.name()) : request.name();
+  if (name != request.target_name())
+    return ChooseCopy(store, name, request.node_id(), true, "--from");
+  Copies aside = FindCopies(store, Named(name));
+  std::erase_if(aside, &Counts);
+  if (request.node_id().empty() && aside.size() == 1) return aside.front();
+  return ChooseCopy(store, name, request.node_id(), false, "--from");
+}
+
+Result<Plan> TakeBack(Transaction& tx, Copy copy) {
+  if (Counts(copy) || copy.has_expires_at())
+    return Cannot("copy", copy, "the new volume needs another name");
+  SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, NameOf(copy)));
+  copy.set_state(Copy::PRESENT);
+  SWARM_RETURN_IF_ERROR(PutCopy(tx, copy));
+  return Plan{.sources = {copy}, .locked = false};
 }
 
 }  // namespace
@@ -239,7 +266,21 @@ std::string WhyImmovable(const Reader& store, const Copy& copy) {
       return "the global service " + claim.service() + " has a copy on each node";
     }
   }
+  if (IsFolder(copy)) return "it is a folder of the machine; " + FolderToVolumeHint(copy);
   return WhyUnreadable(store, copy);
+}
+
+std::string FolderToVolumeHint(const Copy& folder) {
+  return "copy the folder into a volume, which can move, and mount that (`swarmctl volume copy " +
+         NameOf(folder) + " NEW --from " + folder.hostname() + " --stop`)";
+}
+
+std::optional<Copy> SpareCopy(const Reader& store, const Copy& lost) {
+  Copies others = RankedCopies(store, NameOf(lost));
+  std::erase_if(others, [&lost](const Copy& copy) { return copy.node_id() == lost.node_id(); });
+  const bool is_spare = others.size() == 1 && RankOf(others[0]) == Rank::kNobody &&
+                        others[0].state() == Copy::PRESENT;
+  return is_spare && !IsFolder(lost) ? std::optional(others[0]) : std::nullopt;
 }
 
 Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& request) {
@@ -274,21 +315,27 @@ Result<Plan> BeginRemove(Transaction& tx, const api::LocalVolumeRequest& request
   return Lock(tx, {.sources = {copy}}, "removed");
 }
 
-Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request) {
+Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, WallTime now) {
   SWARM_ASSIGN_OR_RETURN(Copy copy, ChooseCopy(tx, request.name(), request.node_id(), true));
   SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
   SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, copy));
+  // Their assignments expect the data.
+  if (IsLost(tx, copy)) SWARM_RETURN_IF_ERROR(StopUsers(tx, copy, now, pb::STARTING));
   auto users = UsersOf(tx, copy);
   std::erase_if(users, [](const TaskPtr& task) { return !IsWanted(*task); });
   // A folder can be given up at any time, since it may be shared by means that we do not know.
   if (copy.volume().kind() != NodeVolume::FOLDER) {
     SWARM_RETURN_IF_ERROR(CheckUnused(copy, users, kScaleHint));
   }
+  if (auto spare = SpareCopy(tx, copy); spare && RankOf(copy) == Rank::kService) {
+    *spare->mutable_claims() = copy.claims();
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, *spare));
+  }
   copy.set_state(Copy::SET_ASIDE);
   copy.clear_claims();
   // The record keeps a node that lists the volume again from becoming its home.
   SWARM_RETURN_IF_ERROR(ServesVolumes(*NodeOf(tx, copy)) ? PutCopy(tx, copy)
-                                                         : DeleteCopy(tx, copy));
+                                                         : RetireCopy(tx, copy));
   return Plan{.sources = {copy}, .locked = false};
 }
 
@@ -404,16 +451,60 @@ Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& reque
   return Lock(tx, std::move(plan), "moved");
 }
 
+Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& request, WallTime now) {
+  const std::string& name = request.target_name();
+  SWARM_RETURN_IF_ERROR(CheckName(name));
+  SWARM_ASSIGN_OR_RETURN(const Copy source, SourceOfCopying(tx, request));
+  SWARM_RETURN_IF_ERROR(Cannot("copy", source, WhyUnreadable(tx, source)));
+  Copies existing = RankedCopies(tx, name);
+  const auto is_beside = [&source](const Copy& copy) { return copy.node_id() == source.node_id(); };
+  if (name == NameOf(source)) std::erase_if(existing, is_beside);
+  if (name == NameOf(source) && existing.empty()) return TakeBack(tx, source);
+  if (existing.size() > 1 && std::ranges::any_of(existing, is_beside))
+    std::erase_if(existing, std::not_fn(is_beside));
+  if (existing.size() > 1) {
+    return Refused(
+        "several other nodes have a volume " + name +
+        "\nhint: use `swarmctl volume export`, and `swarmctl volume import` with --node");
+  }
+  Copy model =
+      existing.empty() ? NewCopy(name, *NodeOf(tx, source), Copy::PRESENT) : existing.front();
+  if (existing.empty() && name.starts_with(source.stack() + "_")) model.set_stack(source.stack());
+  SWARM_ASSIGN_OR_RETURN(Copy target,
+                         TargetLike(tx, model, *NodeOf(tx, model), ServiceUsers(tx).Of(model)));
+  if (target.volume().executor().empty() && is_beside(target))
+    target.mutable_volume()->set_executor(source.volume().executor());
+  if (!request.replace())
+    SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, "add --replace to overwrite it"));
+  Plan plan{.sources = {source}, .targets = {target}, .keeps_sources = true};
+  if (std::ranges::any_of(UsersOf(tx, source),
+                          [](const TaskPtr& task) { return IsWanted(*task); })) {
+    plan.warnings = {"the tasks of " + Describe(source) +
+                     " start again on it, and what they write then is not in " + name +
+                     "; to avoid that, scale their service to 0 first"};
+  }
+  for (const Copy& copy : {source, target}) {
+    auto users = UsersOf(tx, copy);
+    std::erase_if(users,
+                  [&request](const TaskPtr& task) { return request.stop() || !IsWanted(*task); });
+    SWARM_RETURN_IF_ERROR(CheckUnused(copy, users, "add --stop to stop its tasks meanwhile"));
+    SWARM_RETURN_IF_ERROR(StopUsers(tx, copy, now));
+  }
+  return Lock(tx, std::move(plan), "copied");
+}
+
 Status Switch(Transaction& tx, const Plan& plan) {
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {
     const Copy& written = plan.targets[i];
     Copy target = GetCopy(tx, NameOf(written), written.node_id()).value_or(written);
     target.clear_volume();
     target.clear_recreated_index();
+    target.clear_expires_at();
     SetReported(written.volume(), &target);
     target.set_state(Copy::PRESENT);
-    auto source = i < plan.sources.size() ? GetCopy(tx, NameOf(written), plan.sources[i].node_id())
-                                          : std::nullopt;
+    auto source = i < plan.sources.size() && !plan.keeps_sources
+                      ? GetCopy(tx, NameOf(written), plan.sources[i].node_id())
+                      : std::nullopt;
     if (source) {
       SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, *source));
       if (source->operation() == "moved") {
@@ -426,7 +517,7 @@ Status Switch(Transaction& tx, const Plan& plan) {
       source->clear_claims();
       source->set_state(Copy::SET_ASIDE);
       const bool gone = StateOfNode(tx, source->node_id()) == Copy::REMOVED;
-      SWARM_RETURN_IF_ERROR(gone ? DeleteCopy(tx, *source) : PutCopy(tx, *source));
+      SWARM_RETURN_IF_ERROR(gone ? RetireCopy(tx, *source) : PutCopy(tx, *source));
     }
     SWARM_RETURN_IF_ERROR(PutCopy(tx, target));
   }

@@ -17,6 +17,7 @@ struct Plan {
   Copies targets{};
   std::vector<std::string> warnings{};
   bool locked = true;
+  bool keeps_sources = false;  // they are not superseded
 };
 
 Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& request);
@@ -26,8 +27,10 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now);
 Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request, WallTime now);
+// The plan has no target if a copy that was set aside just counts again.
+Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& request, WallTime now);
 // The whole operation.
-Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request);
+Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, WallTime now);
 
 // From now on the targets count, with the claims of the sources, and the sources do not.
 Status Switch(Transaction& tx, const Plan& plan);
@@ -35,5 +38,9 @@ Status Unlock(Transaction& tx, const Copy& locked);
 
 // Why the copy cannot be moved to any node, or "".
 std::string WhyImmovable(const Reader& store, const Copy& copy);
+std::string FolderToVolumeHint(const Copy& folder);
+// The only other copy of a lost one, if nobody has data in it. A move that the store does not know
+// of leaves that.
+std::optional<Copy> SpareCopy(const Reader& store, const Copy& lost);
 
 }  // namespace swarm::local_volumes

@@ -1,16 +1,25 @@
 #include "reconcile.h"
 
 #include <algorithm>
+#include <chrono>
 #include <optional>
+#include <set>
 #include <utility>
 
 #include "base/canonical_bytes.h"
 #include "claims.h"
-#include "constraint/defaults.h"
+#include "swarm/times.h"
 #include "users.h"
+#include "volumes/expectation.h"
 
 namespace swarm::local_volumes {
 namespace {
+
+constexpr Duration kSetAsideTtl = std::chrono::days(7);
+
+bool IsLossOf(const Copy& stored, const NodeVolume& found) {
+  return volumes::IsLoss(volumes::ExpectationOf(stored.volume()), found.probe());
+}
 
 bool IsUnchanged(const Reader& before, const Reader& now, const Copy& copy) {
   const auto bytes = [&copy](const Reader& store) {
@@ -27,9 +36,9 @@ bool HasSameOrigin(const Copy& a, const Copy& b) {
 // A machine that has left and joined again is a new node with the volumes of the old one.
 std::optional<Copy> FormerCopy(const Reader& store, const Copy& copy) {
   if (!Counts(copy) || RankOf(copy) != Rank::kNobody) return std::nullopt;
-  for (const Copy& old : FindCopies(store, Named(NameOf(copy)), kMaxComparedCopies)) {
+  for (const Copy& old : FindCopies(store, Named(NameOf(copy)))) {
     const bool same = old.node_id() != copy.node_id() && old.hostname() == copy.hostname() &&
-                      WasReported(old) && HasSameOrigin(old, copy);
+                      WasReported(old) && HasSameOrigin(old, copy) && !IsLossOf(old, copy.volume());
     if (same && old.operation().empty() && StateOfNode(store, old.node_id()) >= Copy::DOWN)
       return old;
   }
@@ -37,6 +46,8 @@ std::optional<Copy> FormerCopy(const Reader& store, const Copy& copy) {
 }
 
 Status InheritFromFormerNode(Transaction& tx, Copy* copy) {
+  SWARM_ASSIGN_OR_RETURN(const bool retired, TakeRetirement(tx, *copy));
+  if (retired && copy->claims().empty()) copy->set_state(Copy::SET_ASIDE);
   const auto old = FormerCopy(tx, *copy);
   if (!old) return Status::Ok();
   *copy->mutable_claims() = old->claims();
@@ -45,27 +56,24 @@ Status InheritFromFormerNode(Transaction& tx, Copy* copy) {
   return DeleteCopy(tx, *old);
 }
 
-// The last task of the volume's slot that got a node.
-TaskPtr LastTaskOfSlot(const Reader& store, const Copy& copy) {
-  const NodeVolume::Slot& slot = copy.volume().slot();
-  if (slot.number() == 0) return nullptr;
-  TaskPtr last;
-  for (const TaskPtr& task : TasksOf(store, By::Slot(slot.service_id(), slot.number()))) {
-    if (task->node_id.empty() || task->status.state < pb::ASSIGNED) continue;
-    const auto order = [](const Task& t) { return std::pair(IsWanted(t), t.created_at); };
-    if (!last || order(*last) < order(*task)) last = task;
-  }
-  return last;
+TaskPtr LastUserOf(const Reader& store, const Copy& copy) {
+  return LastTaskOfSlot(store, copy.volume().slot().service_id(), copy.volume().slot().number());
 }
 
 // The managers do not know the VOLUMEs of images, so the node tells which of them a slot uses.
 // Returns whether the slot has yet to claim the copy.
-bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, Copy* copy) {
+bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime now, Copy* copy) {
   const ServicePtr service = store.Get<pb::Service>(copy->volume().slot().service_id());
-  if (!service) return false;
+  if (!service) {
+    // A service that is merely unknown, as after the restore of an older backup, loses no volume.
+    if (copy->claims().empty() || copy->has_expires_at()) return false;
+    copy->set_state(Copy::SET_ASIDE);
+    SetTimestamp(now + kSetAsideTtl, copy->mutable_expires_at());
+    return false;
+  }
   Copy::Claim& claim = ClaimOf(*service, copy);
   claim.set_global(IsGlobal(*service));
-  const TaskPtr task = LastTaskOfSlot(store, *copy);
+  const TaskPtr task = LastUserOf(store, *copy);
   if (!task) return false;
   if (task->node_id != copy->node_id()) {
     if (is_new) claim.add_departed_slots(task->slot);
@@ -77,7 +85,7 @@ bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, Copy* copy)
 
 std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Node& node,
                                             const NodeVolume& volume,
-                                            const std::optional<Copy>& stored) {
+                                            const std::optional<Copy>& stored, WallTime now) {
   Copy copy = stored.value_or(NewCopy(volume.name(), node, Copy::PRESENT));
   SetReported(volume, &copy);
   copy.set_hostname(HostnameOf(node));
@@ -86,7 +94,7 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
     copy.set_recreated_index(before->index().value());
   const bool is_new = !stored;
   const bool claims = volume.kind() == NodeVolume::SLOT &&
-                      FollowSlotVolume(*before, volume.in_use(), is_new, &copy);
+                      FollowSlotVolume(*before, volume.in_use(), is_new, now, &copy);
   if (!claims && stored && base::CanonicalBytes(*stored) == base::CanonicalBytes(copy) &&
       !FormerCopy(*before, copy))
     return std::nullopt;
@@ -94,18 +102,49 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
     if (!IsUnchanged(*before, tx, reported)) return Status::Ok();
     Copy next = reported;
     SWARM_RETURN_IF_ERROR(InheritFromFormerNode(tx, &next));
-    const TaskPtr task = claims ? LastTaskOfSlot(tx, next) : nullptr;
+    const TaskPtr task = claims ? LastUserOf(tx, next) : nullptr;
     const bool here = task && task->node_id == next.node_id();
     return here ? ClaimCopy(tx, *task, std::move(next)) : PutCopy(tx, next);
   };
 }
 
-bool HasDependents(const Reader& store, const Copy& copy) {
-  return std::any_of(copy.claims().begin(), copy.claims().end(), [&](const Copy::Claim& claim) {
-    const ServicePtr service = IsActive(claim) ? FindService(store, claim.service()) : nullptr;
-    const std::uint64_t slot = claim.slots().empty() ? 0 : claim.slots(0);
-    return service && WouldUse(store, ExampleTask(service, slot), copy);
-  });
+// Whoever removes a stack and deletes its folder wants to begin anew. But what a boot has taken may
+// lie on a disk that is not mounted.
+bool IsMissed(const Reader& store, const Copy& copy, bool was_away) {
+  if (!HasExisted(copy)) return false;
+  if (HasDependents(store, copy)) return true;
+  return (was_away || copy.state() == Copy::MISSING) && RankOf(copy) != Rank::kNobody &&
+         !copy.volume().has_slot() && KeepsData(store);
+}
+
+enum class Presence : std::uint8_t { kPresent, kAbsent, kUnknown };
+
+Presence PresenceOf(const Reader& store, const Copy& copy, const VolumesByName& listed,
+                    bool was_away) {
+  const auto found = listed.find(NameOf(copy));
+  if (found == listed.end())
+    return copy.volume().preexisting() ? Presence::kUnknown : Presence::kAbsent;
+  const NodeVolume& volume = found->second;
+  const FolderProbe::State state = volume.probe().state();
+  if (state == FolderProbe::TIMED_OUT && copy.state() == Copy::MISSING) return Presence::kUnknown;
+  if (IsLossOf(copy, volume) && KeepsData(store) && IsMissed(store, copy, was_away))
+    return Presence::kAbsent;
+  if (!IsFolder(copy) || state != FolderProbe::MISSING) return Presence::kPresent;
+  // The next task makes a temporary folder anew.
+  const bool is_renewed = volume.probe().temporary() && !IsLossOf(copy, volume);
+  return is_renewed ? Presence::kPresent : Presence::kAbsent;
+}
+
+// A node lists whatever path it is asked for.
+bool IsWorthARecord(const Reader& store, const pb::Node& node, const NodeVolume& volume,
+                    const NodeUsers& users) {
+  if (volume.kind() == NodeVolume::FOLDER && volume.probe().state() == FolderProbe::MISSING)
+    return false;
+  if (!volume.preexisting()) return true;
+  Copy copy = NewCopy(volume.name(), node, Copy::PRESENT);
+  *copy.mutable_volume() = volume;
+  return volume.probe().state() == FolderProbe::FOLDER &&
+         (users.folders().contains(volume.name()) || FormerCopy(store, copy));
 }
 
 // Whether a task that came after `before` may have created the volume after the node's answer.
@@ -117,48 +156,69 @@ bool HasNewUser(const Reader& before, const Reader& now, const Copy& copy) {
 }
 
 std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& copy, bool has_users,
-                                            WallTime now) {
-  const bool had_data = copy.state() == Copy::PRESENT || copy.state() == Copy::MISSING;
-  const bool missed = had_data && HasDependents(*before, copy);
-  if (missed ? copy.state() == Copy::MISSING : has_users) return std::nullopt;
-  return [before, absent = copy, missed, now](Transaction& tx) {
+                                            bool missed, WallTime now) {
+  if (missed ? copy.state() == Copy::MISSING : has_users && !HasExisted(copy)) return std::nullopt;
+  return [before, absent = copy, has_users, missed, now](Transaction& tx) {
     if (!IsUnchanged(*before, tx, absent)) return Status::Ok();
-    if (!missed) return HasNewUser(*before, tx, absent) ? Status::Ok() : DeleteCopy(tx, absent);
     Copy next = absent;
+    if (!missed) {
+      if (!has_users && !HasNewUser(*before, tx, absent)) return DeleteCopy(tx, absent);
+      if (Counts(next)) AssumeNew(&next);
+      return PutCopy(tx, next);
+    }
     next.set_state(Copy::MISSING);
     SWARM_RETURN_IF_ERROR(PutCopy(tx, next));
-    // They would create an empty one.
-    const bool stop = constraint::KeepsData(constraint::DefaultsOf(tx));
-    return stop ? StopUsers(tx, next, now) : Status::Ok();
+    if (!KeepsData(tx)) return Status::Ok();
+    // Other programs of the machine may replace their folders, and a task that runs keeps its own.
+    return StopUsers(tx, next, now, next.volume().preexisting() ? pb::STARTING : pb::RUNNING);
   };
 }
 
 }  // namespace
 
 std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node,
-                                     const VolumesByName& listed, WallTime now) {
+                                     const VolumesByName& listed, WallTime now, bool was_away) {
   std::vector<TransactionFn> writes;
   const Copies copies = FindCopies(*before, OnNode(node.id()));
   if (copies.empty() && listed.empty()) return writes;
   const NodeUsers users(*before, node.id());
-  for (const auto& [name, volume] : listed) {
-    const auto stored = GetCopy(*before, name, node.id());
-    if (volume.incoming() || (stored && !stored->operation().empty())) continue;
-    if (auto write = WriteForListed(before, node, volume, stored)) {
+  std::set<std::string> skipped;
+  for (const Copy& copy : copies) {
+    const Presence presence =
+        copy.operation().empty() ? PresenceOf(*before, copy, listed, was_away) : Presence::kUnknown;
+    if (presence != Presence::kPresent) skipped.insert(NameOf(copy));
+    if (presence != Presence::kAbsent) continue;
+    const bool has_users = !users.Of(copy.volume()).empty();
+    if (auto write =
+            WriteForAbsent(before, copy, has_users, IsMissed(*before, copy, was_away), now))
       writes.push_back(*std::move(write));
-    }
+  }
+  std::set<std::string> unclaimed;
+  for (const auto& [name, volume] : listed) {
+    if (volume.incoming() || skipped.contains(name)) continue;
+    const auto stored = GetCopy(*before, name, node.id());
+    if (!stored && !IsWorthARecord(*before, node, volume, users)) continue;
+    if (auto write = WriteForListed(before, node, volume, stored, now))
+      writes.push_back(*std::move(write));
     for (const TaskPtr& task : users.Of(volume)) {
-      if (stored && IsClaimedBy(*stored, *task)) continue;
-      writes.emplace_back([id = task->id](Transaction& tx) { return AdoptTask(tx, id); });
+      if (!stored || !IsClaimedBy(*stored, *task)) unclaimed.insert(task->id);
     }
   }
-  for (const Copy& copy : copies) {
-    if (listed.contains(NameOf(copy)) || !copy.operation().empty()) continue;
-    if (auto write = WriteForAbsent(before, copy, !users.Of(copy.volume()).empty(), now)) {
-      writes.push_back(*std::move(write));
-    }
+  for (const std::string& id : unclaimed) {
+    writes.emplace_back([id](Transaction& tx) { return AdoptTask(tx, id); });
   }
   return writes;
+}
+
+bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
+                WallTime now) {
+  if (listed.kind() != NodeVolume::SLOT || listed.in_use() ||
+      store.Get<pb::Service>(listed.slot().service_id()))
+    return false;
+  const Copy copy = GetCopy(store, listed.name(), node_id).value_or(Copy());
+  return copy.operation().empty() &&
+         (IsEmptyFolder(listed.probe()) ||
+          (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now));
 }
 
 }  // namespace swarm::local_volumes

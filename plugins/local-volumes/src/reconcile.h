@@ -13,8 +13,14 @@ using VolumesByName = std::map<std::string, NodeVolume>;
 
 // Returns the writes; none if all is up to date. `before` is the store from before the node was
 // asked. The list says nothing about a copy that has changed since, so the writes leave those
-// alone. Threading: [any]; a pure function.
+// alone. `was_away`: the node may have booted since its last list.
+// Threading: [any]; a pure function.
 std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node,
-                                     const VolumesByName& listed, WallTime now);
+                                     const VolumesByName& listed, WallTime now,
+                                     bool was_away = false);
+
+// Whether it is the volume of a slot whose service is gone, and is empty or has had its time.
+bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
+                WallTime now);
 
 }  // namespace swarm::local_volumes

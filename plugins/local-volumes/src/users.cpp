@@ -3,10 +3,13 @@
 #include <algorithm>
 #include <utility>
 
+#include "access/caller.h"
 #include "automation/labels.h"
 #include "automation/successor.h"
 #include "constraint/constraint.h"
 #include "constraint/handover.h"
+#include "constraint/one_off.h"
+#include "service/releases.h"
 #include "template/expand.h"
 #include "text/utf8.h"
 #include "volumes/labels.h"
@@ -26,8 +29,8 @@ bool Has(const std::string& text, std::string_view part) {
 bool IsVolumeMount(const pb::Mount& mount) {
   if (mount.source().empty() || mount.source().size() > kMaxSourceBytes) return false;
   if (mount.type() == pb::Mount::VOLUME) return true;
-  return mount.type() == pb::Mount::BIND && mount.bind_options().createmountpoint() &&
-         !mount.readonly();
+  return mount.type() == pb::Mount::BIND &&
+         volumes::MayHoldData(volumes::CleanPath(mount.source()));
 }
 
 // As the node will. Fails if the node will reject the task.
@@ -73,27 +76,36 @@ std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
     const std::string& source = mount.source();
     const bool templated = Has(source, "{{");
     if (!IsVolumeMount(mount) || (templated && !node && Has(source, ".Node"))) continue;
-    if (sources.mounts_size() == kMaxMounts) break;
     const pb::Driver& driver = mount.volume_options().driver_config();
     const bool per_task = templated && (Has(source, ".Task.ID") || Has(source, ".Task.Name"));
-    written.push_back({"", mount.type() == pb::Mount::BIND, !mount.readonly(),
-                       !per_task && volumes::IsOnLocalDisk(driver.name(), driver.options())});
+    const bool folder = mount.type() == pb::Mount::BIND;
+    const bool ties =
+        folder ? !mount.readonly() : volumes::IsOnLocalDisk(driver.name(), driver.options());
+    written.push_back({"", volumes::CleanPath(mount.target()), folder, !mount.readonly(),
+                       ties && !per_task, templated,
+                       folder && !mount.bind_options().createmountpoint()});
     sources.add_mounts()->set_source(source);
     has_templates = has_templates || templated;
   }
   std::vector<VolumeMount> out;
   if (has_templates && !ExpandSources(task, node, &sources).ok()) return out;
   int index = 0;
+  std::map<std::string, std::size_t> places;
   for (VolumeMount& next : written) {
     next.name = NameOfSource(sources.mounts(index++).source(), next.folder);
-    const auto same = std::ranges::find(out, next.name, &VolumeMount::name);
-    if (same != out.end()) {
-      same->writable = same->writable || next.writable;
-    } else if (!next.name.empty()) {
+    if (next.name.empty()) continue;
+    const auto [same, is_new] = places.emplace(next.name, out.size());
+    if (is_new) {
       out.push_back(std::move(next));
+    } else if (next.writable && !out[same->second].writable) {
+      out[same->second] = std::move(next);
     }
   }
   return out;
+}
+
+std::vector<VolumeMount> MountsOf(const ServicePtr& service) {
+  return MountsOf(ExampleTask(service, 1), nullptr);
 }
 
 bool HasVolumeMounts(const pb::TaskSpec& spec) {
@@ -129,7 +141,7 @@ Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
 
 Status CheckLabels(const pb::ServiceSpec& spec) {
   automation::Labels labels(spec, volumes::kPolicyLabel);
-  (void)labels.Choice("", {volumes::kDisposable});
+  (void)labels.Choice("", {volumes::kDisposable, volumes::kExclusive, volumes::kShared});
   (void)labels.Text("near");
   SWARM_RETURN_IF_ERROR(labels.Finish());
   if (!spec.task().container().labels().contains(std::string(volumes::kPolicyLabel))) return {};
@@ -138,12 +150,47 @@ Status CheckLabels(const pb::ServiceSpec& spec) {
           "service: --label, or deploy.labels in a Compose file"};
 }
 
+Status CheckMountCount(const pb::ServiceSpec& spec) {
+  const auto count = std::ranges::count_if(spec.task().container().mounts(), [](const auto& mount) {
+    return IsVolumeMount(mount) && (mount.type() == pb::Mount::VOLUME || !mount.readonly());
+  });
+  if (count <= kMaxMounts || volumes::IsDisposable(spec)) return Status::Ok();
+  return {Code::kInvalidArgument,
+          "service " + spec.annotations().name() + " mounts more than " +
+              std::to_string(kMaxMounts) +
+              " volumes and writable folders, which is the limit for keeping it with its data\n"
+              "hint: mount a common parent folder, or add the label swarm.volumes=disposable"};
+}
+
 std::string LabelOf(const pb::Annotations& annotations, std::string_view key) {
   const auto found = annotations.labels().find(std::string(key));
   return found == annotations.labels().end() ? "" : found->second;
 }
 
 bool IsDisposable(const pb::Service& service) { return volumes::IsDisposable(service.spec()); }
+
+bool IsExclusive(const pb::Service& service) {
+  return volumes::HasPolicy(service.spec().annotations(), volumes::kExclusive);
+}
+
+std::string StackOf(const pb::Service& service) {
+  return LabelOf(service.spec().annotations(), access::kStackLabel);
+}
+
+ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id) {
+  auto service = std::make_shared<pb::Service>();
+  service->set_id(id);
+  *service->mutable_spec() = spec;
+  return service;
+}
+
+std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& stack) {
+  auto services = store.Find<pb::Service>(By::NamePrefix(stack + "_")).value();
+  std::erase_if(services, [&stack](const ServicePtr& service) {
+    return StackOf(*service) != stack || constraint::IsOneOff(service->spec());
+  });
+  return services;
+}
 
 bool IsGlobal(const pb::Service& service) {
   return service.spec().has_global() || service.spec().has_global_job();
@@ -169,6 +216,17 @@ std::vector<TaskPtr> TasksOf(const Reader& store, const By& by) {
   return store.FindTasks(by).value();
 }
 
+TaskPtr LastTaskOfSlot(const Reader& store, const std::string& service_id, std::uint64_t slot) {
+  if (slot == 0) return nullptr;
+  TaskPtr last;
+  for (const TaskPtr& task : TasksOf(store, By::Slot(service_id, slot))) {
+    if (task->node_id.empty() || task->status.state < pb::ASSIGNED) continue;
+    const auto order = [](const Task& t) { return std::pair(IsWanted(t), t.created_at); };
+    if (!last || order(*last) < order(*task)) last = task;
+  }
+  return last;
+}
+
 std::string SlotName(const Task& task) {
   const std::string& service = task.service_annotations->name();
   return task.slot == 0 ? service : service + "." + std::to_string(task.slot);
@@ -179,7 +237,12 @@ NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
   for (const TaskPtr& task : TasksOf(store, By::Node(node_id))) {
     if (!IsOnNode(*task)) continue;
     by_slot_[{task->service_id, task->slot}].push_back(task);
-    for (const auto& mount : MountsOf(*task, node.get())) by_name_[mount.name].push_back(task);
+    for (const auto& mount : MountsOf(*task, node.get())) {
+      by_name_[mount.name].push_back(task);
+      if (mount.folder && mount.ties &&
+          !volumes::HasPolicy(*task->service_annotations, volumes::kDisposable))
+        folders_.insert(mount.name);
+    }
   }
 }
 
@@ -210,10 +273,28 @@ std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy) {
   return out;
 }
 
-ServiceUsers::ServiceUsers(const Reader& store) : store_(store) {
-  (void)store.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
-    const auto service = std::static_pointer_cast<const pb::Service>(message);
-    int templated = 0;
+ServiceUsers::ServiceUsers(const Reader& store)
+    : ServiceUsers(store, store.Find<pb::Service>(By::All()).value()) {}
+
+ServiceUsers ServiceUsers::OfKeptVersions(const Reader& store) {
+  std::vector<ServicePtr> versions;
+  const auto add = [&](const pb::ServiceSpec& spec) {
+    const ServicePtr stored = FindService(store, spec.annotations().name());
+    if (!volumes::IsDisposable(spec))
+      versions.push_back(ServiceWith(spec, stored ? stored->id() : ""));
+  };
+  services::ForEachKeptSpec(store, add);
+  const auto all = store.Find<pb::Service>(By::All());
+  for (const ServicePtr& service : *all) {
+    if (service->has_previous_spec()) add(service->previous_spec());
+  }
+  return {store, versions};
+}
+
+ServiceUsers::ServiceUsers(const Reader& store, const std::vector<ServicePtr>& services)
+    : store_(store) {
+  for (const ServicePtr& service : services) {
+    by_name_.emplace(ServiceName(*service), service);
     for (const pb::Mount& mount : service->spec().task().container().mounts()) {
       if (!IsVolumeMount(mount)) continue;
       const std::string name = NameOfSource(mount.source(), mount.type() == pb::Mount::BIND);
@@ -221,7 +302,6 @@ ServiceUsers::ServiceUsers(const Reader& store) : store_(store) {
         by_volume_[name][service->spec().annotations().name()] = service;
         continue;
       }
-      if (++templated > kMaxMounts) continue;
       // What the names of two slots have in common does not depend on the slot.
       pb::ContainerSpec one;
       one.add_mounts()->set_source(name);
@@ -234,8 +314,7 @@ ServiceUsers::ServiceUsers(const Reader& store) : store_(store) {
       templates_.emplace_back(std::string(a.begin(), front), std::string(back.base(), a.end()),
                               service);
     }
-    return true;
-  });
+  }
 }
 
 std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
@@ -252,21 +331,23 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
   // Claims tell exactly of templated names, and of the volumes of images.
   for (const Copy::Claim& claim : copy.claims()) {
     if (out.contains(claim.service())) continue;
-    const ServicePtr service = FindService(store_, claim.service());
     const auto& slots = claim.slots().empty() ? claim.departed_slots() : claim.slots();
-    if (service && WouldUse(store_, ExampleTask(service, slots.empty() ? 0 : slots[0]), copy)) {
-      out[claim.service()] = service;
+    for (auto [at, end] = by_name_.equal_range(claim.service()); at != end; ++at) {
+      const Task task = ExampleTask(at->second, slots.empty() ? 0 : slots[0]);
+      // After a rollback has created the service again, its user will want to take this back.
+      const bool was_its = copy.has_expires_at() && at->second->id().empty();
+      if (was_its || WouldUse(store_, task, copy)) out[claim.service()] = at->second;
     }
   }
   return out;
 }
 
-Status StopUsers(Transaction& tx, const Copy& copy, WallTime now) {
+Status StopUsers(Transaction& tx, const Copy& copy, WallTime now, pb::TaskState latest) {
   auto users = NodeUsers(tx, copy.node_id()).Of(copy.volume());
   // Successors come first, while their predecessors are still wanted.
   std::ranges::stable_sort(users, {}, [](const TaskPtr& task) { return task->desired_state; });
   for (const TaskPtr& task : users) {
-    if (!IsWanted(*tx.GetTask(task->id))) continue;
+    if (!IsWanted(*tx.GetTask(task->id)) || task->status.state > latest) continue;
     auto stopped = std::make_shared<Task>(*task);
     stopped->desired_state = pb::SHUTDOWN;
     SWARM_RETURN_IF_ERROR(tx.UpdateTask(std::move(stopped)));

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <map>
+#include <set>
 #include <string>
 #include <tuple>
 #include <utility>
@@ -12,18 +13,23 @@
 
 namespace swarm::local_volumes {
 
-// A task's further mounts are not recorded. They lie on the same node anyway.
-inline constexpr int kMaxMounts = 32;
+// A service with more volumes and writable folders is refused.
+inline constexpr int kMaxMounts = 256;
 
 struct VolumeMount {
   std::string name;
-  bool folder = false;  // a bind mount whose source the node makes if it is missing
+  std::string target;
+  bool folder = false;  // a bind mount; only its node knows whether the source is a file instead
   bool writable = false;
-  bool ties = false;  // its data is on one node only, and outlives the task
+  bool ties = false;  // the slot has its data in it, on one node only
+  bool templated = false;
+  bool must_exist = false;  // a node that lacks it rejects the task
 };
 
 // The named volumes and folders. Without `node`, names that depend on the node are left out.
 std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node);
+// Those of the first slot.
+std::vector<VolumeMount> MountsOf(const ServicePtr& service);
 bool HasVolumeMounts(const pb::TaskSpec& spec);
 // Whether its data does not lie on its node, as that of a network share.
 bool IsShare(const Copy& copy);
@@ -36,9 +42,19 @@ Task ExampleTask(const ServicePtr& service, std::uint64_t slot);
 
 // What is wrong with the labels of volumes/labels.h.
 Status CheckLabels(const pb::ServiceSpec& spec);
+Status CheckMountCount(const pb::ServiceSpec& spec);
 // "" if the label is absent.
 std::string LabelOf(const pb::Annotations& annotations, std::string_view key);
 bool IsDisposable(const pb::Service& service);
+bool IsExclusive(const pb::Service& service);
+inline const std::string& ServiceName(const pb::Service& service) {
+  return service.spec().annotations().name();
+}
+std::string StackOf(const pb::Service& service);
+// A service that is not stored, or not with this specification.
+ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id);
+// Those that clients have named after the stack, without the jobs of `swarmctl run`.
+std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& stack);
 bool IsGlobal(const pb::Service& service);
 bool IsJob(const pb::Service& service);
 // Whether the service asks to be spread, so that each of its nodes has a copy.
@@ -53,6 +69,8 @@ inline bool IsOnNode(const Task& task) {
   return task.status.state >= pb::ASSIGNED && !IsTerminal(task.status.state);
 }
 std::vector<TaskPtr> TasksOf(const Reader& store, const By& by);
+// The last one that got a node, or null.
+TaskPtr LastTaskOfSlot(const Reader& store, const std::string& service_id, std::uint64_t slot);
 // "shop_db.1".
 std::string SlotName(const Task& task);
 
@@ -61,8 +79,11 @@ class NodeUsers {
  public:
   NodeUsers(const Reader& store, const std::string& node_id);
   std::vector<TaskPtr> Of(const NodeVolume& volume) const;
+  // The folders in which they have data.
+  const std::set<std::string>& folders() const { return folders_; }
 
  private:
+  std::set<std::string> folders_;
   std::map<std::string, std::vector<TaskPtr>> by_name_;
   std::map<std::pair<std::string, std::uint64_t>, std::vector<TaskPtr>> by_slot_;
 };
@@ -74,18 +95,25 @@ std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy);
 class ServiceUsers {
  public:
   explicit ServiceUsers(const Reader& store);
+  // The versions of services to which a rollback can return, in place of the present ones.
+  static ServiceUsers OfKeptVersions(const Reader& store);
   // By name.
   std::map<std::string, ServicePtr> Of(const Copy& copy) const;
 
  private:
+  ServiceUsers(const Reader& store, const std::vector<ServicePtr>& services);
+
   const Reader& store_;
+  std::multimap<std::string, ServicePtr> by_name_;
   std::map<std::string, std::map<std::string, ServicePtr>> by_volume_;
   // The text before and after the placeholders of each templated name.
   std::vector<std::tuple<std::string, std::string, ServicePtr>> templates_;
 };
 
-// Shuts down the copy's tasks. Each gets a successor, whatever its restart policy says.
-Status StopUsers(Transaction& tx, const Copy& copy, WallTime now);
+// Shuts down the copy's tasks that have come no further than `latest`. Each gets a successor,
+// whatever its restart policy says.
+Status StopUsers(Transaction& tx, const Copy& copy, WallTime now,
+                 pb::TaskState latest = pb::RUNNING);
 // Whether the task is such a successor. It waits for its data in every cluster.
 bool WasStopped(const Task& task);
 

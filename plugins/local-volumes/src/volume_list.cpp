@@ -69,6 +69,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
   AddWarnings(store, reports, node, &parts.front());
   if (copies.empty()) return parts;
   const ServiceUsers services(store);
+  const ServiceUsers kept = ServiceUsers::OfKeptVersions(store);
   std::map<std::string, NodeUsers> nodes;
   std::size_t bytes = 0;
   for (Copy& copy : copies) {
@@ -79,6 +80,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
       if (copy.services_size() < kMaxListedUsers) copy.add_services(name);
       if (IsDisposable(*service) && FindClaim(copy, name)) ClaimOf(*service, &copy).clear_slots();
     }
+    copy.set_kept_for_rollback((Counts(copy) || copy.has_expires_at()) && !kept.Of(copy).empty());
     const NodeUsers& users = nodes.try_emplace(copy.node_id(), store, copy.node_id()).first->second;
     std::set<std::string> tasks;
     for (const TaskPtr& task : users.Of(copy.volume())) {

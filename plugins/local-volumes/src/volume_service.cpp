@@ -1,11 +1,16 @@
 #include "volume_service.h"
 
+#include <algorithm>
 #include <chrono>
 #include <set>
 #include <utility>
 
 #include "claims.h"
+#include "data_plan.h"
+#include "project_folders.h"
 #include "reports.h"
+#include "second_writers.h"
+#include "service/version.h"
 #include "swarm/admission.h"
 #include "swarm/batch.h"
 #include "swarm/rpc_typed.h"
@@ -14,12 +19,16 @@
 namespace swarm::local_volumes {
 
 VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
-                             std::shared_ptr<Channel> own, std::vector<void*> admissions)
+                             std::shared_ptr<Channel> own, std::vector<void*> admissions,
+                             TieCache& ties)
     : context_(context),
       admissions_(std::move(admissions)),
       background_(host.runtime().NewLoop("volume-lists", LoopKind::kBlocking)),
       calls_(context, std::move(own)),
       inventory_(context, calls_, *background_, host.settings().GetDuration("interval")),
+      ties_(ties),
+      resolver_(context, calls_, inventory_, ties),
+      author_(host, "local-volumes"),
       methods_(context, host.router(), "swarmd.v1.LocalVolumes") {}
 
 VolumeService::~VolumeService() { background_->Stop(); }
@@ -56,6 +65,11 @@ void VolumeService::Begin(const ViewPtr& view) {
   ServeStream("ExportLocalVolume", &Operation::Export);
   ServeStream("ImportLocalVolume", &Operation::Import);
   ServeStream("MoveLocalVolume", &Operation::Move);
+  ServeStream("CopyLocalVolume", &Operation::CopyFiles);
+  const auto plan = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
+    PlanData(request, std::move(reply));
+  };
+  methods_.Add("GetDataPlan", MakeUnaryHandler<api::DataPlanRequest>(context_.Bind(plan)));
   const auto list = [this](ServerStreamPtr client, auto request) {
     List(std::move(client), std::move(request));
   };
@@ -68,6 +82,52 @@ void VolumeService::Begin(const ViewPtr& view) {
                MakeUnaryHandler<api::ListVolumeNoticesRequest>(context_.Bind(notices)));
 }
 
+void VolumeService::OnCommit(const Commit& commit) {
+  inventory_.OnCommit(commit);
+  for (const Event& event : commit.events) {
+    if (event.table == Table::kTask) {
+      EndPredecessorOf(*event.task);
+    } else if (event.table == Table::kService) {
+      const auto& service = static_cast<const pb::Service&>(*event.object);
+      event.change == Change::kRemove ? ties_.Withdraw(ServiceName(service))
+                                      : FollowFolders(service);
+    } else if (event.table == Table::kResource && event.change == Change::kRemove) {
+      // A machine that has joined again may have inherited it.
+      const auto copy = CopyIn(static_cast<const pb::Resource&>(*event.object));
+      if (!copy || !IsFolder(*copy)) continue;
+      const auto all = context_.Read()->Find<pb::Service>(By::All());
+      for (const ServicePtr& service : *all) FollowFolders(*service);
+    }
+  }
+}
+
+void VolumeService::EndPredecessorOf(const Task& task) {
+  if (!WaitsForWriter(task)) return;
+  // If this manager stops leading, the next leader does it.
+  context_.Update([id = task.id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
+                  [](const Status&) {});
+}
+
+void VolumeService::FollowFolders(const pb::Service& service) {
+  if (!FollowProjectFolders(*context_.Read(), service)) return;
+  const auto write = [id = service.id()](Transaction& tx) {
+    const ServicePtr stored = tx.Get<pb::Service>(id);
+    auto spec = stored ? FollowProjectFolders(tx, *stored) : std::nullopt;
+    if (!spec) return Status::Ok();
+    auto changed = std::make_shared<pb::Service>(*stored);
+    services::BeginVersion(*std::move(spec), changed.get());
+    return tx.Update(std::move(changed));
+  };
+  author_.Update(
+      context_, {service.id(), "FollowFolder", "the node of its folder has joined again"}, write,
+      [this, name = ServiceName(service)](const Status& status) {
+        if (status.ok()) return;
+        context_.logger().Warn(
+            "a service keeps the former id of its folder's node until its next deployment",
+            {{"service", name}, {"error", status.ToString()}});
+      });
+}
+
 // The last leader's operations have ended with it, and it may have been one without this plugin.
 // The orchestrator and the scheduler start later, so these writes come before theirs.
 void VolumeService::TakeOver(const View& view) {
@@ -75,6 +135,7 @@ void VolumeService::TakeOver(const View& view) {
   (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
     if (!HasVolumeMounts(service.spec().task())) return true;
+    FollowFolders(service);
     for (const TaskPtr& task : TasksOf(view, By::Service(service.id()))) {
       if (IsOnNode(*task)) tasks.push_back(task->id);
     }
@@ -84,6 +145,9 @@ void VolumeService::TakeOver(const View& view) {
     if (status.ok()) return;
     context_.logger().Warn("volumes not taken over", {{"error", status.ToString()}});
   };
+  for (const TaskPtr& task :
+       TasksOf(view, By::Or({By::TaskState(pb::PENDING), By::TaskState(pb::STARTING)})))
+    EndPredecessorOf(*task);
   UnlockAll(FindCopies(view, Locked("")));
   if (!tasks.empty()) context_.Batch(ForEach(std::move(tasks), &AdoptTask), done);
 }
@@ -173,6 +237,33 @@ void VolumeService::Notices(std::shared_ptr<const api::ListVolumeNoticesRequest>
     background_->Post([request, view = context_.Read(), answer = std::move(reply)]() mutable {
       answer(Payload::Of(ListNotices(*view, *request)));
     });
+  });
+}
+
+void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& request,
+                             UnaryReply reply) {
+  constexpr int kMaxPlannedServices = 2000;
+  if (request->stack().empty() || request->services_size() > kMaxPlannedServices)
+    return reply(
+        Status(Code::kInvalidArgument, "a plan names its stack, and has up to 2,000 services"));
+  const ViewPtr now = context_.Read();
+  const std::vector<ServicePtr> planned = PlannedServices(*now, *request);
+  std::set<std::string> nodes;
+  for (const auto& services : {planned, ServicesOfStack(*now, request->stack())}) {
+    for (const ServicePtr& service : services) {
+      for (const Copy& copy : CopiesAround(*now, service)) nodes.insert(copy.node_id());
+    }
+  }
+  auto answer = [this, request, planned, reply = std::move(reply)](const Ties& ties) mutable {
+    api::DataPlan plan = MakeDataPlan(*context_.Read(), ties, *request);
+    if (std::ranges::count(plan.notices(), api::VolumeNotice::REFUSAL, &api::VolumeNotice::kind) ==
+        0)
+      ties_.Announce({request->stack(), request->dry_run(), planned});
+    reply(Payload::Of(std::move(plan)));
+  };
+  resolver_.Resolve(planned, nodes, [this, answer = std::move(answer)](Ties ties) mutable {
+    background_->Post(
+        [answer = std::move(answer), ties = std::move(ties)]() mutable { answer(ties); });
   });
 }
 

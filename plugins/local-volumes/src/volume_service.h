@@ -8,9 +8,11 @@
 #include <string>
 #include <vector>
 
+#include "automation/author.h"
 #include "base/served_methods.h"
 #include "inventory.h"
 #include "operation.h"
+#include "tie_resolver.h"
 
 namespace swarm::local_volumes {
 
@@ -18,14 +20,16 @@ class VolumeService final : public ComponentLogic {
  public:
   // `own` calls this manager. `admissions` are the providers of that role.
   VolumeService(ComponentContext& context, InstanceContext& host, std::shared_ptr<Channel> own,
-                std::vector<void*> admissions);
+                std::vector<void*> admissions, TieCache& ties);
   ~VolumeService() override;
 
   void Begin(const ViewPtr& view) override;
-  void OnCommit(const Commit& commit) override { inventory_.OnCommit(commit); }
+  void OnCommit(const Commit& commit) override;
 
  private:
   void TakeOver(const View& view);
+  void EndPredecessorOf(const Task& task);
+  void FollowFolders(const pb::Service& service);
   void UnlockAll(const Copies& locked);
   template <class Request>
   void ServeUnary(const std::string& method, void (Operation::*run)(const Request&));
@@ -35,12 +39,16 @@ class VolumeService final : public ComponentLogic {
   Operation& NewOperation(ServerStreamPtr client, UnaryReply reply);
   void List(ServerStreamPtr client, std::shared_ptr<const api::ListLocalVolumesRequest> request);
   void Notices(std::shared_ptr<const api::ListVolumeNoticesRequest> request, UnaryReply reply);
+  void PlanData(const std::shared_ptr<const api::DataPlanRequest>& request, UnaryReply reply);
 
   ComponentContext& context_;
   const std::vector<void*> admissions_;
   const std::unique_ptr<Loop> background_;
   NodeCalls calls_;
   Inventory inventory_;
+  TieCache& ties_;
+  TieResolver resolver_;
+  const automation::Author author_;
   std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
   std::uint64_t next_id_ = 0;
   std::unique_ptr<Timer> unlock_retry_;

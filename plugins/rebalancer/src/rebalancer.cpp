@@ -118,7 +118,8 @@ static bool WaitsForData(const pb::Service& service, const Reader& store,
   bool required = false;
   (void)store.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     if (task->desired_state != pb::RUNNING) return true;
-    required = affinity.AffinityOf(*task, store).required;
+    const volumes::Affinity tie = affinity.AffinityOf(*task, store);
+    required = tie.required && tie.nodes.size() < 2;
     return false;
   });
   return required;

@@ -6,8 +6,19 @@
 
 namespace swarm::scheduler {
 
-volumes::Affinity Scheduler::AffinityOf(const Task& task) const {
-  return affinity_ ? affinity_->AffinityOf(task, *context_.Read()) : volumes::Affinity();
+volumes::Affinity Scheduler::AffinityOf(const Task& task) {
+  constexpr Duration kPendingPoll = std::chrono::milliseconds(10);
+  constexpr Duration kExpiryPoll = std::chrono::seconds(1);
+  if (!affinity_) return {};
+  volumes::Affinity out = affinity_->AffinityOf(task, *context_.Read());
+  std::unique_ptr<Timer>& timer = out.pending ? pending_timer_ : expiry_timer_;
+  if ((out.pending || out.expires) && !timer) {
+    timer = context_.loop().After(out.pending ? kPendingPoll : kExpiryPoll, [this, &timer] {
+      const auto ended = std::exchange(timer, nullptr);
+      ReviewAffinitiesLater();
+    });
+  }
+  return out;
 }
 
 std::vector<NodeState*> Scheduler::NodesOf(const volumes::Affinity& affinity) const {

@@ -23,6 +23,7 @@ const std::vector<pb::VolumeAttachment>& VolumesOf(const Task& task) {
 
 // An earlier task of the same round may have tied this one.
 bool Agrees(const Decision& decision, const volumes::Affinity& now) {
+  if (now.pending) return false;
   if (now.Has(decision.counted->node_id)) return true;
   if (std::ranges::binary_search(now.reserved, decision.counted->node_id)) return false;
   return !now.required && (!decision.task->node_id.empty() || now.nodes == decision.preferred);

@@ -180,7 +180,11 @@ void Scheduler::Wait(const TaskPtr& task) {
   } else if (!task->node_id.empty()) {
     preassigned_.Add(task);
     work_ = true;
-  } else if (waiting_.Add(task, AffinityOf(*task))) {
+  } else if (volumes::Affinity affinity = AffinityOf(*task); affinity.pending) {
+    waiting_.Remove(*task);
+    refused_[task->id] = task;
+  } else if (waiting_.Add(task, std::move(affinity))) {
+    refused_.erase(task->id);
     if (task->desired_state == pb::READY) held_.push_back(task);
     work_ = true;
   }

@@ -70,7 +70,8 @@ class Scheduler final : public base::ScanningLogic {
     return {&volumes_, &filters_, images_required_, std::move(reserved)};
   }
 
-  volumes::Affinity AffinityOf(const Task& task) const;
+  // Also arranges to ask again, if no event would tell of a new answer.
+  volumes::Affinity AffinityOf(const Task& task);
   std::vector<NodeState*> NodesOf(const volumes::Affinity& affinity) const;
   // Whether a node that a task prefers refuses it only for the moment.
   bool MayFitSoon(const NodeState& node, const Pipeline& pipeline) const;
@@ -143,7 +144,8 @@ class Scheduler final : public base::ScanningLogic {
   std::unordered_map<std::string_view, TaskPtr> assigning_;
   WaitingGroups waiting_;
   PreassignedTasks preassigned_;
-  std::map<std::string, TaskPtr> refused_;  // preassigned, but their affinity forbids that node
+  // Their affinity is pending, or forbids the node to which they are preassigned.
+  std::map<std::string, TaskPtr> refused_;
   std::unordered_map<std::string, int> stopping_;  // the numbers of such tasks, by node
   std::set<std::string> shut_down_;                // before they had a node
   std::vector<Decision> decisions_;
@@ -166,6 +168,8 @@ class Scheduler final : public base::ScanningLogic {
   std::unique_ptr<Timer> explain_timer_;  // for explanations that are out of date
   bool explain_ = false;                  // its time has come
   std::unique_ptr<Timer> review_timer_;
+  std::unique_ptr<Timer> pending_timer_;
+  std::unique_ptr<Timer> expiry_timer_;
   std::unique_ptr<Timer> plugin_timer_;
   bool ask_plugins_ = false;  // its time has come
 };

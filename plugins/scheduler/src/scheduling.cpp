@@ -140,9 +140,10 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
     const TaskPtr task = view.GetTask(id);
     NodeState* node = task ? nodes_.Find(task->node_id) : nullptr;
     if (!node || task->status.state != pb::PENDING || task->desired_state > pb::COMPLETE) continue;
-    if (const auto tie = AffinityOf(*task); tie.required && !tie.Has(task->node_id)) {
+    const volumes::Affinity tie = AffinityOf(*task);
+    if (tie.pending || (tie.required && !tie.Has(task->node_id))) {
       refused_[id] = task;
-      ExplainTask(task, tie.reason);
+      if (!tie.pending) ExplainTask(task, tie.reason);
       continue;
     }
     const Pipeline pipeline(task, services_.Of(task->service_id), surroundings());

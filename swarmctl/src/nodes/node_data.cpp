@@ -31,7 +31,9 @@ std::vector<LocalVolume> ExistingCopies(const ListLocalVolumesResponse& found) {
 
 // Whether a task that other nodes could take over has its data in this copy.
 bool HoldsDataOfSlot(const LocalVolume& copy) {
-  return copy.state() != LocalVolume::SET_ASIDE &&
+  const swarmd::v1::FolderProbe& probe = copy.volume().probe();
+  const bool is_free = copy.volume().kind() == NodeVolume::FOLDER && probe.shared();
+  return copy.state() != LocalVolume::SET_ASIDE && !is_free &&
          std::ranges::any_of(copy.claims(), [&copy](const LocalVolume::Claim& claim) {
            return std::ranges::count(copy.services(), claim.service()) > 0 &&
                   std::ranges::any_of(claim.slots(), [](std::uint64_t slot) { return slot != 0; });
@@ -66,7 +68,8 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
   const std::vector<LocalVolume> copies = ExistingCopies(found);
   // Before any task is stopped.
   for (const LocalVolume& copy : copies) {
-    if (!HoldsDataOfSlot(copy)) continue;
+    // Other nodes may have such a folder too.
+    if (!HoldsDataOfSlot(copy) || copy.volume().preexisting()) continue;
     const std::string& name = copy.volume().name();
     if (copy.immovable().empty() && !tried->contains(name)) continue;
     return Status(Code::kFailedPrecondition,
@@ -154,6 +157,10 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
   }
   const std::string name = NodeForHint(run.client, node);
   run.err += "Its tasks wait until `swarmctl node activate " + name + "`.\n";
+  if (std::ranges::any_of(copies, [](const LocalVolume& copy) {
+        return HoldsDataOfSlot(copy) && copy.volume().preexisting();
+      }))
+    run.err += "A task with a folder can also go to a node on which that folder has files.\n";
   if (std::ranges::all_of(copies, [](const LocalVolume& copy) {
         return !HoldsDataOfSlot(copy) || copy.immovable().empty();
       })) {

@@ -52,7 +52,7 @@ class Deployment {
 
   Status Run() {
     Status status = WriteAll();
-    PrintVolumeNotices(run_, services_, wait_);
+    PrintVolumeNotices(run_, services_, wait_, &plan_.data);
     if (!status.ok()) failures_.push_back(std::move(status));
     if (failures_.empty()) {
       // The release runs, so what is left over must not make it fail.
@@ -96,7 +96,7 @@ class Deployment {
       SWARM_RETURN_IF_ERROR(ready_.empty() ? AwaitEvents()
                                            : Deploy(ready_.extract(ready_.begin()).value()));
     }
-    // Volumes without a name end with their service, so no rollback would bring them back.
+    // Volumes without a name are set aside with their service, and no rollback takes them back.
     if (!atomic_) SWARM_RETURN_IF_ERROR(PruneAll());
     while (wait_ && failures_.empty() && !group_.empty()) SWARM_RETURN_IF_ERROR(AwaitEvents());
     return PruneAll();

@@ -90,7 +90,6 @@ Status FindEndedServices(Client& client, const std::string& stack, ClusterState*
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack,
                                       bool keeps_data) {
   ClusterState out;
-  out.keeps_data = keeps_data;
   SWARM_ASSIGN_OR_RETURN(out.services, AllServices(client));
   SWARM_ASSIGN_OR_RETURN(out.networks, client.Call<pb::ListNetworksResponse>(
                                            "ListNetworks", pb::ListNetworksRequest()));

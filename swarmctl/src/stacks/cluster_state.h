@@ -21,7 +21,6 @@ inline constexpr std::uint64_t kImpossibleVersion = access::kCheckVersion;
 struct ClusterState {
   pb::ListServicesResponse services;  // of all stacks and of none
   pb::ListNetworksResponse networks;
-  bool keeps_data = false;          // constraint::KeepsData
   std::vector<pb::Secret> secrets;  // empty if the stack can have none, and so are the configs
   std::vector<pb::Config> configs;
   // For each secret in the files, the ID of the version that has its content, if there is one.

@@ -10,6 +10,8 @@
 #include "manager/label_check.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
+#include "stacks/data_plan.h"
+#include "stacks/machine_label.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_mounts.h"
@@ -83,14 +85,20 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
   const MountReport mounts = PlaceMounts(facts, &stack);
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
-  if (facts.keeps_data) LabelNearVolumes(&stack);
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
+  if (facts.keeps_data) LabelNearVolumes(&stack, facts.has_rules ? &stored : nullptr);
+  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelMachine(run, stored, &stack));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   const PlannedBuilds builds = images.Builds();
   std::set<std::string> to_build;
   for (const auto& [key, build] : builds) to_build.insert(key);
   SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
-  Plan plan = MakePlan(stack, state, prune, run.now);
+  const auto make_plan = [&](WallTime now) {
+    Plan made = MakePlan(stack, state, prune, now);
+    if (facts.keeps_data && !facts.has_rules) OrderVolumeUsers(state, &made);
+    return made;
+  };
+  Plan plan = make_plan(run.now);
   plan.errors.insert(plan.errors.begin(), mounts.errors.begin(), mounts.errors.end());
   for (const std::string& warning : plan.warnings) run.Warn(warning);
   LabelCheck labels(run);
@@ -100,6 +108,7 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   }
   SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan, builds));
   if (!plan.unchecked.empty()) run.Warn(plan.unchecked);
+  PrintDataPlan(run, plan);
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
   if (run.flags.Bool("dry-run")) {
     SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
@@ -111,7 +120,7 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   if (!to_build.empty()) {
     // The images are new, and the cluster may have changed during the builds.
     SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack, facts.keeps_data));
-    plan = MakePlan(stack, state, prune, run.environment.now());
+    plan = make_plan(run.environment.now());
     SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
   }
   SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));

@@ -8,8 +8,10 @@
 #include "constraint/constraint.h"
 #include "constraint/defaults.h"
 #include "stacks/cluster_state.h"
+#include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "storage/local_volumes.h"
+#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
@@ -20,6 +22,26 @@ bool HadItsMounts(const pb::Task& task) {
   return status.state() == pb::RUNNING || status.state() == pb::COMPLETE ||
          status.container().pid() != 0 || status.container().exit_code() != 0 ||
          (status.state() != pb::REJECTED && !status.container().container_id().empty());
+}
+
+// A removed node holds a path only while the leader has a record of data there.
+void DropPlacesOnRemovedNodes(MountFacts* facts) {
+  for (auto& [name, service] : facts->services) {
+    for (const auto& [path, location] : LabelledLocations(service.spec())) {
+      const auto is_there = [&place = location](const LocalVolume& copy) {
+        return copy.node_id() == place.node_id && copy.volume().name() == place.source;
+      };
+      if (location.node_id.empty() || facts->nodes.contains(location.node_id) ||
+          std::ranges::any_of(facts->volumes, is_there))
+        continue;
+      pb::ServiceSpec& spec = *service.mutable_spec();
+      spec.mutable_annotations()->mutable_labels()->erase(std::string(volumes::kMountLabelPrefix) +
+                                                          path);
+      auto& mounts = *spec.mutable_task()->mutable_container()->mutable_mounts();
+      mounts.erase(std::ranges::remove(mounts, location.source, &pb::Mount::source).begin(),
+                   mounts.end());
+    }
+  }
 }
 
 Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFacts* facts) {
@@ -43,6 +65,7 @@ Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFact
   }
   SWARM_RETURN_IF_ERROR(listed.status());
   facts->volumes.assign(listed->volumes().begin(), listed->volumes().end());
+  if (facts->has_rules) DropPlacesOnRemovedNodes(facts);
   return Status::Ok();
 }
 
@@ -70,6 +93,7 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
       run.client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
   out.keeps_data = found.ok() && !found->clusters().empty() &&
                    constraint::KeepsData(constraint::DefaultsOf(&found->clusters(0)));
+  out.has_rules = out.keeps_data && LeaderHasDataRules(run.client);
   const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
   if (std::ranges::none_of(stack.services, binds) && !IsUnanswered(found.status())) return out;
   SWARM_RETURN_IF_ERROR(found.status());

@@ -15,6 +15,7 @@ namespace swarm::ctl {
 
 struct MountFacts {
   bool keeps_data = false;
+  bool has_rules = false;  // that, and LeaderHasDataRules
   // The rest is read only if the stack's mounts need it.
   LocalNode here;
   std::map<std::string, pb::Node> nodes;        // by ID

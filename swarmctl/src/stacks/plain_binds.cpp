@@ -52,7 +52,7 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
   if (known || !content || RunsOnlyHere(facts, spec, source)) return "";
   if (in_project)
     return source + " is absolute, so it is not sent to the nodes; use a relative path";
-  if (file || volumes::IsPerNode(spec)) return "";
+  if (file || facts.has_rules || volumes::IsPerNode(spec)) return "";
   return absl::StrCat(
       source, " has files here, but a node that lacks it makes an empty folder; ",
       "if the tasks need them, add the constraint node.hostname==", facts.Hostname(facts.here.id));
@@ -61,14 +61,7 @@ std::string AdaptAbsoluteBind(const MountFacts& facts, const std::string& projec
 }  // namespace
 
 bool IsSystemSource(const std::string& written) {
-  const std::string source = compose::CleanPath(written);
-  for (const char* path : {"/dev", "/proc", "/sys", "/etc/localtime"}) {
-    if (compose::IsWithin(source, path)) return true;
-  }
-  // Options imply private propagation, which a Docker Engine refuses around its own data.
-  constexpr const char* kEngineData = "/var/lib/docker";
-  return source.ends_with(".sock") || compose::IsWithin(source, kEngineData) ||
-         compose::IsWithin(kEngineData, source);
+  return volumes::IsSystemPath(compose::CleanPath(written));
 }
 
 void WarnOfPlainBinds(const MountFacts& facts, const convert::Stack& stack, MountReport* report) {

@@ -16,7 +16,6 @@
 #include "service/warnings.h"
 #include "stacks/obstacles.h"
 #include "stacks/payload_planner.h"
-#include "stacks/shared_volumes.h"
 #include "wait/convergence.h"
 
 namespace swarm::ctl {
@@ -64,7 +63,6 @@ class Planner {
     WarnOfVolumes();
     PlanServices();
     PlanPorts(state_, &plan_);
-    if (state_.keeps_data) OrderVolumeUsers(state_, &plan_);
     const std::set<std::string> used = PayloadsUsedAfterwards();
     plan_.secrets.obsolete = secrets_.Obsolete(used);
     plan_.configs.obsolete = configs_.Obsolete(used);

@@ -13,6 +13,7 @@
 #include "stacks/cluster_state.h"
 #include "stacks/diff.h"
 #include "swarm/runtime.h"
+#include "swarmd/v1/local_volumes.pb.h"
 #include "validation/writes.h"
 
 namespace swarm::ctl {
@@ -65,7 +66,7 @@ struct ServiceStep {
   std::vector<Need> needs;
   // Published ports that other services of the stack have now and give up.
   std::set<std::uint32_t> taken_ports;
-  // Pruned services that must be removed first, because they have such a port.
+  // Pruned services that must be removed first, because they have such a port or write its data.
   std::set<const pb::Service*> displaces;
 
   const std::string& name() const { return spec.annotations().name(); }
@@ -80,7 +81,8 @@ struct Plan {
   std::vector<const pb::Service*> orphans;
   bool prune = false;  // whether they are removed
   std::vector<std::string> warnings;
-  std::vector<std::string> errors;  // a plan that has some must not be applied
+  std::vector<swarmd::v1::VolumeNotice> data;  // what it means for data, as the leader says
+  std::vector<std::string> errors;             // a plan that has some must not be applied
   // Why no node would run a service. These are errors unless the user says that a node will come.
   std::vector<std::string> obstacles;
   std::string unchecked;  // what the managers could not check, and why; empty if nothing

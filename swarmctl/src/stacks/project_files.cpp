@@ -4,6 +4,7 @@
 #include <fcntl.h>
 #include <sys/stat.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <filesystem>
 #include <set>
@@ -13,6 +14,7 @@
 #include "cli/flags.h"
 #include "compose/paths.h"
 #include "output/words.h"
+#include "volumes/placeholders.h"
 
 namespace swarm::ctl {
 namespace {
@@ -124,16 +126,28 @@ SourceKind KindOfSource(const std::string& source) {
   }
   if (S_ISREG(info.st_mode)) return SourceKind::kFile;
   if (!S_ISDIR(info.st_mode)) return SourceKind::kOther;
-  const auto placeholders = {".gitkeep", ".keep", ".gitignore", ".DS_Store"};
   std::error_code error;
-  auto names = NamesInFolder(source, placeholders.size(), error);
-  for (const char* name : placeholders) names.erase(name);
+  auto names = NamesInFolder(source, volumes::kPlaceholders.size(), error);
+  std::erase_if(names, volumes::IsPlaceholder);
   return names.empty() && !error ? SourceKind::kEmptyFolder : SourceKind::kFolder;
 }
 
 Result<Shipment> ReadShipment(const std::string& source, const std::string& shown,
                               ShipmentSize* stack) {
   return ShipmentReader(source, shown).Read(stack);
+}
+
+std::optional<bool> HasFilesOf(const std::string& used, const std::string& source) {
+  const auto read = [](const std::string& path) {
+    ShipmentSize size;
+    return ReadShipment(path, "", &size);
+  };
+  const auto own = read(source);
+  if (!own.ok()) return std::nullopt;
+  return std::ranges::all_of(own->files, [&](const Shipment::File& file) {
+    const auto other = read(used + file.path);
+    return other.ok() && other->files.size() == 1 && other->files[0].data == file.data;
+  });
 }
 
 }  // namespace swarm::ctl

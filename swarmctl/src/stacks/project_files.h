@@ -43,4 +43,8 @@ struct Shipment {
 Result<Shipment> ReadShipment(const std::string& source, const std::string& shown,
                               ShipmentSize* stack);
 
+// Whether `used` has each file of `source`, with the same content. Nothing if that is too much to
+// compare.
+std::optional<bool> HasFilesOf(const std::string& used, const std::string& source);
+
 }  // namespace swarm::ctl

@@ -131,6 +131,7 @@ class MountPlacer {
       return;
     }
     if (chosen->has_data()) data_[SourceOf(path.path)] = *chosen;
+    WarnOfUnusedFiles(path, *chosen);
     std::map<std::string, std::set<std::string>> users;  // by what they get
     for (const PathUse& use : path.uses) {
       // With earlier defaults, two services may have got the folders of different nodes.
@@ -144,6 +145,21 @@ class MountPlacer {
       report_.choices.push_back(
           absl::StrCat("mount ", path.path, " of ", Join(names, ", "), " ", text));
     }
+  }
+
+  void WarnOfUnusedFiles(const ProjectPath& path, const MountLocation& used) {
+    const bool elsewhere =
+        used.kind == Kind::kVolume || (!used.node_id.empty() && used != Here(path));
+    if (path.blank() || !elsewhere) return;
+    const bool readable =
+        used.kind == Kind::kBind && used.node_id == facts_.here.id && facts_.here.sees(used.source);
+    const std::optional<bool> same = readable ? HasFilesOf(used.source, path.source) : std::nullopt;
+    if (same.value_or(false)) return;
+    Warn(path, absl::StrCat(same ? "differs" : "may differ", " from ", Where(path, used),
+                            ", which the tasks go on using; ",
+                            path.kind == SourceKind::kFile
+                                ? "add :ro to deploy it if it is only read, or copy it there"
+                                : "copy the changes there"));
   }
 
   // Whether the stored service has used the bind mount at `own`.
@@ -347,9 +363,10 @@ class MountPlacer {
     }
     if (!fresh) return;
     if (!facts_.nodes.contains(node_id) || !MayRunOn(*use.spec, facts_.nodes.at(node_id))) {
-      warn(lies +
-           ", which is removed, drained or excluded by a constraint, so the tasks wait; to run "
-           "them elsewhere, use a named volume and fill it with `swarmctl volume import`");
+      warn(
+          lies +
+          ", which is removed, drained or excluded by a constraint, so the tasks wait; to run "
+          "them elsewhere, use a named volume and fill it with `swarmctl volume copy` or `import`");
     } else if (use.spec->has_global() || use.spec->has_global_job()) {
       warn(lies +
            ", so this global service runs only there; add :ro if it is small and only read, or use "
@@ -385,7 +402,8 @@ class MountPlacer {
     }
     for (; !service->binds.empty(); service->binds.pop_back()) {
       const convert::Bind& bind = service->binds.back();
-      if (report_.errors.empty()) WarnOfOtherSource({&key, &service->spec, &bind});
+      if (report_.errors.empty() && !facts_.has_rules)
+        WarnOfOtherSource({&key, &service->spec, &bind});
       if (replaced_.contains(&bind)) {
         task->mutable_container()->mutable_mounts()->DeleteSubrange(bind.mount, 1);
       }

@@ -11,6 +11,7 @@
 #include "manager/payloads.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
+#include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_mounts.h"
 #include "storage/local_volumes.h"
@@ -92,15 +93,12 @@ Status RemoveStackNetwork(Invocation& run, const pb::Network& network) {
 std::vector<LocalVolume> DataOfStack(Client& client, const std::string& stack,
                                      const pb::ListServicesResponse& own) {
   ListLocalVolumesRequest request;
-  for (const pb::Service& service : own.services()) {
-    if (!service.spec().task().container().mounts().empty()) request.set_refresh(true);
-  }
+  request.set_refresh(!own.services().empty());
   std::vector<LocalVolume> out;
   // A removal must not fail for the sake of a note.
   if (const auto listed = ListLocalVolumes(client, request); listed.ok()) {
     for (const LocalVolume& copy : listed->volumes()) {
-      if (copy.stack() != stack || copy.volume().kind() == NodeVolume::SLOT) continue;
-      out.emplace_back(copy).clear_services();
+      if (copy.stack() == stack) out.emplace_back(copy).clear_services();
     }
   }
   return out;
@@ -150,7 +148,15 @@ Status RemoveService(Invocation& run, const pb::Service& service) {
 
 Status RemoveStack(Invocation& run, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(const auto own, ServicesOf(run.client, name));
-  const std::vector<LocalVolume> data = DataOfStack(run.client, name, own);
+  std::vector<LocalVolume> data = DataOfStack(run.client, name, own);
+  std::vector<LocalVolume> unnamed = data;
+  std::erase_if(data,
+                [](const LocalVolume& copy) { return copy.volume().kind() == NodeVolume::SLOT; });
+  std::erase_if(unnamed, [](const LocalVolume& copy) {
+    const NodeVolume& volume = copy.volume();
+    return volume.kind() != NodeVolume::SLOT || copy.has_expires_at() ||
+           (volume.has_probe() && !volume.probe().has_files());
+  });
   const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, own, data);
   for (const pb::Service& service : own.services()) {
     SWARM_RETURN_IF_ERROR(RemoveService(run, service));
@@ -167,6 +173,12 @@ Status RemoveStack(Invocation& run, const std::string& name) {
         ReportRemoval(run, "network", NameOf(network), RemoveStackNetwork(run, network)));
   }
   NameDataLeft(run, "The data of stack " + name + " stays:", data);
+  NameDataLeft(run,
+               unnamed.empty() || LeaderHasDataRules(run.client)
+                   ? "Its volumes without a name are set aside for seven days. `swarmctl volume "
+                     "copy OLD NEW` takes one back:"
+                   : "Its volumes without a name are deleted:",
+               unnamed);
   NameDataLeft(run,
                "These paths stay, but the cluster has no record of them. A relative path finds one "
                "again only if you deploy from the same folder on its node:",

@@ -14,6 +14,7 @@
 #include "registry/logins.h"
 #include "services/earlier_spec.h"
 #include "stacks/apply.h"
+#include "stacks/data_plan.h"
 #include "stacks/history.h"
 #include "stacks/print.h"
 #include "stacks/release.h"
@@ -102,6 +103,7 @@ class StackRollback {
     SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack.name, &plan));
     if (!begun_) {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
+      PrintDataPlan(run_, plan);
       for (const auto& [name, why] : left) {
         run_.out +=
             Escaped(absl::StrCat("service ", name, " stays as it is, because ", why)) + "\n";
@@ -138,7 +140,8 @@ class StackRollback {
         later[service.id()] = NameOf(service);
       }
     }
-    if (later.empty()) return out;
+    // An earlier leader deletes such volumes instead of setting them aside.
+    if (later.empty() || LeaderHasDataRules(run_.client)) return out;
     ListLocalVolumesRequest request;
     request.set_refresh(true);
     const auto listed = ListLocalVolumes(run_.client, request);

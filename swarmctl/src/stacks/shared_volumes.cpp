@@ -74,7 +74,7 @@ std::set<std::size_t> StepsUpTo(std::size_t last, const Plan& plan) {
 
 }  // namespace
 
-void LabelNearVolumes(convert::Stack* stack) {
+void LabelNearVolumes(convert::Stack* stack, const pb::ListServicesResponse* only_as) {
   constexpr std::size_t kMostNames = 32;
   std::vector<std::set<std::string>> mounted;
   mounted.reserve(stack->services.size());
@@ -86,7 +86,12 @@ void LabelNearVolumes(convert::Stack* stack) {
         if (!mounted[index].contains(volume)) others.push_back(volume);
         if (others.size() == kMostNames) break;
       }
-      if (others.empty()) continue;
+      const auto had_label = [&](const pb::Service& stored) {
+        return NameOf(stored) == stack->services[index].second.spec.annotations().name() &&
+               stored.spec().annotations().labels().contains(std::string(volumes::kNearLabel));
+      };
+      if (others.empty() || (only_as && std::ranges::none_of(only_as->services(), had_label)))
+        continue;
       // A label that the file sets stays.
       stack->services[index].second.spec.mutable_annotations()->mutable_labels()->insert(
           {std::string(volumes::kNearLabel), Join(others, ",")});

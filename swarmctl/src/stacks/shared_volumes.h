@@ -1,5 +1,5 @@
-// Services that are connected through local volumes need one home for all of them. The first task
-// decides it, when the leader may not know the other services yet.
+// What a leader before release 0.4.0 needs to give one home to services that are connected through
+// local volumes. It lets the first task decide, when it may not know the other services yet.
 #pragma once
 
 #include "convert/stack.h"
@@ -7,10 +7,11 @@
 
 namespace swarm::ctl {
 
-// Names the other volumes of its group in a label of each service.
-void LabelNearVolumes(convert::Stack* stack);
+// Names the other volumes of its group in a label of each service. With `only_as`, it only
+// keeps the labels that these stored services have, so that an upgrade changes none of them.
+void LabelNearVolumes(convert::Stack* stack, const pb::ListServicesResponse* only_as = nullptr);
 
-// The part of MakePlan that creates the most constrained new service of each group first, as far as
+// Creates the most constrained new service of each group first, as far as
 // the dependencies allow.
 void OrderVolumeUsers(const ClusterState& state, Plan* plan);
 

@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "admission/admission_commands.h"
+#include "stacks/data_plan.h"
 #include "stacks/probes.h"
 #include "validation/writes.h"
 
@@ -214,6 +215,7 @@ std::string EscapedButForHint(const std::string& error) {
 Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
                  const PlannedBuilds& builds) {
   constexpr std::size_t kMostErrors = 20;
+  if (plan->errors.empty()) SWARM_RETURN_IF_ERROR(AskForDataPlan(run, stack, plan));
   // The manager would repeat the errors that are known, or their consequences.
   if (plan->errors.empty() && !run.flags.Bool("no-validate")) {
     SWARM_RETURN_IF_ERROR(Validate(run, builds, plan));

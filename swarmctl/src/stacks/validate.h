@@ -10,7 +10,8 @@
 
 namespace swarm::ctl {
 
-// Complains of the plan's errors and of the managers' refusals, and sets `plan->unchecked`.
+// Complains of the plan's errors and of the managers' refusals, and sets `plan->data` and
+// `plan->unchecked`.
 Status CheckPlan(Invocation& run, const std::string& stack, Plan* plan,
                  const PlannedBuilds& builds = {});
 

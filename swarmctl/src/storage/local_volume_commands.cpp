@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 
@@ -85,6 +86,7 @@ std::string SummaryOfCopy(const LocalVolume& copy) {
   line("Options", PairText(volume.options(), " "));
   line("Path", volume.path());
   if (volume.has_created_at()) line("Created", AbsoluteTime(volume.created_at()));
+  if (copy.has_expires_at()) line("Kept until", AbsoluteTime(copy.expires_at()));
   if (volume.has_size()) line("Size", SizeOfCopy(copy));
   if (volume.size().entries() > 0) line("Files", std::to_string(volume.size().entries()));
   line("Services", Join(copy.services(), ", "));
@@ -162,7 +164,7 @@ Result<std::vector<LocalVolume>> ConfirmPrune(Invocation& run,
   for (const LocalVolume& copy : shown) agreed.emplace(copy.volume().name(), copy.node_id());
   SWARM_ASSIGN_OR_RETURN(auto copies, PrunableCopies(run));
   std::erase_if(copies, [&agreed](const LocalVolume& copy) {
-    return !agreed.contains({copy.volume().name(), copy.node_id()});
+    return copy.kept_for_rollback() || !agreed.contains({copy.volume().name(), copy.node_id()});
   });
   return copies;
 }
@@ -170,6 +172,13 @@ Result<std::vector<LocalVolume>> ConfirmPrune(Invocation& run,
 Status PruneVolumes(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("prune"));
   SWARM_ASSIGN_OR_RETURN(auto copies, PrunableCopies(run));
+  const auto kept =
+      std::ranges::stable_partition(copies, std::not_fn(&LocalVolume::kept_for_rollback));
+  NameDataLeft(run,
+               "These volumes are spared, because a rollback would need them. `swarmctl volume rm` "
+               "deletes one:",
+               {kept.begin(), kept.end()});
+  copies.erase(kept.begin(), kept.end());
   if (copies.empty()) {
     run.out += "There are no unused local volumes to delete.\n";
     return Status::Ok();
@@ -362,7 +371,8 @@ Command PruneVolumesCommand() {
           PruneVolumes,
           Completes::kNothing,
           "Lists the volumes and asks before it deletes them. The volumes of a removed stack are\n"
-          "among them. Folders of bind mounts and volumes of nodes that are down are left alone."};
+          "among them. It spares what a rollback would need, the folders of bind mounts, and\n"
+          "the volumes of nodes that are down."};
 }
 
 }  // namespace swarm::ctl

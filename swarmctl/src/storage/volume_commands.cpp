@@ -426,6 +426,7 @@ Command VolumeCommands() {
         "The table shows cluster volumes and local volumes. --quiet, JSON and templates show only\n"
         "cluster volumes, unless --local or --node selects the local ones."},
        MoveVolumeCommand(),
+       CopyVolumeCommand(),
        VolumeOwnerCommand(),
        PruneVolumesCommand(),
        {"remove",

@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <chrono>
 #include <memory>
 #include <string>
@@ -33,11 +34,6 @@ Result<std::shared_ptr<const ListVolumeNoticesResponse>> FetchVolumeNotices(
   return reply.As<ListVolumeNoticesResponse>();
 }
 
-void PrintVolumeNotice(Invocation& run, const VolumeNotice& notice) {
-  run.err += notice.kind() == VolumeNotice::HOME ? "Note: " : "Warning: ";
-  run.err += Escaped("service " + notice.service() + ": " + notice.text()) + "\n";
-}
-
 bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
   return !volumes::IsDisposable(spec) && !spec.has_global() && !spec.has_global_job() &&
          MountsLocalVolume(spec.task());
@@ -45,10 +41,24 @@ bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
 
 }  // namespace
 
-void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh) {
+void PrintVolumeNotice(Invocation& run, const VolumeNotice& notice) {
+  const bool is_note = notice.kind() == VolumeNotice::HOME || notice.kind() == VolumeNotice::NOTE;
+  run.err += is_note ? "Note: " : "Warning: ";
+  run.err += Escaped("service " + notice.service() + ": " + notice.text()) + "\n";
+}
+
+void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh,
+                        const std::vector<VolumeNotice>* planned) {
   const auto found = FetchVolumeNotices(run.client, services, refresh);
   if (found.ok()) {
-    for (const VolumeNotice& notice : (*found)->notices()) PrintVolumeNotice(run, notice);
+    for (const VolumeNotice& notice : (*found)->notices()) {
+      const auto repeats = [&notice](const VolumeNotice& said) {
+        return said.service() == notice.service() && said.text() == notice.text();
+      };
+      const bool is_known = planned != nullptr && (notice.kind() == VolumeNotice::CHANGED_MOUNT ||
+                                                   std::ranges::any_of(*planned, repeats));
+      if (!is_known) PrintVolumeNotice(run, notice);
+    }
     return;
   }
   std::vector<std::string> names;

@@ -11,7 +11,10 @@ namespace swarm::ctl {
 
 // For services that were just written. It also warns if the leader does not keep tasks with their
 // data. `refresh`: the command has waited for the tasks, so their nodes may have new volumes.
-void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh);
+// It does not repeat what a deployment's plan has said.
+void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh,
+                        const std::vector<swarmd::v1::VolumeNotice>* planned = nullptr);
+void PrintVolumeNotice(Invocation& run, const swarmd::v1::VolumeNotice& notice);
 
 // For a table of tasks: only the faults that the tasks' states do not show.
 void PrintVolumeFaults(Invocation& run, const std::vector<pb::Service>& services);

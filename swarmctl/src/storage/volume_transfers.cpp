@@ -247,6 +247,34 @@ Status MoveVolume(Invocation& run) {
   return MoveLocalVolume(run, request);
 }
 
+Status CopyVolume(Invocation& run) {
+  if (run.arguments.size() != 2)
+    return run.Misused("name the volume or folder, then the volume that gets its files");
+  swarmd::v1::CopyLocalVolumeRequest request;
+  request.set_name(run.arguments[0]);
+  request.set_target_name(run.arguments[1]);
+  request.set_replace(run.flags.Bool("replace"));
+  request.set_stop(run.flags.Bool("stop"));
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(LocalVolumesMethod("CopyLocalVolume"),
+                                                          Payload::Of(std::move(request))));
+  const auto copy = TransferCall(run, run.arguments[0], std::move(answers)).Finish();
+  if (IsOutcomeUnknown(copy.status()))
+    run.Warn("the copy is either complete or has changed nothing; repeat it with --replace");
+  if (copy.ok()) run.out += TransferResult("Copied to", *copy, "on");
+  return copy.status();
+}
+
+FlagSpec SourceNodeFlag() {
+  FlagSpec from = VolumeNodeFlag("Node of the copy, if several have one", "from");
+  from.aliases = {"node"};
+  return from;
+}
+
+FlagSpec ReplaceContentsFlag() {
+  return {"replace", 0, FlagKind::kBool, "", "Replace the contents of a volume that exists"};
+}
+
 FlagSpec StopUsersFlag() {
   return {"stop", 0, FlagKind::kBool, "", "Stop the tasks that use the volume meanwhile"};
 }
@@ -291,8 +319,7 @@ Command ImportVolumeCommand() {
           "<volume name> <file>",
           "Fill a local volume from a tar archive",
           {VolumeNodeFlag("Node for the volume (default: its own, or else any suitable one)"),
-           {"replace", 0, FlagKind::kBool, "", "Replace the contents of a volume that exists"},
-           StopUsersFlag()},
+           ReplaceContentsFlag(), StopUsersFlag()},
           {},
           ImportVolume,
           Completes::kLocalVolumes,
@@ -305,15 +332,30 @@ Command ImportVolumeCommand() {
           Completes::kFiles};
 }
 
+Command CopyVolumeCommand() {
+  return {
+      "copy",
+      {"cp"},
+      "<volume name or folder> <volume name>",
+      "Copy a local volume or a node's folder into a volume",
+      {SourceNodeFlag(), ReplaceContentsFlag(), StopUsersFlag()},
+      {},
+      CopyVolume,
+      Completes::kLocalVolumes,
+      "For example:\n"
+      "  swarmctl volume copy shop_data shop_pg --replace --stop\n"
+      "  swarmctl volume copy /srv/shop/data shop_data\n"
+      "The source is anything that `swarmctl volume ls` lists, and stays as it is. A new volume\n"
+      "is made on its node. With the same name twice, a copy that is set aside is taken back."};
+}
+
 Command MoveVolumeCommand() {
-  FlagSpec from = VolumeNodeFlag("Node of the copy, if several have one", "from");
-  from.aliases = {"node"};
   return {
       "move",
       {},
       "<volume name> <node>",
       "Move a local volume and its tasks to another node",
-      {from},
+      {SourceNodeFlag()},
       {},
       MoveVolume,
       Completes::kLocalVolumes,

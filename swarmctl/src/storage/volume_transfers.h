@@ -9,6 +9,7 @@ namespace swarm::ctl {
 Command ExportVolumeCommand();
 Command ImportVolumeCommand();
 Command MoveVolumeCommand();
+Command CopyVolumeCommand();
 
 // Prints the progress and the result. The leader takes the other volumes of the same tasks along.
 Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest& request);

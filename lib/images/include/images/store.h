@@ -52,6 +52,8 @@ struct ImageInfo {
   WallTime named_at;
   // When the image was built, as its configuration has it (RFC 3339). May be empty.
   std::string created;
+  // Its VOLUMEs.
+  std::vector<std::string> volumes;
   WallTime last_used;
   // The number of leases.
   std::size_t tasks = 0;

@@ -29,6 +29,9 @@ struct AddressedPort {
 Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
                                                     const PortConfigs& ports);
 
+// Whether the value opens a port at an address such as 127.0.0.1.
+bool HasLoopbackAddress(const std::string& value);
+
 // Returns the shortest value that means this. It is empty if no port has an address.
 std::string FormatAddresses(const std::vector<AddressedPort>& ports);
 

@@ -19,12 +19,16 @@ struct Affinity {
   std::string reason{};
   // The nodes on which other slots will need all that `max_replicas` allows, sorted.
   std::vector<std::string> reserved{};
+  // There is no answer yet, because nodes are being asked. The task waits without an error.
+  bool pending = false;
+  // The answer can change without a write to the store.
+  bool expires = false;
 
   bool empty() const { return nodes.empty() && !required && reserved.empty(); }
   bool Has(const std::string& node_id) const { return std::ranges::binary_search(nodes, node_id); }
 };
 
-// Threading: [any]. Both functions answer from their arguments, within microseconds.
+// Threading: [any]. Both functions answer within microseconds.
 class PlacementAffinity {
  public:
   static constexpr const char* kRole = "placement-affinity/1";
@@ -34,8 +38,8 @@ class PlacementAffinity {
   // a node has changed, or a task is given up. It always asks again in the transaction that assigns
   // the task.
   virtual Affinity AffinityOf(const Task& task, const Reader& store) const noexcept = 0;
-  // Called in the transaction that gives the task its node.
-  virtual Status OnAssigned(const Task& task, Transaction& tx) const noexcept = 0;
+  // Called in the transaction that gives the task its node. It may add labels to the task.
+  virtual Status OnAssigned(Task& task, Transaction& tx) const noexcept = 0;
 };
 
 }  // namespace swarm::volumes

@@ -15,6 +15,7 @@
 namespace swarm::volumes {
 
 class Helper;
+class Prober;
 class SizeCache;
 
 // A volume with this warning is not copied, because the copy might be of the wrong files.
@@ -28,6 +29,7 @@ class DiskVolumes {
   using Done = Function<void(Status)>;
   using Found = Function<void(Result<NodeVolume>)>;
   using Listed = Function<void(Result<std::vector<NodeVolume>>)>;
+  using Probed = Function<void(std::vector<FolderProbe>)>;
 
   virtual ~DiskVolumes();
 
@@ -65,6 +67,7 @@ class DiskVolumes {
 
   void ListWithFolders(bool fresh_sizes, Listed done);
   void Inspect(const std::string& name, bool measure, Found done);
+  void Probe(const std::vector<std::string>& paths, Probed done);
   void CreateIfAbsent(const NodeVolume& volume, Done done);
   void RemoveOrForget(const std::string& name, Done done);
   void Export(const std::string& name, StreamOpened opened);
@@ -76,6 +79,7 @@ class DiskVolumes {
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<Helper> helper_;
   const std::unique_ptr<SizeCache> sizes_;
+  const std::unique_ptr<Prober> prober_;
   const std::string folder_list_;  // the path of a file
   std::set<std::string> folders_;
 };
@@ -89,6 +93,7 @@ class DiskVolumeStore : public VolumeStore {
   void RemoveVolume(std::string name, DiskVolumes::Done done) noexcept final;
   void ExportVolume(std::string name, StreamOpened opened) noexcept final;
   void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept final;
+  void ProbeFolders(const std::vector<std::string>& paths, DiskVolumes::Probed done) noexcept final;
 
  private:
   // [any] Called once the executor has started.

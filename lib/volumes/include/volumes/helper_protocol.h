@@ -23,6 +23,15 @@ inline constexpr std::string_view kStaged = "staged";
 // Folders with such a name are deleted unless a running import has locked them.
 inline constexpr std::string_view kTemporaryPrefix = ".swarm-tmp-";
 
+// The flags in a line of `probe`. See FolderProbe in node_volumes.proto.
+inline constexpr char kIsFolder = 'd';
+inline constexpr char kIsMissing = 'm';
+inline constexpr char kIsNoFolder = 'n';
+inline constexpr char kHasFiles = 'f';
+inline constexpr char kHasDatabase = 'b';
+inline constexpr char kIsShared = 's';
+inline constexpr char kIsTemporary = 't';
+
 // Any other packet is an outcome: one byte with a Code, and the text of an error.
 inline std::string OutcomePacket(Code code, const std::string& why = "") {
   return static_cast<char>(code) + why.substr(0, kLongestPacket - 1);

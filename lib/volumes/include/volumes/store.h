@@ -10,6 +10,7 @@
 
 namespace swarm::volumes {
 
+using ::swarmd::v1::FolderProbe;
 using ::swarmd::v1::NodeVolume;
 
 // NodeVolumeRequest in node_volumes.proto says what each action promises. Threading: [any].
@@ -26,6 +27,11 @@ class SWARM_EXPORT VolumeStore {
   virtual void ExportVolume(std::string name, StreamOpened opened) noexcept = 0;
   // Creates the volume, or replaces its contents. Nothing changes before CloseWrite.
   virtual void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept = 0;
+  // Answers for each path of this machine, within a few seconds.
+  virtual void ProbeFolders(const std::vector<std::string>& paths,
+                            Function<void(std::vector<FolderProbe>)> done) noexcept {
+    done(std::vector<FolderProbe>(paths.size()));
+  }
   // Whether its tasks can mount the folders of this machine, and so the volumes of other executors.
   virtual bool IsOnThisMachine() const noexcept { return true; }
 };

@@ -29,10 +29,35 @@ inline bool IsOnLocalDisk(const std::string& driver,
   return std::ranges::none_of(kOthers, [&type](auto t) { return type->second.starts_with(t); });
 }
 
+// Whether a clean path is a part of the machine, such as a socket, and no folder for a task's
+// files.
+inline bool IsSystemPath(const std::string& path) {
+  const auto is_within = [](const std::string& inner, const std::string& outer) {
+    return outer == "/" || inner == outer || inner.starts_with(outer + "/");
+  };
+  for (const char* system : {"/dev", "/proc", "/sys", "/etc/localtime"}) {
+    if (is_within(path, system)) return true;
+  }
+  // Options imply private propagation, which a Docker Engine refuses around its own data.
+  constexpr const char* kEngineData = "/var/lib/docker";
+  return path.ends_with(".sock") || is_within(path, kEngineData) || is_within(kEngineData, path);
+}
+
+// Whether the rules for data cover a bind mount of a clean path. A boot empties /run.
+inline bool MayHoldData(const std::string& path) {
+  const std::string folder = path + "/";
+  return !IsSystemPath(path) && path != "/tmp" && !folder.starts_with("/run/") &&
+         !folder.starts_with("/var/run/");
+}
+
+// `policy`: a value of kPolicyLabel.
+inline bool HasPolicy(const docker::swarmkit::v1::Annotations& service, std::string_view policy) {
+  const auto found = service.labels().find(std::string(kPolicyLabel));
+  return found != service.labels().end() && found->second == policy;
+}
+
 inline bool IsDisposable(const docker::swarmkit::v1::ServiceSpec& spec) {
-  const auto& labels = spec.annotations().labels();
-  const auto policy = labels.find(std::string(kPolicyLabel));
-  return policy != labels.end() && policy->second == kDisposable;
+  return HasPolicy(spec.annotations(), kDisposable);
 }
 
 // Whether the service has a copy of its volumes on each of its nodes.

@@ -226,7 +226,7 @@ bool IsInEngines(Api& api, const LocalVolume& copy) {
 
 bool IsNeeded(const LocalVolume& copy) {
   return !copy.services().empty() || !copy.tasks().empty() || !copy.operation().empty() ||
-         copy.volume().in_use() || copy.volume().incoming() ||
+         copy.volume().in_use() || copy.volume().incoming() || copy.kept_for_rollback() ||
          copy.volume().kind() == NodeVolume::SLOT;
 }
 
@@ -297,7 +297,11 @@ void MergeCopies(Api& api, const std::vector<LocalVolume>& copies, const Filters
 Async<std::vector<std::string>> VolumeWarnings(Api& api, const std::string& service_id,
                                                const pb::ServiceSpec& spec) {
   std::vector<std::string> warnings;
-  if (std::ranges::none_of(spec.task().container().mounts(), IsVolumeMount)) co_return warnings;
+  const auto may_hold_data = [](const pb::Mount& mount) {
+    return IsVolumeMount(mount) || (mount.type() == pb::Mount::BIND && !mount.readonly() &&
+                                    volumes::MayHoldData(mount.source()));
+  };
+  if (std::ranges::none_of(spec.task().container().mounts(), may_hold_data)) co_return warnings;
   swarmd::v1::ListVolumeNoticesRequest list;
   list.add_service_ids(service_id);
   Manager manager = api.manager.WithTimeout(kNoticeTimeout);

@@ -361,9 +361,9 @@ TEST_F(ProjectMountsTest, ConnectedServicesGetOneHome) {
   }
   EXPECT_THAT(near, ElementsAre("s_v2", "s_v1", "", "", "", ""));
   ClusterState state;
-  state.keeps_data = true;
   state.facts.nodes = {facts_.nodes["n1"], facts_.nodes["n2"]};
-  const Plan plan = MakePlan(stack_, state, false, WallTime());
+  Plan plan = MakePlan(stack_, state, false, WallTime());
+  OrderVolumeUsers(state, &plan);
   EXPECT_EQ(plan.services[0].needs.at(0).step, 2U);
   EXPECT_THAT(plan.services[1].needs, IsEmpty());
 }

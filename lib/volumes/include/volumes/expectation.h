@@ -1,0 +1,41 @@
+// The rule "never empty". The leader and the nodes apply it with the same functions.
+//
+// An expectation names the folder in which a slot had its data. If that folder is empty, somebody
+// has emptied it on purpose. If another one has files, somebody has restored them. Only a folder
+// that is missing, or is another one and empty, stands for a loss.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+
+#include "volumes/store.h"
+
+namespace swarm::volumes {
+
+// "IDENTITY", or "IDENTITY@BOOT_ID" if it holds only until the next boot. It is empty if the volume
+// was not probed, and then just has to exist.
+inline std::string ExpectationOf(const NodeVolume& volume) {
+  const FolderProbe& probe = volume.probe();
+  const bool ends =
+      volume.kind() == NodeVolume::FOLDER && probe.temporary() && !probe.identity().empty();
+  return ends ? probe.identity() + "@" + probe.boot_id() : probe.identity();
+}
+
+inline bool IsLoss(const std::string& expectation, const FolderProbe& found) {
+  const std::size_t at = expectation.find('@');
+  if (at != std::string::npos && expectation.substr(at + 1) != found.boot_id()) return false;
+  if (expectation.empty()) return false;
+  if (found.state() != FolderProbe::FOLDER) return found.state() == FolderProbe::MISSING;
+  // The identities of a share need not be the same on all nodes, or after each mount.
+  return !found.has_files() && !found.shared() && found.identity() != expectation.substr(0, at);
+}
+
+// Whether two nodes see the same files at one path.
+inline bool SeeSameFiles(const FolderProbe& a, const FolderProbe& b) {
+  if (a.shared() && b.shared()) return true;
+  // The server of a share has it on its own disk.
+  if (a.shared() || b.shared()) return a.has_files() && b.has_files();
+  return !a.boot_id().empty() && a.boot_id() == b.boot_id() && a.inode() == b.inode();
+}
+
+}  // namespace swarm::volumes

@@ -1,0 +1,119 @@
+// Tells what a folder holds, by looking at a bounded part of it.
+#include <fcntl.h>
+#include <sys/stat.h>
+#include <sys/sysmacros.h>
+#include <unistd.h>
+
+#include <algorithm>
+#include <cerrno>
+#include <filesystem>
+#include <fstream>
+#include <map>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "base/fd.h"
+#include "base/strings.h"
+#include "operations.h"
+#include "volumes/helper_protocol.h"
+#include "volumes/placeholders.h"
+
+namespace swarm::volumes::program {
+namespace {
+
+namespace fs = std::filesystem;
+
+constexpr std::size_t kProbedFolders = 32;
+constexpr int kProbedEntries = 128;
+// PostgreSQL's images have "18/docker/PG_VERSION" in their volume.
+constexpr int kDeepestDatabase = 2;
+constexpr const char* kDatabaseFiles[] = {"PG_VERSION", "ibdata1", "WiredTiger"};
+// The beginnings of types of file systems.
+constexpr std::string_view kShareTypes[] = {
+    "nfs",       "cifs",       "smb",       "ceph",        "lustre",       "9p",
+    "virtiofs",  "gfs2",       "ocfs2",     "gpfs",        "beegfs",       "fuse.glusterfs",
+    "fuse.ceph", "fuse.sshfs", "fuse.s3fs", "fuse.rclone", "fuse.juicefs", "fuse.seaweedfs",
+    "fuse.mfs"};
+
+std::string DeviceOf(const struct statx& info) {
+  return std::to_string(info.stx_dev_major) + ":" + std::to_string(info.stx_dev_minor);
+}
+
+// A line of mountinfo has the device as its third word, and the type after a lone hyphen.
+std::string FileSystemOf(const std::string& device) {
+  std::ifstream mounts("/proc/self/mountinfo");
+  for (std::string line; std::getline(mounts, line);) {
+    const std::vector<std::string> words = base::Split(line, ' ');
+    const auto hyphen = std::ranges::find(words, "-");
+    if (words.size() > 2 && words[2] == device && words.end() - hyphen > 1) return hyphen[1];
+  }
+  return "";
+}
+
+// A folder that cannot be read, or not to its end, may have files.
+std::string ContentFlags(const fs::path& root) {
+  bool has_files = false;
+  std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
+  for (std::size_t next = 0; next < folders.size(); ++next) {
+    const auto [folder, depth] = folders[next];
+    if (has_files && depth > kDeepestDatabase) break;
+    for (const char* name : kDatabaseFiles) {
+      if (::access((folder / name).c_str(), F_OK) == 0) return {kHasFiles, kHasDatabase};
+    }
+    std::error_code error;
+    fs::directory_iterator entry(folder, error);
+    for (int seen = 0; entry != fs::end(entry) && seen < kProbedEntries; ++seen) {
+      const bool descends = !entry->is_symlink(error) && entry->is_directory(error) &&
+                            folders.size() < kProbedFolders;
+      if (!IsPlaceholder(entry->path().filename().native())) {
+        if (descends) folders.emplace_back(entry->path(), depth + 1);
+        has_files = has_files || !descends;
+      }
+      entry.increment(error);
+    }
+    has_files = has_files || static_cast<bool>(error);
+  }
+  return has_files ? std::string(1, kHasFiles) : "";
+}
+
+// `types` keeps the file systems by their devices.
+std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* types) {
+  struct statx info{};
+  fs::path existing = path;
+  while (statx(AT_FDCWD, existing.c_str(), 0, STATX_TYPE | STATX_INO | STATX_BTIME, &info) != 0) {
+    if (errno != ENOENT || !existing.has_relative_path()) return "";
+    existing = existing.parent_path();
+  }
+  if (!S_ISDIR(info.stx_mode)) return {kIsNoFolder};
+  std::string flags = existing == path ? kIsFolder + ContentFlags(path) : std::string{kIsMissing};
+  const auto [known, is_new] = types->try_emplace(DeviceOf(info));
+  if (is_new) known->second = FileSystemOf(known->first);
+  const std::string& type = known->second;
+  if (std::ranges::any_of(kShareTypes, [&type](auto share) { return type.starts_with(share); }))
+    flags += kIsShared;
+  if (type == "tmpfs" || path.native().starts_with("/tmp/")) flags += kIsTemporary;
+  // A new folder often gets the inode of the one that was just deleted.
+  std::string identity = std::to_string(info.stx_ino);
+  if ((info.stx_mask & STATX_BTIME) != 0) {
+    identity +=
+        "." + std::to_string(info.stx_btime.tv_sec) + "." + std::to_string(info.stx_btime.tv_nsec);
+  }
+  return base::Join({flags, identity, known->first + ":" + std::to_string(info.stx_ino)}, " ");
+}
+
+}  // namespace
+
+void ProbeFolders() {
+  std::string boot_id;
+  std::ifstream("/proc/sys/kernel/random/boot_id") >> boot_id;
+  std::map<std::string, std::string> types;
+  for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
+    alarm(kIdleSeconds);
+    const std::string line = ProbeLine(path, &types);
+    const bool whole = line.find(' ') != std::string::npos;
+    if (!base::WriteAll(1, (whole ? base::Join({line, boot_id}, " ") : line) + "\n")) return;
+  }
+}
+
+}  // namespace swarm::volumes::program

@@ -1,0 +1,78 @@
+#include "prober.h"
+
+#include <chrono>
+#include <memory>
+#include <sstream>
+#include <utility>
+
+#include "volumes/helper_protocol.h"
+
+namespace swarm::volumes {
+namespace {
+
+constexpr Duration kProbeTimeout = std::chrono::seconds(2);
+
+FolderProbe ParseProbe(const std::string& line) {
+  FolderProbe out;
+  std::string flags;
+  std::istringstream(line) >> flags >> *out.mutable_identity() >> *out.mutable_inode() >>
+      *out.mutable_boot_id();
+  const auto has = [&flags](char flag) { return flags.find(flag) != std::string::npos; };
+  if (has(kIsFolder)) out.set_state(FolderProbe::FOLDER);
+  if (has(kIsMissing)) out.set_state(FolderProbe::MISSING);
+  if (has(kIsNoFolder)) out.set_state(FolderProbe::NO_FOLDER);
+  if (!has(kIsFolder)) out.clear_identity();
+  out.set_has_files(has(kHasFiles));
+  out.set_database(has(kHasDatabase));
+  out.set_shared(has(kIsShared));
+  out.set_temporary(has(kIsTemporary));
+  return out;
+}
+
+struct ProbeRun {
+  void Answer() {
+    if (done) std::exchange(done, nullptr)(probes);
+  }
+
+  std::vector<FolderProbe> probes;
+  Function<void(std::vector<FolderProbe>)> done;
+  std::vector<std::string> asked;
+  std::vector<std::size_t> places;  // of the asked paths in `probes`
+  std::size_t answered = 0;
+  std::string hangs_at;
+  std::unique_ptr<Timer> timeout;
+};
+
+}  // namespace
+
+void Prober::Probe(const std::vector<std::string>& paths,
+                   Function<void(std::vector<FolderProbe>)> done) {
+  const auto run = std::make_shared<ProbeRun>();
+  run->probes.resize(paths.size());
+  run->done = std::move(done);
+  for (std::size_t i = 0; helper_.installed() && i < paths.size(); ++i) {
+    if (!paths[i].starts_with('/') || paths[i].find('\0') != std::string::npos) continue;
+    run->probes[i].set_state(FolderProbe::TIMED_OUT);
+    if (hanging_.contains(paths[i])) continue;
+    run->asked.push_back(paths[i]);
+    run->places.push_back(i);
+  }
+  if (run->asked.empty()) return run->Answer();
+  run->timeout = loop_.After(kProbeTimeout, [this, own = run.get()] {
+    if (own->answered < own->asked.size()) {
+      own->hangs_at = own->asked[own->answered];
+      hanging_.insert(own->hangs_at);
+    }
+    own->Answer();
+  });
+  const auto note = [run](std::size_t index, const std::string& line) {
+    run->probes[run->places[index]] = ParseProbe(line);
+    run->answered = index + 1;
+  };
+  helper_.RunOnPaths("probe", run->asked, note, [this, run](const Status&) {
+    hanging_.erase(run->hangs_at);
+    run->Answer();
+  });
+}
+
+}  // namespace swarm::volumes

@@ -1,0 +1,270 @@
+#include "data_guard.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "volume_users.h"
+#include "volumes/expectation.h"
+#include "volumes/task_mounts.h"
+#include "volumes/ties.h"
+
+namespace swarm::agent {
+namespace {
+
+using volumes::FolderProbe;
+
+constexpr Duration kDataPoll = std::chrono::seconds(1);
+// The time in which a server writes the first files of a new database: from when its task begins to
+// start, and from when it runs.
+constexpr Duration kCreationAfterStart = std::chrono::seconds(5);
+constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
+
+Status WaitFor(const std::string& data, const std::string& rest) {
+  return {Code::kUnavailable, "waiting for " + volumes::DescribeData(data) + rest};
+}
+
+Status CheckAnswered(const NodeVolume& volume) {
+  if (volume.probe().state() != FolderProbe::TIMED_OUT) return Status::Ok();
+  return WaitFor(volume.name(), ", whose disk or share does not answer");
+}
+
+std::string SlotKeyOf(const NodeVolume& volume) {
+  return volume.has_slot() ? SlotVolumesKey(volume.slot().service_id(), volume.slot().number())
+                           : "";
+}
+
+}  // namespace
+
+void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
+  if (stores_.empty()) return;
+  const pb::ContainerSpec& container = task.spec().container();
+  const pb::Annotations& service = task.service_annotations();
+  User user;
+  for (const auto& [key, value] : task.annotations().labels()) {
+    if (key.starts_with(volumes::kExpectedPrefix))
+      user.expected[key.substr(volumes::kExpectedPrefix.size())] = value;
+  }
+  user.written = volumes::WrittenDataOf(container);
+  if (volumes::HasSlotVolumes(task)) {
+    for (const auto& [key, data] : user.written) {
+      if (circumstances.restarted) user.expected.try_emplace(data.name);
+    }
+    const std::string slot = SlotVolumesKey(task.service_id(), task.slot());
+    user.written[slot].name = slot;
+  }
+  if (user.expected.empty() && user.written.empty()) return;
+  user.name = service.name() + "." + std::to_string(task.slot());
+  user.service_id = task.service_id();
+  user.program = volumes::ProgramOf(container);
+  user.database_folder = volumes::DatabaseFolderOf(container);
+  user.exclusive = volumes::HasPolicy(service, volumes::kExclusive);
+  user.keeps_data = circumstances.keeps_data;
+  user.shares = volumes::HasPolicy(service, volumes::kShared);
+  user.desired = task.desired_state();
+  tasks_[task.id()] = std::move(user);
+  // A task that waited when swarmd stopped is in the state STARTING too.
+  const bool waits = task.status().err().find(volumes::kWrittenByTask) != std::string::npos;
+  SetWriting(task.id(), circumstances.may_run && !waits);
+}
+
+Status DataGuard::Check(const std::string& task_id, bool starts) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end()) return Status::Ok();
+  User& user = found->second;
+  const bool joins = starts && HasOtherWriters(task_id);
+  if (joins || !user.expected.empty()) {
+    if (resumed_.first != task_id) {
+      if (gathered_.insert(task_id).second) AskAfter(Duration::zero());
+      return user.status;
+    }
+    Status status = CheckExpected(user, *resumed_.second);
+    if (status.ok() && joins) status = CheckWriters(task_id, *resumed_.second);
+    if (!status.ok()) {
+      SetWriting(task_id, false);
+      gathered_.insert(task_id);
+      return user.status = status;
+    }
+  }
+  user.status = User().status;
+  if (!starts) return Status::Ok();
+  const auto is_first = [this](const auto& data) {
+    return !data.second.target.empty() && !writers_.contains(data.first);
+  };
+  if (std::ranges::any_of(user.written, is_first))
+    user.creates_until = clock_.SteadyNow() + kCreationAfterStart;
+  SetWriting(task_id, true);
+  return Status::Ok();
+}
+
+Status DataGuard::CheckExpected(const User& user, const Findings& findings) {
+  for (const auto& [name, expectation] : user.expected) {
+    const auto found = findings.volumes.lower_bound(name);
+    if (found != findings.volumes.end() && found->first == name) {
+      const FolderProbe& probe = found->second.probe();
+      SWARM_RETURN_IF_ERROR(CheckAnswered(found->second));
+      const bool lost = expectation.empty() ? probe.state() == FolderProbe::MISSING
+                                            : volumes::IsLoss(expectation, probe);
+      if (!lost) continue;
+    } else if (!findings.lists.ok()) {
+      return WaitFor(name, ": " + findings.lists.message());
+    }
+    return WaitFor(name,
+                   ", which this node no longer has: mount its disk or restore its files, or "
+                   "start without the data (`swarmctl volume forget " +
+                       name + "`)");
+  }
+  return Status::Ok();
+}
+
+Status DataGuard::CheckWriters(const std::string& task_id, const Findings& findings) const {
+  const User& user = tasks_.at(task_id);
+  for (const auto& [key, data] : user.written) {
+    const auto others = writers_.find(key);
+    if (others == writers_.end()) continue;
+    for (const std::string& other : others->second) {
+      if (other != task_id) SWARM_RETURN_IF_ERROR(CheckWriter(user, key, other, findings));
+    }
+  }
+  return Status::Ok();
+}
+
+Status DataGuard::CheckWriter(const User& user, const std::string& key, const std::string& other_id,
+                              const Findings& findings) const {
+  const User& other = tasks_.at(other_id);
+  const volumes::WrittenData& data = user.written.at(key);
+  const auto [first, end] = findings.volumes.equal_range(data.name);
+  const bool of_slot = data.target.empty();
+  if (first == end ? of_slot : first->second.probe().state() == FolderProbe::NO_FOLDER)
+    return Status::Ok();
+  const auto wait = [&](const std::string& name, const char* why) {
+    return WaitFor(name, std::string(volumes::kWrittenByTask) + other_id + " (" + other.name + ")" +
+                             (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
+  };
+  if (user.exclusive || other.exclusive) {
+    return wait(of_slot ? first->second.name() : data.name,
+                ": the label swarm.volumes=exclusive allows one writer; run one replica, remove "
+                "the other service, or mount it read-only");
+  }
+  if (!user.keeps_data || user.shares || other.shares) return Status::Ok();
+  const bool same_service = user.service_id == other.service_id;
+  const bool same_program = same_service || user.program == other.program;
+  const bool succeeds =
+      (other.desired == pb::REMOVE && other.written.at(key).target == data.target) ||
+      (other.desired >= pb::SHUTDOWN && same_program);
+  if (succeeds && !same_service) return wait(data.name, "");
+  if (!same_program || !volumes::MayBeSameDatabase(user.database_folder, other.database_folder))
+    return Status::Ok();
+  bool is_new = !other.expected.contains(data.name);
+  for (auto at = first; at != end; ++at) {
+    const FolderProbe& probe = at->second.probe();
+    SWARM_RETURN_IF_ERROR(CheckAnswered(at->second));
+    if (probe.database()) {
+      return wait(at->second.name(),
+                  ": a second server would destroy its database; run one replica, remove the other "
+                  "service, or, if this is no such server, add the label swarm.volumes=shared");
+    }
+    is_new = is_new || !probe.has_files();
+  }
+  const bool undecided = is_new && !of_slot && clock_.SteadyNow() < other.creates_until;
+  return undecided ? User().status : Status::Ok();
+}
+
+bool DataGuard::HasOtherWriters(const std::string& task_id) const {
+  return std::ranges::any_of(tasks_.at(task_id).written, [&](const auto& data) {
+    const auto all = writers_.find(data.first);
+    return all != writers_.end() && all->second.size() > all->second.count(task_id);
+  });
+}
+
+void DataGuard::SetWriting(const std::string& task_id, bool writes) {
+  for (const auto& [key, data] : tasks_.at(task_id).written) {
+    std::set<std::string>& all = writers_[key];
+    if (writes) {
+      all.insert(task_id);
+    } else {
+      all.erase(task_id);
+    }
+    if (all.empty()) writers_.erase(key);
+  }
+}
+
+void DataGuard::SetRunning(const std::string& task_id) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end()) return;
+  SteadyTime& until = found->second.creates_until;
+  until = std::min<SteadyTime>(until, clock_.SteadyNow() + kCreationWhileRunning);
+}
+
+void DataGuard::SetStopping(const std::string& task_id, pb::TaskState desired) {
+  if (const auto found = tasks_.find(task_id); found != tasks_.end())
+    found->second.desired = desired;
+}
+
+void DataGuard::End(const std::string& task_id) {
+  if (!tasks_.contains(task_id)) return;
+  SetWriting(task_id, false);
+  tasks_.erase(task_id);
+  gathered_.erase(task_id);
+  if (!gathered_.empty()) AskAfter(Duration::zero());
+}
+
+void DataGuard::AskAfter(Duration delay) {
+  has_news_ = true;
+  if (!asking_) timer_ = loop_.After(delay, [this] { Ask(); });
+}
+
+void DataGuard::Ask() {
+  if (gathered_.empty()) return;
+  asking_ = true;
+  has_news_ = false;
+  ListStores(stores_, false, weak_loop_, weak_from_this(),
+             [this, ids = std::exchange(gathered_, {})](const VolumeLists& lists) {
+               OnLists(ids, lists);
+             });
+}
+
+void DataGuard::OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists) {
+  std::set<std::string> names;
+  for (const std::string& id : task_ids) {
+    const auto found = tasks_.find(id);
+    if (found == tasks_.end()) continue;
+    for (const auto& [name, expectation] : found->second.expected) names.insert(name);
+    for (const auto& [key, data] : found->second.written) names.insert(data.name);
+  }
+  Status listed;
+  std::vector<NodeVolume> wanted;
+  for (const auto& list : lists) {
+    if (!list.ok()) {
+      listed = list.status();
+      continue;
+    }
+    for (const NodeVolume& volume : *list) {
+      const bool named = names.contains(volume.name()) || names.contains(SlotKeyOf(volume));
+      if (named && volume.kind() != NodeVolume::FOLDER) wanted.push_back(volume);
+    }
+  }
+  for (const std::string& name : names) {
+    if (name.starts_with('/')) wanted.push_back(PreexistingFolder(name));
+  }
+  ProbeVolumes(stores_, std::move(wanted), weak_loop_, weak_from_this(),
+               [this, task_ids, listed](const std::vector<NodeVolume>& probed) {
+                 Findings findings{listed, {}};
+                 for (const NodeVolume& volume : probed) {
+                   findings.volumes.emplace(volume.name(), volume);
+                   if (volume.has_slot()) findings.volumes.emplace(SlotKeyOf(volume), volume);
+                 }
+                 Resume(task_ids, findings);
+               });
+}
+
+void DataGuard::Resume(const std::set<std::string>& task_ids, const Findings& findings) {
+  for (const std::string& id : task_ids) {
+    resumed_ = {id, &findings};
+    resume_(id);
+  }
+  resumed_ = {};
+  asking_ = false;
+  AskAfter(has_news_ ? Duration::zero() : kDataPoll);
+}
+
+}  // namespace swarm::agent

@@ -1,0 +1,94 @@
+// The node's part of the rules for data, under all executors. A task is neither prepared nor
+// started without the data that its assignment expects, and does not become a second writer by
+// accident. Threading: [loop].
+#pragma once
+
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <unordered_map>
+#include <utility>
+#include <vector>
+
+#include "volume_stores.h"
+#include "volumes/writers.h"
+
+namespace swarm::agent {
+
+class DataGuard : public std::enable_shared_from_this<DataGuard> {
+ public:
+  // `resume` names a task that should ask again at once.
+  DataGuard(Loop& loop, std::weak_ptr<Loop> weak_loop, const Clock& clock, VolumeStores stores,
+            Function<void(const std::string& task_id)> resume)
+      : loop_(loop),
+        weak_loop_(std::move(weak_loop)),
+        clock_(clock),
+        stores_(std::move(stores)),
+        resume_(std::move(resume)) {}
+
+  struct Circumstances {
+    bool keeps_data = false;  // otherwise only the label `exclusive` holds a writer back
+    bool may_run = false;
+    bool restarted = false;  // it has run here, so its volumes have existed
+  };
+  // The task has not ended, and its templates are expanded.
+  void Add(const pb::Task& task, Circumstances circumstances);
+  // An error says for what the task waits. It has no text if the wait is short.
+  Status Check(const std::string& task_id, bool starts);
+  void SetRunning(const std::string& task_id);
+  // `desired` is SHUTDOWN, or REMOVE if the task's slot or service is gone.
+  void SetStopping(const std::string& task_id, pb::TaskState desired);
+  void End(const std::string& task_id);
+
+ private:
+  struct User {
+    std::string name;  // "shop_db.1"
+    std::string service_id;
+    std::string program;
+    std::string database_folder;
+    bool exclusive = false;
+    bool shares = false;
+    bool keeps_data = false;
+    std::map<std::string, std::string> expected;  // by the names of volumes and folders
+    // As WrittenDataOf returns it. A SlotVolumesKey, which is also its name, stands for those.
+    std::map<std::string, volumes::WrittenData> written;
+    pb::TaskState desired = pb::RUNNING;
+    // Until then it may be creating a database in new data, of which no probe can tell yet.
+    SteadyTime creates_until;
+    Status status{Code::kUnavailable, ""};
+  };
+  // What the node has at this moment.
+  struct Findings {
+    Status lists;                                    // an error if an executor has not answered
+    std::multimap<std::string, NodeVolume> volumes;  // by name, and also by SlotVolumesKey
+  };
+
+  // One round of lists and probes serves all tasks that have gathered.
+  void AskAfter(Duration delay);
+  void Ask();
+  void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
+  void Resume(const std::set<std::string>& task_ids, const Findings& findings);
+  static Status CheckExpected(const User& user, const Findings& findings);
+  Status CheckWriters(const std::string& task_id, const Findings& findings) const;
+  Status CheckWriter(const User& user, const std::string& key, const std::string& other_id,
+                     const Findings& findings) const;
+  bool HasOtherWriters(const std::string& task_id) const;
+  void SetWriting(const std::string& task_id, bool writes);
+
+  Loop& loop_;
+  const std::weak_ptr<Loop> weak_loop_;
+  const Clock& clock_;
+  const VolumeStores stores_;
+  Function<void(const std::string&)> resume_;
+  std::unordered_map<std::string, User> tasks_;           // by id
+  std::map<std::string, std::set<std::string>> writers_;  // the tasks that may run, by key
+  std::set<std::string> gathered_;
+  bool asking_ = false;
+  bool has_news_ = false;  // since the round under way began
+  std::unique_ptr<Timer> timer_;
+  // Findings hold only while their task is resumed.
+  std::pair<std::string, const Findings*> resumed_;
+};
+
+}  // namespace swarm::agent

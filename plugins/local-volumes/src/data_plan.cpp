@@ -1,0 +1,232 @@
+#include "data_plan.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "claims.h"
+#include "mount_warnings.h"
+#include "placement.h"
+#include "second_writers.h"
+#include "volumes/task_mounts.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using api::VolumeNotice;
+
+class DataPlanner {
+ public:
+  DataPlanner(const Reader& store, const Ties& ties, const api::DataPlanRequest& request)
+      : store_(store),
+        ties_(ties),
+        request_(request),
+        planned_(PlannedServices(store, request)),
+        removed_(request.removed().begin(), request.removed().end()) {
+    for (const ServicePtr& service : planned_) {
+      names_.insert(ServiceName(*service));
+      for (const VolumeMount& mount : MountsOf(service)) users_[mount.name].push_back(service);
+    }
+  }
+
+  api::DataPlan Make() && {
+    for (const ServicePtr& service : planned_) AddSecondWriters(service);
+    for (const ServicePtr& stored : ServicesOfStack(store_, request_.stack())) {
+      if (!names_.contains(ServiceName(*stored))) AddLeftOut(stored);
+    }
+    int index = 0;
+    for (const ServicePtr& service : planned_) {
+      std::set<std::string> image_volumes;
+      for (const std::string& path : request_.services(index++).image_volumes())
+        image_volumes.insert(volumes::CleanPath(path));
+      if (IsDisposable(*service)) continue;
+      AddChanges(service);
+      for (const VolumeMount& mount : MountsOf(service)) AddMount(service, mount);
+      for (const auto& text : ReplicaWarnings(store_, service))
+        Add(*service, VolumeNotice::TWO_WRITERS, text);
+      Add(*service, VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service));
+      for (const auto& text : ImageVolumeWarnings(store_, service, image_volumes))
+        Add(*service, VolumeNotice::IMAGE_VOLUME, text);
+    }
+    return std::move(plan_);
+  }
+
+ private:
+  void Add(const pb::Service& service, VolumeNotice::Kind kind, const std::string& text) {
+    // An answer has a limit of size. Refusals come first.
+    constexpr int kMaxLines = 2000;
+    if (text.empty() || plan_.notices_size() > kMaxLines ||
+        !said_.emplace(ServiceName(service), text).second)
+      return;
+    VolumeNotice& notice = *plan_.add_notices();
+    notice.set_service(ServiceName(service));
+    notice.set_stack(request_.stack());
+    notice.set_kind(kind);
+    notice.set_text(plan_.notices_size() > kMaxLines
+                        ? "there is more to say about data than 2,000 lines hold"
+                        : text);
+  }
+
+  void AddSecondWriters(const ServicePtr& service) {
+    const ServicePtr stored = store_.Get<pb::Service>(service->id());
+    std::vector<ServicePtr> others = PossibleWriters(store_, service);
+    std::erase_if(others,
+                  [this](const ServicePtr& other) { return names_.contains(ServiceName(*other)); });
+    others.insert(others.end(), planned_.begin(), planned_.end());
+    for (const Overlap& overlap :
+         NewOverlaps(store_, service, stored ? &stored->spec() : nullptr, others)) {
+      const std::string& other = ServiceName(*overlap.other);
+      const std::string data = volumes::DescribeData(overlap.data.name);
+      if (!IsData(overlap.data.name)) continue;
+      if (removed_.contains(other)) {
+        if (IsJob(*service) && !IsExclusive(*overlap.other)) continue;
+        api::DataPlan::Succession& succession = *plan_.add_successions();
+        succession.set_service(ServiceName(*service));
+        succession.set_predecessor(other);
+        Add(*service, VolumeNotice::NOTE,
+            absl::StrCat("takes ", data, " over from service ", other, ", which ends first"));
+        continue;
+      }
+      Intent intent =
+          StackOf(*overlap.other) == request_.stack() ? Intent::kLeftOut : Intent::kUnknown;
+      if (names_.contains(other)) intent = Intent::kInSameFiles;
+      if (const std::string why = WhyRefused(store_, overlap, intent); !why.empty()) {
+        Add(*service, VolumeNotice::REFUSAL, why);
+      } else if (KeepsData(store_) && AreTwoServers(store_, overlap)) {
+        Add(*service, VolumeNotice::TWO_WRITERS,
+            absl::StrCat("it runs the same program on the database in ", data, " as service ",
+                         other, ", so one of them waits"));
+      } else if (intent != Intent::kInSameFiles) {
+        Add(*service, VolumeNotice::TWO_WRITERS,
+            absl::StrCat("service ", other, ", which is not in these files, also writes to ",
+                         data));
+      }
+    }
+  }
+
+  // A service with a new name has the image or the mount of the one that is left out.
+  ServicePtr SuccessorOf(const pb::Service& old, const std::string& target) const {
+    const auto found = std::ranges::find_if(planned_, [&](const ServicePtr& service) {
+      return service->id().empty() &&
+             (HaveSameImage(*service, old) ||
+              std::ranges::count(MountsOf(service), target, &VolumeMount::target) > 0);
+    });
+    return found == planned_.end() ? nullptr : *found;
+  }
+
+  void AddLeftOut(const ServicePtr& stored) {
+    const bool ends = removed_.contains(ServiceName(*stored));
+    for (const MountedCopy& former : DataOf(store_, stored)) {
+      if (!HasFiles(former.copy) || users_.contains(NameOf(former.copy))) continue;
+      const ServicePtr next = SuccessorOf(*stored, former.target);
+      if (next && ends) {
+        Add(*next, VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, next));
+      } else if (next || ends) {
+        Add(*stored, VolumeNotice::CHANGED_MOUNT,
+            "the files of " + former.target + " stay in " + FateOf(former.copy, ends) +
+                ", and no service of these files mounts it");
+      }
+    }
+  }
+
+  void AddChanges(const ServicePtr& service) {
+    if (const ServicePtr stored = store_.Get<pb::Service>(service->id())) {
+      for (const MountedCopy& former : DataOf(store_, stored)) {
+        if (!HasFiles(former.copy)) continue;
+        const std::string text = ChangeWarning(store_, former, service);
+        Add(*service, VolumeNotice::CHANGED_MOUNT,
+            text.empty() ? ImageChangeWarning(former, *stored, *service) : text);
+      }
+      return;
+    }
+    // An earlier service of this name was removed.
+    for (const Copy& copy : FindCopies(store_, OfService(ServiceName(*service)))) {
+      if (!HasFiles(copy) || users_.contains(NameOf(copy))) continue;
+      const auto& slots = FindClaim(copy, ServiceName(*service))->slots();
+      const MountedCopy former{copy, copy.volume().slot().target(), slots.empty() ? 0 : slots[0]};
+      if (copy.volume().has_slot()) {
+        Add(*service, VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service));
+      } else if (!WouldUse(store_, ExampleTask(service, former.slot), copy)) {
+        Add(*service, VolumeNotice::CHANGED_MOUNT,
+            "it had files in " + Describe(copy) + ", which it no longer mounts");
+      }
+    }
+  }
+
+  static std::string ImageChangeWarning(const MountedCopy& former, const pb::Service& before,
+                                        const pb::Service& after) {
+    if (!former.copy.volume().has_slot() || HaveSameImage(before, after)) return "";
+    return "unless its new image has the VOLUME " + former.target +
+           " too, those files stay behind in " + Describe(former.copy);
+  }
+
+  void AddMount(const ServicePtr& service, const VolumeMount& mount) {
+    if (!mount.ties || mount.templated || !IsData(mount.name) || !KeepsData(store_)) return;
+    const Copies copies = RankedCopies(store_, mount.name);
+    const auto is_out_of_reach = [this](const Copy& copy) {
+      return IsLost(store_, copy) || StateOfNode(store_, copy.node_id()) != Copy::READY;
+    };
+    const bool has_files = std::ranges::any_of(
+        ties_.ProbesOf(mount.name), [](const auto& probe) { return probe.second.has_files(); });
+    if (!copies.empty() && !has_files && !IsPerNode(*service) &&
+        std::ranges::all_of(copies, is_out_of_reach))
+      Add(*service, VolumeNotice::WAITING, "a new task will be " + WaitingText(store_, copies[0]));
+    if (!described_.insert(mount.name).second) return;
+    const std::string data = volumes::DescribeData(mount.name);
+    if (copies.empty() && !has_files) Add(*service, VolumeNotice::NOTE, data + " starts empty");
+    std::vector<std::string> others;
+    for (const ServicePtr& user : users_.at(mount.name)) {
+      if (user != service) others.push_back(ServiceName(*user));
+    }
+    if (!others.empty())
+      Add(*service, VolumeNotice::NOTE, "shares " + data + " with " + ShortList(others));
+  }
+
+  static bool HasFiles(const Copy& copy) {
+    return copy.state() != Copy::MISSING && !IsEmptyFolder(ProbeOf(copy));
+  }
+
+  // The source of a bind mount may be a file.
+  bool IsData(const std::string& name) const {
+    if (!name.starts_with('/') || !FindCopies(store_, Named(name), 1).empty()) return true;
+    const NodeProbes& probes = ties_.ProbesOf(name);
+    return !probes.empty() && std::ranges::none_of(probes, [](const auto& probe) {
+      return probe.second.state() == FolderProbe::NO_FOLDER;
+    });
+  }
+
+  const Reader& store_;
+  const Ties& ties_;
+  const api::DataPlanRequest& request_;
+  const std::vector<ServicePtr> planned_;
+  const std::set<std::string> removed_;
+  std::set<std::string> names_;                           // of the planned services
+  std::map<std::string, std::vector<ServicePtr>> users_;  // by the names of what they mount
+  std::set<std::string> described_;
+  std::set<std::pair<std::string, std::string>> said_;
+  api::DataPlan plan_;
+};
+
+}  // namespace
+
+std::vector<ServicePtr> PlannedServices(const Reader& store, const api::DataPlanRequest& request) {
+  std::vector<ServicePtr> out;
+  for (const auto& service : request.services()) {
+    const ServicePtr stored = FindService(store, service.spec().annotations().name());
+    // A service whose mode changes is created anew.
+    const bool stays = stored && stored->spec().mode_case() == service.spec().mode_case();
+    out.push_back(ServiceWith(service.spec(), stays ? stored->id() : ""));
+  }
+  return out;
+}
+
+api::DataPlan MakeDataPlan(const Reader& store, const Ties& ties,
+                           const api::DataPlanRequest& request) {
+  return DataPlanner(store, ties, request).Make();
+}
+
+}  // namespace swarm::local_volumes

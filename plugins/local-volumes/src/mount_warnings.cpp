@@ -1,0 +1,179 @@
+#include "mount_warnings.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "base/strings.h"
+#include "claims.h"
+#include "second_writers.h"
+#include "volumes/task_mounts.h"
+#include "volumes/ties.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+std::string CopyCommand(const Reader& store, const Copy& copy, const std::string& rest) {
+  const bool several = FindCopies(store, Named(NameOf(copy)), 2).size() > 1;
+  return "`swarmctl volume copy " + NameOf(copy) + " " + rest +
+         (several ? " --from " + copy.hostname() : "") + "`";
+}
+
+std::string ParentOf(const std::string& path) { return path.substr(0, path.rfind('/')); }
+
+bool MayHarmByWriting(const pb::Service& service) {
+  return !IsJob(service) && !IsDisposable(service) &&
+         !volumes::HasPolicy(service.spec().annotations(), volumes::kShared);
+}
+
+bool HasOneWriter(const Reader& store, const pb::Service& service, const std::string& name) {
+  return IsExclusive(service) || (KeepsData(store) && HasDatabase(store, name));
+}
+
+std::string ReplicaWarning(const pb::Service& service, const volumes::WrittenData& data,
+                           bool has_one_writer) {
+  const std::string replicas = std::to_string(service.spec().replicated().replicas()) + " replicas";
+  const std::string what = volumes::DescribeData(data.name);
+  if (has_one_writer)
+    return "of its " + replicas + ", only one can write to " + what +
+           ", and the others wait: run one replica";
+  if (data.name.starts_with('/')) {
+    return "its " + replicas + " share " + what +
+           " only on one node or through a share: use a volume, or add the label "
+           "swarm.volumes=shared if that is meant";
+  }
+  return "its " + replicas + " all write to " + what +
+         ": run one replica for a database, or add the label swarm.volumes=shared if that is meant";
+}
+
+}  // namespace
+
+std::string ShortList(std::vector<std::string> items) {
+  constexpr std::size_t kShown = 5;
+  if (items.size() <= kShown) return base::Join(items, ", ");
+  const std::size_t more = items.size() - kShown;
+  items.resize(kShown);
+  return base::Join(items, ", ") + " and " + std::to_string(more) + " more";
+}
+
+std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service) {
+  std::vector<MountedCopy> out;
+  if (IsDisposable(*service)) return out;
+  for (Copy& copy : FindCopies(store, OfService(ServiceName(*service)))) {
+    const Copy::Claim* claim = FindClaim(copy, ServiceName(*service));
+    if (claim == nullptr || !IsActive(*claim)) continue;
+    const Task task = ExampleTask(service, claim->slots().empty() ? 0 : claim->slots(0));
+    const auto mounts = MountsOf(task, NodeOf(store, copy).get());
+    if (!WouldUse(task, mounts, copy)) continue;
+    const auto mount = std::ranges::find(mounts, NameOf(copy), &VolumeMount::name);
+    std::string target = mount == mounts.end() ? copy.volume().slot().target() : mount->target;
+    out.push_back({std::move(copy), std::move(target), task.slot});
+  }
+  return out;
+}
+
+std::string FateOf(const Copy& copy, bool service_ends) {
+  const bool expires = copy.volume().has_slot() && service_ends;
+  return Describe(copy) + (expires ? ", which is set aside for seven days" : "");
+}
+
+std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next) {
+  const auto& [copy, target, slot] = former;
+  const Task task = ExampleTask(next, slot);
+  const auto mounts = MountsOf(task, NodeOf(store, copy).get());
+  if (const auto same = std::ranges::find(mounts, NameOf(copy), &VolumeMount::name);
+      same != mounts.end()) {
+    return same->target == target
+               ? ""
+               : "the files of " + Describe(copy) + " move from " + target + " to " + same->target;
+  }
+  if (WouldUse(task, mounts, copy)) return "";
+  const std::string stays =
+      "its files stay in " + FateOf(copy, copy.volume().slot().service_id() != next->id());
+  const auto mount = std::ranges::find(mounts, target, &VolumeMount::target);
+  if (mount == mounts.end()) {
+    if (!copy.volume().has_slot()) return target + " is no longer mounted: " + stays;
+    return target + " starts empty: " + stays + "; to take them along, run " +
+           CopyCommand(store, copy, "NEW") + " and mount that volume there";
+  }
+  const std::string changes = target + " changes to " + volumes::DescribeData(mount->name);
+  if (mount->folder || !mount->ties) {
+    return changes + ": " + stays +
+           "; to take them along, unpack the archive of `swarmctl volume export " + NameOf(copy) +
+           " FILE --node " + copy.hostname() + "` there";
+  }
+  // No hint may overwrite what was there before.
+  const bool has_files =
+      std::ranges::any_of(RankedCopies(store, mount->name), [](const Copy& other) {
+        return other.state() == Copy::PRESENT && !IsEmptyFolder(ProbeOf(other));
+      });
+  if (has_files)
+    return changes + ", which has files of its own; " + Describe(copy) + " stays as it is";
+  return changes + ", which starts empty: " + stays + "; to take them along, run " +
+         CopyCommand(store, copy, mount->name + " --replace --stop");
+}
+
+std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {
+  std::vector<std::string> out;
+  if (service->spec().replicated().replicas() < 2 || IsPerNode(*service) ||
+      !MayHarmByWriting(*service) || !KeepsData(store))
+    return out;
+  for (const auto& [key, data] : CommonDataOf(*service)) {
+    const Copies copies = RankedCopies(store, data.name);
+    // A path without a record may be a file.
+    if (data.name.starts_with('/') && copies.empty()) continue;
+    const bool has_one_writer = HasOneWriter(store, *service, data.name);
+    if (has_one_writer || copies.empty() || !ProbeOf(copies[0]).shared())
+      out.push_back(ReplicaWarning(*service, data, has_one_writer));
+  }
+  return out;
+}
+
+std::string StartFirstWarning(const Reader& store, const ServicePtr& service) {
+  const pb::ServiceSpec& spec = service->spec();
+  const bool start_first = spec.update().order() == pb::UpdateConfig::START_FIRST ||
+                           spec.rollback().order() == pb::UpdateConfig::START_FIRST;
+  if (!start_first || !MayHarmByWriting(*service)) return "";
+  std::set<std::string> names;
+  for (const VolumeMount& mount : MountsOf(service)) {
+    if (mount.writable && !mount.folder) names.insert(mount.name);
+  }
+  for (const MountedCopy& data : DataOf(store, service)) {
+    if (data.copy.volume().kind() != NodeVolume::NAMED) names.insert(NameOf(data.copy));
+  }
+  for (const std::string& name : names) {
+    if (HasOneWriter(store, *service, name))
+      return "the order start-first has no effect, because " + volumes::DescribeData(name) +
+             " bears one writer: the old task stops first";
+  }
+  if (names.empty()) return "";
+  return "with the order start-first, the old and the new task both write to " +
+         ShortList({names.begin(), names.end()}) +
+         " during an update: use stop-first for a database";
+}
+
+std::vector<std::string> ImageVolumeWarnings(const Reader& store, const ServicePtr& service,
+                                             std::set<std::string> image_volumes) {
+  for (const MountedCopy& data : DataOf(store, service)) {
+    if (data.copy.volume().has_slot()) image_volumes.insert(data.target);
+  }
+  std::set<std::string> unmounted = image_volumes;
+  for (const pb::Mount& mount : service->spec().task().container().mounts())
+    unmounted.erase(volumes::CleanPath(mount.target()));
+  std::vector<std::string> out;
+  for (const VolumeMount& mount : MountsOf(service)) {
+    if (!mount.writable || image_volumes.contains(mount.target)) continue;
+    for (const std::string& path : unmounted) {
+      const bool is_above = path.starts_with(mount.target + "/");
+      const bool is_beside = !ParentOf(path).empty() && ParentOf(path) == ParentOf(mount.target);
+      if (!is_above && !is_beside) continue;
+      out.push_back(absl::StrCat("its image has the VOLUME ", path, ", whose files are not in ",
+                                 volumes::DescribeData(mount.name), " at ", mount.target,
+                                 " but in a volume that ends with the service: mount one at ",
+                                 path));
+    }
+  }
+  return out;
+}
+
+}  // namespace swarm::local_volumes

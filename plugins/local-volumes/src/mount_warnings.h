@@ -1,0 +1,35 @@
+// What a user has to know of a service's mounts. Plans say it before the write, and notices after
+// it. Threading: [any]; pure functions.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "users.h"
+
+namespace swarm::local_volumes {
+
+// "a, b, c and 7 more".
+std::string ShortList(std::vector<std::string> items);
+
+struct MountedCopy {
+  Copy copy;
+  std::string target;
+  std::uint64_t slot = 0;
+};
+// The copies in which this version of a service has data.
+std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service);
+
+// What becomes of the data if `next` follows its user. "" if nothing changes.
+std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next);
+// "volume data on node n1", and for how long it is kept.
+std::string FateOf(const Copy& copy, bool service_ends);
+std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service);
+// "" if there is none.
+std::string StartFirstWarning(const Reader& store, const ServicePtr& service);
+// `image_volumes`: the VOLUMEs that are known besides those that the service has had.
+std::vector<std::string> ImageVolumeWarnings(const Reader& store, const ServicePtr& service,
+                                             std::set<std::string> image_volumes);
+
+}  // namespace swarm::local_volumes

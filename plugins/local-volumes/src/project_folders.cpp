@@ -1,0 +1,45 @@
+#include "project_folders.h"
+
+#include <algorithm>
+#include <string>
+
+#include "claims.h"
+#include "users.h"
+#include "volumes/task_mounts.h"
+#include "volumes/ties.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
+                         const std::string& present) {
+  const std::string prefix = volumes::MountLabelValue(former, "");
+  for (auto& [key, value] : *spec.mutable_annotations()->mutable_labels()) {
+    if (key.starts_with(volumes::kMountLabelPrefix) && value.starts_with(prefix))
+      value = volumes::MountLabelValue(present, value.substr(prefix.size()));
+  }
+  std::ranges::replace(*spec.mutable_task()->mutable_placement()->mutable_constraints(),
+                       "node.id==" + former, "node.id==" + present);
+  return spec;
+}
+
+}  // namespace
+
+std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
+                                                    const pb::Service& service) {
+  for (const auto& [key, value] : service.spec().annotations().labels()) {
+    const std::size_t colon = value.find(":/");
+    if (!key.starts_with(volumes::kMountLabelPrefix) || colon == std::string::npos) continue;
+    const std::string former = value.substr(0, colon);
+    const std::string folder = volumes::CleanPath(value.substr(colon + 1));
+    // The record goes to the new node once that has listed the folder.
+    if (StateOfNode(store, former) < Copy::DOWN || GetCopy(store, folder, former)) continue;
+    for (const Copy& copy : RankedCopies(store, folder)) {
+      if (copy.stack() == StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
+        return WithNode(service.spec(), former, copy.node_id());
+    }
+  }
+  return std::nullopt;
+}
+
+}  // namespace swarm::local_volumes

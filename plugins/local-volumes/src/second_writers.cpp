@@ -1,0 +1,249 @@
+#include "second_writers.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+#include <utility>
+
+#include "access/caller.h"
+#include "claims.h"
+#include "constraint/handover.h"
+#include "constraint/one_off.h"
+#include "volumes/expectation.h"
+#include "volumes/ties.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+const pb::ContainerSpec& ContainerOf(const ServicePtr& service) {
+  return service->spec().task().container();
+}
+
+bool HasTasks(const pb::ServiceSpec& spec) {
+  return !spec.has_replicated() || spec.replicated().replicas() > 0;
+}
+
+bool MayShare(const Overlap& overlap) {
+  return volumes::HasPolicy(overlap.service->spec().annotations(), volumes::kShared) ||
+         volumes::HasPolicy(overlap.other->spec().annotations(), volumes::kShared);
+}
+
+// Constraints give two services a copy each.
+bool MayMeet(const Reader& store, const pb::Service& a, const pb::Service& b) {
+  return std::ranges::any_of(store.Find<pb::Node>(By::All()).value(), [&](const NodePtr& node) {
+    return Allows(a.spec().task(), *node) && Allows(b.spec().task(), *node);
+  });
+}
+
+// Clients give the stack's label to a volume that the file declares, but not to an external one.
+bool Declares(const ServicePtr& service, const std::string& volume) {
+  return std::ranges::any_of(ContainerOf(service).mounts(), [&volume](const pb::Mount& mount) {
+    return mount.source() == volume &&
+           mount.volume_options().labels().contains(access::kStackLabel);
+  });
+}
+
+std::string KeyInFile(const pb::Service& service) {
+  const std::string prefix = StackOf(service) + "_";
+  return ServiceName(service).substr(ServiceName(service).starts_with(prefix) ? prefix.size() : 0);
+}
+
+// The less is known of the user's intent, the more alike the two have to be.
+bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent intent) {
+  const auto& [service, other, data, same_target] = overlap;
+  if (intent == Intent::kInSameFiles || IsJob(*service) || IsJob(*other) || MayShare(overlap) ||
+      IsDisposable(*service) || StackOf(*service).empty() || StackOf(*other).empty()) {
+    return false;
+  }
+  if (AreTwoServers(store, overlap)) return true;
+  const pb::ContainerSpec& a = ContainerOf(service);
+  const pb::ContainerSpec& b = ContainerOf(other);
+  const bool same_image = HaveSameImage(*service, *other);
+  const bool same_program = volumes::ProgramOf(a) == volumes::ProgramOf(b);
+  if (intent == Intent::kLeftOut)
+    return same_program || (same_target && (same_image || HasDatabase(store, data.name)));
+  const bool is_twin = same_program && same_target && std::ranges::is_permutation(a.env(), b.env());
+  if (StackOf(*service) == StackOf(*other)) return is_twin;
+  if (data.name.starts_with('/')) return is_twin;
+  return Declares(service, data.name) &&
+         (is_twin || (same_image && KeyInFile(*service) == KeyInFile(*other)));
+}
+
+// Unlike a service that the same deployment has created a moment ago.
+bool HasHadNode(const Reader& store, const pb::Service& service) {
+  return std::ranges::any_of(TasksOf(store, By::Service(service.id())), [](const TaskPtr& task) {
+    return task->status.state >= pb::ASSIGNED;
+  });
+}
+
+bool MayStillWrite(const Reader& store, const TaskPtr& task) {
+  return task && IsOnNode(*task) && StateOfNode(store, task->node_id) < Copy::DOWN;
+}
+
+// A task beside which this one must not start, or null.
+TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
+                      const VolumeMount& mount) {
+  for (auto [at, end] = ties.ending.equal_range(mount.name); at != end; ++at) {
+    if (TaskPtr ending = store.GetTask(at->second); MayStillWrite(store, ending)) return ending;
+  }
+  const ServicePtr service = store.Get<pb::Service>(task.service_id);
+  if (mount.templated || !(IsExclusive(*service) || HasDatabase(store, mount.name))) return nullptr;
+  for (const TaskPtr& other : TasksOf(store, By::Service(service->id()))) {
+    if (other->id != task.id && MayStillWrite(store, other)) return other;
+  }
+  return nullptr;
+}
+
+bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
+  if (!mount.folder) return !mount.ties;
+  const NodeProbes& probes = ties.ProbesOf(mount.name);
+  return probes.size() > 1 &&
+         (volumes::SeeSameFiles(probes.begin()->second, probes.rbegin()->second) ||
+          std::ranges::any_of(probes, [](const auto& probe) { return probe.second.shared(); }));
+}
+
+}  // namespace
+
+std::map<std::string, volumes::WrittenData> CommonDataOf(const pb::Service& service) {
+  auto written = volumes::WrittenDataOf(service.spec().task().container());
+  std::erase_if(written,
+                [](const auto& data) { return data.first.find("{{") != std::string::npos; });
+  return written;
+}
+
+std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
+                                 const pb::ServiceSpec* before,
+                                 const std::vector<ServicePtr>& others) {
+  auto written = CommonDataOf(*service);
+  if (before != nullptr && HasTasks(*before)) {
+    for (const auto& [key, data] : volumes::WrittenDataOf(before->task().container()))
+      written.erase(key);
+  }
+  std::vector<Overlap> out;
+  if (written.empty() || !HasTasks(service->spec())) return out;
+  for (const ServicePtr& other : others) {
+    if (ServiceName(*other) == ServiceName(*service) || !HasTasks(other->spec())) continue;
+    for (const auto& [key, theirs] : CommonDataOf(*other)) {
+      const auto own = written.find(key);
+      if (own == written.end() || !MayMeet(store, *service, *other)) continue;
+      out.push_back({service, other, own->second, own->second.target == theirs.target});
+    }
+  }
+  return out;
+}
+
+std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& service) {
+  if (CommonDataOf(*service).empty()) return {};
+  std::vector<ServicePtr> out = ServicesOfStack(store, StackOf(*service));
+  for (const Copy& copy : CopiesAround(store, service)) {
+    for (const Copy::Claim& claim : copy.claims()) {
+      ServicePtr other = FindService(store, claim.service());
+      if (other && std::ranges::count(out, other) == 0) out.push_back(std::move(other));
+    }
+  }
+  return out;
+}
+
+bool HaveSameImage(const pb::Service& a, const pb::Service& b) {
+  return volumes::ImageFamily(a.spec().task().container().image()) ==
+         volumes::ImageFamily(b.spec().task().container().image());
+}
+
+bool HasDatabase(const Reader& store, const std::string& name) {
+  return std::ranges::any_of(RankedCopies(store, name),
+                             [](const Copy& copy) { return ProbeOf(copy).database(); });
+}
+
+bool AreTwoServers(const Reader& store, const Overlap& overlap) {
+  const pb::ContainerSpec& a = ContainerOf(overlap.service);
+  const pb::ContainerSpec& b = ContainerOf(overlap.other);
+  return !MayShare(overlap) && volumes::ProgramOf(a) == volumes::ProgramOf(b) &&
+         volumes::MayBeSameDatabase(volumes::DatabaseFolderOf(a), volumes::DatabaseFolderOf(b)) &&
+         HasDatabase(store, overlap.data.name);
+}
+
+std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent) {
+  const std::string& other = ServiceName(*overlap.other);
+  const std::string stack = StackOf(*overlap.other);
+  const std::string both =
+      "it would write to " + volumes::DescribeData(overlap.data.name) + " beside service " + other;
+  const bool in_stack =
+      !stack.empty() && stack == StackOf(*overlap.service) && intent != Intent::kInSameFiles;
+  const std::string cure =
+      std::string("\nhint: if it replaces that service, ") +
+      (in_stack ? "deploy with --prune" : "first run `swarmctl service remove " + other + "`");
+  // A path without a record may be a file, such as /etc/timezone.
+  const bool is_data =
+      !overlap.data.name.starts_with('/') || !RankedCopies(store, overlap.data.name).empty();
+  if (is_data && (IsExclusive(*overlap.service) || IsExclusive(*overlap.other))) {
+    return both + ", which the label swarm.volumes=exclusive forbids" + cure +
+           "; otherwise mount it read-only in one of them";
+  }
+  if (!is_data || !KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
+  return both + ", whose place it seems to take" + cure +
+         "; the data stays. If both are to write, add swarm.volumes=shared to deploy.labels";
+}
+
+Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,
+                           const pb::ServiceSpec* before) {
+  // The cures do not fit the job of `swarmctl run`. Its node still checks it.
+  if (!HasVolumeMounts(spec.task()) || constraint::IsOneOff(spec)) return Status::Ok();
+  const ServicePtr service = ServiceWith(spec, "");
+  const std::array plans = {cache.Announced(StackOf(*service), false),
+                            cache.Announced(StackOf(*service), true)};
+  for (const Overlap& overlap :
+       NewOverlaps(store, service, before, PossibleWriters(store, service))) {
+    // The plan was checked with the version that the other service is about to get.
+    const bool planned = std::ranges::any_of(plans, [&](const TieCache::Announcement& plan) {
+      return plan.Has(ServiceName(*service)) && plan.Has(ServiceName(*overlap.other));
+    });
+    if (planned) continue;
+    const std::string why =
+        WhyRefused(store, overlap,
+                   HasHadNode(store, *overlap.other) ? Intent::kUnknown : Intent::kInSameFiles);
+    if (!why.empty())
+      return {Code::kInvalidArgument, "service " + ServiceName(*service) + ": " + why};
+  }
+  return Status::Ok();
+}
+
+void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
+                          const std::vector<VolumeMount>& mounts, volumes::Affinity* affinity) {
+  if (!task.node_id.empty() || volumes::HasPolicy(*task.service_annotations, volumes::kShared))
+    return;
+  for (const VolumeMount& mount : mounts) {
+    const TaskPtr writer = mount.writable && IsOnShare(ties, mount)
+                               ? WriterOfShare(store, ties, task, mount)
+                               : nullptr;
+    if (!writer) continue;
+    // On the writer's node it can fetch its image meanwhile.
+    const bool joins = IsWanted(*writer) && StateOfNode(store, writer->node_id) == Copy::READY &&
+                       (!affinity->required || affinity->Has(writer->node_id));
+    *affinity = {{},
+                 true,
+                 "waiting for " + volumes::DescribeData(mount.name) +
+                     std::string(volumes::kWrittenByTask) + writer->id + " (" + SlotName(*writer) +
+                     ")"};
+    if (joins) affinity->nodes = {writer->node_id};
+    return;
+  }
+}
+
+bool WaitsForWriter(const Task& task) {
+  return IsWanted(task) && task.status.state <= pb::STARTING &&
+         task.status.err.find(volumes::kWrittenByTask) != std::string::npos;
+}
+
+Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
+  const TaskPtr task = tx.GetTask(task_id);
+  const TaskPtr old =
+      task && WaitsForWriter(*task) ? constraint::PredecessorOf(*task, tx) : nullptr;
+  if (!old || task->status.err.find(old->id) == std::string::npos ||
+      task->created_at < old->created_at)
+    return Status::Ok();
+  auto stopped = std::make_shared<Task>(*old);
+  stopped->desired_state = pb::SHUTDOWN;
+  return tx.UpdateTask(std::move(stopped));
+}
+
+}  // namespace swarm::local_volumes

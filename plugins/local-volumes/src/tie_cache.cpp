@@ -1,0 +1,86 @@
+#include "tie_cache.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "constraint/one_off.h"
+
+namespace swarm::local_volumes {
+
+std::string TieKeyOf(const pb::Service& service) {
+  const std::string stack = StackOf(service);
+  const bool in_stack = !stack.empty() && ServiceName(service).starts_with(stack + "_") &&
+                        !constraint::IsOneOff(service.spec());
+  return in_stack ? stack : " " + service.id();
+}
+
+void TieCache::Connect(std::function<void(const std::string&)> ask) {
+  const std::lock_guard lock(mutex_);
+  ask_ = std::move(ask);
+  entries_.clear();
+  announcements_.clear();
+}
+
+std::shared_ptr<const Ties> TieCache::Find(const pb::Service& service) {
+  const std::string key = TieKeyOf(service);
+  std::unique_lock lock(mutex_);
+  if (!ask_) return std::make_shared<const Ties>();
+  Entry& entry = entries_[key];
+  entry.used = true;
+  if (entry.ties) {
+    const auto known = entry.ties->versions.find(service.id());
+    if (known != entry.ties->versions.end() && known->second == service.spec_version().index())
+      return entry.ties;
+  }
+  Ask(key, std::move(lock));
+  return nullptr;
+}
+
+void TieCache::Put(const std::string& key, std::shared_ptr<const Ties> ties) {
+  const std::lock_guard lock(mutex_);
+  entries_[key] = {std::move(ties)};
+}
+
+void TieCache::Expire(const std::string& key) {
+  std::unique_lock lock(mutex_);
+  if (entries_[key].used) return Ask(key, std::move(lock));
+  entries_.erase(key);
+}
+
+void TieCache::Ask(const std::string& key, std::unique_lock<std::mutex> lock) {
+  if (std::exchange(entries_[key].asked, true)) return;
+  const auto ask = ask_;
+  lock.unlock();
+  ask(key);
+}
+
+bool TieCache::Announcement::Has(const std::string& service_name) const {
+  return std::ranges::any_of(
+      services, [&](const ServicePtr& one) { return ServiceName(*one) == service_name; });
+}
+
+void TieCache::Announce(Announcement announcement) {
+  // A stack without an announcement is placed as if Docker's client deployed it.
+  constexpr std::size_t kKeptAnnouncements = 32;
+  const std::lock_guard lock(mutex_);
+  std::erase_if(announcements_, [&announcement](const Announcement& old) {
+    return old.stack == announcement.stack && (old.dry_run || !announcement.dry_run);
+  });
+  announcements_.push_front(std::move(announcement));
+  if (announcements_.size() > kKeptAnnouncements) announcements_.pop_back();
+}
+
+TieCache::Announcement TieCache::Announced(const std::string& stack, bool dry_run) const {
+  const std::lock_guard lock(mutex_);
+  for (const Announcement& one : announcements_) {
+    if (one.stack == stack && one.dry_run == dry_run) return one;
+  }
+  return {};
+}
+
+void TieCache::Withdraw(const std::string& service_name) {
+  const std::lock_guard lock(mutex_);
+  std::erase_if(announcements_, [&](const Announcement& one) { return one.Has(service_name); });
+}
+
+}  // namespace swarm::local_volumes

@@ -1,0 +1,203 @@
+#include "ties.h"
+
+#include <algorithm>
+#include <functional>
+#include <utility>
+
+#include "claims.h"
+#include "privileges/labels.h"
+#include "privileges/publish_addresses.h"
+#include "volumes/expectation.h"
+#include "volumes/labels.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+// The names of the volumes and folders that all tasks of the service need on one node. `written`
+// has the folders that any service writes.
+std::set<std::string> TiesOf(const ServicePtr& service, const Ties& ties,
+                             const std::set<std::string>& written) {
+  std::set<std::string> out;
+  if (IsPerNode(*service) || IsDisposable(*service)) return out;
+  // No volume or folder has this name.
+  if (HasMachineLabel(*service)) out.emplace();
+  for (const VolumeMount& mount : MountsOf(service)) {
+    if (mount.templated) continue;
+    if (!mount.folder && mount.ties) out.insert(mount.name);
+    if (!mount.folder || !ties.IsOnOneNode(mount.name)) continue;
+    for (const std::string& path : written) {
+      const bool overlaps = path == mount.name || path.starts_with(mount.name + "/") ||
+                            mount.name.starts_with(path + "/");
+      if (overlaps) out.insert(path);
+    }
+  }
+  return out;
+}
+
+// Narrows the nodes down, wish by wish. A wish that no node is left for has no effect.
+class GroupChoice {
+ public:
+  GroupChoice(const Reader& store, const Ties& ties, const Task& task, const Group& group)
+      : store_(store), ties_(ties), task_(task), group_(group), nodes_(OpenNodes(store, task)) {}
+
+  std::vector<std::string> Choose() && {
+    const std::size_t all = nodes_.size();
+    for (const ServicePtr& member : group_) {
+      for (const VolumeMount& mount : MountsOf(member)) {
+        if (!mount.templated) FollowData(mount);
+      }
+    }
+    for (const ServicePtr& member : group_) {
+      Keep([&member](const pb::Node& node) { return Allows(member->spec().task(), node); });
+    }
+    for (const ServicePtr& member : group_) {
+      const std::string machine = LabelOf(member->spec().annotations(), volumes::kMachineLabel);
+      Keep([&machine](const pb::Node& node) { return HostnameOf(node) == machine; });
+    }
+    if (IsOfSeveralServices()) FollowTasks();
+    std::vector<std::string> out;
+    for (const NodePtr& node : nodes_) {
+      if (nodes_.size() < all) out.push_back(node->id());
+    }
+    return out;
+  }
+
+ private:
+  bool IsOfSeveralServices() const {
+    return std::ranges::any_of(group_, [this](const ServicePtr& member) {
+      return ServiceName(*member) != ServiceName(*group_.front());
+    });
+  }
+
+  void Keep(const std::function<bool(const pb::Node&)>& wish) {
+    std::vector<NodePtr> kept = nodes_;
+    std::erase_if(kept, [&wish](const NodePtr& node) { return !wish(*node); });
+    if (!kept.empty()) nodes_ = std::move(kept);
+  }
+
+  void FollowData(const VolumeMount& mount) {
+    if (!mount.folder) {
+      const Copies copies =
+          mount.ties && IsOfSeveralServices() ? RankedCopies(store_, mount.name) : Copies();
+      if (!copies.empty())
+        Keep([&](const pb::Node& node) { return node.id() == copies[0].node_id(); });
+      return;
+    }
+    const NodeProbes& probes = ties_.ProbesOf(mount.name);
+    // A node that cannot tell may have it too.
+    const auto follow = [&](const std::function<bool(const FolderProbe&)>& has) {
+      if (std::ranges::none_of(probes, has, &NodeProbes::value_type::second)) return;
+      Keep([&](const pb::Node& node) {
+        return !probes.contains(node.id()) || has(probes.at(node.id()));
+      });
+    };
+    follow([&mount](const FolderProbe& probe) {
+      return probe.state() == FolderProbe::NO_FOLDER ||
+             (mount.must_exist && probe.state() == FolderProbe::FOLDER);
+    });
+    Keep([&](const pb::Node& node) {
+      return Counts(GetCopy(store_, mount.name, node.id()).value_or(Copy()));
+    });
+    follow([](const FolderProbe& probe) { return probe.has_files() || probe.shared(); });
+  }
+
+  void FollowTasks() {
+    std::set<std::string> taken;
+    for (const ServicePtr& member : group_) {
+      const ServicePtr stored = FindService(store_, ServiceName(*member));
+      if (!stored) continue;
+      (void)store_.FindTasks(By::Service(stored->id()), [&](const TaskPtr& task) {
+        const bool counts = task->id != task_.id && IsWanted(*task) && IsOnNode(*task);
+        if (counts) taken.insert(task->node_id);
+        return !counts;
+      });
+    }
+    Keep([&taken](const pb::Node& node) { return taken.contains(node.id()); });
+  }
+
+  const Reader& store_;
+  const Ties& ties_;
+  const Task& task_;
+  const Group& group_;
+  std::vector<NodePtr> nodes_;
+};
+
+}  // namespace
+
+const NodeProbes& Ties::ProbesOf(const std::string& path) const {
+  static const NodeProbes kNone;
+  const auto found = probes.find(path);
+  return found == probes.end() ? kNone : found->second;
+}
+
+bool Ties::IsOnOneNode(const std::string& path) const {
+  const NodeProbes& all = ProbesOf(path);
+  int with_files = 0;
+  for (const auto& [node, probe] : all) {
+    const bool twice =
+        node != all.begin()->first && volumes::SeeSameFiles(probe, all.begin()->second);
+    if (twice || probe.shared() || probe.state() == FolderProbe::NO_FOLDER) return false;
+    if (probe.has_files()) ++with_files;
+  }
+  return !all.empty() && with_files < 2;
+}
+
+void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
+  std::set<std::string> written;
+  for (const ServicePtr& service : services) {
+    for (const VolumeMount& mount : MountsOf(service)) {
+      if (mount.folder && mount.ties && ties->IsOnOneNode(mount.name)) written.insert(mount.name);
+    }
+  }
+  std::map<std::string, Group> versions;                  // by the services' names
+  std::map<std::string, std::set<std::string>> needed;    // likewise
+  std::map<std::string, std::vector<std::string>> users;  // by the names of ties
+  for (const ServicePtr& service : services) {
+    versions[ServiceName(*service)].push_back(service);
+    for (const std::string& tie : TiesOf(service, *ties, written)) {
+      needed[ServiceName(*service)].insert(tie);
+      users[tie].push_back(ServiceName(*service));
+    }
+  }
+  for (const auto& [first, unused] : needed) {
+    const auto group = std::make_shared<Group>();
+    for (std::vector<std::string> open = {first}; !open.empty();) {
+      const std::string name = std::move(open.back());
+      open.pop_back();
+      if (!ties->groups.emplace(name, group).second) continue;
+      group->insert(group->end(), versions[name].begin(), versions[name].end());
+      for (const std::string& tie : needed.at(name)) {
+        for (std::string& user : std::exchange(users[tie], {})) open.push_back(std::move(user));
+      }
+    }
+  }
+}
+
+bool HasMachineLabel(const pb::Service& service) {
+  return service.spec().annotations().labels().contains(std::string(volumes::kMachineLabel));
+}
+
+bool HasLoopbackPort(const pb::Service& service) {
+  return service.spec().replicated().replicas() == 1 &&
+         privileges::HasLoopbackAddress(
+             LabelOf(service.spec().annotations(), privileges::kPublishAddressLabel));
+}
+
+std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task) {
+  auto nodes = store.Find<pb::Node>(By::All()).value();
+  std::erase_if(nodes, [&](const NodePtr& node) {
+    return StateOfNode(store, node->id()) != Copy::READY || !Allows(*task.spec, *node);
+  });
+  return nodes;
+}
+
+std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, const Task& task,
+                                      const ServicePtr& service) {
+  const auto found = ties.groups.find(ServiceName(*service));
+  const Group group = found == ties.groups.end() ? Group{service} : *found->second;
+  const bool is_free = group.size() == 1 && ties.probes.empty() && !HasMachineLabel(*service);
+  if (is_free || IsPerNode(*service)) return {};
+  return GroupChoice(store, ties, task, group).Choose();
+}
+
+}  // namespace swarm::local_volumes

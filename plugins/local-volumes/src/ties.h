@@ -1,0 +1,48 @@
+// What ties the services of one stack to machines, and to each other.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "users.h"
+
+namespace swarm::local_volumes {
+
+using NodeProbes = std::map<std::string, FolderProbe>;  // of one path, by the nodes' ids
+
+// Services that have to run on one node. It may have planned versions beside the stored ones.
+using Group = std::vector<ServicePtr>;
+
+// What the leader has found out about a stack, or about a service without one. It is not stored.
+struct Ties {
+  // A node that has not answered has no probe.
+  const NodeProbes& ProbesOf(const std::string& path) const;
+  // Whether the path is a folder whose files, if it has any, only one node is known to see.
+  bool IsOnOneNode(const std::string& path) const;
+
+  std::map<std::string, std::uint64_t>
+      versions;                              // of the stored specifications, by the services' ids
+  std::map<std::string, NodeProbes> probes;  // by path
+  std::map<std::string, std::shared_ptr<const Group>> groups;  // by the services' names
+  // The ids of the tasks that removed services still have, by the names of the data that they
+  // write.
+  std::multimap<std::string, std::string> ending;
+};
+
+// Sets `groups`, by `probes`.
+void FindGroups(const std::vector<ServicePtr>& services, Ties* ties);
+
+bool HasMachineLabel(const pb::Service& service);
+bool HasLoopbackPort(const pb::Service& service);
+// The nodes that take tasks and meet the task's constraints.
+std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task);
+// Where a task should go that no data holds yet. It is empty if all nodes are equally good.
+std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, const Task& task,
+                                      const ServicePtr& service);
+
+}  // namespace swarm::local_volumes

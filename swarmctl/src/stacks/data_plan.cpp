@@ -1,0 +1,99 @@
+#include "stacks/data_plan.h"
+
+#include <algorithm>
+#include <map>
+
+#include "image/calls.h"
+#include "manager/label_check.h"
+#include "output/words.h"
+#include "registry/reference.h"
+#include "storage/local_volumes.h"
+#include "storage/volume_notices.h"
+#include "volumes/labels.h"
+
+namespace swarm::ctl {
+namespace {
+
+using ::swarmd::v1::DataPlan;
+using ::swarmd::v1::DataPlanRequest;
+
+bool NamesImage(const std::string& written, const swarmd::v1::Image& image) {
+  const auto wanted = registry::ParseReference(written);
+  const auto known = registry::ParseReference(image.name());
+  if (!wanted.ok() || !known.ok()) return false;
+  if (!wanted->digest.empty()) return wanted->digest == image.digest();
+  return wanted->registry == known->registry && wanted->repository == known->repository &&
+         (wanted->tag.empty() ? "latest" : wanted->tag) == known->tag;
+}
+
+// Of the images that the cluster has. The leader learns of the others from their first tasks.
+void AddImageVolumes(Invocation& run, DataPlanRequest* request) {
+  const auto mounts = [](const auto& service) {
+    return !service.spec().task().container().mounts().empty();
+  };
+  if (std::ranges::none_of(request->services(), mounts)) return;
+  const auto listed = ListImages(run);
+  if (!listed.ok()) return;
+  for (const swarmd::v1::Image& image : listed->images()) {
+    if (image.volumes().empty()) continue;
+    for (DataPlanRequest::Service& service : *request->mutable_services()) {
+      if (NamesImage(service.spec().task().container().image(), image))
+        *service.mutable_image_volumes() = image.volumes();
+    }
+  }
+}
+
+}  // namespace
+
+bool LeaderHasDataRules(Client& client) {
+  const auto known = AskForLabels(client);
+  return known.ok() && std::ranges::any_of(known->labels(), [](const auto& label) {
+           return label.key() == volumes::kMachineLabel;
+         });
+}
+
+Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
+  DataPlanRequest request;
+  request.set_stack(stack);
+  request.set_dry_run(run.flags.Bool("dry-run"));
+  std::map<std::string, ServiceStep*> steps;
+  for (ServiceStep& step : plan->services) {
+    *request.add_services()->mutable_spec() =
+        step.action == Action::kNone ? step.stored->spec() : step.spec;
+    steps[step.name()] = &step;
+  }
+  for (const pb::Service* orphan : plan->orphans) {
+    if (plan->prune) request.add_removed(NameOf(*orphan));
+  }
+  AddImageVolumes(run, &request);
+  const auto answer = run.client.CallService<DataPlan>(LocalVolumesMethod("GetDataPlan"), request);
+  if (IsUnanswered(answer.status())) return answer.status();
+  if (!answer.ok()) {
+    // The leader still checks each write, and the nodes each start.
+    if (answer.status().code() != Code::kUnimplemented)
+      plan->unchecked =
+          "the leader has not said what this means for data: " + OneLine(answer.status().message());
+    return Status::Ok();
+  }
+  for (const swarmd::v1::VolumeNotice& notice : answer->notices()) {
+    if (notice.kind() == swarmd::v1::VolumeNotice::REFUSAL && steps.contains(notice.service())) {
+      plan->errors.push_back(steps[notice.service()]->where + ": " + notice.text());
+    } else {
+      plan->data.push_back(notice);
+    }
+  }
+  for (const DataPlan::Succession& succession : answer->successions()) {
+    for (const pb::Service* orphan : plan->orphans) {
+      if (NameOf(*orphan) == succession.predecessor() && steps.contains(succession.service()))
+        steps[succession.service()]->displaces.insert(orphan);
+    }
+  }
+  return Status::Ok();
+}
+
+void PrintDataPlan(Invocation& run, const Plan& plan) {
+  for (const swarmd::v1::VolumeNotice& notice : plan.data) PrintVolumeNotice(run, notice);
+  run.Flush();
+}
+
+}  // namespace swarm::ctl

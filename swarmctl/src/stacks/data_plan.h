@@ -1,0 +1,19 @@
+// Asks the leader what a plan means for data. The rules are in the plugin local-volumes.
+#pragma once
+
+#include <string>
+
+#include "cli/command.h"
+#include "stacks/plan.h"
+
+namespace swarm::ctl {
+
+// False for a leader before release 0.4.0, for which swarmctl has to do what it can.
+bool LeaderHasDataRules(Client& client);
+
+// Adds the refusals to the plan's errors, and the other lines to `plan->data`. A service that takes
+// data over gets its predecessor into `displaces`.
+Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan);
+void PrintDataPlan(Invocation& run, const Plan& plan);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,283 @@
+// The leader's part of the three rules for data. The test gives the answers of the nodes.
+#include "data_plan.h"
+#include "placement.h"
+#include "second_writers.h"
+#include "volume_world.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using testing::ElementsAre;
+using testing::Not;
+
+FolderProbe Probe(const std::string& identity, bool has_files = true) {
+  FolderProbe probe;
+  probe.set_state(identity.empty() ? FolderProbe::MISSING : FolderProbe::FOLDER);
+  probe.set_identity(identity);
+  probe.set_has_files(has_files && !identity.empty());
+  return probe;
+}
+
+NodeVolume Probed(const std::string& name, const FolderProbe& probe) {
+  NodeVolume volume = Listed(name);
+  *volume.mutable_probe() = probe;
+  if (name.starts_with('/')) volume.set_kind(NodeVolume::FOLDER);
+  volume.set_preexisting(name.starts_with('/'));
+  return volume;
+}
+
+void AsBind(pb::ServiceSpec& spec) { FirstMount(spec).set_type(pb::Mount::BIND); }
+
+// The stack is the beginning of the name.
+pb::ServiceSpec SpecInStack(const std::string& name, const std::vector<std::string>& sources) {
+  const std::string stack = name.substr(0, name.find('_'));
+  pb::ServiceSpec spec;
+  spec.mutable_annotations()->set_name(name);
+  WithLabel("com.docker.stack.namespace", stack)(spec);
+  spec.mutable_replicated()->set_replicas(1);
+  spec.mutable_task()->mutable_container()->set_image("postgres:15");
+  for (const std::string& source : sources) {
+    pb::Mount& mount = *spec.mutable_task()->mutable_container()->add_mounts();
+    mount.set_type(source.starts_with('/') ? pb::Mount::BIND : pb::Mount::VOLUME);
+    mount.set_source(source);
+    mount.set_target("/db/files");
+    (*mount.mutable_volume_options()->mutable_labels())["com.docker.stack.namespace"] = stack;
+  }
+  return spec;
+}
+
+class DataRulesTest : public LocalVolumesTest {
+ protected:
+  void SetUp() override { Start(3); }
+
+  void Deploy(const pb::ServiceSpec& spec) {
+    AddOnN1(spec.annotations().name(), {}, [&spec](pb::ServiceSpec& own) { own = spec; });
+  }
+  // Where the service's next task would go, with `ties_`.
+  volumes::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1) {
+    const ServicePtr service = world_.view()->Get<pb::Service>(id);
+    cache_.Connect([](const std::string&) {});
+    ties_.versions[id] = service->spec_version().index();
+    cache_.Put(TieKeyOf(*service), std::make_shared<const Ties>(ties_));
+    return AffinityToVolumes(ExampleTask(service, slot), *world_.view(), cache_);
+  }
+  // A line for each notice, which begins with its kind.
+  std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
+    api::DataPlanRequest request;
+    request.set_stack(StackOf(*ServiceWith(specs.at(0), "")));
+    for (const pb::ServiceSpec& spec : specs) *request.add_services()->mutable_spec() = spec;
+    request.mutable_services(0)->mutable_image_volumes()->Assign(image_volumes_.begin(),
+                                                                 image_volumes_.end());
+    request.add_removed(removed);
+    const api::DataPlan plan = MakeDataPlan(*world_.view(), ties_, request);
+    std::string out;
+    for (const VolumeNotice& notice : plan.notices())
+      out += VolumeNotice::Kind_Name(notice.kind()) + " " + notice.text() + "\n";
+    for (const auto& succession : plan.successions()) out += "after " + succession.predecessor();
+    return out;
+  }
+  std::string RefusalOf(const pb::ServiceSpec& spec) {
+    return CheckNoSecondWriter(*world_.view(), cache_, spec, nullptr).message();
+  }
+  Copy Stored(const std::string& name, const std::string& node = "n1") {
+    return GetCopy(*world_.view(), name, node).value_or(Copy());
+  }
+
+  TieCache cache_;
+  Ties ties_;
+  std::vector<std::string> image_volumes_;
+};
+
+TEST_F(DataRulesTest, AnAssignmentExpectsEveryVolumeThatTheSlotHad) {
+  std::vector<std::string> names;
+  std::vector<NodeVolume> listed;
+  for (int i = 0; i < 70; ++i) {
+    names.push_back("v" + std::to_string(i));
+    listed.push_back(Probed(names.back(), Probe("first")));
+  }
+  AddOnN1("db", names);
+  Report("n1", listed);
+  Update("db", Force);
+  for (const std::string& name : names) {
+    EXPECT_EQ(LabelOf(world_.Wanted("db").at(0)->extras->annotations, "swarm.expects:" + name),
+              "first");
+  }
+  EXPECT_THAT(Move("v0", "n2"), HasSubstr("more than 64 volumes"));
+  names.resize(kMaxMounts + 1, "more");
+  EXPECT_THAT(CheckMountCount(SpecInStack("a_b", names)).message(), HasSubstr("more than 256"));
+}
+
+TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
+  AddOnN1("db", {"data"});
+  for (const FolderProbe& probe : {Probe("first"), Probe("first", false), Probe("restored")}) {
+    Report("n1", {Probed("data", probe)});
+    EXPECT_EQ(Place("db"), "n1");
+  }
+  Report("n1", {Probed("data", Probe("mount point", false))});
+  EXPECT_THAT(Error("db"), HasSubstr("no longer has it: mount its disk"));
+  Report("n1", {Probed("data", Probe("restored"))});
+  EXPECT_EQ(Place("db"), "n1");
+}
+
+TEST_F(DataRulesTest, TheDataOfARemovedServiceIsMissedOnlyAfterABoot) {
+  for (const bool booted : {false, true}) {
+    AddOnN1("db", {"data"});
+    Report("n1", {Listed("data")});
+    world_.RemoveService("db");
+    Pass();
+    was_away_ = booted;
+    Report("n1", {});
+    was_away_ = false;
+    Report("n1", {});
+    EXPECT_EQ(Stored("data").state() == Copy::MISSING, booted);
+  }
+}
+
+TEST_F(DataRulesTest, ASlotLeavesItsFolderOnlyForOneWithFiles) {
+  AddOnN1("web", {"/srv/files"}, AsBind);
+  NodeVolume folder = Probed("/srv/files", Probe("first"));
+  Report("n1", {folder});
+  ties_.probes["/srv/files"] = {{"n2", Probe("a", false)}, {"n3", Probe("b")}};
+  EXPECT_THAT(NextPlace("web").nodes, ElementsAre("n1"));
+  SetAvailability("n1", pb::NodeSpec::DRAIN);
+  EXPECT_THAT(Error("web"), HasSubstr("`swarmctl volume copy /srv/files NEW --from n1 --stop`"));
+  EXPECT_THAT(NextPlace("web").nodes, ElementsAre("n3"));
+  // Those may be the files of a database that an earlier failover has made.
+  folder.mutable_probe()->set_database(true);
+  Report("n1", {folder});
+  EXPECT_THAT(NextPlace("web").nodes, ElementsAre("n1"));
+  ties_.probes["/srv/files"] = {{"n1", Probe("first", false)}};
+  Report("n1", {Probed("/srv/files", Probe("first", false))});
+  EXPECT_FALSE(NextPlace("web").required);
+}
+
+TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
+  AddOnN1("web", {"/mnt/share"}, AsBind);
+  FolderProbe share = Probe("share");
+  share.set_shared(true);
+  Report("n1", {Probed("/mnt/share", share)});
+  ties_.probes["/mnt/share"] = {{"n1", share}, {"n2", share}, {"n3", Probe("mount point", false)}};
+  for (const std::uint64_t slot : {1, 2})
+    EXPECT_THAT(NextPlace("web", slot).nodes, ElementsAre("n1", "n2"));
+  Update("web", WithLabel("swarm.volumes", "exclusive"));
+  EXPECT_THAT(NextPlace("web", 2).nodes, ElementsAre("n1"));
+}
+
+TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereTheLastWillHaveTo) {
+  pb::ServiceSpec first = SpecInStack("shop_db", {"data"});
+  first.mutable_replicated()->set_replicas(0);
+  Deploy(first);
+  pb::ServiceSpec last = SpecInStack("shop_front", {"/srv/uploads/small", "/var/log"});
+  Constrain("node.id==n3")(last);
+  for (const char* path : {"/srv/uploads", "/srv/uploads/small"})
+    ties_.probes[path] = {{"n1", Probe("")}};
+  ties_.probes["/var/log"] = {{"n1", Probe("a")}, {"n2", Probe("b")}};
+  FindGroups({ServiceWith(first, ""),
+              ServiceWith(SpecInStack("shop_backup", {"data", "/srv/uploads"}), ""),
+              ServiceWith(last, ""), ServiceWith(SpecInStack("shop_logs", {"/var/log"}), "")},
+             &ties_);
+  EXPECT_THAT(NextPlace("shop_db").nodes, ElementsAre("n3"));
+  EXPECT_FALSE(ties_.groups.contains("shop_logs"));
+}
+
+TEST_F(DataRulesTest, APortAtLoopbackKeepsItsMachine) {
+  Add("web", 1, {}, [](pb::ServiceSpec& spec) {
+    WithLabel("swarm.publish-address", "8080=127.0.0.1")(spec);
+    WithLabel("swarm.machine", "n3")(spec);
+  });
+  EXPECT_EQ(Place("web"), "n3");
+  SetState("n3", pb::NodeStatus::DOWN);
+  EXPECT_THAT(Error("web"), HasSubstr("--label-add swarm.machine=NODE"));
+  Update("web", WithLabel("swarm.machine", "n2"));
+  EXPECT_EQ(Place("web"), "n2");
+}
+
+TEST_F(DataRulesTest, AServiceTakesThePlaceOfAnotherOnlyAfterThat) {
+  const pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  Deploy(db);
+  pb::ServiceSpec renamed = SpecInStack("shop_pg", {"data"});
+  EXPECT_THAT(PlanOf({renamed}), AllOf(HasSubstr("REFUSAL"), HasSubstr("--prune")));
+  EXPECT_THAT(PlanOf({renamed}, "shop_db"),
+              AllOf(Not(HasSubstr("REFUSAL")), HasSubstr("after shop_db")));
+  EXPECT_EQ(PlanOf({db, renamed}), "NOTE shares volume data with shop_pg\n");
+  EXPECT_THAT(RefusalOf(renamed), HasSubstr("--prune"));
+  WithLabel("swarm.volumes", "exclusive")(renamed);
+  EXPECT_THAT(PlanOf({db, renamed}), HasSubstr("exclusive forbids"));
+  FirstMount(renamed).set_readonly(true);
+  EXPECT_EQ(RefusalOf(renamed), "");
+
+  pb::ServiceSpec other_stack = SpecInStack("store_db", {"data"});
+  EXPECT_THAT(RefusalOf(other_stack), HasSubstr("`swarmctl service remove shop_db`"));
+  pb::ServiceSpec external = other_stack;
+  FirstMount(external).clear_volume_options();
+  EXPECT_THAT(PlanOf({external}), HasSubstr("TWO_WRITERS service shop_db, which is not in these"));
+  WithLabel("swarm.volumes", "shared")(other_stack);
+  EXPECT_EQ(RefusalOf(other_stack), "");
+}
+
+TEST_F(DataRulesTest, APlanNamesWhatStaysBehind) {
+  const pb::ServiceSpec db = SpecInStack("shop_db", {"old"});
+  EXPECT_EQ(PlanOf({db}), "NOTE volume old starts empty\n");
+  Deploy(db);
+  Report("n1", {Probed("old", Probe("a")), Probed("full", Probe("b"))});
+  EXPECT_EQ(PlanOf({db}), "");
+  const auto has_cure = HasSubstr("`swarmctl volume copy old new --replace --stop`");
+  EXPECT_THAT(PlanOf({SpecInStack("shop_db", {"new"})}), has_cure);
+  EXPECT_THAT(PlanOf({SpecInStack("shop_pg", {"new"})}, "shop_db"), has_cure);
+  EXPECT_THAT(PlanOf({SpecInStack("shop_db", {"full"})}),
+              AllOf(HasSubstr("volume old"), Not(HasSubstr("--replace"))));
+  EXPECT_THAT(PlanOf({SpecInStack("shop_db", {})}), HasSubstr("no longer mounted"));
+  for (const char* path : {"/db/files/data", "/db/data"}) {
+    image_volumes_ = {path};
+    EXPECT_THAT(PlanOf({db}), HasSubstr("IMAGE_VOLUME"));
+  }
+  image_volumes_ = {"/db/files/", "/db/config"};
+  EXPECT_EQ(PlanOf({db}), "");
+}
+
+TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {
+  AddOnN1("db", {});
+  NodeVolume volume = Probed("db.1.data", Probe("a"));
+  volume.set_kind(NodeVolume::SLOT);
+  volume.mutable_slot()->set_service_id("db");
+  volume.mutable_slot()->set_number(1);
+  Report("n1", {volume});
+  world_.RemoveService("db");
+  Pass();
+  for (const char* node : {"n1", "n2"}) Report(node, {volume});
+  EXPECT_EQ(Stored("db.1.data").state(), Copy::SET_ASIDE);
+  const auto expired = [&](const char* node, int hours) {
+    return HasExpired(*world_.view(), node, volume, WallTime(std::chrono::hours(hours)));
+  };
+  EXPECT_FALSE(expired("n1", 167));
+  EXPECT_TRUE(expired("n1", 168));
+  // The store has never seen the service of this one, as after the restore of an older backup.
+  EXPECT_FALSE(expired("n2", 1000));
+  volume.mutable_probe()->set_has_files(false);
+  EXPECT_TRUE(expired("n1", 0));
+}
+
+TEST_F(DataRulesTest, AForgottenCopyStaysSetAsideOnANewNodeUntilItIsTakenBack) {
+  AddOnN1("db", {"data"});
+  Report("n1", {Listed("data")});
+  world_.RemoveNode("n1");
+  Pass();
+  EXPECT_EQ(Call(ForgetNow, "data"), "");
+  AddNode("again", "n1");
+  Report("again", {Listed("data")});
+  EXPECT_EQ(Stored("data", "again").state(), Copy::SET_ASIDE);
+  api::CopyLocalVolumeRequest request;
+  request.set_name("data");
+  request.set_target_name("data");
+  const auto copy = [&request](Transaction& tx) { return BeginCopy(tx, request, {}); };
+  EXPECT_THAT(Operate(copy), HasSubstr("--replace"));
+  request.set_replace(true);
+  EXPECT_THAT(Operate(copy), HasSubstr("--stop"));
+  request.set_stop(true);
+  EXPECT_EQ(Operate(copy), "");
+  EXPECT_EQ(plan_.sources.at(0).node_id(), "again");
+  EXPECT_EQ(plan_.targets.at(0).node_id(), Place("db"));
+}
+
+}  // namespace
+}  // namespace swarm::local_volumes
