@@ -90,5 +90,6 @@ class Project:
             if not self.has_images:
                 script = SCRIPT.replace("/busybox ", "").replace("$", "$$")
                 services[service.name]["entrypoint"] = ["/bin/sh", "-c", script]
+                services[service.name]["deploy"]["labels"] = {"swarm.executor": "process"}
                 services[service.name]["volumes"] += [IMAGE_VOLUME] if kind == "image" else []
         return json.dumps({"version": "3.8", "services": services, "volumes": volumes})

@@ -1,5 +1,6 @@
 """Plays steps on a cluster. The product may refuse any command, since a refusal loses no data."""
 import collections
+import re
 import shlex
 import subprocess
 import textwrap
@@ -21,6 +22,8 @@ class User:
         self.program = cluster.manager().build + "/bin/swarmctl"
         self.project = Project(has_images=cluster.executor != "process")
         self.checkouts, self.backup, self.plan = 1, None, None
+        # The services that the hints of the last command name.
+        self.to_remove = set()
         # For each stack, the volumes of its last releases.
         self.releases = collections.defaultdict(lambda: collections.deque(maxlen=KEPT_RELEASES))
 
@@ -63,6 +66,7 @@ class User:
         """Returns all that a command has printed, or None if it was refused."""
         self.show(done.stdout + done.stderr)
         self.model.counters["refusals"] += done.returncode != 0
+        self.to_remove = set(re.findall(r"first run `swarmctl service remove (\S+)`", done.stderr))
         return None if done.returncode else done.stdout + done.stderr
 
     def on_manager(self, *words, folder="/"):
@@ -88,6 +92,12 @@ class User:
             printed = self.plan = self.swarmctl(*words, folder=self.write_checkout(self.project.text()))
         volumes = set() if printed is None else self.project.sources("volume", "fixed-name")
         self.releases[self.project.stack].append(volumes)
+        if self.to_remove and "--prune" in flags:
+            self.model.counters["followed hints"] += 1
+            self.swarmctl("service", "remove", *self.to_remove)
+            # Each removal makes a release of the former stack, or ends its releases.
+            self.releases.clear()
+            self.deploy(how, flags)
 
     def write_checkout(self, text):
         folder = self.checkout(self.checkouts)

@@ -56,6 +56,7 @@ class DataRulesTest : public LocalVolumesTest {
   // Where the service's next task would go, with `ties_`.
   volumes::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1) {
     const ServicePtr service = world_.view()->Get<pb::Service>(id);
+    FindGroups({}, &ties_);
     cache_.Connect([](const std::string&) {});
     ties_.versions[id] = service->spec_version().index();
     cache_.Put(TieKeyOf(*service), std::make_shared<const Ties>(ties_));
@@ -148,7 +149,14 @@ TEST_F(DataRulesTest, ASlotLeavesItsFolderOnlyForOneWithFiles) {
   EXPECT_THAT(NextPlace("web").nodes, ElementsAre("n1"));
   ties_.probes["/srv/files"] = {{"n1", Probe("first", false)}};
   Report("n1", {Probed("/srv/files", Probe("first", false))});
-  EXPECT_FALSE(NextPlace("web").required);
+  SetAvailability("n1", pb::NodeSpec::ACTIVE);
+  SetAvailability("n1", pb::NodeSpec::PAUSE);
+  EXPECT_THAT(NextPlace("web").reason, HasSubstr("written by task"));
+  world_.SetState(world_.Running("web").at(0)->id, pb::FAILED);
+  Pass();
+  EXPECT_TRUE(NextPlace("web").pending);
+  ties_.asked_at = WallTime::max();
+  EXPECT_FALSE(NextPlace("web").required || NextPlace("web").pending);
 }
 
 TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
@@ -161,6 +169,8 @@ TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
     EXPECT_THAT(NextPlace("web", slot).nodes, ElementsAre("n1", "n2"));
   Update("web", WithLabel("swarm.volumes", "exclusive"));
   EXPECT_THAT(NextPlace("web", 2).nodes, ElementsAre("n1"));
+  Add("other", 0, {"/mnt/share"}, AsBind);
+  EXPECT_THAT(NextPlace("other").nodes, ElementsAre("n1"));
 }
 
 TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereTheLastWillHaveTo) {

@@ -137,11 +137,15 @@ Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
   return out;
 }
 
-bool HasLoopbackAddress(const std::string& value) {
-  return std::ranges::any_of(base::SplitNonEmpty(value, ",= "), [](const std::string& word) {
-    const auto address = base::IpAddress::Parse(word);
-    return address && address->loopback();
-  });
+bool ServesAtLoopback(const ::docker::swarmkit::v1::ServiceSpec& spec) {
+  const auto& labels = spec.annotations().labels();
+  const auto found = labels.find(std::string(kPublishAddressLabel));
+  if (found == labels.end() || spec.replicated().replicas() != 1) return false;
+  return std::ranges::any_of(base::SplitNonEmpty(found->second, ",= "),
+                             [](const std::string& word) {
+                               const auto address = base::IpAddress::Parse(word);
+                               return address && address->loopback();
+                             });
 }
 
 std::string FormatAddresses(const std::vector<AddressedPort>& ports) {

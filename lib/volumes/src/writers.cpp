@@ -50,6 +50,7 @@ std::string ImageFamily(const std::string& image) {
 std::string ProgramOf(const pb::ContainerSpec& container) {
   std::vector<std::string> words(container.command().begin(), container.command().end());
   words.insert(words.end(), container.args().begin(), container.args().end());
+  if (!words.empty() && LastPart(words[0]) == "docker-entrypoint.sh") words.erase(words.begin());
   if (!words.empty() && (words[0].starts_with('-') || StartsDatabaseServer(words[0])))
     words.clear();
   words.push_back(ImageFamily(container.image()));

@@ -154,6 +154,8 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   if (succeeds && !same_service) return wait(data.name, "");
   if (!same_program || !volumes::MayBeSameDatabase(user.database_folder, other.database_folder))
     return Status::Ok();
+  if (first == end && !findings.lists.ok())
+    return WaitFor(data.name, ": " + findings.lists.message());
   bool is_new = !other.expected.contains(data.name);
   for (auto at = first; at != end; ++at) {
     const FolderProbe& probe = at->second.probe();

@@ -130,7 +130,8 @@ Status VolumeSharing::CheckNoSlotIsNamed(const Seeker& seeker, const VolumeLists
       if (at->second->kind() != NodeVolume::SLOT) continue;
       return {Code::kPermissionDenied, "volume " + name +
                                            " belongs to a slot and cannot be mounted by name; "
-                                           "export it, and import it under another name"};
+                                           "`swarmctl volume copy " +
+                                           name + " NEW` makes one that can"};
     }
   }
   return Status::Ok();

@@ -109,7 +109,8 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
       });
   if (has_files)
     return changes + ", which has files of its own; " + Describe(copy) + " stays as it is";
-  return changes + ", which starts empty: " + stays + "; to take them along, run " +
+  return changes + ", which starts empty: " + stays +
+         "; to put them in place of whatever the new volume has by then, run " +
          CopyCommand(store, copy, mount->name + " --replace --stop");
 }
 

@@ -9,6 +9,7 @@
 #include "claims.h"
 #include "plans.h"
 #include "second_writers.h"
+#include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
@@ -25,6 +26,9 @@ std::string MoveCommand(const Reader& store, const Copy& copy, const std::string
   return "`swarmctl volume move " + NameOf(copy) + " " + target +
          (several ? " --from " + copy.hostname() : "") + "`";
 }
+
+// Whether a slot may leave the folder's node without need.
+bool MayRoam(const Copy& folder) { return ProbeOf(folder).shared() && !ProbeOf(folder).database(); }
 
 bool CanTake(const Reader& store, const Copy& copy, const Task& task) {
   return StateOfNode(store, copy.node_id()) == Copy::READY && !IsLost(store, copy) &&
@@ -71,7 +75,11 @@ class NodeChoice {
     for (const VolumeMount& mount : mounts) {
       const bool has_own = std::ranges::find(own, mount.name, &NameOf) != own.end();
       if (!mount.ties || has_own || IsGlobal(service_)) continue;
-      mount.folder&& keeps_data_ ? AddSharedFolder(mount) : AddShared(mount);
+      if (mount.folder && keeps_data_ && !IsPerNode(service_)) {
+        AddSharedFolder(mount);
+      } else {
+        AddShared(mount);
+      }
     }
     if (required_.empty() && preferred_.empty()) AddNeighbours();
 
@@ -96,6 +104,7 @@ class NodeChoice {
     if (required_.empty()) {
       for (const Copies& options : preferred_) Narrow(options);
     }
+    if (delay_) return *delay_;
     Affinity out;
     for (const Copy& copy : chosen_) out.nodes.push_back(copy.node_id());
     out.required = !required_.empty();
@@ -123,12 +132,26 @@ class NodeChoice {
     const bool required =
         keeps_data_ || WasStopped(task_) || !FindCopies(store_, Locked(NameOf(copy)), 1).empty();
     if (!required && !IsOpen(copy)) return false;
-    if (!IsFolder(copy) || (CanStay(copy) && !ProbeOf(copy).shared())) {
+    if (!IsFolder(copy) || (CanStay(copy) && !MayRoam(copy))) {
       (required ? required_ : preferred_).push_back({copy});
     } else if (!HoldsNothing(copy)) {
       (required ? required_ : preferred_).push_back(PlacesOfFolder(copy));
+    } else {
+      AwaitLastWrites(copy);
     }
     return true;
+  }
+
+  // A program may write its first file when it is stopped, so only a later probe counts.
+  void AwaitLastWrites(const Copy& folder) {
+    for (const TaskPtr& last : TasksOf(store_, By::Slot(service_.id(), task_.slot))) {
+      if (last->node_id != folder.node_id()) continue;
+      if (IsOnNode(*last)) {
+        delay_ = Nowhere(WrittenByText(NameOf(folder), *last));
+      } else if (!delay_ && ToWallTime(last->updated_at) > ties_.asked_at) {
+        delay_ = Affinity{.pending = true};
+      }
+    }
   }
 
   // Only a node that answers can tell, because the folder may have got files since its last list.
@@ -144,20 +167,24 @@ class NodeChoice {
   // folder that a node has made.
   Copies PlacesOfFolder(const Copy& folder) const {
     const bool can_take = CanStay(folder);
-    const bool any_files =
-        !can_take && folder.volume().preexisting() && !ProbeOf(folder).database();
+    const bool any_files = !can_take && folder.volume().preexisting() &&
+                           !ProbeOf(folder).database() && !ProbeOf(folder).shared();
     const NodeProbes& probes = ties_.ProbesOf(NameOf(folder));
+    const FolderProbe& own = can_take && probes.contains(folder.node_id())
+                                 ? probes.at(folder.node_id())
+                                 : ProbeOf(folder);
     Copies out;
     if (can_take) out.push_back(folder);
     for (const NodePtr& node : OpenNodes(store_, task_)) {
       if (node->id() == folder.node_id()) continue;
       const auto probe = probes.find(node->id());
+      // A Docker Engine cannot tell, and a share is mounted on all nodes as a rule.
       const bool fits = probe == probes.end()
-                            ? ProbeOf(folder).shared()
-                            : volumes::SeeSameFiles(ProbeOf(folder), probe->second) ||
-                                  (any_files && probe->second.has_files());
-      if (!fits || (probe != probes.end() && probe->second.state() != FolderProbe::FOLDER))
-        continue;
+                            ? !can_take && MayRoam(folder) && !ServesVolumes(*node)
+                            : probe->second.state() == FolderProbe::FOLDER &&
+                                  (volumes::SeeSameFiles(own, probe->second) ||
+                                   (any_files && probe->second.has_files()));
+      if (!fits) continue;
       out.push_back(NewCopy(NameOf(folder), *node, Copy::PRESENT));
       *out.back().mutable_volume() = folder.volume();
     }
@@ -167,8 +194,7 @@ class NodeChoice {
   // For a folder in which the slot has no data yet. The folders of its fellow replicas bind it only
   // if a second one would be a second database.
   void AddSharedFolder(const VolumeMount& mount) {
-    if (IsPerNode(service_)) return AddShared(mount);
-    const NodeProbes& probes = ties_.ProbesOf(mount.name);
+    const bool has_several = !ties_.ProbesOf(mount.name).empty() && !ties_.IsOnOneNode(mount.name);
     Copies places;
     for (const Copy& copy : RankedCopies(store_, mount.name)) {
       const NodePtr node = store_.Get<pb::Node>(copy.node_id());
@@ -179,9 +205,9 @@ class NodeChoice {
       if (!(of_others || is_database) || (node && !Allows(*task_.spec, *node))) continue;
       if (!CanStay(copy) && HoldsNothing(copy)) continue;
       // Each machine has its own /var/log.
-      const bool is_everywhere = copy.volume().preexisting() && !is_database && !probes.empty() &&
-                                 !ties_.IsOnOneNode(mount.name);
+      const bool is_everywhere = copy.volume().preexisting() && !is_database && has_several;
       if (is_everywhere && HasLiveClaim(store_, copy)) continue;
+      if (std::ranges::count(places, copy.node_id(), &Copy::node_id) > 0) continue;
       const Copies more = PlacesOfFolder(copy);
       places.insert(places.end(), more.begin(), more.end());
     }
@@ -274,6 +300,7 @@ class NodeChoice {
   std::vector<Copies> preferred_;
   Copies chosen_;
   std::string node_of_volumes_;
+  std::optional<Affinity> delay_;
 };
 
 // `own`: the copies to which the task keeps while others of their names are locked.
@@ -296,7 +323,7 @@ bool OnlyReturns(const Task& task, const Reader& store, const Copies& own,
                  const std::vector<VolumeMount>& mounts) {
   const auto is_held = [&](const Copy& copy) {
     return HasLiveClaim(store, copy) && copy.node_id() == own.front().node_id() &&
-           (!IsFolder(copy) || (CanTake(store, copy, task) && !ProbeOf(copy).shared()));
+           (!IsFolder(copy) || (CanTake(store, copy, task) && !MayRoam(copy)));
   };
   const bool has_all = std::ranges::all_of(mounts, [&](const VolumeMount& mount) {
     if (task.node_id.empty())
@@ -365,6 +392,7 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};
   Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
+  if (out.pending) return out;
   if (needs_ties && task.node_id.empty() && !out.required) {
     if (out.nodes.empty()) out.nodes = NodesOfGroup(store, *ties, task, service);
     const Affinity machine =

@@ -34,7 +34,9 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
     const std::string folder = volumes::CleanPath(value.substr(colon + 1));
     // The record goes to the new node once that has listed the folder.
     if (StateOfNode(store, former) < Copy::DOWN || GetCopy(store, folder, former)) continue;
+    const NodePtr node = store.Get<pb::Node>(former);
     for (const Copy& copy : RankedCopies(store, folder)) {
+      if (node && HostnameOf(*node) != copy.hostname()) continue;
       if (copy.stack() == StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
         return WithNode(service.spec(), former, copy.node_id());
     }

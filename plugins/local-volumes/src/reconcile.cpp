@@ -216,7 +216,7 @@ bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolum
       store.Get<pb::Service>(listed.slot().service_id()))
     return false;
   const Copy copy = GetCopy(store, listed.name(), node_id).value_or(Copy());
-  return copy.operation().empty() &&
+  return copy.operation().empty() && !HasDependents(store, copy) &&
          (IsEmptyFolder(listed.probe()) ||
           (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now));
 }

@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <chrono>
 #include <map>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "claims.h"
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
+#include "swarm/times.h"
 #include "volumes/expectation.h"
 #include "volumes/ties.h"
 
@@ -19,13 +21,16 @@ const pb::ContainerSpec& ContainerOf(const ServicePtr& service) {
   return service->spec().task().container();
 }
 
-bool HasTasks(const pb::ServiceSpec& spec) {
-  return !spec.has_replicated() || spec.replicated().replicas() > 0;
-}
-
 bool MayShare(const Overlap& overlap) {
   return volumes::HasPolicy(overlap.service->spec().annotations(), volumes::kShared) ||
          volumes::HasPolicy(overlap.other->spec().annotations(), volumes::kShared);
+}
+
+bool RunSameServer(const Overlap& overlap) {
+  const pb::ContainerSpec& a = ContainerOf(overlap.service);
+  const pb::ContainerSpec& b = ContainerOf(overlap.other);
+  return !MayShare(overlap) && volumes::ProgramOf(a) == volumes::ProgramOf(b) &&
+         volumes::MayBeSameDatabase(volumes::DatabaseFolderOf(a), volumes::DatabaseFolderOf(b));
 }
 
 // Constraints give two services a copy each.
@@ -87,11 +92,42 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
     if (TaskPtr ending = store.GetTask(at->second); MayStillWrite(store, ending)) return ending;
   }
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
-  if (mount.templated || !(IsExclusive(*service) || HasDatabase(store, mount.name))) return nullptr;
-  for (const TaskPtr& other : TasksOf(store, By::Service(service->id()))) {
-    if (other->id != task.id && MayStillWrite(store, other)) return other;
+  if (mount.templated) return nullptr;
+  const bool is_database = HasDatabase(store, mount.name) ||
+                           std::ranges::any_of(ties.ProbesOf(mount.name), [](const auto& probe) {
+                             return probe.second.database();
+                           });
+  std::vector<ServicePtr> others = PossibleWriters(store, service);
+  others.push_back(service);
+  for (const ServicePtr& other : others) {
+    const bool excludes = IsExclusive(*service) || IsExclusive(*other) ||
+                          (is_database && RunSameServer({service, other, {}}));
+    if (!excludes || !CommonDataOf(*other).contains(mount.name)) continue;
+    for (const TaskPtr& writer : TasksOf(store, By::Service(other->id()))) {
+      if (writer->id != task.id && MayStillWrite(store, writer)) return writer;
+    }
   }
   return nullptr;
+}
+
+// The first replica on an empty share may be creating a database, of which no probe can tell yet.
+bool MayBeCreating(const Reader& store, const Ties& ties, const Task& task,
+                   const VolumeMount& mount) {
+  constexpr Duration kCreation = std::chrono::seconds(2);
+  const auto has_files = [](const auto& probe) { return probe.second.has_files(); };
+  if (!mount.folder || mount.templated || task.slot == 0 ||
+      std::ranges::any_of(ties.ProbesOf(mount.name), has_files))
+    return false;
+  bool is_young = false;
+  bool has_run = false;
+  (void)store.FindTasks(By::Service(task.service_id), [&](const TaskPtr& other) {
+    has_run = IsTerminal(other->status.state) ||
+              (other->status.state >= pb::STARTING &&
+               ToWallTime(other->updated_at) + kCreation < ties.asked_at);
+    is_young = is_young || (MayStillWrite(store, other) && other->status.err.empty());
+    return !has_run;
+  });
+  return is_young && !has_run;
 }
 
 bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
@@ -155,11 +191,12 @@ bool HasDatabase(const Reader& store, const std::string& name) {
 }
 
 bool AreTwoServers(const Reader& store, const Overlap& overlap) {
-  const pb::ContainerSpec& a = ContainerOf(overlap.service);
-  const pb::ContainerSpec& b = ContainerOf(overlap.other);
-  return !MayShare(overlap) && volumes::ProgramOf(a) == volumes::ProgramOf(b) &&
-         volumes::MayBeSameDatabase(volumes::DatabaseFolderOf(a), volumes::DatabaseFolderOf(b)) &&
-         HasDatabase(store, overlap.data.name);
+  return RunSameServer(overlap) && HasDatabase(store, overlap.data.name);
+}
+
+bool Succeeds(const Reader& store, const Overlap& overlap) {
+  return (overlap.same_target && !IsJob(*overlap.service) && !MayShare(overlap)) ||
+         !WhyRefused(store, overlap, Intent::kLeftOut).empty();
 }
 
 std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent) {
@@ -195,7 +232,9 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
        NewOverlaps(store, service, before, PossibleWriters(store, service))) {
     // The plan was checked with the version that the other service is about to get.
     const bool planned = std::ranges::any_of(plans, [&](const TieCache::Announcement& plan) {
-      return plan.Has(ServiceName(*service)) && plan.Has(ServiceName(*overlap.other));
+      const ServicePtr own = plan.Find(ServiceName(*service));
+      return own && plan.Find(ServiceName(*overlap.other)) &&
+             CommonDataOf(*own) == CommonDataOf(*service);
     });
     if (planned) continue;
     const std::string why =
@@ -212,21 +251,24 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
   if (!task.node_id.empty() || volumes::HasPolicy(*task.service_annotations, volumes::kShared))
     return;
   for (const VolumeMount& mount : mounts) {
-    const TaskPtr writer = mount.writable && IsOnShare(ties, mount)
-                               ? WriterOfShare(store, ties, task, mount)
-                               : nullptr;
-    if (!writer) continue;
+    if (!mount.writable || !IsOnShare(ties, mount)) continue;
+    const TaskPtr writer = WriterOfShare(store, ties, task, mount);
+    if (!writer) {
+      affinity->pending = affinity->pending || MayBeCreating(store, ties, task, mount);
+      continue;
+    }
     // On the writer's node it can fetch its image meanwhile.
     const bool joins = IsWanted(*writer) && StateOfNode(store, writer->node_id) == Copy::READY &&
                        (!affinity->required || affinity->Has(writer->node_id));
-    *affinity = {{},
-                 true,
-                 "waiting for " + volumes::DescribeData(mount.name) +
-                     std::string(volumes::kWrittenByTask) + writer->id + " (" + SlotName(*writer) +
-                     ")"};
+    *affinity = {{}, true, WrittenByText(mount.name, *writer)};
     if (joins) affinity->nodes = {writer->node_id};
     return;
   }
+}
+
+std::string WrittenByText(const std::string& data, const Task& writer) {
+  return "waiting for " + volumes::DescribeData(data) + std::string(volumes::kWrittenByTask) +
+         writer.id + " (" + SlotName(writer) + ")";
 }
 
 bool WaitsForWriter(const Task& task) {

@@ -37,6 +37,8 @@ bool AreTwoServers(const Reader& store, const Overlap& overlap);
 enum class Intent : std::uint8_t { kUnknown, kInSameFiles, kLeftOut };
 // Why the service must not be written, with the cure; or "".
 std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent);
+// Whether the other service, which a deployment removes, has to end first.
+bool Succeeds(const Reader& store, const Overlap& overlap);
 // For a single write, of any client.
 Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,
                            const pb::ServiceSpec* before);
@@ -45,6 +47,7 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
 // that.
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
                           const std::vector<VolumeMount>& mounts, volumes::Affinity* affinity);
+std::string WrittenByText(const std::string& data, const Task& writer);
 bool WaitsForWriter(const Task& task);
 // With the order start-first, the task and its predecessor would wait for each other.
 Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id);

@@ -54,9 +54,11 @@ void TieCache::Ask(const std::string& key, std::unique_lock<std::mutex> lock) {
   ask(key);
 }
 
-bool TieCache::Announcement::Has(const std::string& service_name) const {
-  return std::ranges::any_of(
-      services, [&](const ServicePtr& one) { return ServiceName(*one) == service_name; });
+ServicePtr TieCache::Announcement::Find(const std::string& service_name) const {
+  for (const ServicePtr& service : services) {
+    if (ServiceName(*service) == service_name) return service;
+  }
+  return nullptr;
 }
 
 void TieCache::Announce(Announcement announcement) {
@@ -80,7 +82,7 @@ TieCache::Announcement TieCache::Announced(const std::string& stack, bool dry_ru
 
 void TieCache::Withdraw(const std::string& service_name) {
   const std::lock_guard lock(mutex_);
-  std::erase_if(announcements_, [&](const Announcement& one) { return one.Has(service_name); });
+  for (Announcement& one : announcements_) std::erase(one.services, one.Find(service_name));
 }
 
 }  // namespace swarm::local_volumes

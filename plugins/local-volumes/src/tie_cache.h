@@ -30,16 +30,18 @@ class TieCache {
 
   // The services that a client is about to deploy.
   struct Announcement {
-    bool Has(const std::string& service_name) const;
+    // Null if it has none.
+    ServicePtr Find(const std::string& service_name) const;
 
     std::string stack;
     bool dry_run = false;
     std::vector<ServicePtr> services{};
+    std::uint64_t index = 0;  // of the store at that time
   };
   void Announce(Announcement announcement);
   // The stack's last one of that kind. It has no services if there is none.
   Announcement Announced(const std::string& stack, bool dry_run) const;
-  // The service was removed, so the announcements that have it are out of date.
+  // The service was removed.
   void Withdraw(const std::string& service_name);
 
  private:

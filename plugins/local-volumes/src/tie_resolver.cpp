@@ -11,6 +11,8 @@ namespace swarm::local_volumes {
 namespace {
 
 constexpr Duration kTiesTtl = std::chrono::seconds(3);
+// While a task waits, the nodes are asked again and again.
+constexpr Duration kTtlPerNode = std::chrono::milliseconds(30);
 // Docker's client creates the services of a stack one by one, and does not say which is the last.
 constexpr Duration kQuietPeriod = std::chrono::seconds(2);
 constexpr Duration kLongestDelay = std::chrono::seconds(30);
@@ -52,9 +54,9 @@ std::set<std::string> NodesWithIdleData(const Reader& store,
 std::multimap<std::string, std::string> EndingWriters(const Reader& store) {
   std::multimap<std::string, std::string> out;
   (void)store.FindTasks(By::DesiredState(pb::REMOVE), [&](const TaskPtr& task) {
-    if (!IsOnNode(*task) || !HasVolumeMounts(*task->spec) ||
-        store.Get<pb::Service>(task->service_id))
-      return true;
+    if (!IsOnNode(*task) || !HasVolumeMounts(*task->spec)) return true;
+    const ServicePtr service = store.Get<pb::Service>(task->service_id);
+    if (service && HasTasks(service->spec())) return true;
     for (const VolumeMount& mount : MountsOf(*task, nullptr)) {
       if (mount.writable) out.emplace(mount.name, task->id);
     }
@@ -90,13 +92,19 @@ void TieResolver::Begin(const std::string& key, SteadyTime deadline) {
   const std::vector<ServicePtr> stored = ServicesOfKey(*view, key);
   if (context_.SteadyNow() < deadline && MayLearnMore(key, stored))
     return After(key, kDelayPoll, [this, key, deadline] { Begin(key, deadline); });
-  std::vector<ServicePtr> all = cache_.Announced(key, false).services;
+  const TieCache::Announcement announced = cache_.Announced(key, false);
+  std::vector<ServicePtr> all = announced.services;
+  std::erase_if(all, [&](const ServicePtr& planned) {
+    const ServicePtr written = FindService(*view, ServiceName(*planned));
+    return written && written->meta().version().index() > announced.index;
+  });
   all.insert(all.end(), stored.begin(), stored.end());
   Resolve(std::move(all), NodesWithIdleData(*view, stored), [this, key, stored](Ties ties) {
     for (const ServicePtr& one : stored) ties.versions[one->id()] = one->spec_version().index();
     ties.ending = EndingWriters(*context_.Read());
+    const auto asked = ties.probes.empty() ? 0 : std::ssize(ties.probes.begin()->second);
     cache_.Put(key, std::make_shared<const Ties>(std::move(ties)));
-    After(key, kTiesTtl, [this, key] { cache_.Expire(key); });
+    After(key, kTiesTtl + asked * kTtlPerNode, [this, key] { cache_.Expire(key); });
   });
 }
 
@@ -109,7 +117,7 @@ bool TieResolver::MayLearnMore(const std::string& key,
   return std::ranges::any_of(stored, [&](const ServicePtr& service) {
     const Duration age = context_.Now() - ToWallTime(service->meta().created_at());
     const bool is_new = std::chrono::abs(age) < kQuietPeriod;
-    if (is_new && !key.starts_with(' ') && !announced.Has(ServiceName(*service))) return true;
+    if (is_new && !key.starts_with(' ') && !announced.Find(ServiceName(*service))) return true;
     return awaits_list && std::ranges::any_of(MountsOf(service), [&view](const VolumeMount& mount) {
              return mount.ties && FindCopies(*view, Named(mount.name), 1).empty();
            });
@@ -121,6 +129,7 @@ void TieResolver::Resolve(std::vector<ServicePtr> services, const std::set<std::
   const ViewPtr view = context_.Read();
   const std::set<std::string> folders = FoldersOf(*view, services);
   const auto all = std::make_shared<Resolution>(Resolution{std::move(services), std::move(done)});
+  all->ties.asked_at = context_.Now();
   const auto nodes =
       folders.empty() ? std::vector<NodePtr>() : view->Find<pb::Node>(By::All()).value();
   for (const NodePtr& node : nodes) {

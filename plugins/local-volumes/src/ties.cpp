@@ -5,8 +5,7 @@
 #include <utility>
 
 #include "claims.h"
-#include "privileges/labels.h"
-#include "privileges/publish_addresses.h"
+#include "constraint/constraint.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
 
@@ -34,6 +33,12 @@ std::set<std::string> TiesOf(const ServicePtr& service, const Ties& ties,
   return out;
 }
 
+bool HasSeveralServices(const Group& group) {
+  return std::ranges::any_of(group, [&group](const ServicePtr& member) {
+    return ServiceName(*member) != ServiceName(*group.front());
+  });
+}
+
 // Narrows the nodes down, wish by wish. A wish that no node is left for has no effect.
 class GroupChoice {
  public:
@@ -54,7 +59,7 @@ class GroupChoice {
       const std::string machine = LabelOf(member->spec().annotations(), volumes::kMachineLabel);
       Keep([&machine](const pb::Node& node) { return HostnameOf(node) == machine; });
     }
-    if (IsOfSeveralServices()) FollowTasks();
+    if (HasSeveralServices(group_)) FollowTasks();
     std::vector<std::string> out;
     for (const NodePtr& node : nodes_) {
       if (nodes_.size() < all) out.push_back(node->id());
@@ -63,12 +68,6 @@ class GroupChoice {
   }
 
  private:
-  bool IsOfSeveralServices() const {
-    return std::ranges::any_of(group_, [this](const ServicePtr& member) {
-      return ServiceName(*member) != ServiceName(*group_.front());
-    });
-  }
-
   void Keep(const std::function<bool(const pb::Node&)>& wish) {
     std::vector<NodePtr> kept = nodes_;
     std::erase_if(kept, [&wish](const NodePtr& node) { return !wish(*node); });
@@ -78,7 +77,7 @@ class GroupChoice {
   void FollowData(const VolumeMount& mount) {
     if (!mount.folder) {
       const Copies copies =
-          mount.ties && IsOfSeveralServices() ? RankedCopies(store_, mount.name) : Copies();
+          mount.ties && HasSeveralServices(group_) ? RankedCopies(store_, mount.name) : Copies();
       if (!copies.empty())
         Keep([&](const pb::Node& node) { return node.id() == copies[0].node_id(); });
       return;
@@ -95,9 +94,10 @@ class GroupChoice {
       return probe.state() == FolderProbe::NO_FOLDER ||
              (mount.must_exist && probe.state() == FolderProbe::FOLDER);
     });
-    Keep([&](const pb::Node& node) {
-      return Counts(GetCopy(store_, mount.name, node.id()).value_or(Copy()));
-    });
+    for (const Copy& copy : FindCopies(store_, Named(mount.name), kMaxComparedCopies)) {
+      if (!Counts(copy))
+        Keep([&copy](const pb::Node& node) { return node.id() != copy.node_id(); });
+    }
     follow([](const FolderProbe& probe) { return probe.has_files() || probe.shared(); });
   }
 
@@ -143,6 +143,13 @@ bool Ties::IsOnOneNode(const std::string& path) const {
 }
 
 void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
+  for (const auto& [path, probes] : ties->probes) {
+    const auto differ = [](const auto& a, const auto& b) {
+      return a.second.state() != b.second.state() || a.second.has_files() != b.second.has_files() ||
+             a.second.shared() != b.second.shared();
+    };
+    if (std::ranges::adjacent_find(probes, differ) != probes.end()) ties->uneven.insert(path);
+  }
   std::set<std::string> written;
   for (const ServicePtr& service : services) {
     for (const VolumeMount& mount : MountsOf(service)) {
@@ -177,16 +184,12 @@ bool HasMachineLabel(const pb::Service& service) {
   return service.spec().annotations().labels().contains(std::string(volumes::kMachineLabel));
 }
 
-bool HasLoopbackPort(const pb::Service& service) {
-  return service.spec().replicated().replicas() == 1 &&
-         privileges::HasLoopbackAddress(
-             LabelOf(service.spec().annotations(), privileges::kPublishAddressLabel));
-}
-
 std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task) {
   auto nodes = store.Find<pb::Node>(By::All()).value();
+  const auto constraints = constraint::Parse(task.spec->placement().constraints());
   std::erase_if(nodes, [&](const NodePtr& node) {
-    return StateOfNode(store, node->id()) != Copy::READY || !Allows(*task.spec, *node);
+    return StateOfNode(store, node->id()) != Copy::READY ||
+           (constraints.ok() && !constraint::Match(*constraints, *node));
   });
   return nodes;
 }
@@ -195,7 +198,11 @@ std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, con
                                       const ServicePtr& service) {
   const auto found = ties.groups.find(ServiceName(*service));
   const Group group = found == ties.groups.end() ? Group{service} : *found->second;
-  const bool is_free = group.size() == 1 && ties.probes.empty() && !HasMachineLabel(*service);
+  const auto is_uneven = [&ties](const VolumeMount& mount) {
+    return ties.uneven.contains(mount.name);
+  };
+  const bool is_free = !HasSeveralServices(group) && !HasMachineLabel(*service) &&
+                       std::ranges::none_of(MountsOf(service), is_uneven);
   if (is_free || IsPerNode(*service)) return {};
   return GroupChoice(store, ties, task, group).Choose();
 }

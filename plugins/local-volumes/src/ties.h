@@ -9,6 +9,7 @@
 #include <string>
 #include <vector>
 
+#include "privileges/publish_addresses.h"
 #include "users.h"
 
 namespace swarm::local_volumes {
@@ -25,20 +26,24 @@ struct Ties {
   // Whether the path is a folder whose files, if it has any, only one node is known to see.
   bool IsOnOneNode(const std::string& path) const;
 
-  std::map<std::string, std::uint64_t>
-      versions;                              // of the stored specifications, by the services' ids
+  WallTime asked_at;
+  // Of the stored specifications, by the services' ids.
+  std::map<std::string, std::uint64_t> versions;
   std::map<std::string, NodeProbes> probes;  // by path
+  std::set<std::string> uneven;              // the paths at which some nodes have more than others
   std::map<std::string, std::shared_ptr<const Group>> groups;  // by the services' names
-  // The ids of the tasks that removed services still have, by the names of the data that they
-  // write.
+  // The ids of the tasks that removed or stopped services still have, by the names of the data that
+  // they write.
   std::multimap<std::string, std::string> ending;
 };
 
-// Sets `groups`, by `probes`.
+// Sets `uneven` and `groups`, by `probes`.
 void FindGroups(const std::vector<ServicePtr>& services, Ties* ties);
 
 bool HasMachineLabel(const pb::Service& service);
-bool HasLoopbackPort(const pb::Service& service);
+inline bool HasLoopbackPort(const pb::Service& service) {
+  return privileges::ServesAtLoopback(service.spec());
+}
 // The nodes that take tasks and meet the task's constraints.
 std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task);
 // Where a task should go that no data holds yet. It is empty if all nodes are equally good.

@@ -55,6 +55,9 @@ std::string StackOf(const pb::Service& service);
 ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id);
 // Those that clients have named after the stack, without the jobs of `swarmctl run`.
 std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& stack);
+inline bool HasTasks(const pb::ServiceSpec& spec) {
+  return !spec.has_replicated() || spec.replicated().replicas() > 0;
+}
 bool IsGlobal(const pb::Service& service);
 bool IsJob(const pb::Service& service);
 // Whether the service asks to be spread, so that each of its nodes has a copy.

@@ -84,6 +84,7 @@ void VolumeService::Begin(const ViewPtr& view) {
 
 void VolumeService::OnCommit(const Commit& commit) {
   inventory_.OnCommit(commit);
+  bool folder_is_gone = false;
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {
       EndPredecessorOf(*event.task);
@@ -92,13 +93,14 @@ void VolumeService::OnCommit(const Commit& commit) {
       event.change == Change::kRemove ? ties_.Withdraw(ServiceName(service))
                                       : FollowFolders(service);
     } else if (event.table == Table::kResource && event.change == Change::kRemove) {
-      // A machine that has joined again may have inherited it.
       const auto copy = CopyIn(static_cast<const pb::Resource&>(*event.object));
-      if (!copy || !IsFolder(*copy)) continue;
-      const auto all = context_.Read()->Find<pb::Service>(By::All());
-      for (const ServicePtr& service : *all) FollowFolders(*service);
+      folder_is_gone = folder_is_gone || (copy && IsFolder(*copy));
     }
   }
+  if (!folder_is_gone) return;
+  // A machine that has joined again may have inherited it.
+  const auto all = context_.Read()->Find<pb::Service>(By::All());
+  for (const ServicePtr& service : *all) FollowFolders(*service);
 }
 
 void VolumeService::EndPredecessorOf(const Task& task) {
@@ -255,10 +257,11 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
     }
   }
   auto answer = [this, request, planned, reply = std::move(reply)](const Ties& ties) mutable {
-    api::DataPlan plan = MakeDataPlan(*context_.Read(), ties, *request);
+    const ViewPtr view = context_.Read();
+    api::DataPlan plan = MakeDataPlan(*view, ties, *request);
     if (std::ranges::count(plan.notices(), api::VolumeNotice::REFUSAL, &api::VolumeNotice::kind) ==
         0)
-      ties_.Announce({request->stack(), request->dry_run(), planned});
+      ties_.Announce({request->stack(), request->dry_run(), planned, view->index().value()});
     reply(Payload::Of(std::move(plan)));
   };
   resolver_.Resolve(planned, nodes, [this, answer = std::move(answer)](Ties ties) mutable {

@@ -159,9 +159,21 @@ class Deployment {
     return pruned_.insert(orphan).second ? RemoveService(run_, *orphan) : Status::Ok();
   }
 
+  // A service that is only stopped keeps its volumes without a name for a rollback.
+  Status EndTasksOf(const pb::Service* orphan) {
+    if (!atomic_ || !orphan->spec().has_replicated() || pruned_.contains(orphan))
+      return Prune(orphan);
+    pb::ServiceSpec spec = orphan->spec();
+    spec.mutable_replicated()->set_replicas(0);
+    SWARM_RETURN_IF_ERROR(Update(*orphan, spec).status());
+    Say("service", NameOf(*orphan), "stopped");
+    return Status::Ok();
+  }
+
   Status Deploy(std::size_t index) {
     const ServiceStep& step = plan_.services[index];
     for (const pb::Service* orphan : step.displaces) SWARM_RETURN_IF_ERROR(Prune(orphan));
+    for (const pb::Service* orphan : step.predecessors) SWARM_RETURN_IF_ERROR(EndTasksOf(orphan));
     const auto service = Write(step);
     if (!service.ok()) return Located(service.status(), step.where);
     for (const domains::Route& route : domains::RoutesOf(service->spec())) {

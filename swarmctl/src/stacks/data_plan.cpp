@@ -85,7 +85,7 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   for (const DataPlan::Succession& succession : answer->successions()) {
     for (const pb::Service* orphan : plan->orphans) {
       if (NameOf(*orphan) == succession.predecessor() && steps.contains(succession.service()))
-        steps[succession.service()]->displaces.insert(orphan);
+        steps[succession.service()]->predecessors.insert(orphan);
     }
   }
   return Status::Ok();

@@ -12,7 +12,7 @@ namespace swarm::ctl {
 bool LeaderHasDataRules(Client& client);
 
 // Adds the refusals to the plan's errors, and the other lines to `plan->data`. A service that takes
-// data over gets its predecessor into `displaces`.
+// data over gets its `predecessors`.
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan);
 void PrintDataPlan(Invocation& run, const Plan& plan);
 

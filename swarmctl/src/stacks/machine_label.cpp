@@ -21,12 +21,6 @@ std::optional<std::string> FindLabel(const pb::ServiceSpec& spec, std::string_vi
   return found == labels.end() ? std::nullopt : std::optional(found->second);
 }
 
-bool PublishesAtLoopback(const pb::ServiceSpec& spec) {
-  return spec.replicated().replicas() == 1 &&
-         privileges::HasLoopbackAddress(
-             FindLabel(spec, privileges::kPublishAddressLabel).value_or(""));
-}
-
 bool MountsDockerSocket(const pb::ServiceSpec& spec) {
   return std::ranges::any_of(spec.task().container().mounts(), [](const pb::Mount& mount) {
     return privileges::IsDockerSocket(mount.source());
@@ -64,7 +58,7 @@ Status LabelMachine(Invocation& run, const pb::ListServicesResponse& stored,
   });
   for (auto& [key, service] : stack->services) {
     const bool is_seen = is_watched && lacks_deploy(service) && service.spec.has_replicated();
-    if (!is_seen && !means_machine(service.spec, PublishesAtLoopback)) continue;
+    if (!is_seen && !means_machine(service.spec, privileges::ServesAtLoopback)) continue;
     if (!machine) {
       SWARM_ASSIGN_OR_RETURN(machine, OwnHostname(run));
     }

@@ -66,8 +66,10 @@ struct ServiceStep {
   std::vector<Need> needs;
   // Published ports that other services of the stack have now and give up.
   std::set<std::uint32_t> taken_ports;
-  // Pruned services that must be removed first, because they have such a port or write its data.
+  // Pruned services that must be removed first, because they have such a port.
   std::set<const pb::Service*> displaces;
+  // Pruned services that must end first, because it takes their data over.
+  std::set<const pb::Service*> predecessors;
 
   const std::string& name() const { return spec.annotations().name(); }
 };

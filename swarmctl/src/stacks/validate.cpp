@@ -119,6 +119,7 @@ class WriteList {
 
   void AddService(const ServiceStep& step) {
     for (const pb::Service* orphan : step.displaces) AddRemoval(orphan);
+    for (const pb::Service* orphan : step.predecessors) AddRemoval(orphan);
     pb::ServiceSpec spec = step.spec;
     if (const auto build = builds_.find(step.key); build != builds_.end()) {
       spec.mutable_task()->mutable_container()->set_image(build->second.image);

@@ -13,7 +13,7 @@
 #include <vector>
 
 #include "swarm/status.h"
-#include "swarmkit/v1/types.pb.h"
+#include "swarmkit/v1/specs.pb.h"
 
 namespace swarm::privileges {
 
@@ -29,8 +29,8 @@ struct AddressedPort {
 Result<std::vector<AddressedPort>> ResolveAddresses(std::string_view value,
                                                     const PortConfigs& ports);
 
-// Whether the value opens a port at an address such as 127.0.0.1.
-bool HasLoopbackAddress(const std::string& value);
+// Whether the service has one replica, with a port at an address such as 127.0.0.1.
+bool ServesAtLoopback(const ::docker::swarmkit::v1::ServiceSpec& spec);
 
 // Returns the shortest value that means this. It is empty if no port has an address.
 std::string FormatAddresses(const std::vector<AddressedPort>& ports);

@@ -30,11 +30,14 @@ inline bool IsLoss(const std::string& expectation, const FolderProbe& found) {
   return !found.has_files() && !found.shared() && found.identity() != expectation.substr(0, at);
 }
 
-// Whether two nodes see the same files at one path.
+// Whether two nodes see the same files at one path. `a` may be the older probe.
 inline bool SeeSameFiles(const FolderProbe& a, const FolderProbe& b) {
-  if (a.shared() && b.shared()) return true;
-  // The server of a share has it on its own disk.
-  if (a.shared() || b.shared()) return a.has_files() && b.has_files();
+  const auto number = [](const FolderProbe& of) {
+    return of.inode().substr(of.inode().rfind(':') + 1);
+  };
+  // The server of a share has it on its own disk, and NFS passes the numbers of inodes on.
+  if (a.shared() != b.shared()) return a.has_files() && b.has_files() && number(a) == number(b);
+  if (a.shared()) return (b.has_files() || !a.has_files()) && (b.database() || !a.database());
   return !a.boot_id().empty() && a.boot_id() == b.boot_id() && a.inode() == b.inode();
 }
 

@@ -16,6 +16,8 @@ inline constexpr std::string_view kWrittenByTask = ", which is written by task "
 struct WrittenData {
   std::string name;  // of the volume, or the folder's path
   std::string target;
+
+  bool operator==(const WrittenData&) const = default;
 };
 
 // What a container may write, by a key that is equal if two mounts mean the same files of a node.
