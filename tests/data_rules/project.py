@@ -79,10 +79,11 @@ class Project:
             if kind == "project" and resolved_in:
                 kind, source = "folder", f"{resolved_in}/{source}"
             writer = Writer("{{.Task.ID}}", "{{.Service.ID}}", "{{.Service.Name}}", "{{.Task.Slot}}",
-                            application, service.role, service.update_order, kind, source)
+                            application, service.role, service.update_order, kind, source,
+                            f"{self.release}{service.target}")
             services[service.name] = {
                 "image": IMAGE_WITH_VOLUME if kind == "image" else PLAIN_IMAGE,
-                "environment": {"WRITER": " ".join(writer), "ROLE": service.role, "RELEASE": self.release,
+                "environment": {"WRITER": " ".join(writer), "ROLE": service.role,
                                 "FOLDER": IMAGE_VOLUME if kind == "image" else service.target},
                 "volumes": self.mounts_of(service, volumes),
                 "deploy": {"replicas": service.replicas, "restart_policy": {"delay": "1s"},

@@ -16,6 +16,8 @@ class Writer(NamedTuple):
     # The data that the Compose file names: a volume, a folder, a folder of the project or an image's VOLUME.
     kind: str
     source: str
+    # What else its variables hold.
+    version: str = "1"
 
     def __str__(self):
         return f"{self.service}.{self.slot} (task {self.task[:6]})"

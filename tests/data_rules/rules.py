@@ -36,6 +36,20 @@ class Model:
         self.history = []
         # How many rows of each writer have to be on some disk.
         self.counts = {}
+        # The services that Docker's client has deployed without --prune.
+        self.unannounced = set()
+        # The pairs of services of which the manual says that no rule can tell them from sharing.
+        self.uncovered = set()
+
+    def looks_like_sharing(self, a, b):
+        """A rename that changes the variables too, of which no client has told the leader."""
+        pair = frozenset((a.service_id, b.service_id))
+        is_untold = a.service.split("_")[0] != b.service.split("_")[0] or b.service in self.unannounced
+        variables = {(one.update_order, one.kind, one.source, one.version) for one in (a, b)}
+        if is_untold and len(pair) == len(variables) == 2 and "database" not in (a.role, b.role):
+            self.counters["renames that look like sharing"] += pair not in self.uncovered
+            self.uncovered.add(pair)
+        return pair in self.uncovered
 
     def require(self, rule, condition, text):
         if not condition and rule in self.rules:
@@ -48,7 +62,8 @@ class Model:
                          f"rows of {writer} in {writer.kind} {writer.source} are on no disk")
         for place, spans in files.items():
             for (a, earlier), (b, later) in itertools.combinations(spans.items(), 2):
-                self.require(ONE_WRITER, earlier.last_line < later.first_line or may_overlap(a, b),
+                overlaps = earlier.last_line > later.first_line
+                self.require(ONE_WRITER, not overlaps or may_overlap(a, b) or self.looks_like_sharing(a, b),
                              f"{a} and {b} have written to {place} at the same time")
         for _, writer, place in sorted((span.began, writer, place) for place, spans in files.items()
                                        for writer, span in spans.items()):

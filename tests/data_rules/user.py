@@ -88,6 +88,9 @@ class User:
             printed = self.plan = self.deploy_from_laptop(words)
         elif how.startswith("docker"):
             printed = self.deploy_with_docker(words)
+            if "--prune" not in flags:
+                self.model.unannounced |= {f"{self.project.stack}_{one.name}"
+                                           for one in self.project.services.values()}
         else:
             printed = self.plan = self.swarmctl(*words, folder=self.write_checkout(self.project.text()))
         volumes = set() if printed is None else self.project.sources("volume", "fixed-name")

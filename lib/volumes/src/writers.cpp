@@ -1,5 +1,6 @@
 #include "volumes/writers.h"
 
+#include <algorithm>
 #include <vector>
 
 #include "base/strings.h"
@@ -11,10 +12,18 @@ namespace {
 
 std::string LastPart(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
-// The images of these servers run them by default, and also if a command has only options.
-bool StartsDatabaseServer(const std::string& first_word) {
-  const std::string name = LastPart(first_word);
-  return name == "postgres" || name == "mysqld" || name == "mariadbd" || name == "mongod";
+// The names of the programs and images of database servers. Such an image runs its server by
+// default, and also if the command has only options.
+bool IsDatabaseServer(const std::string& name) {
+  constexpr std::string_view kNames[] = {"postgres",       "postgresql",   "postgis", "pgvector",
+                                         "timescaledb",    "mysql-server", "mysqld",  "mariadbd",
+                                         "percona-server", "mongod",       "mongodb"};
+  return std::ranges::count(kNames, name) > 0;
+}
+
+// As programs, these are clients.
+bool IsDatabaseImage(const std::string& name) {
+  return IsDatabaseServer(name) || name == "mysql" || name == "mariadb" || name == "mongo";
 }
 
 }  // namespace
@@ -51,9 +60,11 @@ std::string ProgramOf(const pb::ContainerSpec& container) {
   std::vector<std::string> words(container.command().begin(), container.command().end());
   words.insert(words.end(), container.args().begin(), container.args().end());
   if (!words.empty() && LastPart(words[0]) == "docker-entrypoint.sh") words.erase(words.begin());
-  if (!words.empty() && (words[0].starts_with('-') || StartsDatabaseServer(words[0])))
-    words.clear();
-  words.push_back(ImageFamily(container.image()));
+  if (!words.empty() && words[0].starts_with('-')) words.clear();
+  const std::string image = ImageFamily(container.image());
+  if (words.empty() ? IsDatabaseImage(image) : IsDatabaseServer(LastPart(words[0])))
+    return "database server";
+  words.push_back(image);
   return base::Join(words, "\n");
 }
 

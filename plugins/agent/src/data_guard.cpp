@@ -58,6 +58,10 @@ void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
   user.program = volumes::ProgramOf(container);
   user.database_folder = volumes::DatabaseFolderOf(container);
   user.exclusive = volumes::HasPolicy(service, volumes::kExclusive);
+  user.writes_folder =
+      circumstances.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
+        return data.first.starts_with('/');
+      });
   user.keeps_data = circumstances.keeps_data;
   user.shares = volumes::HasPolicy(service, volumes::kShared);
   user.desired = task.desired_state();
@@ -65,13 +69,14 @@ void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
   // A task that waited when swarmd stopped is in the state STARTING too.
   const bool waits = task.status().err().find(volumes::kWrittenByTask) != std::string::npos;
   SetWriting(task.id(), circumstances.may_run && !waits);
+  if (circumstances.may_run) FindInodesLater(task.id());
 }
 
 Status DataGuard::Check(const std::string& task_id, bool starts) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   User& user = found->second;
-  const bool joins = starts && HasOtherWriters(task_id);
+  const bool joins = starts && (user.writes_folder || HasOtherWriters(task_id));
   if (joins || !user.expected.empty()) {
     if (resumed_.first != task_id) {
       if (gathered_.insert(task_id).second) AskAfter(Duration::zero());
@@ -179,6 +184,7 @@ bool DataGuard::HasOtherWriters(const std::string& task_id) const {
 }
 
 void DataGuard::SetWriting(const std::string& task_id, bool writes) {
+  tasks_.at(task_id).writes = writes;
   for (const auto& [key, data] : tasks_.at(task_id).written) {
     std::set<std::string>& all = writers_[key];
     if (writes) {
@@ -195,6 +201,27 @@ void DataGuard::SetRunning(const std::string& task_id) {
   if (found == tasks_.end()) return;
   SteadyTime& until = found->second.creates_until;
   until = std::min<SteadyTime>(until, clock_.SteadyNow() + kCreationWhileRunning);
+  // Its start may have made the folder.
+  FindInodesLater(task_id);
+}
+
+void DataGuard::FindInodesLater(const std::string& task_id) {
+  if (tasks_.at(task_id).writes_folder && gathered_.insert(task_id).second)
+    AskAfter(Duration::zero());
+}
+
+void DataGuard::AddInodes(const std::string& task_id, const Findings& findings) {
+  const auto found = tasks_.find(task_id);
+  if (found == tasks_.end() || !found->second.writes_folder) return;
+  User& user = found->second;
+  for (const auto& [key, data] : std::map(user.written)) {
+    const auto folder = findings.volumes.find(key);
+    if (!key.starts_with('/') || folder == findings.volumes.end() ||
+        folder->second.probe().state() != FolderProbe::FOLDER)
+      continue;
+    user.written[folder->second.probe().inode()] = data;
+  }
+  SetWriting(task_id, user.writes);
 }
 
 void DataGuard::SetStopping(const std::string& task_id, pb::TaskState desired) {
@@ -260,6 +287,7 @@ void DataGuard::OnLists(const std::set<std::string>& task_ids, const VolumeLists
 }
 
 void DataGuard::Resume(const std::set<std::string>& task_ids, const Findings& findings) {
+  for (const std::string& id : task_ids) AddInodes(id, findings);
   for (const std::string& id : task_ids) {
     resumed_ = {id, &findings};
     resume_(id);

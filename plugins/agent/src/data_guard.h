@@ -50,6 +50,8 @@ class DataGuard : public std::enable_shared_from_this<DataGuard> {
     bool exclusive = false;
     bool shares = false;
     bool keeps_data = false;
+    bool writes_folder = false;
+    bool writes = false;                          // it may run
     std::map<std::string, std::string> expected;  // by the names of volumes and folders
     // As WrittenDataOf returns it. A SlotVolumesKey, which is also its name, stands for those.
     std::map<std::string, volumes::WrittenData> written;
@@ -69,6 +71,9 @@ class DataGuard : public std::enable_shared_from_this<DataGuard> {
   void Ask();
   void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
   void Resume(const std::set<std::string>& task_ids, const Findings& findings);
+  // A folder that was renamed, or is reached through a link, has its inode as a second key.
+  void FindInodesLater(const std::string& task_id);
+  void AddInodes(const std::string& task_id, const Findings& findings);
   static Status CheckExpected(const User& user, const Findings& findings);
   Status CheckWriters(const std::string& task_id, const Findings& findings) const;
   Status CheckWriter(const User& user, const std::string& key, const std::string& other_id,

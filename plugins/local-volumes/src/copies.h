@@ -34,6 +34,7 @@ By MissingOn(const std::string& node_id);
 // Only folders that their nodes do not list by themselves.
 By PreexistingOn(const std::string& hostname);
 By OfService(const std::string& service_name);
+By OfStack(const std::string& stack);
 By OfSlot(const std::string& service_name, std::uint64_t slot);
 // Those with an operation; for an empty name, of all volumes.
 By Locked(const std::string& name);
@@ -80,6 +81,11 @@ inline bool WasReported(const Copy& copy) {
 std::string Describe(const Copy& copy);
 // "`swarmctl volume rm data --node n1`".
 std::string CommandFor(const std::string& verb, const Copy& copy);
+
+// Stands in a hint for the volume that the copy's Compose file would call NEW.
+inline std::string NewNameBeside(const Copy& copy) {
+  return copy.stack().empty() ? "NEW" : copy.stack() + "_NEW";
+}
 
 // Whether the cluster has the defaults with which the rules for data hold.
 bool KeepsData(const Reader& store);

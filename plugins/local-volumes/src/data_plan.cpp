@@ -12,6 +12,7 @@
 #include "mount_warnings.h"
 #include "placement.h"
 #include "second_writers.h"
+#include "volumes/labels.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {
@@ -43,8 +44,8 @@ class DataPlanner {
       std::set<std::string> image_volumes;
       for (const std::string& path : request_.services(index++).image_volumes())
         image_volumes.insert(volumes::CleanPath(path));
-      if (IsDisposable(*service)) continue;
       AddChanges(service);
+      if (IsDisposable(*service)) continue;
       for (const VolumeMount& mount : MountsOf(service)) AddMount(service, mount);
       for (const auto& text : ReplicaWarnings(store_, service))
         Add(*service, VolumeNotice::TWO_WRITERS, text);
@@ -112,6 +113,7 @@ class DataPlanner {
   ServicePtr SuccessorOf(const pb::Service& old, const std::string& target) const {
     const auto found = std::ranges::find_if(planned_, [&](const ServicePtr& service) {
       return service->id().empty() &&
+             FindCopies(store_, OfService(ServiceName(*service)), 1).empty() &&
              (HaveSameImage(*service, old) ||
               std::ranges::count(MountsOf(service), target, &VolumeMount::target) > 0);
     });
@@ -175,6 +177,12 @@ class DataPlanner {
     if (!copies.empty() && !has_files && !IsPerNode(*service) &&
         std::ranges::all_of(copies, is_out_of_reach))
       Add(*service, VolumeNotice::WAITING, "a new task will be " + WaitingText(store_, copies[0]));
+    const std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
+    if (HasLoopbackPort(*service) && !machine.empty() && copies.size() == 1 &&
+        copies[0].hostname() != machine)
+      Add(*service, VolumeNotice::CHANGED_MOUNT,
+          "its port at 127.0.0.1 is not open on " + machine + ", because it runs with " +
+              Describe(copies[0]));
     if (!described_.insert(mount.name).second) return;
     const std::string data = volumes::DescribeData(mount.name);
     if (copies.empty() && !has_files) Add(*service, VolumeNotice::NOTE, data + " starts empty");

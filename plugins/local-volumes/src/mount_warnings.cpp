@@ -79,13 +79,18 @@ std::string FateOf(const Copy& copy, bool service_ends) {
 
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next) {
   const auto& [copy, target, slot] = former;
+  if (IsDisposable(*next))
+    return "with the label swarm.volumes=disposable, " + target +
+           " may start without the files of " + Describe(copy);
   const Task task = ExampleTask(next, slot);
   const auto mounts = MountsOf(task, NodeOf(store, copy).get());
   if (const auto same = std::ranges::find(mounts, NameOf(copy), &VolumeMount::name);
       same != mounts.end()) {
     return same->target == target
                ? ""
-               : "the files of " + Describe(copy) + " move from " + target + " to " + same->target;
+               : Describe(copy) + " is mounted at " + same->target + " in place of " + target +
+                     ": a program that still uses that path finds no files there, and loses what "
+                     "it writes";
   }
   if (WouldUse(task, mounts, copy)) return "";
   const std::string stays =
@@ -94,13 +99,14 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
   if (mount == mounts.end()) {
     if (!copy.volume().has_slot()) return target + " is no longer mounted: " + stays;
     return target + " starts empty: " + stays + "; to take them along, run " +
-           CopyCommand(store, copy, "NEW") + " and mount that volume there";
+           CopyCommand(store, copy, NewNameBeside(copy)) + " and mount the volume NEW there";
   }
   const std::string changes = target + " changes to " + volumes::DescribeData(mount->name);
   if (mount->folder || !mount->ties) {
     return changes + ": " + stays +
-           "; to take them along, unpack the archive of `swarmctl volume export " + NameOf(copy) +
-           " FILE --node " + copy.hostname() + "` there";
+           "; to take them along, scale the service to 0 and unpack the archive of `swarmctl "
+           "volume export " +
+           NameOf(copy) + " FILE --node " + copy.hostname() + "` there";
   }
   // No hint may overwrite what was there before.
   const bool has_files =
@@ -167,7 +173,9 @@ std::vector<std::string> ImageVolumeWarnings(const Reader& store, const ServiceP
     for (const std::string& path : unmounted) {
       const bool is_above = path.starts_with(mount.target + "/");
       const bool is_beside = !ParentOf(path).empty() && ParentOf(path) == ParentOf(mount.target);
-      if (!is_above && !is_beside) continue;
+      // The image of PostgreSQL 18 has its VOLUME one level above that of earlier versions.
+      const bool is_below = mount.target == path + "/data";
+      if (!is_above && !is_beside && !is_below) continue;
       out.push_back(absl::StrCat("its image has the VOLUME ", path, ", whose files are not in ",
                                  volumes::DescribeData(mount.name), " at ", mount.target,
                                  " but in a volume that ends with the service: mount one at ",

@@ -5,6 +5,7 @@
 #include "access/caller.h"
 #include "claims.h"
 #include "mount_warnings.h"
+#include "placement.h"
 #include "reports.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -44,6 +45,7 @@ class ServiceNotices {
         copies_(FindCopies(store, OfService(name_), kMaxCopiesOfService)) {}
 
   void AddAll(bool with_advice) {
+    if (with_advice && !service_->has_previous_spec()) AddSetAside();
     if (mounts_.empty() && copies_.empty()) return;
     AddWaiting();
     if (IsDisposable(*service_)) return;
@@ -52,7 +54,7 @@ class ServiceNotices {
       const Copy::Claim* claim = FindClaim(copy, name_);
       return !claim || !IsActive(*claim) || !Uses(copy, claim->global() ? 0 : claim->slots(0));
     });
-    for (const Copy& copy : copies_) AddIfRecreated(copy);
+    for (const Copy& copy : copies_) AddIfLost(copy);
     std::erase_if(copies_,
                   [](const Copy& copy) { return IsFolder(copy) && ProbeOf(copy).shared(); });
     Add(VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service_));
@@ -132,13 +134,29 @@ class ServiceNotices {
            " FILE --node " + present->hostname() + " --stop --replace`)";
   }
 
-  void AddIfRecreated(const Copy& copy) {
+  void AddIfLost(const Copy& copy) {
+    if (copy.state() == Copy::MISSING && !said_.contains(VolumeNotice::WAITING) &&
+        KeepsData(store_))
+      Add(VolumeNotice::LEFT_BEHIND, "a new task will be " + WaitingText(store_, copy));
     if (copy.recreated_index() < service_->meta().version().index() || copy.recreated_index() == 0)
       return;
     Add(VolumeNotice::LEFT_BEHIND,
         Describe(copy) +
             " was lost and created anew: check its data, and import a backup if needed; the "
             "service's next update ends this warning");
+  }
+
+  // Docker's client asks for no plan, and may have renamed a service.
+  void AddSetAside() {
+    const std::string stack = StackOf(*service_);
+    for (const Copy& copy : stack.empty() ? copies_ : FindCopies(store_, OfStack(stack))) {
+      if (!copy.volume().has_slot() || copy.stack() != stack ||
+          store_.Get<pb::Service>(copy.volume().slot().service_id()))
+        continue;
+      Add(VolumeNotice::CHANGED_MOUNT, "it does not get the files of a removed service in " +
+                                           FateOf(copy, true) +
+                                           ": see `swarmctl volume copy --help`");
+    }
   }
 
   // For the client that has just written the service.

@@ -12,6 +12,13 @@ using api::VolumeTransfer;
 constexpr Duration kStopPoll = std::chrono::milliseconds(50);
 constexpr Duration kUnlockRetry = std::chrono::seconds(1);
 
+Status CheckNotEmpty(const Copy& source) {
+  if (!source.volume().has_size() || source.volume().size().entries() > 0) return Status::Ok();
+  return {Code::kFailedPrecondition,
+          Describe(source) +
+              " is empty, so it replaces nothing\nhint: name the volume with the files first"};
+}
+
 Status Compare(const Copy& source, const Copy& target) {
   const auto contents = [](const Copy& copy) {
     return std::to_string(copy.volume().size().entries()) + " entries of " +
@@ -94,6 +101,10 @@ void Operation::CopyFiles(const api::CopyLocalVolumeRequest& request) {
           if (plan_.targets.empty()) return;
           Add([this] { WaitForUsers(plan_.sources.front()); });
           Add([this] { WaitForUsers(plan_.targets.front()); });
+          if (replace) {
+            Add([this] { Measure(plan_.sources.front()); });
+            Add([this] { Next(CheckNotEmpty(plan_.sources.front())); });
+          }
           Add([this, replace] { Stream(&plan_.sources.front(), &plan_.targets.front(), replace); });
           Add([this] { Measure(plan_.targets.front()); });
           Add([this] { SwitchToTargets(); });

@@ -271,8 +271,10 @@ std::string WhyImmovable(const Reader& store, const Copy& copy) {
 }
 
 std::string FolderToVolumeHint(const Copy& folder) {
-  return "copy the folder into a volume, which can move, and mount that (`swarmctl volume copy " +
-         NameOf(folder) + " NEW --from " + folder.hostname() + " --stop`)";
+  return "copy the folder into a volume NEW, which can move, and mount that (`swarmctl volume "
+         "copy " +
+         NameOf(folder) + " " + NewNameBeside(folder) + " --from " + folder.hostname() +
+         " --stop`)";
 }
 
 std::optional<Copy> SpareCopy(const Reader& store, const Copy& lost) {

@@ -169,8 +169,9 @@ std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& c
     next.set_state(Copy::MISSING);
     SWARM_RETURN_IF_ERROR(PutCopy(tx, next));
     if (!KeepsData(tx)) return Status::Ok();
-    // Other programs of the machine may replace their folders, and a task that runs keeps its own.
-    return StopUsers(tx, next, now, next.volume().preexisting() ? pb::STARTING : pb::RUNNING);
+    // A task that runs keeps its files if their folder is renamed. But a node that gives no probes
+    // may have started it on nothing.
+    return StopUsers(tx, next, now, next.volume().has_probe() ? pb::STARTING : pb::RUNNING);
   };
 }
 

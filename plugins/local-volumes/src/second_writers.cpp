@@ -69,9 +69,13 @@ bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent inten
     return same_program || (same_target && (same_image || HasDatabase(store, data.name)));
   const bool is_twin = same_program && same_target && std::ranges::is_permutation(a.env(), b.env());
   if (StackOf(*service) == StackOf(*other)) return is_twin;
-  if (data.name.starts_with('/')) return is_twin;
-  return Declares(service, data.name) &&
-         (is_twin || (same_image && KeyInFile(*service) == KeyInFile(*other)));
+  const bool is_renamed = is_twin || (same_image && KeyInFile(*service) == KeyInFile(*other));
+  if (!data.name.starts_with('/')) return is_renamed && Declares(service, data.name);
+  // Several stacks may well write to /var/log, or to a share.
+  const bool is_own = std::ranges::any_of(RankedCopies(store, data.name), [](const Copy& copy) {
+    return !copy.volume().preexisting();
+  });
+  return is_twin || (is_renamed && is_own);
 }
 
 // Unlike a service that the same deployment has created a moment ago.

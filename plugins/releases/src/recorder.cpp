@@ -107,10 +107,14 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   Record(name, service, now);
 }
 
-// A service that changes its mode is removed before it is written.
+// A service that changes its mode is removed before it is written, and one that gives its data
+// to another is stopped before it is removed.
 bool Recorder::TakeAnnounced(const std::string& name, bool removed, const std::string& user) {
   if (!user.empty() && user != newest_.user()) return false;
-  if (!removed) return EraseName(name, newest_.mutable_to_write());
+  if (!removed) {
+    return EraseName(name, newest_.mutable_to_write()) ||
+           std::ranges::count(newest_.to_remove(), name) > 0;
+  }
   return EraseName(name, newest_.mutable_to_remove()) ||
          std::ranges::count(newest_.to_write(), name) > 0;
 }

@@ -155,11 +155,16 @@ class MountPlacer {
         used.kind == Kind::kBind && used.node_id == facts_.here.id && facts_.here.sees(used.source);
     const std::optional<bool> same = readable ? HasFilesOf(used.source, path.source) : std::nullopt;
     if (same.value_or(false)) return;
-    Warn(path, absl::StrCat(same ? "differs" : "may differ", " from ", Where(path, used),
-                            ", which the tasks go on using; ",
-                            path.kind == SourceKind::kFile
-                                ? "add :ro to deploy it if it is only read, or copy it there"
-                                : "copy the changes there"));
+    Warn(path,
+         absl::StrCat(same ? "differs" : "may differ", " from ", Where(path, used),
+                      ", which the tasks go on using; ",
+                      path.kind == SourceKind::kFile
+                          ? "add :ro to deploy it if it is only read, or copy it there"
+                          : "copy the changes there; if the data lies here now, remove the stack, "
+                            "run `swarmctl volume forget " +
+                                (used.kind == Kind::kVolume ? NameForPath(stack_.name, path.path)
+                                                            : used.source) +
+                                "` and deploy again"));
   }
 
   // Whether the stored service has used the bind mount at `own`.

@@ -134,7 +134,10 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
       dead = name + ": " + ReasonOf(newest);
       ++given_up;
     }
-    const bool waits = newest.status().state() <= pb::PENDING && !newest.status().err().empty();
+    const std::string& error = newest.status().err();
+    const bool waits = newest.status().state() <= pb::PENDING
+                           ? !error.empty()
+                           : !Ended(newest) && WaitsForVolume(error);
     if (HasFailed(newest) || waits) troubles.Add(name, ReasonOf(newest));
     if (const std::string text = ProgressOf(newest); !text.empty()) activities.Add(name, text);
     // While its successor waits to be started, the one before tells why.

@@ -301,7 +301,10 @@ Async<std::vector<std::string>> VolumeWarnings(Api& api, const std::string& serv
     return IsVolumeMount(mount) || (mount.type() == pb::Mount::BIND && !mount.readonly() &&
                                     volumes::MayHoldData(mount.source()));
   };
-  if (std::ranges::none_of(spec.task().container().mounts(), may_hold_data)) co_return warnings;
+  // A service of a stack may take the place of one whose image had a VOLUME.
+  const bool in_stack = spec.annotations().labels().contains("com.docker.stack.namespace");
+  if (!in_stack && std::ranges::none_of(spec.task().container().mounts(), may_hold_data))
+    co_return warnings;
   swarmd::v1::ListVolumeNoticesRequest list;
   list.add_service_ids(service_id);
   Manager manager = api.manager.WithTimeout(kNoticeTimeout);
