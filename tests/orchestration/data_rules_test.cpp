@@ -115,9 +115,12 @@ TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
     EXPECT_EQ(Place("db"), "n1");
   }
   Report("n1", {Probed("data", Probe("mount point", false))});
+  EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("a new task will be waiting"));
+  world_.SetState(world_.Running("db").at(0)->id, pb::FAILED);
+  Pass();
   EXPECT_THAT(Error("db"), HasSubstr("no longer has it: mount its disk"));
   Report("n1", {Probed("data", Probe("restored"))});
-  EXPECT_EQ(Place("db"), "n1");
+  EXPECT_THAT(Places("db"), ElementsAre("n1"));
 }
 
 TEST_F(DataRulesTest, TheDataOfARemovedServiceIsMissedOnlyAfterABoot) {

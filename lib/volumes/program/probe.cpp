@@ -1,11 +1,11 @@
 // Tells what a folder holds, by looking at a bounded part of it.
 #include <fcntl.h>
 #include <sys/stat.h>
-#include <sys/sysmacros.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <cerrno>
+#include <ctime>
 #include <filesystem>
 #include <fstream>
 #include <map>
@@ -38,6 +38,12 @@ constexpr std::string_view kShareTypes[] = {
 
 std::string DeviceOf(const struct statx& info) {
   return std::to_string(info.stx_dev_major) + ":" + std::to_string(info.stx_dev_minor);
+}
+
+std::time_t BootTime() {
+  timespec up{};
+  clock_gettime(CLOCK_BOOTTIME, &up);
+  return std::time(nullptr) - up.tv_sec;
 }
 
 // A line of mountinfo has the device as its third word, and the type after a lone hyphen.
@@ -95,11 +101,15 @@ std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* 
   if (type == "tmpfs" || path.native().starts_with("/tmp/")) flags += kIsTemporary;
   // A new folder often gets the inode of the one that was just deleted.
   std::string identity = std::to_string(info.stx_ino);
+  std::string inode = known->first + ":" + identity;
   if ((info.stx_mask & STATX_BTIME) != 0) {
-    identity +=
-        "." + std::to_string(info.stx_btime.tv_sec) + "." + std::to_string(info.stx_btime.tv_nsec);
+    const std::string birth =
+        std::to_string(info.stx_btime.tv_sec) + "." + std::to_string(info.stx_btime.tv_nsec);
+    identity += "." + birth;
+    // An older folder may be part of the image from which several machines were cloned.
+    if (info.stx_btime.tv_sec > BootTime()) inode = birth + "/" + inode;
   }
-  return base::Join({flags, identity, known->first + ":" + std::to_string(info.stx_ino)}, " ");
+  return base::Join({flags, identity, inode}, " ");
 }
 
 }  // namespace

@@ -35,6 +35,10 @@ class VolumeClient {
   Result<NodeVolume> Measure(const std::string& name) {
     return Await<Result<NodeVolume>>(&VolumeStore::InspectVolume, store_, name, true);
   }
+  FolderProbe Probe(const std::string& path) {
+    return Await<std::vector<FolderProbe>>(&VolumeStore::ProbeFolders, store_, std::vector{path})
+        .at(0);
+  }
   Status Create(const NodeVolume& volume) {
     return Await<Status>(&VolumeStore::CreateVolume, store_, volume);
   }

@@ -31,8 +31,8 @@ bool IsForNodes(const rpc::Method& method) {
 
 bool IsForViewers(const rpc::Method& method) {
   const std::string& name = method.short_name;
-  for (const char* hidden :
-       {"Resource", "Extension", "UnlockKey", "Grants", "Plugins", "Receivers", "Admission"}) {
+  for (const char* hidden : {"Resource", "Extension", "UnlockKey", "Grants", "Plugins", "Receivers",
+                             "Admission", "DataPlan"}) {
     if (name.find(hidden) != std::string::npos) return false;
   }
   return !IsForNodes(method) && (name.starts_with("Get") || name.starts_with("List") ||
@@ -45,7 +45,7 @@ bool IsForDeployers(const rpc::Method& method) {
     return true;
   if (IsForNodes(method)) return false;
   for (const char* kind : {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages",
-                           "LocalVolume", "Release"}) {
+                           "LocalVolume", "Release", "DataPlan"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;
@@ -147,6 +147,8 @@ class RulesTest : public GuardTest {
       fields->SetString(message, field, word == "node_id" ? "node-id" : "cluster");
     } else if (word.ends_with("_id")) {
       fields->SetString(message, field, stack + "-" + word.substr(0, word.size() - 3));
+    } else if (word == "target_name") {
+      fields->SetString(message, field, stack + "_copy");
     } else if (word == "stack") {
       fields->SetString(message, field, stack);
     } else if (word == "name" || word == "image") {

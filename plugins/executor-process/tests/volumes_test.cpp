@@ -44,7 +44,8 @@ TEST_F(VolumeStoreTest, VolumesAreFoundCreatedAndRemoved) {
   EXPECT_EQ(store().Create(fresh).code(), Code::kAlreadyExists);
   EXPECT_EQ(store().Create(VolumeClient::Named("../x")).code(), Code::kInvalidArgument);
   EXPECT_EQ(store().Export("old/sub").status().code(), Code::kNotFound);
-  EXPECT_EQ(store().Export(rig_.folder()).status().code(), Code::kNotFound);
+  // A folder can be read for `volume copy`, but no call deletes one.
+  EXPECT_EQ(store().Remove(rig_.folder() + "/volumes/old"), Status::Ok());
   rig_.Restart();
   EXPECT_TRUE(HasOnly({"fresh", "old"}));
   EXPECT_EQ(store().List()["fresh"].labels().at("team"), "a");
@@ -158,7 +159,8 @@ TEST_F(VolumeStoreTest, AnImportStaysInItsVolumeAndMakesNoDevices) {
 
 TEST_F(VolumeStoreTest, ARootWithoutAnEntrySuitsTheFiles) {
   const std::string archive =
-      Sh("echo x > file; tar -cz --owner=a:70 --group=a:71 --mode=600 file");
+      Sh("install -o 70 -g 71 -m 600 /dev/null file; install -o 2048 file backup_manifest\n"
+         "tar -cz file backup_manifest");
   Sh("install -d -o 5 -g 6 -m 750 volumes/old");
   for (const char* name : {"new", "old"}) EXPECT_EQ(store().Import(name, archive), Status::Ok());
   EXPECT_EQ(Sh("stat -c '%u:%g %a' volumes/{new,old}"), "70:71 700\n5:6 750\n");
@@ -182,6 +184,24 @@ TEST_F(VolumeStoreTest, OnlyFoldersThatTheNodeMadeAreListed) {
   rig_.Restart();
   EXPECT_THAT(store().List(), testing::IsEmpty());
   Sh("test -d made");
+}
+
+TEST_F(VolumeStoreTest, AProbeTellsAnEmptiedFolderFromItsReplacement) {
+  const auto probe = [this] { return store().Probe(rig_.folder() + "/data"); };
+  EXPECT_EQ(probe().state(), volumes::FolderProbe::MISSING);
+  Sh("mkdir -p data/{lost+found,18/docker}; touch data/.gitkeep");
+  EXPECT_FALSE(probe().has_files());
+  Sh("touch data/log");
+  EXPECT_TRUE(probe().has_files() && !probe().database());
+  Sh("touch data/18/docker/PG_VERSION");
+  EXPECT_TRUE(probe().database());
+  const std::string identity = probe().identity();
+  Sh("rm -r data/*");
+  EXPECT_EQ(probe().identity(), identity);
+  Sh("mv data disk; mkdir data");
+  EXPECT_NE(probe().identity(), identity);
+  Sh("rmdir data; touch data");
+  EXPECT_EQ(probe().state(), volumes::FolderProbe::NO_FOLDER);
 }
 
 TEST_F(VolumeStoreTest, AFolderThatIsGoneIsListedOnlyInTmp) {

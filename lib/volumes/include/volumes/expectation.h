@@ -38,7 +38,9 @@ inline bool SeeSameFiles(const FolderProbe& a, const FolderProbe& b) {
   // The server of a share has it on its own disk, and NFS passes the numbers of inodes on.
   if (a.shared() != b.shared()) return a.has_files() && b.has_files() && number(a) == number(b);
   if (a.shared()) return (b.has_files() || !a.has_files()) && (b.database() || !a.database());
-  return !a.boot_id().empty() && a.boot_id() == b.boot_id() && a.inode() == b.inode();
+  // The containers of one machine may have boot ids of their own.
+  const bool is_unique = a.inode().find('/') != std::string::npos;
+  return !a.inode().empty() && a.inode() == b.inode() && (is_unique || a.boot_id() == b.boot_id());
 }
 
 }  // namespace swarm::volumes
