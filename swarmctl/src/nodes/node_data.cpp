@@ -162,7 +162,7 @@ void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
       }))
     run.err += "A task with a folder can also go to a node on which that folder has files.\n";
   if (std::ranges::all_of(copies, [](const LocalVolume& copy) {
-        return !HoldsDataOfSlot(copy) || copy.immovable().empty();
+        return !HoldsDataOfSlot(copy) || copy.immovable().empty() || copy.volume().preexisting();
       })) {
     run.err += "To run them elsewhere, use `swarmctl node drain " + name + " --move-volumes`.\n";
   }

@@ -48,6 +48,11 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
         copy.state() == LocalVolume::SET_ASIDE) {
       continue;
     }
+    // A folder that the service only reads, or reaches through a share, does not tie it.
+    const bool ties = !volume.probe().shared() &&
+                      std::ranges::count(copy.claims(), service.spec().annotations().name(),
+                                         &LocalVolume::Claim::service) > 0;
+    if (volume.kind() == NodeVolume::FOLDER && !ties) continue;
     if (volume.has_slot()) {
       replica->unshared_paths.insert(volume.slot().target());
     } else if (volumes::IsOnLocalDisk(volume.driver(), volume.options())) {
@@ -138,7 +143,8 @@ Status ExpandAsReplica(const pb::Service& service, const Replica& replica,
 }
 
 Status OutOfReach(const LocalVolume& copy, const std::string& why) {
-  return {Code::kFailedPrecondition, "volume " + copy.volume().name() + " is on node " +
+  const char* noun = copy.volume().kind() == NodeVolume::FOLDER ? "folder " : "volume ";
+  return {Code::kFailedPrecondition, noun + copy.volume().name() + " is on node " +
                                          HostOfCopy(copy) + ", " + why +
                                          "\nsee `swarmctl volume ls` and `swarmctl node ls`"};
 }

@@ -232,8 +232,12 @@ Result<std::vector<LocalVolume>> FindLocalVolumes(Invocation& run,
   return copies;
 }
 
-void ShowLocalVolumes(Invocation& run, Form form, const std::vector<LocalVolume>& copies) {
+void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copies) {
   using Use = Column::Use;
+  // A script that exports or removes all that is listed must not get /var/log.
+  std::erase_if(copies, [form](const LocalVolume& copy) {
+    return form != Form::kText && copy.volume().preexisting();
+  });
   if (form == Form::kJson) return ShowJson(run, copies);
   if (form == Form::kIds) {
     std::set<std::string> seen;

@@ -13,7 +13,7 @@ namespace swarm::ctl {
 // Returns the copies that match --node and `filters`, and prints the leader's warnings.
 Result<std::vector<LocalVolume>> FindLocalVolumes(Invocation& run,
                                                   const pb::ListVolumesRequest::Filters& filters);
-void ShowLocalVolumes(Invocation& run, Form form, const std::vector<LocalVolume>& copies);
+void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copies);
 
 // `annotations` has the name and the labels.
 Status CreateLocalVolume(Invocation& run, const pb::Annotations& annotations);

@@ -162,7 +162,7 @@ class OneOffTest(NamespaceCluster):
         self.ctl("service", "scale", "shop_oci=0", "--wait")
         self.assertEqual(self.ctl("run", "shop_oci", "cat", "/data/row"), "kept\n")
         self.ctl("service", "create", "--name", "bound", "--constraint", "node.hostname==n4", "--wait",
-                 "--mount", f"type=bind,source={self.home},target=/home", "box:1", "sleep", "900")
+                 "--mount", f"type=bind,source={self.home},target=/home,ro", "box:1", "sleep", "900")
         self.ctl("node", "drain", "n4")
         self.assertIn("mounts folders of node n4", self.ctl("run", "bound", "true", code=255))
         self.ctl("service", "rm", "bound")
