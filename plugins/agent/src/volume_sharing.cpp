@@ -130,8 +130,7 @@ Status VolumeSharing::CheckNoSlotIsNamed(const Seeker& seeker, const VolumeLists
       if (at->second->kind() != NodeVolume::SLOT) continue;
       return {Code::kPermissionDenied, "volume " + name +
                                            " belongs to a slot and cannot be mounted by name; "
-                                           "`swarmctl volume copy " +
-                                           name + " NEW` makes one that can"};
+                                           "`swarmctl volume copy OLD NEW` makes one that can"};
     }
   }
   return Status::Ok();
