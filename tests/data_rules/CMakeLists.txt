@@ -10,5 +10,7 @@ string(JOIN " " steps add:a:database:volume add:b:database:image add:c:uploads:p
 foreach(executor process docker)
   add_test(NAME data_run_${executor}_test COMMAND ${run} --executor ${executor} --play ${steps})
 endforeach()
-set_tests_properties(data_ways_out_test data_run_test data_run_process_test data_run_docker_test
+add_test(NAME data_run_two_clients_test COMMAND ${run} --play
+  "add:a:uploads:project deploy:same:prune deploy:docker-new:keep release deploy:laptop:prune")
+set_tests_properties(data_ways_out_test data_run_test data_run_process_test data_run_docker_test data_run_two_clients_test
   PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)

@@ -1,6 +1,7 @@
 #include "stacks/mount_facts.h"
 
 #include <algorithm>
+#include <functional>
 #include <tuple>
 #include <utility>
 
@@ -16,12 +17,36 @@
 namespace swarm::ctl {
 namespace {
 
+auto CreationOfTask(const pb::Task& task) {
+  return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
+}
+
 // A task that was rejected, or shut down before its start, shows nothing about its node's folders.
 bool HadItsMounts(const pb::Task& task) {
   const pb::TaskStatus& status = task.status();
   return status.state() == pb::RUNNING || status.state() == pb::COMPLETE ||
          status.container().pid() != 0 || status.container().exit_code() != 0 ||
          (status.state() != pb::REJECTED && !status.container().container_id().empty());
+}
+
+// Docker's client drops the labels, and makes relative paths absolute in its own copy of the
+// project. If no task has started since, the data is still where the last one had it.
+Status UseMountsOfLastTask(Client& client, pb::Service* service) {
+  pb::ListTasksRequest::Filters filters;
+  filters.add_service_ids(service->id());
+  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  std::erase_if(tasks, std::not_fn(&HadItsMounts));
+  const auto last = std::ranges::max_element(tasks, {}, &CreationOfTask);
+  if (last == tasks.end()) return Status::Ok();
+  pb::ServiceSpec ran;
+  *ran.mutable_annotations() = last->service_annotations();
+  *ran.mutable_task() = last->spec();
+  const MountLocations locations = LabelledLocations(ran);
+  if (locations.empty() || !LabelledLocations(service->spec()).empty()) return Status::Ok();
+  *service->mutable_spec()->mutable_task() = ran.task();
+  for (const auto& [path, location] : locations)
+    LabelLocation(path, location, service->mutable_spec());
+  return Status::Ok();
 }
 
 // A removed node holds a path only while the leader has a record of data there.
@@ -53,6 +78,7 @@ Status ReadEarlierPlaces(Invocation& run, const convert::Stack& stack, MountFact
       if (facts->last_nodes.contains(name) || !UnlabelledBind(*facts, service.spec, bind)) continue;
       SWARM_ASSIGN_OR_RETURN(facts->last_nodes[name],
                              LastNodesOf(run.client, facts->services.at(name)));
+      SWARM_RETURN_IF_ERROR(UseMountsOfLastTask(run.client, &facts->services.at(name)));
     }
   }
   if (!any_path) return Status::Ok();
@@ -112,9 +138,7 @@ Result<std::set<std::string>> LastNodesOf(Client& client, const pb::Service& ser
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service.id());
   SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
-  std::ranges::sort(tasks, std::greater(), [](const pb::Task& task) {
-    return std::tuple(task.meta().created_at().seconds(), task.meta().created_at().nanos());
-  });
+  std::ranges::sort(tasks, std::greater(), &CreationOfTask);
   std::set<std::uint64_t> slots;
   std::set<std::string> out;
   const bool global = service.spec().has_global() || service.spec().has_global_job();
