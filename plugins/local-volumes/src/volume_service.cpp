@@ -106,8 +106,14 @@ void VolumeService::OnCommit(const Commit& commit) {
 void VolumeService::EndPredecessorOf(const Task& task) {
   if (!WaitsForWriter(task)) return;
   // If this manager stops leading, the next leader does it.
-  context_.Update([id = task.id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
-                  [](const Status&) {});
+  context_.Update(
+      [id = task.id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
+      [this, id = task.id](const Status& status) {
+        if (status.ok()) return;
+        context_.logger().Warn(
+            "a task goes on waiting for its predecessor; update its service with --force",
+            {{"task.id", id}, {"error", status.ToString()}});
+      });
 }
 
 void VolumeService::FollowFolders(const pb::Service& service) {

@@ -103,6 +103,7 @@ class StackRollback {
     SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack.name, &plan));
     if (!begun_) {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
+      if (!plan.unchecked.empty()) run_.Warn(plan.unchecked);
       PrintDataPlan(run_, plan);
       for (const auto& [name, why] : left) {
         run_.out +=
