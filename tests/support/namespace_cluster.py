@@ -30,6 +30,12 @@ def shell(script):
     subprocess.run(["sh", "-ec", script], check=True)
 
 
+def remove_cgroups(prefix):
+    """Returns whether all are gone. Unlike find, os.walk passes over those that other suites remove."""
+    own = [path for path, _, _ in os.walk("/sys/fs/cgroup", topdown=False) if f"/{prefix}" in path]
+    return not own or subprocess.run(["rmdir", *own]).returncode == 0
+
+
 class NamespaceCluster(unittest.TestCase):
     """A script runs one test of this kind. The first three nodes are managers."""
 
@@ -100,5 +106,5 @@ def main(*programs):
         code = subprocess.run([*alone, script, *sys.argv[1:], "--inside"], cwd=folder).returncode
         for log in sorted(Path(folder).glob("*.log")) if code else []:
             print(f"--- {log.name}", *log.read_text().splitlines()[-15:], sep="\n")
-        shell(f"find /sys/fs/cgroup -depth -type d -path '*/{Path(folder).name}-*' -delete")
+        until(lambda: remove_cgroups(Path(folder).name + "-"))
     sys.exit(code)

@@ -115,8 +115,13 @@ bool Browser::Press(const std::string& text) {
     ADD_FAILURE() << "there is no link or button \"" << text << "\". The page:\n" << Text();
     return false;
   }
+  // The page moves the focus when it follows a link, which must not fall into the next key press.
+  Evaluate(
+      "window.navigating = !!document.activeElement.hash?.startsWith('#/') &&"
+      "  document.activeElement.hash !== location.hash;"
+      "addEventListener('hashchange', () => window.navigating = false, {once: true})");
   PressEnter();
-  return true;
+  return Eventually([this] { return Evaluate("window.navigating") != true; }, 90s);
 }
 
 void Browser::PressKey(const std::string& text, int key_code) {
