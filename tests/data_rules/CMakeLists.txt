@@ -10,7 +10,9 @@ string(JOIN " " steps add:a:database:volume add:b:database:image add:c:uploads:p
 foreach(executor process docker)
   add_test(NAME data_run_${executor}_test COMMAND ${run} --executor ${executor} --play ${steps})
 endforeach()
-add_test(NAME data_run_two_clients_test COMMAND ${run} --play
-  "add:a:uploads:project deploy:same:prune deploy:docker-new:keep release deploy:laptop:prune")
+# A relative path, with both clients in turn, and newer than a backup.
+string(JOIN " " steps add:a:uploads:project deploy:same:prune backup deploy:docker-new:keep release deploy:laptop:prune
+  deploy:docker-new:keep rename_data:a deploy:same:prune restore deploy:laptop:prune)
+add_test(NAME data_run_two_clients_test COMMAND ${run} --play ${steps})
 set_tests_properties(data_ways_out_test data_run_test data_run_process_test data_run_docker_test data_run_two_clients_test
   PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)

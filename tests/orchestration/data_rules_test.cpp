@@ -228,6 +228,40 @@ TEST_F(DataRulesTest, AServiceTakesThePlaceOfAnotherOnlyAfterThat) {
   EXPECT_EQ(RefusalOf(other_stack), "");
 }
 
+TEST_F(DataRulesTest, APlanSeesAWriterWhoseFolderDoesNotExistYet) {
+  Deploy(SpecInStack("shop_web", {"/srv/uploads"}));
+  const pb::ServiceSpec renamed = SpecInStack("store_web", {"/srv/uploads"});
+  ties_.probes["/srv/uploads"]["n1"] = Probe("");
+  EXPECT_THAT(PlanOf({renamed}), HasSubstr("`swarmctl service remove shop_web`"));
+  ties_.probes["/srv/uploads"]["n1"].set_state(FolderProbe::NO_FOLDER);
+  EXPECT_EQ(PlanOf({renamed}), "");
+}
+
+TEST_F(DataRulesTest, ASlotReturnsToAFolderThatHasNoRoomForItsClaim) {
+  constexpr std::uint64_t kSlots = kMaxClaimedSlots + 2;
+  pb::ServiceSpec web = SpecInStack("shop_web", {"/srv/uploads"});
+  web.mutable_replicated()->set_replicas(kSlots);
+  Deploy(web);
+  Report("n1", {Probed("/srv/uploads", Probe("a"))});
+  for (std::uint64_t slot = 1; slot <= kSlots; ++slot) {
+    const volumes::Affinity place = NextPlace("shop_web", slot);
+    EXPECT_TRUE(place.required) << slot;
+    EXPECT_THAT(place.nodes, ElementsAre("n1")) << slot;
+  }
+}
+
+TEST_F(DataRulesTest, AServiceWithoutDataKeepsItsMachineToo) {
+  Add("cache", 1, {"files"}, [](pb::ServiceSpec& spec) {
+    WithLabel("swarm.volumes", "disposable")(spec);
+    WithLabel("swarm.machine", "n3")(spec);
+  });
+  EXPECT_EQ(Place("cache"), "n3");
+  Update("cache", WithLabel("swarm.machine", "n9"));
+  api::ListVolumeNoticesRequest request;
+  request.add_service_ids("cache");
+  EXPECT_THAT(ListNotices(*world_.view(), request).DebugString(), HasSubstr("the hostname n9"));
+}
+
 TEST_F(DataRulesTest, APlanNamesWhatStaysBehind) {
   const pb::ServiceSpec db = SpecInStack("shop_db", {"old"});
   EXPECT_EQ(PlanOf({db}), "NOTE volume old starts empty\n");

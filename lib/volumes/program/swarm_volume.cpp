@@ -17,6 +17,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <cerrno>
 #include <cstring>
 #include <filesystem>
@@ -48,15 +49,15 @@ void Export(const std::string& folder) {
                            (said.empty() ? "tar was killed" : said.substr(0, said.find('\n'))));
 }
 
-// A record is NUL, "+" or "-", the path, and a newline, which a torn write lacks.
+// A record is NUL, "+", "-" or "=STACK", the path, and a newline, which a torn write lacks.
 void AppendRecords(const std::filesystem::path& list, std::span<const std::string> changes) {
   std::string records;
   for (const std::string& change : changes) {
-    const std::string path = change.substr(1);
+    const std::string path = change.substr(std::min(change.find('/'), change.size()));
     const bool adds = change[0] != '-';
     if (adds && (::access((path + "/").c_str(), F_OK) == 0 ? change[0] == '?' : errno != ENOENT))
       continue;
-    records.append({'\0', adds ? '+' : '-'}).append(path).append("\n");
+    records.append({'\0', change[0] == '?' ? '+' : change[0]}).append(change, 1).append("\n");
   }
   if (records.empty()) return;
   std::error_code reported_below;

@@ -77,7 +77,10 @@ Status DiskVolumes::OnAnotherMachine(const std::string& name) {
 void DiskVolumes::ListWithFolders(bool fresh_sizes, Listed done) {
   List([this, fresh_sizes, done = std::move(done)](Result<std::vector<NodeVolume>> all) mutable {
     if (!all.ok()) return done(all.status());
-    for (const std::string& path : folders_) all->push_back(FolderVolume(path));
+    for (const auto& [path, stack] : folders_) {
+      all->push_back(FolderVolume(path));
+      if (!stack.empty()) (*all->back().mutable_labels())[kNamespaceLabel] = stack;
+    }
     sizes_->Complete(*std::move(all), fresh_sizes, std::move(done));
   });
 }
@@ -168,8 +171,12 @@ void DiskVolumes::Sweep(const std::string& parent) {
 void DiskVolumes::NoteFolders(const std::vector<BindFolder>& folders, Done done) {
   std::vector<std::string> unknown;
   for (const BindFolder& folder : folders) {
-    if (!folders_.contains(folder.path))
-      unknown.push_back((folder.of_project ? "+" : "?") + folder.path);
+    const auto known = folders_.find(folder.path);
+    if (known == folders_.end()) unknown.push_back((folder.of_project ? "+" : "?") + folder.path);
+    // After the restore of an older backup, only the node knows whose folder it is.
+    const bool has_stack = folder.of_project && CheckVolumeName(folder.stack + "_").ok();
+    if (has_stack && (known == folders_.end() || known->second.empty()))
+      unknown.push_back("=" + folder.stack + folder.path);
   }
   if (unknown.empty() || folder_list_.empty() || !helper_->installed()) return done(Status::Ok());
   ChangeFolders(std::move(unknown), std::move(done));
@@ -188,10 +195,15 @@ void DiskVolumes::ChangeFolders(std::vector<std::string> changes, Done done) {
 
 void DiskVolumes::ApplyFolderRecords(const std::string& records, bool are_new) {
   for (const std::string& record : base::Split(records, '\0')) {
-    if (!record.ends_with('\n')) continue;
-    const std::string path = record.substr(1, record.size() - 2);
+    const std::size_t slash = record.find('/');
+    if (!record.ends_with('\n') || slash == std::string::npos) continue;
+    const std::string path = record.substr(slash, record.size() - slash - 1);
+    if (record.starts_with('=')) {
+      if (folders_.contains(path)) folders_[path] = record.substr(1, slash - 1);
+      continue;
+    }
     if (are_new) sizes_->AssumeMissing(path);
-    if (record.starts_with("+/")) folders_.insert(path);
+    if (record.starts_with("+/")) folders_.try_emplace(path);
     if (record.starts_with("-/")) folders_.erase(path);
   }
 }

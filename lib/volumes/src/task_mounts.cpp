@@ -17,7 +17,6 @@ constexpr std::string_view kNameCharacters =
 constexpr const char* kSlotServiceLabel = "swarm.slot.service";
 constexpr const char* kSlotNumberLabel = "swarm.slot.number";
 constexpr const char* kSlotTargetLabel = "swarm.slot.target";
-constexpr const char* kNamespaceLabel = "com.docker.stack.namespace";
 
 std::string NamePart(const std::string& text) {
   constexpr std::size_t kLongest = 63;
@@ -107,7 +106,9 @@ std::vector<BindFolder> BindFoldersOf(const pb::Task& task) {
                  label.second == MountLabelValue(task.node_id(), mount.source());
         });
     if (of_project || (mount.bind_options().createmountpoint() && MayHoldData(path))) {
-      out.push_back({path, of_project});
+      const auto& labels = task.service_annotations().labels();
+      const auto stack = labels.find(kNamespaceLabel);
+      out.push_back({path, of_project, stack == labels.end() ? "" : stack->second});
     }
   }
   return out;

@@ -203,6 +203,17 @@ Copies OwnCopies(const Reader& store, const Task& task) {
   return own;
 }
 
+void AddFullCopies(const Reader& store, const Task& task, Copies* own) {
+  const TaskPtr last = LastTaskOfSlot(store, task.service_id, task.slot);
+  if (!last) return;
+  for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(last->node_id).get())) {
+    if (!mount.ties || std::ranges::count(*own, mount.name, &NameOf) > 0) continue;
+    auto copy = GetCopy(store, mount.name, last->node_id);
+    if (copy && Counts(*copy) && IsFull(*copy) && WouldUse(store, *last, *copy))
+      own->push_back(*std::move(copy));
+  }
+}
+
 Copies CopiesAround(const Reader& store, const ServicePtr& service) {
   std::vector<By> any = {OfService(ServiceName(*service))};
   for (const VolumeMount& mount : MountsOf(service)) {
@@ -212,7 +223,7 @@ Copies CopiesAround(const Reader& store, const ServicePtr& service) {
 }
 
 Copies RankedCopies(const Reader& store, const std::string& name) {
-  Copies copies = FindCopies(store, Named(name), kMaxComparedCopies);
+  Copies copies = FindCopies(store, Named(name));
   std::erase_if(copies, [](const Copy& copy) { return !Counts(copy); });
   // Among equals the largest comes first, since the others tend to be what a failover has left.
   std::ranges::stable_sort(copies, {}, [](const Copy& copy) {

@@ -8,7 +8,7 @@
 
 namespace swarm::local_volumes {
 
-// Further slots of one copy are placed like new ones.
+// A record is written whole with each claim. AddFullCopies covers the further slots.
 inline constexpr int kMaxClaimedSlots = 128;
 
 inline bool IsActive(const Copy::Claim& claim) { return claim.global() || !claim.slots().empty(); }
@@ -27,6 +27,8 @@ std::uint64_t CountOtherSlots(const Reader& store, const Task& task, const Copy&
 Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy);
 // The copies in which the task's slot has data that the task uses.
 Copies OwnCopies(const Reader& store, const Task& task);
+// Adds those on the slot's last node that had no room for its claim.
+void AddFullCopies(const Reader& store, const Task& task, Copies* own);
 // Those that have a claim under the name of the service, or a name that it mounts.
 Copies CopiesAround(const Reader& store, const ServicePtr& service);
 

@@ -175,7 +175,8 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
     *volume.mutable_size() = copy->volume().size();
   }
   const auto stack = volume.labels().find(access::kStackLabel);
-  if (stack != volume.labels().end()) copy->set_stack(stack->second);
+  const bool stays = volume.kind() == NodeVolume::FOLDER && !copy->stack().empty();
+  if (stack != volume.labels().end() && !stays) copy->set_stack(stack->second);
   *copy->mutable_volume() = std::move(volume);
 }
 

@@ -23,9 +23,6 @@ using Copies = std::vector<Copy>;
 using NodePtr = std::shared_ptr<const pb::Node>;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
-// Placement looks at no more copies of one name. A volume with more has no single home.
-inline constexpr std::size_t kMaxComparedCopies = 64;
-
 // Selectors for FindCopies.
 By AllCopies();
 By Named(const std::string& name);

@@ -35,7 +35,8 @@ class DataPlanner {
   }
 
   api::DataPlan Make() && {
-    for (const ServicePtr& service : planned_) AddSecondWriters(service);
+    const std::vector<ServicePtr> waiting = UsersOfNewFolders();
+    for (const ServicePtr& service : planned_) AddSecondWriters(service, waiting);
     for (const ServicePtr& stored : ServicesOfStack(store_, request_.stack())) {
       if (!names_.contains(ServiceName(*stored))) AddLeftOut(stored);
     }
@@ -72,9 +73,27 @@ class DataPlanner {
                         : text);
   }
 
-  void AddSecondWriters(const ServicePtr& service) {
+  // No record names a service of another stack that will start as soon as its folder exists.
+  std::vector<ServicePtr> UsersOfNewFolders() const {
+    std::set<std::string> folders;
+    for (const auto& [name, users] : users_) {
+      if (name.starts_with('/') && FindCopies(store_, Named(name), 1).empty()) folders.insert(name);
+    }
+    if (folders.empty()) return {};
+    std::vector<ServicePtr> out = store_.Find<pb::Service>(By::All()).value();
+    std::erase_if(out, [&](const ServicePtr& other) {
+      return StackOf(*other) == request_.stack() || IsDisposable(*other) ||
+             std::ranges::none_of(CommonDataOf(*other), [&folders](const auto& data) {
+               return folders.contains(data.second.name);
+             });
+    });
+    return out;
+  }
+
+  void AddSecondWriters(const ServicePtr& service, const std::vector<ServicePtr>& waiting) {
     const ServicePtr stored = store_.Get<pb::Service>(service->id());
     std::vector<ServicePtr> others = PossibleWriters(store_, service);
+    others.insert(others.end(), waiting.begin(), waiting.end());
     std::erase_if(others,
                   [this](const ServicePtr& other) { return names_.contains(ServiceName(*other)); });
     others.insert(others.end(), planned_.begin(), planned_.end());
@@ -122,7 +141,7 @@ class DataPlanner {
 
   void AddLeftOut(const ServicePtr& stored) {
     const bool ends = removed_.contains(ServiceName(*stored));
-    for (const MountedCopy& former : DataOf(store_, stored)) {
+    for (const MountedCopy& former : DataInUse(store_, stored)) {
       if (!HasFiles(former.copy) || users_.contains(NameOf(former.copy))) continue;
       const ServicePtr next = SuccessorOf(*stored, former.target);
       if (next && ends) {
@@ -137,15 +156,17 @@ class DataPlanner {
 
   void AddChanges(const ServicePtr& service) {
     if (const ServicePtr stored = store_.Get<pb::Service>(service->id())) {
-      for (const MountedCopy& former : DataOf(store_, stored)) {
+      const std::vector<MountedCopy> in_use = DataInUse(store_, stored);
+      for (const MountedCopy& former : in_use) {
         if (!HasFiles(former.copy)) continue;
         const std::string text = ChangeWarning(store_, former, service);
         Add(*service, VolumeNotice::CHANGED_MOUNT,
             text.empty() ? ImageChangeWarning(former, *stored, *service) : text);
       }
-      return;
+      const TaskPtr last = LastTaskOfSlot(store_, stored->id(), 1);
+      if (!in_use.empty() || !last || last->status.state != pb::REJECTED) return;
     }
-    // An earlier service of this name was removed.
+    // An earlier service of this name was removed, or the stored version cannot start.
     for (const Copy& copy : FindCopies(store_, OfService(ServiceName(*service)))) {
       if (!HasFiles(copy) || users_.contains(NameOf(copy))) continue;
       const auto& slots = FindClaim(copy, ServiceName(*service))->slots();

@@ -72,6 +72,27 @@ std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service) 
   return out;
 }
 
+std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& service) {
+  std::vector<MountedCopy> out = DataOf(store, service);
+  if (FindCopies(store, OfService(ServiceName(*service)), 1).empty()) return out;
+  std::set<std::uint64_t> versions;
+  for (const TaskPtr& task : TasksOf(store, By::Service(service->id()))) {
+    if (!IsWanted(*task) || task->status.state != pb::RUNNING ||
+        !versions.insert(task->spec_version).second)
+      continue;
+    pb::ServiceSpec running = service->spec();
+    *running.mutable_task() = *task->spec;
+    for (MountedCopy& data : DataOf(store, ServiceWith(running, service->id()))) {
+      const auto is_same = [&data](const MountedCopy& known) {
+        return NameOf(known.copy) == NameOf(data.copy) &&
+               known.copy.node_id() == data.copy.node_id();
+      };
+      if (std::ranges::none_of(out, is_same)) out.push_back(std::move(data));
+    }
+  }
+  return out;
+}
+
 std::string FateOf(const Copy& copy, bool service_ends) {
   const bool expires = copy.volume().has_slot() && service_ends;
   return Describe(copy) + (expires ? ", which is set aside for seven days" : "");

@@ -20,6 +20,8 @@ struct MountedCopy {
 };
 // The copies in which this version of a service has data.
 std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service);
+// The same with the data of the versions that still run, since this one may never have started.
+std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& service);
 
 // What becomes of the data if `next` follows its user. "" if nothing changes.
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next);

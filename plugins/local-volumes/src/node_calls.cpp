@@ -7,6 +7,7 @@ namespace swarm::local_volumes {
 namespace {
 
 constexpr std::size_t kMaxVolumeBytes = 8192;
+constexpr std::size_t kMaxRequestBytes = std::size_t{250} * 1024;
 constexpr Duration kNodeTimeout = std::chrono::minutes(1);
 // Tasks wait for the answer.
 constexpr Duration kProbeTimeout = std::chrono::seconds(3);
@@ -34,16 +35,10 @@ NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action) {
 
 NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action action,
                               const std::set<std::string>& folders) {
-  constexpr std::size_t kMaxFolderBytes = std::size_t{250} * 1024;
-  constexpr std::size_t kFramingBytes = 3;
   NodeRequest request;
   request.set_node_id(node_id);
   request.set_action(action);
-  std::size_t bytes = 0;
-  for (const std::string& path : folders) {
-    bytes += path.size() + kFramingBytes;
-    if (bytes <= kMaxFolderBytes) request.add_folders(path);
-  }
+  request.mutable_folders()->Assign(folders.begin(), folders.end());
   return request;
 }
 
@@ -62,12 +57,28 @@ std::shared_ptr<ClientStream> NodeCalls::Open(const NodeRequest& request, CallOp
 }
 
 void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> done) {
+  if (request.folders_size() > 1 && request.ByteSizeLong() > kMaxRequestBytes)
+    return AskInHalves(request, std::move(done));
   CallOptions options;
   // A measurement takes as long as the volume is large.
   if (request.action() != NodeRequest::MEASURE) options.timeout = kNodeTimeout;
   if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;
   calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});
   Read(next_id_);
+}
+
+void NodeCalls::AskInHalves(NodeRequest first, Function<void(Result<Listing>)> done) {
+  const int half = first.folders_size() / 2;
+  NodeRequest second = first;
+  second.mutable_folders()->DeleteSubrange(0, half);
+  first.mutable_folders()->DeleteSubrange(half, second.folders_size());
+  Ask(first, [this, second, done = std::move(done)](Result<Listing> begun) mutable {
+    if (!begun.ok()) return done(std::move(begun));
+    Ask(second, [begun = *std::move(begun), done = std::move(done)](Result<Listing> all) mutable {
+      if (all.ok()) all->insert(all->end(), begun.begin(), begun.end());
+      done(std::move(all));
+    });
+  });
 }
 
 void NodeCalls::Read(std::uint64_t id) {

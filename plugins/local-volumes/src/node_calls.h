@@ -25,7 +25,7 @@ using Listing = std::vector<NodeVolume>;
 inline constexpr std::size_t kMaxVolumesOfNode = 100'000;
 
 NodeRequest RequestAbout(const Copy& copy, NodeRequest::Action action);
-// LIST or PROBE. Folders beyond the size of a request get no answer, which changes no record.
+// LIST or PROBE.
 NodeRequest RequestForFolders(const std::string& node_id, NodeRequest::Action action,
                               const std::set<std::string>& folders);
 // Null if the call has ended well.
@@ -46,6 +46,7 @@ class NodeCalls {
     Function<void(Result<Listing>)> done;
     Listing volumes{};
   };
+  void AskInHalves(NodeRequest first, Function<void(Result<Listing>)> done);
   void Read(std::uint64_t id);
   void OnRead(std::uint64_t id, const StreamRead& read);
 

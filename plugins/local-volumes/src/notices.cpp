@@ -9,6 +9,7 @@
 #include "reports.h"
 #include "users.h"
 #include "volumes/expectation.h"
+#include "volumes/labels.h"
 #include "volumes/writers.h"
 
 namespace swarm::local_volumes {
@@ -46,6 +47,7 @@ class ServiceNotices {
 
   void AddAll(bool with_advice) {
     if (with_advice && !service_->has_previous_spec()) AddSetAside();
+    if (with_advice) AddUnknownMachine();
     if (mounts_.empty() && copies_.empty()) return;
     AddWaiting();
     if (IsDisposable(*service_)) return;
@@ -146,6 +148,14 @@ class ServiceNotices {
             "service's next update ends this warning");
   }
 
+  void AddUnknownMachine() {
+    const std::string machine = LabelOf(service_->spec().annotations(), volumes::kMachineLabel);
+    if (machine.empty() || !store_.Find<pb::Node>(By::Name(machine))->empty()) return;
+    Add(VolumeNotice::UNKNOWN_NODE,
+        "its label swarm.machine has no effect, because no node has the hostname " + machine +
+            ": run `swarmctl service update " + name_ + " --label-add swarm.machine=NODE`");
+  }
+
   // Docker's client asks for no plan, and may have renamed a service.
   void AddSetAside() {
     const std::string stack = StackOf(*service_);
@@ -166,7 +176,7 @@ class ServiceNotices {
       Add(VolumeNotice::IMAGE_VOLUME, text);
     if (!service_->has_previous_spec()) return;
     for (const MountedCopy& former :
-         DataOf(store_, ServiceWith(service_->previous_spec(), service_->id())))
+         DataInUse(store_, ServiceWith(service_->previous_spec(), service_->id())))
       Add(VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service_));
   }
 

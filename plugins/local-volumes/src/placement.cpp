@@ -219,7 +219,7 @@ class NodeChoice {
     Copies copies = RankedCopies(store_, mount.name);
     // Only the nodes on which a share was created know what its name means.
     if (!copies.empty() && std::ranges::all_of(copies, &IsShare)) {
-      if (keeps_data_ && copies.size() < kMaxComparedCopies) required_.push_back(std::move(copies));
+      if (keeps_data_) required_.push_back(std::move(copies));
       return;
     }
     const bool follows = FollowsService(service_, copies);
@@ -259,7 +259,7 @@ class NodeChoice {
     const std::uint64_t limit = task_.spec->placement().max_replicas();
     if (limit == 0 || IsJob(service_)) return {};
     std::set<std::string> nodes;
-    for (const Copy& copy : FindCopies(store_, OfService(name_), kMaxComparedCopies)) {
+    for (const Copy& copy : FindCopies(store_, OfService(name_))) {
       if (CountOtherSlots(store_, task_, copy) < limit) continue;
       Task owner = task_;
       owner.slot = FindClaim(copy, name_)->slots(0);
@@ -387,7 +387,13 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
     return Nowhere("waiting for volume " + NameOf(*locked) + ", which is being " +
                    locked->operation());
   }
-  if (IsDisposable(*service)) return {};
+  if (IsDisposable(*service)) {
+    if (!KeepsData(store) || !task.node_id.empty() || !HasMachineLabel(*service)) return {};
+    Affinity machine = AffinityToMachine(task, *service, store);
+    machine.required = machine.required && HasLoopbackPort(*service);
+    return machine;
+  }
+  if (task.node_id.empty()) AddFullCopies(store, task, &own);
   const bool needs_ties = KeepsData(store) && !OnlyReturns(task, store, own, mounts);
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};

@@ -156,7 +156,9 @@ Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const
     return Refused("no node can take volume " + NameOf(volumes.front()) +
                    ": it must be active, suit the volume's services and have no such volume yet");
   }
-  if (nodes.size() > kMaxComparedCopies) nodes.resize(kMaxComparedCopies);
+  // Any of them will do, and each comparison reads all tasks of a node.
+  constexpr std::size_t kComparedNodes = 64;
+  if (nodes.size() > kComparedNodes) nodes.resize(kComparedNodes);
   return *std::ranges::min_element(nodes, {}, [&store](const NodePtr& node) {
     const auto tasks = TasksOf(store, By::Node(node->id()));
     return std::pair(node->status().state() != pb::NodeStatus::READY,

@@ -213,14 +213,11 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
   const std::string cure =
       std::string("\nhint: if it replaces that service, ") +
       (in_stack ? "deploy with --prune" : "first run `swarmctl service remove " + other + "`");
-  // A path without a record may be a file, such as /etc/timezone.
-  const bool is_data =
-      !overlap.data.name.starts_with('/') || !RankedCopies(store, overlap.data.name).empty();
-  if (is_data && (IsExclusive(*overlap.service) || IsExclusive(*overlap.other))) {
+  if (IsExclusive(*overlap.service) || IsExclusive(*overlap.other)) {
     return both + ", which the label swarm.volumes=exclusive forbids" + cure +
            "; otherwise mount it read-only in one of them";
   }
-  if (!is_data || !KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
+  if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
   return both + ", whose place it seems to take" + cure +
          "; the data stays. If both are to write, add swarm.volumes=shared to deploy.labels";
 }
@@ -240,7 +237,10 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
       return own && plan.Find(ServiceName(*overlap.other)) &&
              CommonDataOf(*own) == CommonDataOf(*service);
     });
-    if (planned) continue;
+    // A path without a record may be a file, such as /etc/timezone. Only a plan asks the nodes.
+    const bool is_data =
+        !overlap.data.name.starts_with('/') || !RankedCopies(store, overlap.data.name).empty();
+    if (planned || !is_data) continue;
     const std::string why =
         WhyRefused(store, overlap,
                    HasHadNode(store, *overlap.other) ? Intent::kUnknown : Intent::kInSameFiles);

@@ -94,7 +94,7 @@ class GroupChoice {
       return probe.state() == FolderProbe::NO_FOLDER ||
              (mount.must_exist && probe.state() == FolderProbe::FOLDER);
     });
-    for (const Copy& copy : FindCopies(store_, Named(mount.name), kMaxComparedCopies)) {
+    for (const Copy& copy : FindCopies(store_, Named(mount.name))) {
       if (!Counts(copy))
         Keep([&copy](const pb::Node& node) { return node.id() != copy.node_id(); });
     }

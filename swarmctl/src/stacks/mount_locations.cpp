@@ -39,10 +39,11 @@ std::string PathOfFolder(const swarmd::v1::LocalVolume& folder, const convert::S
   std::string best;
   for (const auto& [key, service] : stack.services) {
     const std::string& name = service.spec.annotations().name();
-    // A service that still exists has given that folder up.
+    // A service that still exists has given its folder up. One without claims is newer than a
+    // backup that was restored.
     const bool claimed =
-        !facts.services.contains(name) &&
-        (folder.claims().empty() ||
+        folder.claims().empty() ||
+        (!facts.services.contains(name) &&
          std::ranges::count(folder.claims(), name, &swarmd::v1::LocalVolume::Claim::service) > 0);
     for (const convert::Bind& bind : service.binds) {
       const pb::Mount& mount = service.spec.task().container().mounts(bind.mount);

@@ -163,9 +163,13 @@ class OneOffTest(NamespaceCluster):
         self.assertEqual(self.ctl("run", "shop_oci", "cat", "/data/row"), "kept\n")
         self.ctl("service", "create", "--name", "bound", "--constraint", "node.hostname==n4", "--wait",
                  "--mount", f"type=bind,source={self.home},target=/home,ro", "box:1", "sleep", "900")
+        self.ctl("service", "create", "--name", "writer", "--constraint", "node.hostname==n4", "--wait",
+                 "--mount", f"type=bind,source={self.home},target=/home", "box:1", "sleep", "900")
+        until(lambda: self.attempt("volume", "inspect", self.home).returncode == 0)
         self.ctl("node", "drain", "n4")
+        self.assertIn("is on node n4, which takes no tasks", self.ctl("run", "writer", "true", code=255))
         self.assertIn("mounts folders of node n4", self.ctl("run", "bound", "true", code=255))
-        self.ctl("service", "rm", "bound")
+        self.ctl("service", "rm", "bound", "writer")
         self.assertIn("is on node n4, which takes no tasks", self.ctl("run", "shop_oci", "true", code=255))
         self.ctl("node", "activate", "n4")
         self.ctl("service", "create", "--name", "crash", "box:1", "false")

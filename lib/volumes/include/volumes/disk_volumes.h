@@ -3,8 +3,8 @@
 // DiskVolumeStore. The program swarm-volume touches the files, so a share that hangs holds no loop.
 #pragma once
 
+#include <map>
 #include <memory>
-#include <set>
 #include <string>
 #include <vector>
 
@@ -80,8 +80,8 @@ class DiskVolumes {
   const std::shared_ptr<Helper> helper_;
   const std::unique_ptr<SizeCache> sizes_;
   const std::unique_ptr<Prober> prober_;
-  const std::string folder_list_;  // the path of a file
-  std::set<std::string> folders_;
+  const std::string folder_list_;               // the path of a file
+  std::map<std::string, std::string> folders_;  // paths, and the stacks of those of projects
 };
 
 // Passes each call to the loop of a DiskVolumes.

@@ -30,11 +30,14 @@ bool MayNameSlotVolume(const std::string& name);
 // The volume that a mount with a source creates.
 NodeVolume VolumeOf(const pb::Mount& mount);
 
+inline constexpr const char* kNamespaceLabel = "com.docker.stack.namespace";
+
 // The source of a writable bind mount that may be a FOLDER.
 struct BindFolder {
   std::string path;
   // A folder of a Compose project is one in any case; another only if the node has to create it.
   bool of_project = false;
+  std::string stack{};
 };
 std::vector<BindFolder> BindFoldersOf(const pb::Task& task);
 
