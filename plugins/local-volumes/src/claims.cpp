@@ -162,7 +162,13 @@ bool HasDependents(const Reader& store, const Copy& copy) {
     if (!IsLive(store, claim)) return false;
     const ServicePtr service = FindService(store, claim.service());
     const std::uint64_t slot = claim.slots().empty() ? 0 : claim.slots(0);
-    return !IsDisposable(*service) && WouldUse(store, ExampleTask(service, slot), copy);
+    if (IsDisposable(*service)) return false;
+    // An earlier version runs on while the stored one cannot start.
+    const auto runs_on_it = [&](const TaskPtr& task) {
+      return IsWanted(*task) && task->node_id == copy.node_id() && WouldUse(store, *task, copy);
+    };
+    return WouldUse(store, ExampleTask(service, slot), copy) ||
+           std::ranges::any_of(TasksOf(store, By::Slot(service->id(), slot)), runs_on_it);
   });
 }
 
