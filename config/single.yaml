@@ -773,6 +773,26 @@ plugins:
       plain_http: []
       # PEM file with authorities that are trusted besides the machine's.
       tls_ca: ""
+    # Spreads tasks again after nodes came back or joined.
+    - use: rebalancer
+      # Labels are ignored while the cluster's defaults have a lower version. An entry without this
+      # key has 1, so it acts in every cluster. Allowed: 1 to 3.
+      min_defaults: 3
+      # Move only the tasks of services with the label swarm.rebalance=true. An entry without this
+      # key has false.
+      only_labelled: true
+      # How many tasks move at the same time. Allowed: 1 to 1000.
+      moves: 2
+      # Least time between the beginnings of two moves. Allowed: 1s to 24h.
+      pause: 10s
+      # How long a node must have been ready before it gets tasks, and a task have existed before it
+      # moves. Allowed: 1s to 24h.
+      steady: 1m
+      # How long a task may take to start on its new node. Then the move is given up. Allowed: 10s
+      # to 24h.
+      patience: 10m
+      # Nodes whose numbers of tasks differ by less count as equally loaded. Allowed: 2 to 1000000.
+      difference: 2
     # Keeps the images of a node and shares them within the cluster.
     - use: images
       # When a registry is asked what a tag means. always: before each task, but use the cluster's
@@ -824,18 +844,3 @@ plugins:
       # restrict: []
     # # Places tasks by the affinities and constraints of the classic Docker Swarm.
     # - use: placement-classic
-    # # Spreads tasks again after nodes came back or joined.
-    # - use: rebalancer
-      # # How many tasks move at the same time. Allowed: 1 to 1000.
-      # moves: 2
-      # # Least time between the beginnings of two moves. Allowed: 1s to 24h.
-      # pause: 10s
-      # # How long a node must have been ready before it gets tasks, and a task have existed before
-      # # it moves. Allowed: 1s to 24h.
-      # steady: 1m
-      # # How long a task may take to start on its new node. Then the move is given up. Allowed: 10s
-      # # to 24h.
-      # patience: 10m
-      # # Nodes whose numbers of tasks differ by less count as equally loaded. Allowed: 2 to
-      # # 1000000.
-      # difference: 2

@@ -3,16 +3,19 @@ import itertools
 import json
 import random
 import signal
+import socket
 import statistics
+import threading
 import time
 
 from client import CallFailed, Connections, encode
 from contender import ContainerRunner, Orchestrator, Unpacker
-from hosts import megabytes, run, wait_for_quiet
+from hosts import Host, megabytes, run, wait_for_quiet
 from swarms import Swarm
 
 IDLE_SECONDS = 3
 HEARTBEAT_SECONDS = 5
+OUTAGE_SECONDS = 10
 WRITE_INTERVAL = 0.01
 
 
@@ -46,6 +49,31 @@ def machine_dies(contender: Swarm, leader: bool) -> dict[str, float]:
     while not contender.running_tasks(survivor) - before:
         time.sleep(0.05)
     return {"seconds": time.monotonic() - begun}
+
+
+def answers(host: Host, port: int) -> bool:
+    try:
+        with socket.create_connection((host.address, port), 0.1) as connection:
+            connection.sendall(b"GET /hostname HTTP/1.0\r\n\r\n")
+            return bool(connection.recv(1))
+    except OSError:
+        return False
+
+
+def outage(contender: Swarm) -> dict[str, float]:
+    """A database that starts in 3 s, and a site that starts in 15 s."""
+    scripts = {port: f"sleep {start}; exec httpd -f -h /etc" for port, start in ((5432, 3), (8080, 15))}
+    hosts = contender.start_with_sites(scripts)
+    time.sleep(IDLE_SECONDS + random.uniform(0, HEARTBEAT_SECONDS))
+    before = contender.running_tasks(contender.servers[0])
+    hosts[-1].cut_off()
+    threading.Timer(OUTAGE_SECONDS, hosts[-1].reconnect).start()
+    unanswered, end = 0.0, time.monotonic() + 4 * OUTAGE_SECONDS
+    while (begun := time.monotonic()) < end:
+        answered = all(any(answers(host, port) for host in reversed(hosts)) for port in scripts)
+        time.sleep(0.05)
+        unanswered += 0 if answered else time.monotonic() - begun
+    return {"restarted": len(before - contender.running_tasks(contender.servers[0])), "seconds": unanswered}
 
 
 def command(contender: Swarm) -> dict[str, float]:

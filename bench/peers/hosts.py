@@ -77,6 +77,9 @@ class Host:
         """To all others this is a machine that has lost its power: no connection is closed."""
         run("ip", "link", "set", self.name, "nomaster")
 
+    def reconnect(self) -> None:
+        run("ip", "link", "set", self.name, "master", INTERFACE)
+
     def start(self, log: str, *words: object) -> subprocess.Popen[bytes]:
         # `ip netns exec` would hide /sys/fs/cgroup.
         with (self.folder / f"{log}.log").open("w") as output:

@@ -44,6 +44,9 @@ ROWS = {
     "worker-dies": Row(SWARMS, 3, (Figure("seconds", "a worker dies, until its task runs elsewhere", "s"),)),
     "leader-dies": Row(SWARMS, 3, (
         Figure("seconds", "the leader dies, until its task runs elsewhere", "s"),)),
+    "outage": Row(SWARMS, 3, (
+        Figure("restarted", "a worker's link is away for 10 s: tasks restarted, of 2", "", plotted=False),
+        Figure("seconds", "time without an answer from them", "s", plotted=False))),
     "command": Row(SWARMS, 3, (Figure("milliseconds", "`service ls`, as a whole process", "ms"),)),
     "create": Row(ORCHESTRATORS, 5, (
         Figure("rate", "create services with one task, 64 clients", "a second", more_is_better=True),)),

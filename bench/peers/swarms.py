@@ -14,6 +14,7 @@ from hosts import COMMAND, IMAGE, ROOT, Host, Hosts, run, wait_until
 from large_image import LARGE_IMAGE, serve_large_image
 
 PORT = 2377
+BUSYBOX = "/bin/busybox"
 NO_NODE = ("node.labels.none==x",)
 
 
@@ -104,6 +105,42 @@ class Swarm(abc.ABC):
             raise CallFailed("not every node has got a task")
         leader = self.leader_among(hosts)
         return hosts[leader if leader_dies else 3], self.servers[(leader + 1) % 3]
+
+    def start_with_sites(self, scripts: dict[int, str]) -> list[Host]:
+        """Starts a manager and two workers, and on the last one a server for each port. The first of these
+        is tied to it. Only that node publishes the ports, because the mesh of Docker needs IPVS."""
+        hosts = [self.hosts.add() for _ in range(3)]
+        self.form_cluster(hosts, managers=1)
+        for host, server in zip(hosts, self.servers):
+            if host is hosts[0] or isinstance(self, Docker):
+                self.load_image(host, server)
+        api = self.servers[0].api
+        nodes = {node["Status"]["Addr"]: node["ID"] for node in call(api, "GET", "/nodes")}
+        *others, home = (nodes[host.address] for host in hosts)
+        self.set_availability(others, "pause")
+        for number, (port, script) in enumerate(scripts.items()):
+            check = {"Test": ["CMD", BUSYBOX, "wget", "-qO-", "127.0.0.1/hostname"], "Interval": 10**9,
+                     "StartPeriod": 60 * 10**9, "StartInterval": 10**9}
+            container = {"Image": IMAGE, "Command": [BUSYBOX, "sh", "-c", script], "Healthcheck": check,
+                         "StopSignal": "SIGKILL"}
+            call(api, "POST", "/services/create", {
+                "Name": f"site{port}",
+                "TaskTemplate": {"ContainerSpec": container,
+                                 "Placement": {"Constraints": [] if number else [f"node.id=={home}"]}},
+                "EndpointSpec": {"Ports": [{"PublishedPort": port, "TargetPort": 80, "PublishMode": "host"}]}})
+        wait_until(lambda: len(self.running_tasks(self.servers[0])) == len(scripts))
+        self.set_availability(others, "active")
+        return hosts
+
+    def set_availability(self, node_ids: list[str], availability: str) -> None:
+        def attempt(path: str) -> bool:
+            node = call(self.servers[0].api, "GET", path)
+            call(self.servers[0].api, "POST", f"{path}/update?version={node['Version']['Index']}",
+                 {**node["Spec"], "Availability": availability})
+            return True
+
+        for node_id in node_ids:
+            wait_until(lambda: attempt("/nodes/" + node_id), starting=True)
 
     def running_tasks(self, server: Server) -> set[str]:
         """Empty if there is no answer within half a second: the call may wait for a dead leader."""

@@ -43,6 +43,7 @@ def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]
             "image": lambda: experiments.large_image(swarm),
             "worker-dies": lambda: experiments.machine_dies(swarm, leader=False),
             "leader-dies": lambda: experiments.machine_dies(swarm, leader=True),
+            "outage": lambda: experiments.outage(swarm),
             "command": lambda: experiments.command(swarm),
         }
     return by_row[row]()

@@ -2,7 +2,7 @@
 swarm_add_protocol(swarm_gossip_protocol networkdb)
 
 swarm_add_library(swarm_gossip_cluster
-  SOURCES src/address.cpp src/broadcasts.cpp src/content.cpp src/finder.cpp src/frame.cpp
+  SOURCES src/address.cpp src/broadcasts.cpp src/content.cpp src/dead_members.cpp src/finder.cpp src/frame.cpp
           src/inbox.cpp src/lzw.cpp src/machine_prober.cpp src/messages.cpp src/messenger.cpp src/msgpack.cpp
           src/own_tables.cpp src/participant.cpp src/prober.cpp src/push_pull.cpp src/roster.cpp
           src/rounds.cpp src/socket_stream.cpp src/socket_transport.cpp src/states.cpp

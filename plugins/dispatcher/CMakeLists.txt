@@ -1,6 +1,6 @@
 swarm_add_plugin(dispatcher
   SOURCES src/assigning.cpp src/assignment_queue.cpp src/assignment_set.cpp src/clones.cpp
-          src/dispatcher.cpp src/feed.cpp src/hub.cpp src/mass_loss.cpp src/options.cpp
+          src/dispatcher.cpp src/feed.cpp src/given_up_nodes.cpp src/hub.cpp src/mass_loss.cpp src/options.cpp
           src/reports.cpp src/sessions.cpp src/write_queue.cpp src/name_directory.cpp
           src/silent_machines.cpp
   LINK swarm::api swarm_constraint swarm_spec swarm_secret_driver swarm_base swarm_task_wire

@@ -1,13 +1,22 @@
+swarm_add_library(gateway_haproxy SOURCES src/haproxy.cpp src/haproxy_config.cpp src/site_loader.cpp
+  LINK swarm::api swarm_base swarm_domains swarm_pki)
+target_include_directories(gateway_haproxy PUBLIC src)
+add_executable(swarm-gateway helper/swarm_gateway.cpp)
+target_link_libraries(swarm-gateway PRIVATE gateway_haproxy swarm_warnings)
+set_target_properties(swarm-gateway PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
+install(TARGETS swarm-gateway RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+
 swarm_add_plugin(gateway
   SOURCES src/site_feed.cpp
           src/domain_admission.cpp
-          src/haproxy.cpp src/haproxy_config.cpp src/node_proxy.cpp src/node_units.cpp
-          src/site_follower.cpp src/site_loader.cpp
+          src/node_proxy.cpp src/node_units.cpp
+          src/site_follower.cpp src/watchdog.cpp
           src/acme_client.cpp src/bundle.cpp src/domain_table.cpp src/gateway_records.cpp
           src/gateway_service.cpp src/order_timing.cpp src/own_certificates.cpp src/site_keeper.cpp
           src/site_list.cpp
   LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings PkgConfig::absl_time
-       swarm_base swarm_conditions swarm_constraint swarm_domains swarm_own_tasks)
+       swarm_base swarm_conditions swarm_constraint swarm_domains swarm_own_tasks gateway_haproxy)
+add_dependencies(swarm_gateway swarm-gateway)
 swarm_add_test(gateway_certificates_test LABEL unit
   SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/site_keeper_test.cpp
   LINK gateway_lib swarm_fakes swarm_test_support)

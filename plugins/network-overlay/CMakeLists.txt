@@ -88,7 +88,7 @@ swarm_add_plugin(network-overlay
           src/overlay_networks.cpp src/overlay_repair.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp src/subnet_overlaps.cpp
-          src/overlay_names.cpp src/own_names.cpp
+          src/overlay_names.cpp src/overlay_snapshot.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
        swarm_cluster_defaults swarm_domains)

@@ -1,7 +1,7 @@
 # Orchestrator, allocator and scheduler together.
 swarm_add_test(orchestration_chaos_test LABEL simulation
-  SOURCES chaos_simulation_test.cpp invariants.cpp lost_nodes_simulation_test.cpp
-  LINK orchestrator_lib scheduler_lib allocator_lib swarm_fakes)
+  SOURCES chaos_simulation_test.cpp invariants.cpp lost_nodes_simulation_test.cpp silence_simulation_test.cpp
+  LINK orchestrator_lib scheduler_lib allocator_lib swarm_fakes swarm_task_counts)
 swarm_add_test(orchestration_worlds_test LABEL simulation TIMEOUT 1800
   SOURCES expectations.cpp invariants.cpp random_world.cpp trace.cpp worlds_simulation_test.cpp
   LINK orchestrator_lib scheduler_lib allocator_lib swarm_fakes)

@@ -8,8 +8,8 @@
 #include <set>
 
 #include "components.h"
-#include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 #include "fakes/world.h"
 #include "invariants.h"
 #include "runs.h"

@@ -1,4 +1,5 @@
 // The leader's part of the three rules for data. The test gives the answers of the nodes.
+#include "constraint/silence.h"
 #include "data_plan.h"
 #include "placement.h"
 #include "second_writers.h"
@@ -248,6 +249,22 @@ TEST_F(DataRulesTest, ASlotReturnsToAFolderThatHasNoRoomForItsClaim) {
     EXPECT_TRUE(place.required) << slot;
     EXPECT_THAT(place.nodes, ElementsAre("n1")) << slot;
   }
+}
+
+TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsSilentNode) {
+  Deploy(SpecInStack("shop_db", {"/share"}));
+  FolderProbe probe = Probe("nfs");
+  probe.set_shared(true);
+  ties_.probes["/share"] = {{"n2", probe}, {"n3", probe}};
+  Report("n1", {Probed("/share", probe)});
+  world_.EditNode("n1", [](pb::Node& node) {
+    node.mutable_status()->set_state(pb::NodeStatus::DOWN);
+    node.mutable_status()->set_message(std::string(constraint::kSilenceSuffix));
+  });
+  EXPECT_THAT(NextPlace("shop_db").nodes, ElementsAre("n2", "n3"));
+  ties_.probes["/share"]["n2"].set_database(true);
+  EXPECT_THAT(NextPlace("shop_db").nodes, ElementsAre());
+  EXPECT_THAT(NextPlace("shop_db").reason, HasSubstr("`swarmctl node drain n1`"));
 }
 
 TEST_F(DataRulesTest, AServiceWithoutDataKeepsItsMachineToo) {

@@ -5,8 +5,8 @@
 #include <set>
 
 #include "components.h"
-#include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 
 namespace swarm::test {
 namespace {

@@ -1,5 +1,5 @@
 // Where the plugin local-volumes lets tasks run.
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 #include "volume_world.h"
 
 namespace swarm::local_volumes {

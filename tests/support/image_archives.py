@@ -1,4 +1,5 @@
 """Small images, as `docker save` writes them."""
+import gzip
 import io
 import json
 import platform
@@ -21,12 +22,13 @@ def tar(files, links=()):
     return out.getvalue()
 
 
-def image_archive(name, settings, links=()):
-    """An image with the file /busybox and these symbolic links."""
-    layer = tar({"busybox": Path("/bin/busybox").read_bytes()}, links)
+def image_archive(name, settings, links=(), below=()):
+    """An image with the file /busybox and these symbolic links, above the layers in these .tar.gz files."""
+    layers = {f"{number}.tar": gzip.decompress(file.read_bytes()) for number, file in enumerate(below)}
+    layers["layer.tar"] = tar({"busybox": Path("/bin/busybox").read_bytes()}, links)
+    digests = ["sha256:" + sha256(layer).hexdigest() for layer in layers.values()]
     config = {"architecture": {"x86_64": "amd64", "aarch64": "arm64"}[platform.machine()], "os": "linux",
-              "config": settings,
-              "rootfs": {"type": "layers", "diff_ids": ["sha256:" + sha256(layer).hexdigest()]}}
-    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": ["layer.tar"]}]
-    return tar({"layer.tar": layer, "config.json": json.dumps(config).encode(),
+              "config": settings, "rootfs": {"type": "layers", "diff_ids": digests}}
+    manifest = [{"Config": "config.json", "RepoTags": [name], "Layers": list(layers)}]
+    return tar({**layers, "config.json": json.dumps(config).encode(),
                 "manifest.json": json.dumps(manifest).encode()})

@@ -231,7 +231,8 @@ std::string_view BuiltInConfig() {
     {use: access}, {use: admission-http},
     {use: audit}, {use: backup}, {use: task-streams}, {use: usage},
     {use: local-volumes}, {use: notify}, {use: releases}, {use: schedules, min_defaults: 3},
-    {use: autoscaler, min_defaults: 3}, {use: image-updates, min_defaults: 3}]
+    {use: autoscaler, min_defaults: 3}, {use: image-updates, min_defaults: 3},
+    {use: rebalancer, min_defaults: 3, only_labelled: true}]
 )";
 }
 

@@ -33,6 +33,8 @@ class MachineProber {
   void OnChanged(const Known& known);
   void OnGone(const Known& known) { paths_.erase(known.member.name); }
   void OnSecond();
+  // One attempt. `done` gets kSilentMachine if the machine neither accepts nor refuses.
+  void Connect(const std::string& name, const Endpoint& to, Function<void(Code)> done);
   // Another member wants this one as a witness.
   void OnQuestion(const IndirectPing& question, Function<void(std::string)> answer);
 
@@ -52,7 +54,6 @@ class MachineProber {
     std::unique_ptr<Timer> timer;
   };
 
-  void Connect(const std::string& name, const Endpoint& to, Function<void(Code)> done);
   void BeginRound(const std::string& name);
   // Returns what to call with the outcome of one attempt of the present round.
   Function<void(bool answers, bool witnessed)> Await(const std::string& name);

@@ -8,6 +8,7 @@
 
 #include "broadcasts.h"
 #include "content.h"
+#include "dead_members.h"
 #include "finder.h"
 #include "gossip/address.h"
 #include "inbox.h"
@@ -98,8 +99,14 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
         news_([this] { rounds_.Wake(); }),
         roster_(loop_, clock_, *random_, log_, news_, SelfOf(options_), *this),
         tables_(options_.name, clock_, log_, *this),
+        machines_(loop_, clock_, messenger_, roster_,
+                  [this](const std::string& address, SteadyTime since, bool confirmed) {
+                    Later([=, this] { events_.OnSilentMachine(address, since, confirmed); });
+                  }),
+        dead_(clock_, machines_, options_.patience,
+              [this](const Member& member, bool shown) { ShowDead(member, shown); }),
         states_(
-            messenger_, roster_, tables_,
+            messenger_, roster_, dead_, tables_,
             [this](const wire::NetworkEvent& event) { (void)inbox_.Apply(event); },
             [this](const std::string& member) {
               if (roster_.FindAlive(member) != nullptr) sync_.OnKnows(member);
@@ -111,10 +118,6 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
                 [this](const std::string& address, bool by_packet) {
                   Later([this, address, by_packet] { events_.OnAnswer(address, by_packet); });
                 }),
-        machines_(loop_, clock_, messenger_, roster_,
-                  [this](const std::string& address, SteadyTime since, bool confirmed) {
-                    Later([=, this] { events_.OnSilentMachine(address, since, confirmed); });
-                  }),
         finder_(clock_, *random_, roster_, states_),
         inbox_({roster_, prober_, machines_, tables_, rounds_, states_, sync_, news_,
                 [this](Function<void(std::string)> stream) { OnSpread(std::move(stream)); }}) {
@@ -149,6 +152,20 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     Look();
   }
   void ConfirmSilence(bool confirm) override { machines_.SetConfirming(confirm); }
+  void KeepWhileMachinesAnswer(std::vector<std::string> given_up) override {
+    dead_.KeepWhileMachinesAnswer(given_up);
+  }
+  void Recall(const std::vector<KnownMember>& members) override {
+    for (const KnownMember& known : members) {
+      if (roster_.Find(known.name) != nullptr) continue;
+      Member member = SelfOf({known.name, known.address, options_.port, known.meta});
+      if (known.meta.empty()) member.meta.clear();
+      member.incarnation = 0;
+      member.state = MemberState::kDead;
+      dead_.Add(member);
+      ShowDead(member, true);
+    }
+  }
 
   void Attach(const std::string& network) override {
     if (tables_.FindAttached(network) != nullptr) return;
@@ -253,12 +270,25 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   void OnSecond() {
     Look();
     machines_.OnSecond();
-    const SteadyTime now = clock_.SteadyNow();
-    std::erase_if(dead_, [&](const auto& dead) {
-      if (dead.second > now) return false;
-      tables_.SetPresent(dead.first, false);
-      return true;
-    });
+    dead_.OnSecond();
+  }
+
+  void ShowDead(const Member& member, bool shown) {
+    if (shown) {
+      Known known;
+      known.member = member;
+      known.endpoint = {AddressText(member.address), static_cast<std::uint16_t>(member.port)};
+      TellOf(known);
+      finder_.OnGone(known);
+    }
+    tables_.SetPresent(member.name, shown);
+    if (!shown) Later([this, name = member.name] { events_.OnExpired(name); });
+  }
+
+  void Forget(const std::string& name) {
+    dead_.Remove(name);
+    tables_.Forget(name);
+    Later([this, name] { events_.OnExpired(name); });
   }
 
   void ExchangeWithOne() {
@@ -275,11 +305,8 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     TellOf(known);
     machines_.OnChanged(known);
     const bool returned = finder_.OnAlive(known);
-    for (const std::string& replaced : finder_.TakeReplaced(known)) {
-      dead_.erase(replaced);
-      tables_.Forget(replaced);
-    }
-    dead_.erase(name);
+    for (const std::string& replaced : finder_.TakeReplaced(known)) Forget(replaced);
+    dead_.Remove(name);
     tables_.SetPresent(name, true);
     returned ? sync_.OnReturned(name) : sync_.OnMet(name);
     log_.Debug(returned ? "a member is back" : "a new member", Fields(known));
@@ -295,12 +322,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     machines_.OnGone(known);
     finder_.OnGone(known);
     sync_.OnGone(name);
-    if (left) {
-      dead_.erase(name);
-      tables_.Forget(name);
-    } else {
-      dead_[name] = clock_.SteadyNow() + options_.patience;
-    }
+    left ? Forget(name) : dead_.Add(known.member);
     log_.Info(left ? "a member of the overlay networks has left"
                    : "a member of the overlay networks does not answer any more",
               Fields(known));
@@ -344,14 +366,14 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   Broadcasts news_;
   Roster roster_;
   Tables tables_;
+  MachineProber machines_;
+  DeadMembers dead_;
   States states_;
   Rounds rounds_;
   Sync sync_;
   Prober prober_;
-  MachineProber machines_;
   Finder finder_;
   Inbox inbox_;
-  std::map<std::string, SteadyTime> dead_;  // and until when their records are still shown
   bool left_ = false;
   std::map<std::uint64_t, Function<void(std::string)>> unconfirmed_;  // streams of others' Spread
   std::uint64_t last_spread_ = 0;

@@ -1,5 +1,7 @@
 #include "states.h"
+#include "gossip/address.h"
 
+#include <algorithm>
 #include <utility>
 
 namespace swarm::gossip {
@@ -9,6 +11,15 @@ using namespace std::chrono_literals;
 
 constexpr Duration kExchangeLimit = 10s;
 
+// The machine would answer for the member that has its address now.
+bool IsReplaced(const Member& dead, const Roster& roster) {
+  const std::string address = AddressText(dead.address);
+  return address == AddressText(roster.self().address) ||
+         std::ranges::any_of(roster.others(), [&address](const auto& known) {
+           return known->alive() && known->endpoint.address == address;
+         });
+}
+
 }  // namespace
 
 std::string States::Mine(bool join, Extent extent) const {
@@ -16,6 +27,9 @@ std::string States::Mine(bool join, Extent extent) const {
   PushPull state;
   state.join = join;
   state.members = brief ? std::vector<Member>{roster_.self()} : roster_.All();
+  for (Member& dead : brief ? std::vector<Member>() : dead_.Answering()) {
+    if (roster_.Find(dead.name) == nullptr) state.members.push_back(std::move(dead));
+  }
   state.node_name = roster_.self().name;
   state.time = tables_.network_time();
   state.attachments = tables_.Attachments(brief);
@@ -25,6 +39,11 @@ std::string States::Mine(bool join, Extent extent) const {
 void States::Merge(const PushPull& theirs) {
   // First the members: attachments of unknown ones say nothing.
   roster_.Merge(theirs.members);
+  for (const Member& member : theirs.members) {
+    if (member.state == MemberState::kDead && roster_.Find(member.name) == nullptr &&
+        !IsReplaced(member, roster_))
+      dead_.AddHearsay(member);
+  }
   for (const Attachment& attachment : theirs.attachments) {
     wire::NetworkEntry entry;
     if (!entry.ParseFromString(attachment.bytes)) continue;

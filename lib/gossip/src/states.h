@@ -3,6 +3,7 @@
 
 #include <string>
 
+#include "dead_members.h"
 #include "gossip/push_pull.h"
 #include "messenger.h"
 #include "networkdb.pb.h"
@@ -20,10 +21,11 @@ enum class Extent : std::uint8_t {
 class States {
  public:
   // `apply` gets who is on which network; `met` the name of each member that now knows this one.
-  States(Messenger& messenger, Roster& roster, const Tables& tables,
+  States(Messenger& messenger, Roster& roster, DeadMembers& dead, const Tables& tables,
          Function<void(const wire::NetworkEvent&)> apply, Function<void(const std::string&)> met)
       : messenger_(messenger),
         roster_(roster),
+        dead_(dead),
         tables_(tables),
         apply_(std::move(apply)),
         met_(std::move(met)) {}
@@ -37,6 +39,7 @@ class States {
  private:
   Messenger& messenger_;
   Roster& roster_;
+  DeadMembers& dead_;
   const Tables& tables_;
   Function<void(const wire::NetworkEvent&)> apply_;
   Function<void(const std::string&)> met_;

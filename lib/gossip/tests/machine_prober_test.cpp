@@ -57,6 +57,31 @@ TEST_P(SilentMachineTest, AMachineWhoseProgramHasEndedIsNotSilent) {
   EXPECT_FALSE(cluster_[0].alive[cluster_[1].name]);
 }
 
+TEST_P(SilentMachineTest, RecordsStayUntilTheMachineIsSilentOrItsTasksAreGivenUp) {
+  Start();
+  const auto take_part = [this](int number) {
+    cluster_[number]->KeepWhileMachinesAnswer({});
+    cluster_[number].Attach("net");
+  };
+  const auto later_has_record = [this](int number) {
+    cluster_.sim().RunFor(1min);
+    return cluster_[number]->RecordsOf("net").size() == 1;
+  };
+  for (int number = 0; number < cluster_.size(); ++number) take_part(number);
+  cluster_[4].Put("net", "table", "key", "value");
+  cluster_.sim().RunFor(5s);
+  cluster_[4].Stop();
+  EXPECT_TRUE(later_has_record(3));
+  cluster_[3].Stop();
+  cluster_.Start(3);
+  take_part(3);
+  EXPECT_TRUE(later_has_record(3)) << "the others tell a new member of it";
+  cluster_[3]->KeepWhileMachinesAnswer({Address(4)});
+  EXPECT_FALSE(later_has_record(3));
+  CutOff(4);
+  EXPECT_FALSE(later_has_record(5));
+}
+
 TEST_P(SilentMachineTest, NorIsOneThatOthersStillReach) {
   Start();
   cluster_.network().Cut([a = Address(0), b = Address(4)](const auto& from, const auto& to) {

@@ -34,6 +34,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.image-updates", kService, kFlag, "image-updates"},
     {"swarm.engine-host", kNode, kFlag, "engine-pool"},
     {"swarm.drain", kNode, kValue},
+    {"swarm.silence-timeout", kElsewhere, kValue},
     {"swarm.certificate", kElsewhere, kValue},
 
     {"swarm.image-updates.tried", kService},
@@ -63,6 +64,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.images"},
     {"swarm.allow."},
     {"swarm.network.members"},
+    {"swarm.network.given-up"},
     {"swarm.network.faults"},
     {"swarm.network.tried"},
     {"swarm.network.problem."},

@@ -54,6 +54,22 @@ std::uint64_t RunningTasks::OnNode(const std::string& id) const {
   return IsUp(id) ? static_cast<std::uint64_t>(nodes_.at(id).tasks) : 0;
 }
 
+std::uint64_t RunningTasks::OfServiceOnNode(const std::string& service_id,
+                                            const std::string& node_id) const {
+  const auto service = services_.find(service_id);
+  const auto node = nodes_.find(node_id);
+  if (service == services_.end() || node == nodes_.end()) return 0;
+  for (const auto& [owner, tasks] : node->second.services) {
+    if (owner == &service->second) return static_cast<std::uint64_t>(tasks);
+  }
+  return 0;
+}
+
+bool RunningTasks::SharesANode(const std::string& service_id) const {
+  const auto found = services_.find(service_id);
+  return found != services_.end() && found->second.anywhere > found->second.nodes;
+}
+
 bool RunningTasks::IsUp(const std::string& node_id) const {
   const auto found = nodes_.find(node_id);
   return found != nodes_.end() && found->second.up;
@@ -67,12 +83,16 @@ void RunningTasks::Count(const Task& task, std::int64_t change) {
                                         [](const auto& entry) { return entry.first; });
   if (share == node.services.end() || share->first != &service) {
     share = node.services.emplace(share, &service, 0);
+    ++service.nodes;
   }
   share->second += change;
   node.tasks += change;
   service.anywhere += change;
   if (node.up) service.on_nodes_up += change;
-  if (share->second == 0) node.services.erase(share);
+  if (share->second == 0) {
+    node.services.erase(share);
+    --service.nodes;
+  }
   if (service.anywhere == 0) services_.erase(task.service_id);
   if (node.tasks == 0 && !node.up) nodes_.erase(task.node_id);
 }

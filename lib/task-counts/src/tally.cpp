@@ -4,6 +4,7 @@
 #include <compare>
 #include <tuple>
 
+#include "constraint/silence.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::task_counts {
@@ -70,6 +71,9 @@ void CountEnded(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   } else if (task->status.state == pb::COMPLETE && !IterationOf(*task)) {
     StepIn(tasks->completed_slots, std::pair(task->slot, task->slot == 0 ? task->node_id : ""),
            add);
+  } else if (task->desired_state == pb::SHUTDOWN && !IterationOf(*task) &&
+             constraint::LimitsRestarts(*task->spec)) {
+    Keep(tasks->stopped, task, add);
   }
 }
 

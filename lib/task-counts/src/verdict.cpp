@@ -10,6 +10,7 @@
 #include "constraint/completion.h"
 #include "constraint/constraint.h"
 #include "constraint/one_off.h"
+#include "constraint/silence.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -50,6 +51,7 @@ class Judgement {
  public:
   Judgement(const pb::Service& service, const Tally& tally, const View& view, WallTime now)
       : service_(service),
+        running_(tally.running()),
         tasks_(tally.OfService(service.id())),
         view_(view),
         now_(ToTaskTime(now).seconds),
@@ -66,6 +68,8 @@ class Judgement {
       return std::move(out_);
     }
     FindFailure();
+    if (!out_.task) FindStoppedSlot();
+    if (!out_.task) FindSlotOnSilentNode();
     if (!job_) {
       const std::uint64_t served = counts().running + (per_node_ ? 0 : counts().completed);
       counts().missing = counts().wanted - std::min(counts().wanted, served);
@@ -88,8 +92,7 @@ class Judgement {
 
   void CountService() {
     counts().waiting = tasks_.waiting;
-    counts().wanted =
-        per_node_ ? tasks_.live_by_node.size() : service_.spec().replicated().replicas();
+    counts().wanted = per_node_ ? NodesWithLiveTasks() : service_.spec().replicated().replicas();
     counts().completed = tasks_.completed_slots.size();
     if (!per_node_) {
       // An update starts a completed slot again.
@@ -101,6 +104,13 @@ class Judgement {
       all_current_ = false;
       if (!DiffersOnlyInPlacement(*definition.example)) counts().outdated += definition.running;
     }
+  }
+
+  // The tasks that are kept on silent nodes are not missed, since no other node can take them.
+  std::uint64_t NodesWithLiveTasks() {
+    if (tasks_.live == counts().running) return tasks_.live_by_node.size();
+    const auto is_up = [this](const auto& node) { return running_.IsUp(node.first); };
+    return static_cast<std::uint64_t>(std::ranges::count_if(tasks_.live_by_node, is_up));
   }
 
   // Such a task stays if its node meets the new constraints, which one example cannot tell.
@@ -140,7 +150,7 @@ class Judgement {
       out.live = out.live || IsLive(*task);
       if (task_counts::HasFailed(*task)) {
         if (AgeOf(*task) <= kLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
-      } else if (task->created_at >= failed.created_at) {
+      } else if (task->created_at >= failed.created_at && task->id != failed.id) {
         const pb::TaskState state = task->status.state;
         out.recovered = out.recovered || state == pb::COMPLETE || state == pb::RUNNING;
       }
@@ -170,6 +180,46 @@ class Judgement {
       if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
       if (slots.emplace(task->slot, per_node_ ? task->node_id : "").second) JudgeSlot(task, lacks);
     }
+  }
+
+  void FindStoppedSlot() {
+    if (!per_node_ && tasks_.live + counts().completed >= counts().wanted) return;
+    std::size_t read = 0;
+    for (const TaskPtr& task : tasks_.stopped) {
+      if (read++ == kFailuresRead) return;
+      if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
+      if (const SlotHistory slot = HistoryOf(*task); slot.live || slot.recovered) continue;
+      if (per_node_) ++counts().wanted;
+      out_.task = task;
+      out_.reason =
+          "a task was lost with its node, and its restart policy allows no other: " + RestartHint();
+      return;
+    }
+  }
+
+  void FindSlotOnSilentNode() {
+    if (per_node_ || tasks_.live <= counts().running ||
+        !constraint::NeverRestarts(service_.spec().task()))
+      return;
+    (void)view_.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+      const auto& node = static_cast<const pb::Node&>(*message);
+      if (!constraint::KeepsTasks(node)) return true;
+      (void)view_.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
+        if (task->service_id == service_.id() && IsLive(*task) && IsCurrent(*task))
+          out_.task = task;
+        return !out_.task;
+      });
+      if (!out_.task) return true;
+      out_.reason =
+          "node " + node.description().hostname() +
+          " is silent, and the restart policy allows no other task: bring the node back, or " +
+          RestartHint();
+      return false;
+    });
+  }
+
+  std::string RestartHint() const {
+    return "run `swarmctl service restart " + service_.spec().annotations().name() + "`";
   }
 
   // `last` is the newest failure of its slot.
@@ -228,6 +278,7 @@ class Judgement {
   }
 
   const pb::Service& service_;
+  const RunningTasks& running_;
   const ServiceTasks& tasks_;
   const View& view_;
   const std::int64_t now_;

@@ -28,6 +28,8 @@ Present PresentOf(const Reader& reader, const pb::Service& service, WallTime old
   Present out;
   out.replicas = service.spec().replicated().replicas();
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    const auto node = reader.Get<pb::Node>(task->node_id);
+    if (node && node->status().state() == pb::NodeStatus::DOWN) return true;
     if (task->desired_state == pb::RUNNING && task->status.state == pb::RUNNING) {
       out.running.insert(task->id);
       out.measured &= task->status.timestamp <= ToTaskTime(oldest);

@@ -13,6 +13,7 @@
 #include "cluster_redaction.h"
 #include "consensus/timing_label.h"
 #include "constraint/defaults.h"
+#include "constraint/silence.h"
 #include "durations.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
@@ -160,6 +161,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
         ChangeRoot(stored->root_ca(), request.spec().ca_config(), change.rotation, backend.Now()));
   }
   const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
+  SWARM_RETURN_IF_ERROR(constraint::SilenceTimeoutOf(cluster->spec()).status());
   const Status defaults = KeepDefaults(*stored, tx, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());

@@ -12,6 +12,7 @@
 #include "access/caller.h"
 #include "cron/next_run.h"
 #include "service_methods.h"
+#include "task_counts/spread_warning.h"
 #include "task_counts/tally.h"
 
 namespace swarm::controlapi {
@@ -83,10 +84,11 @@ class TaskSample {
   std::size_t bytes_ = 0;
 };
 
-void SetVerdict(const task_counts::Verdict& verdict, const View& view,
+void SetVerdict(const task_counts::Verdict& verdict, const Tally& tally, const View& view,
                 swarmd::v1::ServiceVerdict* out) {
   out->set_state(task_counts::StateName(verdict.state));
   out->set_reason(verdict.reason);
+  out->set_warning(task_counts::SpreadWarning(verdict, tally, view));
   if (verdict.task) out->set_task_id(verdict.task->id);
   out->set_wanted(verdict.counts.wanted);
   out->set_completed(verdict.counts.completed);
@@ -134,7 +136,8 @@ Summary Summarise(const swarmd::v1::GetTaskSummaryRequest& request, const Tally&
     row->set_service_id(id);
     SetCounts(service.get(), tally, row);
     if (judged)
-      SetVerdict(task_counts::Judge(service, tally, view, now), view, row->mutable_verdict());
+      SetVerdict(task_counts::Judge(service, tally, view, now), tally, view,
+                 row->mutable_verdict());
   }
   if (request.nodes()) {
     (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& node) {

@@ -8,8 +8,8 @@
 #include <utility>
 
 #include "constraint/defaults.h"
-#include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 #include "hub.h"
 #include "swarm/times.h"
 

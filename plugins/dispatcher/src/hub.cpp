@@ -8,7 +8,7 @@
 
 #include "base/cluster_name.h"
 #include "constraint/defaults.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 #include "service/size.h"
 #include "swarm/times.h"
 
@@ -72,6 +72,7 @@ void Hub::Start() {
   for (const auto& node : *nodes) {
     if (node->status().state() == pb::NodeStatus::DOWN) {
       if (constraint::IsInMassLoss(*node)) mass_lost_.insert(node->id());
+      given_up_.OnNode(*node, false);
       OrphanAfter(node->id(), parts_.options.orphan_after);
     } else {
       MarkUnknown(node);
@@ -114,6 +115,8 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   constexpr Duration kCeiling = std::chrono::hours(24 * 30);
   const Duration wanted = std::min(ToDuration(period), kCeiling);
   period_ = wanted > Duration::zero() ? std::max(wanted, kFloor) : parts_.options.heartbeat_period;
+  const auto timeout = constraint::SilenceTimeoutOf(cluster.spec());
+  silence_timeout_ = timeout.ok() ? *timeout : Duration::zero();
   pb::SessionMessage common = common_;
   common.set_rootca(cluster.root_ca().ca_cert());
   *common.mutable_network_bootstrap_keys() = cluster.network_bootstrap_keys();
@@ -161,6 +164,8 @@ void Hub::PollManagers() {
   poll_ = parts_.loop.After(parts_.options.manager_poll, [this, due] {
     CheckForStall(due);
     MarkSilentMachinesDown();
+    if (given_up_.Update(*parts_.store.Read()) && constraint::IsSilenceReversible(defaults_))
+      WakeSessions();
     PollManagers();
   });
 }
@@ -221,7 +226,7 @@ void Hub::OnCommit(const Commit& commit) {
 void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& view) {
   if (event.task->node_id.empty()) return;
   NodeRecord* record = Find(event.task->node_id);
-  if (!record) return;
+  if (!record) return given_up_.OnTaskOf(event.task->node_id);
   for (auto& assignee : record->assignees) {
     if (IsOlder(commit, assignee->since)) continue;
     const bool told = event.change == Change::kRemove ? assignee->set.OnTaskRemoved(event.task)
@@ -233,6 +238,7 @@ void Hub::OnTaskEvent(const Event& event, const Commit& commit, const Reader& vi
 
 void Hub::OnNodeEvent(const Event& event) {
   auto node = std::static_pointer_cast<const pb::Node>(event.object);
+  given_up_.OnNode(*node, event.change == Change::kRemove);
   if (event.change == Change::kRemove) {
     down_.erase(node->id());
     silent_.erase(node->id());

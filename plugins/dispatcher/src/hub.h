@@ -16,6 +16,7 @@
 
 #include "assignment_queue.h"
 #include "attachment/silent_machines.h"
+#include "given_up_nodes.h"
 #include "node_record.h"
 #include "options.h"
 #include "secret_driver/drivers.h"
@@ -181,6 +182,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   pb::SessionMessage common_;  // what every session is told alike
   int defaults_ = 1;           // the cluster's; each session is told with its node
   Duration period_{};
+  Duration silence_timeout_{};  // the cluster's; zero if it has none
+  GivenUpNodes given_up_;
   SteadyTime none_down_before_;  // until then, silence may be this leader's fault
   SteadyTime stalled_until_;
   std::unique_ptr<Timer> poll_;

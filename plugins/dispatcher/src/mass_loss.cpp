@@ -1,5 +1,5 @@
 // Most nodes fall silent at once, and return one by one.
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 
 #include <algorithm>
 #include <utility>
@@ -24,9 +24,9 @@ struct Silence {
   bool IsOfMost() const { return silent >= 2 && 2 * silent > all; }
 };
 
-bool HasStandbys(const Reader& store) {
+bool HasStandbys(const Reader& store, const By& by) {
   bool found = false;
-  (void)store.FindTasks(By::DesiredState(pb::READY), [&found](const TaskPtr& task) {
+  (void)store.FindTasks(by, [&found](const TaskPtr& task) {
     found = constraint::IsStandby(*task);
     return !found;
   });
@@ -37,7 +37,7 @@ bool HasStandbys(const Reader& store) {
 
 bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   const SteadyTime horizon =
-      parts_.runtime.clock().SteadyNow() +
+      parts_.runtime.clock().SteadyNow() + silence_timeout_ +
       period_ * std::max(parts_.options.grace_multiplier, parts_.options.unknown_grace_multiplier);
   // The deadline of a session may be later too, because its period has a random part.
   const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
@@ -98,7 +98,10 @@ void Hub::MarkSilentDown() {
 // The first node to return would otherwise get the tasks of all others.
 void Hub::OnReturn(const std::string& node_id, bool was_cut_off) {
   if (!mass_lost_.contains(node_id)) return;
-  if (was_cut_off && HasStandbys(*parts_.store.Read())) returned_.insert(node_id);
+  const ViewPtr view = parts_.store.Read();
+  if (was_cut_off && (HasStandbys(*view, By::DesiredState(pb::READY)) ||
+                      HasStandbys(*view, By::Node(parts_.node.node_id))))
+    returned_.insert(node_id);
   if (returned_.empty()) return;
   const bool all = std::ranges::all_of(
       mass_lost_, [&](const std::string& id) { return id == node_id || returned_.contains(id); });

@@ -4,8 +4,8 @@
 #include "backup/restore_record.h"
 #include "base/host_port.h"
 #include "constraint/defaults.h"
-#include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -217,6 +217,10 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   if (record.node) {
     *message.mutable_node() = *record.node;
     constraint::SetDefaults(defaults_, message.mutable_node());
+    if (!given_up_.label().empty() && constraint::IsSilenceReversible(defaults_)) {
+      auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
+      (*engine.mutable_labels())[constraint::kGivenUpLabel] = given_up_.label();
+    }
   }
   return Payload::Of(std::move(message));
 }
@@ -253,7 +257,7 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   CountNodes();
   NodeReport report;
   report.state = pb::NodeStatus::UNKNOWN;
-  const Duration usual = Times(period_, parts_.options.unknown_grace_multiplier);
+  const Duration usual = silence_timeout_ + Times(period_, parts_.options.unknown_grace_multiplier);
   const Duration restored = RestoreGraceLeft(
       *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
   report.message = restored > usual ? kAwaitedAfterRestore : kLeaderChange;
@@ -270,7 +274,8 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
 // growing pauses. That can take more than three periods, and its tasks run all the while.
 Duration Hub::Grace(const NodeRecord& record, Duration period) const {
   const auto& options = parts_.options;
-  return Times(period, record.IsBeingDemoted()
+  return silence_timeout_ +
+         Times(period, record.IsBeingDemoted()
                            ? std::max(options.grace_multiplier, options.unknown_grace_multiplier)
                            : options.grace_multiplier);
 }
@@ -342,7 +347,11 @@ void Hub::ReportDown(const std::string& node_id, std::string_view message) {
   NodeReport report;
   report.state = pb::NodeStatus::DOWN;
   report.message = message;
-  if (mass_lost_.contains(node_id)) report.message += constraint::kMassLossSuffix;
+  if (mass_lost_.contains(node_id)) {
+    report.message += constraint::kMassLossSuffix;
+  } else if (message != kShutDown && constraint::IsSilenceReversible(defaults_)) {
+    report.message += constraint::kSilenceSuffix;
+  }
   writes_->ReportNode(node_id, std::move(report));
 }
 

@@ -31,6 +31,9 @@ void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
 
 void Hub::MarkSilentMachinesDown() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  // A confirmation takes about this long by itself.
+  constexpr Duration kConfirmation = std::chrono::seconds(5);
+  const Duration allowed = std::max(period_, silence_timeout_);
   for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
     const NodeRecord* record = Find(id);
     if (record == nullptr || record->heard > since || stalled_until_ > since ||
@@ -42,7 +45,7 @@ void Hub::MarkSilentMachinesDown() {
     // A mass loss is ruled out only when enough other nodes have been heard since.
     const auto unheard = [from = since](const NodeRecord& other) { return other.heard <= from; };
     const bool alone = FindMassLoss(unheard).empty();
-    if (overdue && alone) {
+    if (overdue && alone && (allowed <= kConfirmation || now >= since + allowed)) {
       parts_.log.Info("Other nodes confirm that a node's machine answers nothing",
                       {{"node.id", id}, {"address", record->node->status().addr()}});
       MarkDown(id);

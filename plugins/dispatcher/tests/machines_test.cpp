@@ -4,9 +4,9 @@
 #include "backup/restore_record.h"
 #include "conditions/labels.h"
 #include "constraint/clones.h"
-#include "constraint/mass_loss.h"
 #include "constraint/needs.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {

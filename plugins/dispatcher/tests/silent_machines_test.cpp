@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "constraint/defaults.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 #include "rig.h"
 #include "silent_networks.h"
 
@@ -30,9 +30,8 @@ class SilentMachinesTest : public testing::Test {
     return plugin;
   }
   void Start(int defaults = 3) {
-    pb::Cluster cluster = DefaultCluster();
-    constraint::SetFoundingDefaults(defaults, &cluster);
-    rig_.Put(cluster);
+    constraint::SetFoundingDefaults(defaults, &cluster_);
+    rig_.Put(cluster_);
     rig_.Start();
     for (const std::string id : {"1", "2", "3", "4"}) Connect(id);
     rig_.sim.RunFor(1s);
@@ -53,6 +52,7 @@ class SilentMachinesTest : public testing::Test {
   }
   bool IsDown(const std::string& id) { return rig_.NodeStatus(id).state() == pb::NodeStatus::DOWN; }
 
+  pb::Cluster cluster_ = DefaultCluster();
   attachment::SilentNetworks networks_;
   conformance::DispatcherRig rig_;
   std::map<std::string, std::string> sessions_;
@@ -65,7 +65,36 @@ TEST_F(SilentMachinesTest, TheNodeIsDownOnceItHasMissedAHeartbeat) {
   EXPECT_FALSE(IsDown("1"));
   RunWithHeartbeatsOf({"2", "3", "4"}, 1);
   EXPECT_TRUE(IsDown("1"));
-  EXPECT_EQ(rig_.NodeStatus("1").message(), "heartbeat failure");
+  EXPECT_EQ(rig_.NodeStatus("1").message(),
+            "heartbeat failure; its tasks are kept until others serve");
+}
+
+TEST_F(SilentMachinesTest, TheSilenceTimeoutHoldsWithAndWithoutAConfirmation) {
+  (*cluster_.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.silence-timeout"] =
+      "1m";
+  Start();
+  Report("1");
+  RunWithHeartbeatsOf({"3", "4"}, 59);
+  EXPECT_FALSE(IsDown("1"));
+  RunWithHeartbeatsOf({"3", "4"}, 2);
+  EXPECT_TRUE(IsDown("1"));
+  EXPECT_FALSE(IsDown("2"));
+  RunWithHeartbeatsOf({"3", "4"}, 15);
+  EXPECT_TRUE(IsDown("2"));
+}
+
+TEST_F(SilentMachinesTest, ANewLeaderDoesNotUndercutALongerPeriod) {
+  cluster_.mutable_spec()->mutable_dispatcher()->mutable_heartbeat_period()->set_seconds(15);
+  Start();
+  rig_.Stop();
+  rig_.Start();
+  Report("1");
+  rig_.sim.RunFor(1s);
+  for (const char* id : {"2", "3"}) rig_.sessions[id] = rig_.Session(id);
+  rig_.sim.RunFor(13s);
+  EXPECT_FALSE(IsDown("1"));
+  rig_.sim.RunFor(2s);
+  EXPECT_TRUE(IsDown("1"));
 }
 
 TEST_F(SilentMachinesTest, AnEarlierClusterWaitsForThreePeriods) {

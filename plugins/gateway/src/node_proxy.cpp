@@ -1,4 +1,5 @@
 #include "node_proxy.h"
+#include "companion/program.h"
 
 #include <chrono>
 #include <utility>
@@ -24,23 +25,35 @@ NodeProxy::NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions option
       log_(context.logger()),
       metrics_(FindMetrics(context)),
       failed_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
+      watchdog_(companion::FindProgram(context.runtime().files(), "swarm-gateway", ""), options),
       haproxy_(std::move(options)) {}
 
 void NodeProxy::Serve(const WantedSites& wanted, Function<void(const std::string&)> report) {
   wanted_ = &wanted;
   report_ = std::move(report);
   changed_ = true;
+  UpdateWatchdog();
   Tick();
+}
+
+void NodeProxy::UpdateWatchdog() {
+  if (wanted_->by_host.empty()) return watchdog_.Disarm();
+  const Status armed = watchdog_.Arm(*wanted_);
+  if (std::exchange(watchdog_status_, armed) == armed || armed.ok()) return;
+  log_.Warn("A proxy that ends while swarmd is stopped will not be started again",
+            {{"error", armed.message()}});
 }
 
 void NodeProxy::End() {
   timer_.reset();
   loader_.reset();
+  watchdog_.Disarm();
   haproxy_.Kill();
   SetError("");
 }
 
 void NodeProxy::Tick() {
+  if (!watchdog_.IsArmed()) UpdateWatchdog();
   const bool asked = changed_;
   const std::string before = error_;
   const Result<bool> done = Step();

@@ -12,6 +12,7 @@
 #include "site_loader.h"
 #include "swarm/metrics.h"
 #include "swarm/plugin.h"
+#include "watchdog.h"
 
 namespace swarm::gateway {
 
@@ -27,6 +28,7 @@ class NodeProxy {
   void End();
 
  private:
+  void UpdateWatchdog();
   void Tick();
   Result<bool> Step();
   Status Attach();
@@ -38,6 +40,8 @@ class NodeProxy {
   const Logger log_;
   Metrics& metrics_;
   conditions::Condition failed_;
+  Watchdog watchdog_;
+  Status watchdog_status_;
   Haproxy haproxy_;
   std::optional<SiteLoader> loader_;  // while the process is known to answer
   const WantedSites* wanted_ = nullptr;

@@ -65,8 +65,12 @@ By Named(const std::string& name) { return By::Custom(volumes::kCopyNameIndex, n
 By OnNode(const std::string& node_id) { return By::Custom("volume-node", node_id); }
 By MissingOn(const std::string& node_id) { return By::Custom("volume-missing", node_id); }
 By PreexistingOn(const std::string& hostname) { return By::Custom("folder-host", hostname); }
-By OfService(const std::string& service_name) { return By::Custom("volume-user", service_name); }
-By OfStack(const std::string& stack) { return By::CustomPrefix("volume-user", stack + "_"); }
+By OfService(const std::string& service_name) {
+  return By::Custom(volumes::kCopyUserIndex, service_name);
+}
+By OfStack(const std::string& stack) {
+  return By::CustomPrefix(volumes::kCopyUserIndex, stack + "_");
+}
 By OfSlot(const std::string& service_name, std::uint64_t slot) {
   return By::Custom("volume-slot", service_name + "/" + std::to_string(slot));
 }

@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/eligibility.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 #include "users.h"
 #include "volumes/task_mounts.h"
 
@@ -96,7 +96,7 @@ std::vector<TaskPtr> UsersOf(const Reader& store, const Copy& copy) {
 
 // Their node may return, and they would go on writing to a copy that no longer counts.
 Status GiveUpKeptUsers(Transaction& tx, const Copy& copy) {
-  if (!constraint::IsInMassLoss(*NodeOf(tx, copy))) return Status::Ok();
+  if (!constraint::KeepsTasks(*NodeOf(tx, copy))) return Status::Ok();
   for (const TaskPtr& user : UsersOf(tx, copy)) {
     auto task = std::make_shared<Task>(*tx.GetTask(user->id));
     if (!IsWanted(*task) || task->status.state < pb::STARTING) continue;

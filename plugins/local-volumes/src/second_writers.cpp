@@ -10,6 +10,7 @@
 #include "claims.h"
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
+#include "constraint/silence.h"
 #include "swarm/times.h"
 #include "volumes/expectation.h"
 #include "volumes/ties.h"
@@ -89,6 +90,12 @@ bool MayStillWrite(const Reader& store, const TaskPtr& task) {
   return task && IsOnNode(*task) && StateOfNode(store, task->node_id) < Copy::DOWN;
 }
 
+// Its machine may still reach the share. An operator who knows better drains the node.
+bool IsOnSilentNode(const Reader& store, const Task& task) {
+  const NodePtr node = store.Get<pb::Node>(task.node_id);
+  return IsWanted(task) && IsOnNode(task) && node && constraint::KeepsTasks(*node);
+}
+
 // A task beside which this one must not start, or null.
 TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
                       const VolumeMount& mount) {
@@ -108,7 +115,8 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
                           (is_database && RunSameServer({service, other, {}}));
     if (!excludes || !CommonDataOf(*other).contains(mount.name)) continue;
     for (const TaskPtr& writer : TasksOf(store, By::Service(other->id()))) {
-      if (writer->id != task.id && MayStillWrite(store, writer)) return writer;
+      if (writer->id != task.id && (MayStillWrite(store, writer) || IsOnSilentNode(store, *writer)))
+        return writer;
     }
   }
   return nullptr;
@@ -265,6 +273,10 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
     const bool joins = IsWanted(*writer) && StateOfNode(store, writer->node_id) == Copy::READY &&
                        (!affinity->required || affinity->Has(writer->node_id));
     *affinity = {{}, true, WrittenByText(mount.name, *writer)};
+    if (IsOnSilentNode(store, *writer)) {
+      affinity->reason += " on a silent node: if that machine is off, run `swarmctl node drain " +
+                          HostnameOf(*store.Get<pb::Node>(writer->node_id)) + "`";
+    }
     if (joins) affinity->nodes = {writer->node_id};
     return;
   }
@@ -285,7 +297,7 @@ Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr old =
       task && WaitsForWriter(*task) ? constraint::PredecessorOf(*task, tx) : nullptr;
   if (!old || task->status.err.find(old->id) == std::string::npos ||
-      task->created_at < old->created_at)
+      task->created_at < old->created_at || IsOnSilentNode(tx, *old))
     return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);
   stopped->desired_state = pb::SHUTDOWN;

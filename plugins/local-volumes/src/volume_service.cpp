@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "claims.h"
+#include "constraint/silence.h"
 #include "data_plan.h"
 #include "project_folders.h"
 #include "reports.h"
@@ -88,6 +89,7 @@ void VolumeService::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {
       EndPredecessorOf(*event.task);
+      if (event.old_task && !IsWanted(*event.task)) ReturnClaimsOf(*event.old_task);
     } else if (event.table == Table::kService) {
       const auto& service = static_cast<const pb::Service&>(*event.object);
       event.change == Change::kRemove ? ties_.Withdraw(ServiceName(service))
@@ -114,6 +116,17 @@ void VolumeService::EndPredecessorOf(const Task& task) {
             "a task goes on waiting for its predecessor; update its service with --force",
             {{"task.id", id}, {"error", status.ToString()}});
       });
+}
+
+// A standby has got the claims of its slot together with its node.
+void VolumeService::ReturnClaimsOf(const Task& withdrawn) {
+  if (!constraint::IsStandby(withdrawn) || withdrawn.node_id.empty() ||
+      !HasVolumeMounts(*withdrawn.spec))
+    return;
+  context_.Update(
+      [id = constraint::KeptTaskOf(withdrawn)](Transaction& tx) { return AdoptTask(tx, id); },
+      // The next list of the kept task's node does the same.
+      [](const Status&) {});
 }
 
 void VolumeService::FollowFolders(const pb::Service& service) {

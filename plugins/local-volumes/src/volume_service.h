@@ -29,6 +29,7 @@ class VolumeService final : public ComponentLogic {
  private:
   void TakeOver(const View& view);
   void EndPredecessorOf(const Task& task);
+  void ReturnClaimsOf(const Task& withdrawn);
   void FollowFolders(const pb::Service& service);
   void UnlockAll(const Copies& locked);
   template <class Request>

@@ -4,15 +4,16 @@
 //   swarm-switch FOLDER NAME < NAMESPACE
 //
 // Enters the namespace, goes to the background, and holds a lock on FOLDER/lock (switch_lock.h). It
-// ends when swarmd is gone and no task is connected, or when the folder is gone, or on SIGTERM.
-// Published ports keep it for a minute longer, which is enough for a restart. Before it ends, it
-// removes the switch's rules from the host. The kernel removes the rest with the namespace.
+// ends when swarmd is gone and there is neither a task nor a published port, or when the folder is
+// gone, or on SIGTERM. Before it ends, it removes the switch's rules from the host. The kernel
+// removes the rest with the namespace.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/prctl.h>
 #include <sys/stat.h>
 #include <time.h>
@@ -34,7 +35,6 @@ using swarm::network_overlay::LockPart;
 using swarm::network_overlay::LockRange;
 
 constexpr timespec kBetweenLooks{2, 0};
-constexpr int kLooksWithPorts = 30;
 
 int Fail(const char* what) {
   perror(what);
@@ -72,16 +72,9 @@ void Hold(const std::string& path, int lock, const std::string& ports_file) {
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
-  int idle_looks = 0;
   while (sigtimedwait(&end, nullptr, &kBetweenLooks) != SIGTERM && StillAt(path, lock)) {
-    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) {
-      idle_looks = 0;
-      continue;
-    }
-    if (!TasksConnected() &&
-        (access(ports_file.c_str(), F_OK) != 0 || ++idle_looks > kLooksWithPorts)) {
-      return;
-    }
+    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) continue;
+    if (!TasksConnected() && access(ports_file.c_str(), F_OK) != 0) return;
     Lock(lock, LockPart::kOwner, F_UNLCK);
   }
 }
@@ -95,6 +88,8 @@ int main(int argc, char** argv) {
     return 2;
   }
   close_range(3, ~0U, 0);
+  if (dup2(Fd(memfd_create("gossip", 0)).get(), swarm::network_overlay::kSnapshotDescriptor) < 0)
+    return Fail("swarm-switch: memfd_create");
   const std::string path = std::string(argv[1]) + "/lock";
   const Fd lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!lock) return Fail("swarm-switch: lock");

@@ -2,6 +2,7 @@
 
 #include <functional>
 #include <map>
+#include <optional>
 #include <set>
 #include <utility>
 
@@ -80,6 +81,8 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     participant->SetKeys(keys);
     participant->Meet(others);
     participant->ConfirmSilence(confirms_silence);
+    if (given_up) participant->KeepWhileMachinesAnswer(*given_up);
+    participant->Recall(recalled);
     for (const std::string& network : networks) participant->Attach(network);
     for (const auto& [key, record] : records) participant->Put(record);
     if (restored) participant->EndRestore();
@@ -89,6 +92,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   void OnRecord(const gossip::Record& record) override { events_.news({record, false}); }
   void OnRecordGone(const gossip::Record& record) override { events_.news({record, true}); }
   void OnMember(const gossip::KnownMember& member) override { events_.member(member); }
+  void OnExpired(const std::string& member) override { events_.expired(member); }
   void OnAnswer(const std::string& address, bool by_packet) override {
     events_.seen(address, PortText("udp", options_.port), by_packet);
   }
@@ -118,6 +122,8 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   std::vector<std::string> keys;
   std::vector<std::string> others;
   bool confirms_silence = false;
+  std::optional<std::vector<std::string>> given_up;
+  std::vector<gossip::KnownMember> recalled;
   std::set<std::string> networks;
   std::map<std::string, gossip::Record> records;
   bool restored = false;
@@ -156,6 +162,20 @@ void Exchange::ConfirmSilence(bool confirm) {
   Post([confirm](Inside& inside) {
     inside.confirms_silence = confirm;
     if (inside.participant) inside.participant->ConfirmSilence(confirm);
+  });
+}
+
+void Exchange::KeepWhileMachinesAnswer(std::vector<std::string> given_up) {
+  Post([given_up = std::move(given_up)](Inside& inside) {
+    inside.given_up = given_up;
+    if (inside.participant) inside.participant->KeepWhileMachinesAnswer(given_up);
+  });
+}
+
+void Exchange::Recall(std::vector<gossip::KnownMember> members) {
+  Post([members = std::move(members)](Inside& inside) mutable {
+    if (inside.participant) return inside.participant->Recall(members);
+    inside.recalled = std::move(members);
   });
 }
 

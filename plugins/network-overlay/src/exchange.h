@@ -39,6 +39,7 @@ class Exchange {
     // Another node waits until the news before this are in effect: see ConfirmSpread.
     Function<void(std::uint64_t id)> spread;
     attachment::SilentMachines::Watcher silent;
+    Function<void(const std::string& member)> expired;
   };
   Exchange(Runtime& runtime, Logger log, Options options, Events events);
   Exchange(const Exchange&) = delete;
@@ -52,6 +53,8 @@ class Exchange {
   void SetKeys(std::vector<std::string> keys);
   void Meet(std::vector<std::string> addresses);
   void ConfirmSilence(bool confirm);
+  void KeepWhileMachinesAnswer(std::vector<std::string> given_up);
+  void Recall(std::vector<gossip::KnownMember> members);
   void Attach(std::string network);
   void Detach(std::string network);
   void Put(gossip::Record record);

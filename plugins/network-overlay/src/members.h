@@ -19,6 +19,7 @@ class Members {
   // Returns whether IsLost or IsDoubtful has changed for it.
   bool Note(const gossip::KnownMember& member);
   bool empty() const { return known_.empty(); }
+  const std::map<std::string, gossip::KnownMember>& all() const { return known_; }
   bool IsLost(const std::string& name) const;
   bool IsDoubtful(const std::string& name) const;
 

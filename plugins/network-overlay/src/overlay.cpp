@@ -5,7 +5,9 @@
 
 #include "addresses.h"
 #include "base/host_port.h"
+#include "base/strings.h"
 #include "constraint/defaults.h"
+#include "constraint/silence.h"
 #include "icmp_echoes.h"
 #include "records.h"
 #include "requirements.h"
@@ -61,6 +63,13 @@ void Overlay::Configure(const pb::Node& node) {
   confirms_silence_ = known.role() == pb::MANAGER &&
                       constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(known));
   if (exchange_) exchange_->ConfirmSilence(confirms_silence_);
+  node_id_ = known.id();
+  if (constraint::IsSilenceReversible(constraint::DefaultsOf(known))) {
+    const auto& labels = known.description().engine().labels();
+    const auto label = labels.find(constraint::kGivenUpLabel);
+    given_up_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
+    if (exchange_) exchange_->KeepWhileMachinesAnswer(*given_up_);
+  }
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);
@@ -69,6 +78,7 @@ void Overlay::Configure(const pb::Node& node) {
   if (!std::exchange(restored_, true)) {
     Restore();
     names_.Restored(catching_up_);
+    LoadSnapshot();
     ApplyChanges();
     // Tasks that have ended meanwhile, as in a reboot, leave the names and ports of all nodes.
     if (exchange_) exchange_->EndRestore();
@@ -129,6 +139,8 @@ void Overlay::SetManagers(const std::vector<std::string>& addresses) {
 void Overlay::SetKeys(std::vector<pb::EncryptionKey> keys) {
   std::sort(keys.begin(), keys.end(),
             [](const auto& a, const auto& b) { return a.lamport_time() < b.lamport_time(); });
+  all_keys_ = keys;
+  SaveSnapshotSoon();
   keys_.clear();
   tunnel_keys_.clear();
   for (const auto& key : keys) {
@@ -243,6 +255,8 @@ void Overlay::Stop(Function<void()> done) {
   RunBatch();
   ApplyChanges();
   if (left) saved_.SetIngressPorts(false);
+  SaveSnapshot();
+  retell_timers_.clear();
   SaveNameLists();
   if (left) saved_.SaveNameLists({});
   apply_.reset();

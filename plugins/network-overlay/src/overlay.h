@@ -9,6 +9,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <tuple>
 #include <utility>
 #include <vector>
 
@@ -84,6 +85,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Stop(Function<void()> done);
 
  private:
+  using RecordId = std::tuple<std::string, std::string, std::string>;  // owner, table, key
   // One that a task of this node, or its published ports, are on.
   struct Network {
     OverlayNetwork network;
@@ -95,7 +97,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::set<std::string> disputed;  // addresses that the log has named
     std::map<std::string, gossip::Record> swarmds;  // of kNodeTable, by record id
     std::map<std::string, VirtualIp> virtual_ips;
-    std::vector<PublishedService> ports;  // of the ingress network
+    std::vector<PublishedService> ports;      // of the ingress network
+    std::map<RecordId, std::string> records;  // of other nodes
+    std::set<RecordId> recalled;              // those that only the snapshot has told
   };
   struct Task {
     TaskPlan plan;
@@ -184,6 +188,14 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SaveNameLists();
   void SetAsker(const Task& task);
 
+  // overlay_snapshot.cpp: what outlives a restart of swarmd
+  void NoteRecord(Network& network, const RecordNews& news);
+  void SaveSnapshotSoon();
+  void SaveSnapshot();
+  void LoadSnapshot();
+  void ExpectRetelling(const gossip::KnownMember& member);
+  void DropRecalled(const std::string& member);
+
   // overlay_networks.cpp: what all nodes tell, and what is made of it
   Network& Know(const OverlayNetwork& network);
   int MtuOf(const Network& network) const;
@@ -226,6 +238,12 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string wanted_address_;  // as the managers or the configuration say it now
   std::string former_name_;     // of this node's member at an earlier address
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
+  std::string node_id_;
+  // See Participant::KeepWhileMachinesAnswer. Nothing with earlier defaults.
+  std::optional<std::vector<std::string>> given_up_;
+  std::unique_ptr<Timer> save_snapshot_;
+  std::map<std::string, std::unique_ptr<Timer>> retell_timers_;  // by recalled member
+  std::vector<pb::EncryptionKey> all_keys_;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
   std::vector<std::string> managers_;

@@ -99,7 +99,9 @@ void Overlay::StartExchange() {
             if (reach_) reach_->Tell(node, port, works);
           }),
           .spread = on_loop([this](std::uint64_t id) { OnSpread(id); }),
-          .silent = parts_.silent});
+          .silent = parts_.silent,
+          .expired = on_loop([this](const std::string& member) { DropRecalled(member); })});
+  if (given_up_) exchange_->KeepWhileMachinesAnswer(*given_up_);
   exchange_->SetKeys(keys_);
   exchange_->Meet(managers_);
   exchange_->ConfirmSilence(confirms_silence_);
@@ -146,6 +148,8 @@ void Overlay::Rejoin(Network& network) {
     RemoveEndpoint(network, std::string(network.endpoints.begin()->first));
   }
   network.peers = {};
+  network.records.clear();
+  network.recalled.clear();
   network.swarmds.clear();
   if (exchange_) exchange_->Attach(network.network.id);
   if (!std::exchange(network.installed, false)) return;

@@ -79,6 +79,7 @@ void Overlay::OnNews(const RecordNews& news) {
   const auto found = networks_.find(news.record.network);
   if (stopped_ || found == networks_.end() || news.record.owner == former_name_) return;
   Network& network = found->second;
+  NoteRecord(network, news);
   if (!network.network.ingress) names_.ExpireStale(kStaleAfterNews);
   if (news.record.table == kPeerTable) return OnPeer(network, news);
   if (news.record.table == kNodeTable) {
@@ -103,6 +104,7 @@ void Overlay::OnNews(const RecordNews& news) {
 // preferred.
 void Overlay::OnMember(const gossip::KnownMember& member) {
   if (member.alive && !member.suspect && parts_.answers) parts_.answers(member.address);
+  ExpectRetelling(member);
   const bool changed = members_.Note(member);
   parts_.describe(kMembersLabel, members_.Roll(address_));
   if (!changed) return;

@@ -22,6 +22,8 @@ void Overlay::RepairHost() {
       parts_.log.Warn("Overlay networks are not what they should be on this node",
                       {{"error", kept.message()}});
     }
+    // The helper that holds it may be a new one.
+    SaveSnapshotSoon();
     if (published_.NeedsRepair(*switch_)) ApplyPublished();
     const std::string problem = switch_->firewall_problem();
     parts_.describe(kFirewallLabel, problem.empty() ? std::nullopt : std::optional(problem));

@@ -13,6 +13,9 @@ namespace swarm::network_overlay {
 // While the folder has this file, the switch leads published ports to tasks of other nodes.
 inline constexpr const char* kIngressPortsFile = "ports";
 
+// This descriptor of swarm-switch is a file in memory, in which swarmd keeps a GossipSnapshot.
+inline constexpr int kSnapshotDescriptor = 20;
+
 // Each has a byte of the file: swarmd, swarm-switch, and all processes of swarm-names together.
 enum class LockPart : unsigned char { kOwner = 0, kHolder = 1, kNames = 2 };
 

@@ -7,7 +7,7 @@
 #include <utility>
 
 #include "constraint/eligibility.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 
 namespace swarm::orchestrator {
 namespace {

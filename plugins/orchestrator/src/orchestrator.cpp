@@ -4,10 +4,9 @@
 #include <utility>
 
 #include "constraint/availability.h"
-#include "constraint/mass_loss.h"
 #include "constraint/needs.h"
-#include "constraint/node_shutdown.h"
 #include "constraint/nodes.h"
+#include "constraint/silence.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -103,10 +102,11 @@ void Orchestrator::AfterScan(const View& view) {
   for (const auto& [task, mode] : findings.to_repair) RepairTask(task, mode, view);
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    if (constraint::IsInMassLoss(node)) standbys_.OnNode(node, false, view);
+    if (constraint::KeepsTasks(node)) standbys_.OnNode(node, false, view);
     return true;
   });
   for (const TaskPtr& task : findings.standbys) standbys_.OnTask(*task);
+  standbys_.ReviewAll();
   Delete(std::move(findings.orphans));
   enforcer_.AfterScan();
   (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
@@ -124,7 +124,7 @@ void Orchestrator::Follow(const Commit& commit) {
     if (event.table == Table::kTask) {
       queue_.OnTask(event);
       restarts_.OnTask(event);
-      updates_.OnTask(event);
+      if (!constraint::IsStandby(*event.task)) updates_.OnTask(event);
       OnTask(event, *view);
       standbys_.OnTask(*event.task);
       reaper_.OnTask(event);
@@ -180,12 +180,10 @@ void Orchestrator::NoteMode(const pb::Service& service) {
 void Orchestrator::OnTask(const Event& event, const View& view) {
   const Task& task = *event.task;
   if (task.service_id.empty()) return;
-  // A standby also goes if another component has stopped the kept task, which leaves the slot
-  // empty.
-  if (task.desired_state == pb::REMOVE && event.old_task &&
-      constraint::IsStandby(*event.old_task)) {
-    return QueueReconcileAfterEvents(task.service_id);
-  }
+  if (constraint::IsStandby(task)) return;
+  // Another component may have stopped the kept task meanwhile, or given it a successor.
+  if (event.old_task && constraint::IsStandby(*event.old_task))
+    QueueReconcileAfterEvents(task.service_id);
   if (IsOfJob(task)) return OnJobTask(event, view);
   if (!IsWanted(task)) return;
   if (event.change == Change::kRemove) {
@@ -276,7 +274,7 @@ void Orchestrator::RebuildHistory(const std::map<SlotKey, Slot>& slots) {
     while (first != tasks.begin() && (*std::prev(first))->spec_version == version) --first;
     // The first of them was no restart.
     for (++first; first != tasks.end(); ++first) {
-      if (constraint::EndedWithNode(**std::prev(first))) continue;
+      if (!restarts_.UsesAttempt(**std::prev(first))) continue;
       restarts_.Record(**first, ToWallTime((*first)->created_at));
     }
   }

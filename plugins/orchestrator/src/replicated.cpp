@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 
 namespace swarm::orchestrator {
 namespace {

@@ -8,8 +8,8 @@
 #include "constraint/completion.h"
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
-#include "constraint/mass_loss.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/silence.h"
 #include "job_rules.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -46,12 +46,26 @@ bool IsSettled(const pb::Service& service, const Task& task) {
   return IsOfJob(task) && (task.status.state == pb::COMPLETE || !IsOfThisRun(service, task));
 }
 
+// Empty if it has none.
+std::string StartedStandbyOf(const Task& kept, const Reader& reader) {
+  std::string id;
+  if (kept.slot == 0) return id;
+  (void)reader.FindTasks(By::Slot(kept.service_id, kept.slot), [&](const TaskPtr& task) {
+    if (constraint::IsStandby(*task) && task->desired_state == pb::RUNNING &&
+        constraint::KeptTaskOf(*task) == kept.id)
+      id = task->id;
+    return id.empty();
+  });
+  return id;
+}
+
 }  // namespace
 
 // One restart, planned on the loop and carried out in a transaction.
 struct RestartSupervisor::Replacement {
   std::string old_id;
-  std::string new_id;  // empty: not replaced
+  std::string new_id;      // empty: not replaced
+  std::string standby_id;  // takes the slot in place of a new task
   SlotKey slot;
   Duration delay{};
   TaskPtr wait_for;        // null: nobody
@@ -96,6 +110,19 @@ Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   return policy.has_delay() ? ToDuration(policy.delay()) : kDefaultDelay;
 }
 
+Duration RestartSupervisor::DelayAfterSilence(const Task& old_task) const {
+  const bool has_waited =
+      constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(*context_.Read()));
+  const Duration delay = DelayAfter(old_task);
+  return has_waited ? std::max(delay, kLeastSilence) - kLeastSilence : delay;
+}
+
+bool RestartSupervisor::UsesAttempt(const Task& task) const {
+  if (HasFailed(task) || task.status.state == pb::COMPLETE) return true;
+  return !constraint::EndedWithNode(task) &&
+         !constraint::IsSilenceReversible(constraint::DefaultsOf(*context_.Read()));
+}
+
 void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& cluster,
                                 const std::vector<std::string>& task_ids, Function<void()> done) {
   auto plan = std::make_shared<std::vector<Replacement>>();
@@ -121,15 +148,14 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     Replacement next;
     next.old_id = id;
     next.slot = SlotOf(*task, mode);
-    next.counts = !stranded && !constraint::EndedWithNode(*task);
+    next.counts = !stranded && UsesAttempt(*task);
     const bool again =
         IsJob(mode) ? MayRunAgain(*service, TasksOfThisRun(*view, *service, *task))
                     : (stranded || ShouldRestart(*task)) && !HasSuccessor(*view, *service, *task);
-    if (again) {
+    if (again && !IsJob(mode)) next.standby_id = StartedStandbyOf(*task, *view);
+    if (again && next.standby_id.empty()) {
       next.new_id = context_.NewId();
-      const bool has_waited =
-          down && constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(cluster.get()));
-      next.delay = has_waited ? std::max(delay - kLeastSilence, Duration::zero()) : delay;
+      next.delay = down ? std::min(delay, DelayAfterSilence(*task)) : delay;
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
       const TaskPtr serving = constraint::PredecessorOf(*task, *view);
       if (serving && !constraint::StartsFirst(*service)) next.wait_for = serving;
@@ -143,6 +169,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     const TaskPtr old = tx.GetTask(next.old_id);
     const auto current = tx.Get<pb::Service>(service_id);
     if (!old || !IsWanted(*old) || !current || IsSettled(*current, *old)) return Status::Ok();
+    if (!next.standby_id.empty()) return PromoteStandby(tx, next.standby_id);
     if (!next.old_stays) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, next.old_id, pb::SHUTDOWN));
     if (!next.new_id.empty()) {
       next.task = NewTask(*parts, next.new_id, service_id, next.slot, true, now);
@@ -191,6 +218,7 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
   next.new_id = context_.NewId();
   next.slot = SlotOf(*task);
   next.old_stays = true;
+  next.counts = UsesAttempt(*newest);
   next.wait_for = task;
   if (HasFailed(*newest)) next.delay = kDefaultDelay;
   return true;
@@ -213,7 +241,7 @@ bool RestartSupervisor::ShouldRestart(const Task& task) {
     default:
       return false;
   }
-  return policy.max_attempts() == 0 || constraint::EndedWithNode(task) || !Exhausted(task, policy);
+  return policy.max_attempts() == 0 || !UsesAttempt(task) || !Exhausted(task, policy);
 }
 
 bool RestartSupervisor::Exhausted(const Task& task, const pb::RestartPolicy& policy) {

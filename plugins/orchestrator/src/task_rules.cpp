@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "constraint/availability.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 #include "service/up_to_date.h"
 
 namespace swarm::orchestrator {
@@ -86,9 +86,13 @@ bool IsLost(const Task& task, const Reader& reader) {
 
 bool IsKept(const Task& task, const Reader& reader) {
   const pb::TaskState state = task.status.state;
-  if (!IsWanted(task) || state < pb::STARTING || IsTerminal(state)) return false;
+  // Its node may have started it without the chance to say so.
+  const bool runs_once = task.desired_state > pb::READY && constraint::NeverRestarts(*task.spec);
+  if (!IsWanted(task) || state < (runs_once ? pb::ASSIGNED : pb::STARTING) || IsTerminal(state) ||
+      constraint::IsStandby(task))
+    return false;
   const NodePtr node = reader.Get<pb::Node>(task.node_id);
-  return node && constraint::IsInMassLoss(*node) &&
+  return node && constraint::KeepsTasks(*node) &&
          node->spec().availability() != pb::NodeSpec::DRAIN;
 }
 
@@ -186,6 +190,26 @@ Status RaiseDesired(Transaction& tx, std::string_view task_id, pb::TaskState des
   auto changed = std::make_shared<Task>(*task);
   changed->desired_state = desired;
   return tx.UpdateTask(std::move(changed));
+}
+
+void SetStandbyFor(const std::string& kept_id, Task* task) {
+  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
+  auto& labels = *extras->annotations.mutable_labels();
+  if (kept_id.empty()) {
+    labels.erase(constraint::kStandbyLabel);
+  } else {
+    labels[constraint::kStandbyLabel] = kept_id;
+  }
+  task->extras = std::move(extras);
+}
+
+Status PromoteStandby(Transaction& tx, const std::string& standby_id) {
+  const TaskPtr standby = tx.GetTask(standby_id);
+  if (!standby || !constraint::IsStandby(*standby)) return Status::Ok();
+  auto task = std::make_shared<Task>(*standby);
+  SetStandbyFor("", task.get());
+  SWARM_RETURN_IF_ERROR(RaiseDesired(tx, constraint::KeptTaskOf(*standby), pb::SHUTDOWN));
+  return tx.UpdateTask(std::move(task));
 }
 
 ClusterPtr FindCluster(const Reader& reader) {

@@ -59,7 +59,7 @@ using Slot = std::vector<TaskPtr>;
 bool IsInvalid(const pb::Node* node);
 // Whether the task is on such a node, or cannot start because its executor is unavailable.
 bool IsLost(const Task& task, const Reader& reader);
-// Whether the task may still run on a node that fell silent with most others. Standbys replaces it.
+// Whether the task may still run on a node that has fallen silent. Standbys replaces it.
 bool IsKept(const Task& task, const Reader& reader);
 
 // Whether the task still is what its service asks for; its node is looked up.
@@ -124,6 +124,11 @@ std::shared_ptr<Task> NewTask(const SharedParts& parts, std::string id, std::str
 
 // Raises the desired state; a task that is gone, or wants that much already, stays as it is.
 Status RaiseDesired(Transaction& tx, std::string_view task_id, pb::TaskState desired);
+
+// An empty ID makes an ordinary task of it.
+void SetStandbyFor(const std::string& kept_id, Task* task);
+// Gives the slot to the standby, and ends the task that was kept.
+Status PromoteStandby(Transaction& tx, const std::string& standby_id);
 
 // The one cluster object, or null.
 ClusterPtr FindCluster(const Reader& reader);

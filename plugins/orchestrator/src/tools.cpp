@@ -3,9 +3,29 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/completion.h"
+#include "constraint/defaults.h"
+#include "constraint/silence.h"
 #include "service/limits.h"
 
 namespace swarm::orchestrator {
+namespace {
+
+// Whether a client has deployed the service since the task's slot was given up. Scaling does not
+// count. The orchestrator's own writes leave a status of the update.
+bool IsDeployedAgain(const pb::Service& service, const Task& last, const Reader& reader) {
+  const bool is_done = last.status.state == pb::COMPLETE &&
+                       (last.spec->restart().condition() != pb::RestartPolicy::ANY ||
+                        constraint::MayComplete(service.spec().annotations()));
+  return !is_done && service.has_previous_spec() && !service.has_update_status() &&
+         service.meta().version().index() > last.version &&
+         service.previous_spec().replicated().replicas() ==
+             service.spec().replicated().replicas() &&
+         IsUpToDate(service, last, reader) &&
+         constraint::IsSilenceReversible(constraint::DefaultsOf(reader));
+}
+
+}  // namespace
 
 std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existing,
                                std::uint64_t missing) {
@@ -62,7 +82,7 @@ Slot Tools::Updatable(const pb::Service& service, const Slot& tasks) {
   const TaskPtr last = LastOf(service, tasks, *context.Read());
   // Already on its way out of the cluster: nothing of it is left to update.
   if (!last || last->desired_state >= pb::REMOVE || restarts.ShouldRestart(*last)) return {};
-  return {last};
+  return IsDeployedAgain(service, *last, *context.Read()) ? Slot() : Slot{last};
 }
 
 }  // namespace swarm::orchestrator

@@ -6,6 +6,7 @@
 #include "automation/labels.h"
 #include "automation/update_state.h"
 #include "base/task_times.h"
+#include "constraint/silence.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -23,8 +24,7 @@ bool HasData(const pb::ServiceSpec& spec) {
 
 // Tasks that end by themselves would do their work again.
 bool RunsForEver(const pb::ServiceSpec& spec) {
-  return spec.has_replicated() && (!spec.task().has_restart() ||
-                                   spec.task().restart().condition() == pb::RestartPolicy::ANY);
+  return !spec.task().has_restart() || spec.task().restart().condition() == pb::RestartPolicy::ANY;
 }
 
 }  // namespace
@@ -38,8 +38,9 @@ Status CheckLabels(const pb::ServiceSpec& spec) {
 bool MayMove(const pb::Service& service, WallTime now) {
   const pb::ServiceSpec& spec = service.spec();
   automation::Labels labels(spec, kPrefix);
-  const bool wanted = labels.Flag("").value_or(!HasData(spec));
-  return wanted && labels.Finish().ok() && RunsForEver(spec) && !service.pending_delete() &&
+  const bool wanted = labels.Flag("").value_or(!HasData(spec) && RunsForEver(spec));
+  return wanted && labels.Finish().ok() && spec.has_replicated() &&
+         !constraint::NeverRestarts(spec.task()) && !service.pending_delete() &&
          automation::UpdateStateOf(service, now) == automation::UpdateState::kNone;
 }
 

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 
+#include "automation/min_defaults.h"
 #include "base/task_times.h"
 
 namespace swarm::rebalancer {
@@ -98,17 +99,24 @@ void Rebalancer::Tick() {
   if (busy) timer_ = context_.loop().After(kTick, [this] { Tick(); });
 }
 
+bool Rebalancer::Covers(const pb::Service& service) const {
+  return !options_.only_labelled ||
+         service.spec().annotations().labels().contains(std::string(kPrefix));
+}
+
 void Rebalancer::BeginSearch() {
   search_ = std::make_unique<Search>();
   search_->view = context_.Read();
-  search_->leaving = WithFailing(Leaving(), *search_->view);
-  search_->loads = loads_.Now(*search_->view, search_->leaving);
-  auto& services = search_->services;
-  (void)search_->view->FindMessages(
-      Table::kService, By::All(), [&services](const MessagePtr& message) {
-        services.push_back(static_cast<const pb::Service&>(*message).id());
-        return true;
-      });
+  const bool acts = automation::HasDefaults(search_->view.get(), options_.min_defaults);
+  (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    if (acts && Covers(service)) search_->services.push_back(service.id());
+    return acts;
+  });
+  if (!search_->services.empty()) {
+    search_->leaving = WithFailing(Leaving(), *search_->view);
+    search_->loads = loads_.Now(*search_->view, search_->leaving);
+  }
   GoOn();
 }
 
@@ -168,7 +176,7 @@ bool Rebalancer::BeginPlanned() {
     if (next == planned_.end()) next = planned_.begin();
     auto& [id, moves] = *next;
     const auto service = view->Get<pb::Service>(id);
-    const bool may_move = service && MayMove(*service, wall);
+    const bool may_move = service && Covers(*service) && MayMove(*service, wall);
     const std::uint64_t limit = may_move ? PaceOf(service->spec()).parallelism : 0;
     if (may_move && limit != 0 && MovesOf(id) >= limit) {
       waits = true;

@@ -26,6 +26,8 @@ struct Options {
   Duration patience{};           // how long a new task may take
   std::uint64_t difference = 2;  // see Rules
   const volumes::PlacementAffinity* affinity = nullptr;
+  int min_defaults = 1;
+  bool only_labelled = false;
 };
 
 // Threading: [loop].
@@ -62,6 +64,7 @@ class Rebalancer final : public base::ScanningLogic {
   void OnTask(const Event& event);
   void Tick();
   void BeginSearch();
+  bool Covers(const pb::Service& service) const;
   void GoOn();
   // Whether one began, or has to wait for its service's earlier ones.
   bool BeginPlanned();

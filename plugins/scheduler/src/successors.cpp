@@ -4,7 +4,6 @@
 
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
-#include "constraint/mass_loss.h"
 #include "scheduler.h"
 
 namespace swarm::scheduler {
@@ -12,7 +11,7 @@ namespace {
 
 // Only a task that is held can be kept from starting beside its predecessor.
 TaskPtr RunningPredecessor(const Task& task, const View& view) {
-  if (task.desired_state != pb::READY || constraint::IsStandby(task)) return nullptr;
+  if (task.desired_state != pb::READY) return nullptr;
   return constraint::PredecessorOf(task, view);
 }
 

@@ -16,9 +16,11 @@ constexpr Duration kKeepWaiting = std::chrono::minutes(1);
 // Zero while the job is at work. A task that runs has a client, or its node would have killed it.
 Duration IdleLimitOf(const Reader& store, const std::string& service_id) {
   Duration limit = kKeepWaiting;
-  (void)store.FindTasks(By::Service(service_id), [&limit](const TaskPtr& task) {
+  (void)store.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
-    if (IsTerminal(state) || task->desired_state > pb::COMPLETE) {
+    const auto node = store.Get<pb::Node>(task->node_id);
+    const bool is_cut_off = node && node->status().state() == pb::NodeStatus::DOWN;
+    if (IsTerminal(state) || is_cut_off || task->desired_state > pb::COMPLETE) {
       limit = kKeepEnded;
       return false;
     }

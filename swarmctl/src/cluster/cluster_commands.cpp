@@ -13,6 +13,8 @@
 #include "cluster/defaults_switch.h"
 #include "cluster/root_rotation.h"
 #include "constraint/defaults.h"
+#include "constraint/silence.h"
+#include "gotext/gotext.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -88,6 +90,9 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("Dispatcher settings:");
   table.Line("  Dispatcher heartbeat period: " +
              DurationText(spec.dispatcher().heartbeat_period()));
+  if (const auto timeout = constraint::SilenceTimeoutOf(spec);
+      timeout.ok() && *timeout > Duration())
+    table.Line("  Silence timeout: " + gotext::FormatDuration(*timeout));
   PrintAuthority(cluster, rotation, table);
   if (spec.task_defaults().has_log_driver()) {
     const pb::Driver& driver = spec.task_defaults().log_driver();
@@ -268,6 +273,9 @@ std::vector<FlagSpec> ClusterSettingFlags() {
        "protocol=cfssl,url=https://HOST/PATH[,cacert=FILE]; FILE holds the root that it signs for "
        "(default: the cluster's); replaces the current list, and '' clears it"},
       {"heartbeatperiod", 0, FlagKind::kDuration, "", "How often agents send heartbeats"},
+      {"silence-timeout", 0, FlagKind::kDuration, "",
+       "How long a machine may be silent before its tasks get successors; 0s: one heartbeat "
+       "period"},
       {"log-driver", 0, FlagKind::kString, "", "Set default log driver for cluster"},
       {"log-opt", 0, FlagKind::kPairs, "", "Set options for default log driver"},
       {"ca-cert", 0, FlagKind::kString, "",
@@ -289,6 +297,10 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
   if (run.flags.Given("heartbeatperiod")) {
     SetDuration(run.flags.Time("heartbeatperiod"),
                 spec->mutable_dispatcher()->mutable_heartbeat_period());
+  }
+  if (run.flags.Given("silence-timeout")) {
+    (*spec->mutable_annotations()->mutable_labels())[constraint::kSilenceTimeoutLabel] =
+        gotext::FormatDuration(run.flags.Time("silence-timeout"));
   }
   if (run.flags.Given("certexpiry")) {
     SetDuration(run.flags.Time("certexpiry"),

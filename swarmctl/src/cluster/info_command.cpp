@@ -49,6 +49,7 @@ Status AddServices(Invocation& run, std::vector<Fact>* facts) {
   SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListServicesResponse>(
                                                "ListServices", pb::ListServicesRequest()));
   SWARM_ASSIGN_OR_RETURN(const auto reports, AskForReports(run, PointersTo(found.services())));
+  PrintWarnings(run, PointersTo(found.services()), reports);
   std::uint64_t running = 0;
   std::map<State, int> states;
   for (const auto& [id, report] : reports) {

@@ -193,6 +193,7 @@ std::string ServiceSummary(const pb::Service& service, const ServiceReport& repo
     table.Line(std::string("State\t: ") + task_counts::StateName(report.state));
     table.Line("Problem\t: " + OneLine(report.reason));
   }
+  if (!report.warning.empty()) table.Line("Warning\t: " + OneLine(report.warning));
   if (report.next_run) {
     google::protobuf::Timestamp time;
     time.set_seconds(report.next_run->time_since_epoch() / std::chrono::seconds(1));

@@ -75,6 +75,7 @@ Status ShowServices(Invocation& run, Form form, pb::ListServicesResponse found) 
                                                 task_counts::StateName(report.state),
                                                 OneLine(report.reason)};
               });
+  if (form == Form::kText) PrintWarnings(run, PointersTo(found.services()), reports);
   return Status::Ok();
 }
 

@@ -25,8 +25,9 @@ struct ClusterState {
   std::vector<pb::Config> configs;
   // For each secret in the files, the ID of the version that has its content, if there is one.
   std::set<std::string> same_secrets;
-  // The IDs of the stack's jobs that have failed and that their restart policy does not run again.
-  std::set<std::string> failed_jobs;
+  // The IDs of the stack's jobs and services with a slot that their restart policy does not start
+  // again.
+  std::set<std::string> given_up;
   // The IDs of its other services that have a slot which is done.
   std::set<std::string> completed;
   services::ClusterFacts facts;

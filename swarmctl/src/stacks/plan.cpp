@@ -271,7 +271,7 @@ class Planner {
     }
     // A job with a schedule runs only at its times.
     const bool scheduled = stored.annotations().labels().contains("swarm.schedule");
-    const bool failed = state_.failed_jobs.contains(step->stored->id());
+    const bool failed = state_.given_up.contains(step->stored->id());
     step->action = failed && !scheduled ? Action::kRerun : Action::kNone;
     if (state_.completed.contains(step->stored->id())) {
       Warn("service " + step->name(),

@@ -23,7 +23,7 @@ enum class Action : unsigned char {
   kCreate,
   kUpdate,
   kReplace,  // a service is removed and created, because its mode cannot be updated
-  kRerun,    // a job is unchanged, but its last run failed
+  kRerun,    // it is unchanged, but a slot was given up
 };
 
 // Services refer to an object that does not exist yet by a placeholder instead of an ID.

@@ -14,6 +14,7 @@
 
 #include "base/strings.h"
 #include "manager/resolve.h"
+#include "wait/observer.h"
 
 namespace swarm::ctl {
 namespace {
@@ -33,8 +34,10 @@ Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
                   "service " + name + " has no running task\nsee why with `swarmctl service ps " +
                       name + "`");
   }
-  const auto rank = [](const pb::Task& task) {
-    return std::tuple(task.status().state() != pb::RUNNING, task.slot(), task.node_id());
+  const auto down = tasks.size() > 1 ? DownNodes(client) : std::set<std::string>();
+  const auto rank = [&down](const pb::Task& task) {
+    return std::tuple(down.ok() && down->contains(task.node_id()),
+                      task.status().state() != pb::RUNNING, task.slot(), task.node_id());
   };
   return *std::min_element(tasks.begin(), tasks.end(),
                            [&](const pb::Task& a, const pb::Task& b) { return rank(a) < rank(b); });

@@ -83,6 +83,7 @@ ServiceReport ReportOfRow(const ServiceTaskCounts& row) {
                   .value_or(verdict.reason().empty() ? State::kRunning : State::kDegraded);
   out.reason = verdict.reason();
   out.task_id = verdict.task_id();
+  out.warning = verdict.warning();
   out.counts = {
       .running = row.running(), .wanted = verdict.wanted(), .completed = verdict.completed()};
   if (verdict.has_next_run()) out.next_run = ToWallTime(verdict.next_run());
@@ -182,6 +183,20 @@ Result<ServiceReports> AskForReports(Invocation& run,
 Result<ServiceReport> AskForReport(Invocation& run, const pb::Service& service) {
   SWARM_ASSIGN_OR_RETURN(ServiceReports reports, AskForReports(run, {&service}));
   return std::move(reports[service.id()]);
+}
+
+void PrintWarnings(Invocation& run, const std::vector<const pb::Service*>& services,
+                   const ServiceReports& reports) {
+  constexpr int kMostPrinted = 5;
+  int count = 0;
+  for (const pb::Service* service : services) {
+    const auto report = reports.find(service->id());
+    if (report == reports.end() || report->second.warning.empty() || ++count > kMostPrinted)
+      continue;
+    run.Warn("service " + NameOf(*service) + ": " + OneLine(report->second.warning));
+  }
+  if (count > kMostPrinted)
+    run.Warn("further services with such a warning: " + std::to_string(count - kMostPrinted));
 }
 
 }  // namespace swarm::ctl

@@ -18,6 +18,7 @@ inline constexpr const char* kGetTaskSummary = "/swarmd.v1.TaskLists/GetTaskSumm
 // Its `service` and `task` are null, and of the counts it has running, wanted and completed.
 struct ServiceReport : task_counts::Verdict {
   std::string task_id;
+  std::string warning;
   std::optional<WallTime> next_run;
 };
 // By the services' IDs.
@@ -37,6 +38,10 @@ ServiceReports JudgeServices(const KnownObjects& known,
 Result<ServiceReports> AskForReports(Invocation& run,
                                      const std::vector<const pb::Service*>& services);
 Result<ServiceReport> AskForReport(Invocation& run, const pb::Service& service);
+
+// Prints the first few.
+void PrintWarnings(Invocation& run, const std::vector<const pb::Service*>& services,
+                   const ServiceReports& reports);
 
 template <class Objects>
 auto PointersTo(const Objects& objects) {

@@ -7,6 +7,7 @@
 #include <span>
 #include <utility>
 
+#include "constraint/silence.h"
 #include "service/up_to_date.h"
 
 namespace swarm::ctl {
@@ -29,25 +30,15 @@ bool WantSame(const pb::Service& a, const pb::Service& b) {
 }
 
 // A node that is down may be the reason why a task does not stop. And if its tasks are kept, no
-// standby shows that for those that may not be restarted.
+// standby shows that for those that are global or may not be restarted.
 bool DependsOnNodes(const Observation& seen) {
   return std::ranges::any_of(seen.tasks, [](const pb::Task& t) {
-    if (t.desired_state() > pb::COMPLETE) return t.status().state() <= pb::RUNNING;
-    const pb::RestartPolicy& restart = t.spec().restart();
-    return t.desired_state() == pb::RUNNING && t.status().state() == pb::RUNNING &&
-           t.spec().has_restart() &&
-           (restart.condition() == pb::RestartPolicy::NONE || restart.max_attempts() > 0);
+    const pb::TaskState state = t.status().state();
+    if (t.desired_state() > pb::COMPLETE) return state <= pb::RUNNING;
+    if (t.desired_state() != pb::RUNNING) return constraint::IsStandby(t);
+    return constraint::IsStandby(t) || (t.slot() == 0 && state == pb::STARTING) ||
+           (state == pb::RUNNING && constraint::LimitsRestarts(t.spec()));
   });
-}
-
-Result<std::set<std::string>> DownNodes(Client& client) {
-  SWARM_ASSIGN_OR_RETURN(const auto nodes,
-                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
-  std::set<std::string> out;
-  for (const pb::Node& node : nodes.nodes()) {
-    if (node.status().state() == pb::NodeStatus::DOWN) out.insert(node.id());
-  }
-  return out;
 }
 
 Status ObserveBatch(Client& client, std::span<const std::string> ids,
@@ -80,6 +71,16 @@ Status ObserveBatch(Client& client, std::span<const std::string> ids,
 }
 
 }  // namespace
+
+Result<std::set<std::string>> DownNodes(Client& client) {
+  SWARM_ASSIGN_OR_RETURN(const auto nodes,
+                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  std::set<std::string> out;
+  for (const pb::Node& node : nodes.nodes()) {
+    if (node.status().state() == pb::NodeStatus::DOWN) out.insert(node.id());
+  }
+  return out;
+}
 
 Result<std::map<std::string, Observation>> ObserveAll(Client& client,
                                                       const std::vector<std::string>& ids) {

@@ -54,4 +54,7 @@ class Observer {
 Result<std::map<std::string, Observation>> ObserveAll(Client& client,
                                                       const std::vector<std::string>& ids);
 
+// Their IDs.
+Result<std::set<std::string>> DownNodes(Client& client);
+
 }  // namespace swarm::ctl

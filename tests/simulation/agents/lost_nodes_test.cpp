@@ -5,7 +5,7 @@
 
 #include "agents_fixture.h"
 #include "conditions/labels.h"
-#include "constraint/mass_loss.h"
+#include "constraint/silence.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator, swarm_plugin_allocator,
     swarm_plugin_scheduler;

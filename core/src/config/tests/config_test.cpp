@@ -74,7 +74,7 @@ TEST_F(ConfigTest, EmptyFileIsTheBuiltInManager) {
                   "controlapi", "dockerapi", "orchestrator", "scheduler", "allocator", "keymanager",
                   "rolemanager", "gossip", "logbroker", "volumes", "engine-pool", "access",
                   "admission-http", "audit", "backup", "task-streams", "usage", "local-volumes",
-                  "notify", "releases", "schedules", "autoscaler", "image-updates"));
+                  "notify", "releases", "schedules", "autoscaler", "image-updates", "rebalancer"));
   EXPECT_TRUE(Plugin(config, "process").is_default);
   EXPECT_STREQ(Plugin(config, "process").descriptor->name, "executor-process");
 }

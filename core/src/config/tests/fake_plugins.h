@@ -44,7 +44,7 @@ class FakePlugins {
     Add("admission-http", "component/1", {});
     for (const char* name : {"access", "audit", "backup", "task-streams", "usage", "local-volumes"})
       Add(name, "component/1", {});
-    for (const char* name : {"schedules", "autoscaler", "image-updates"})
+    for (const char* name : {"schedules", "autoscaler", "image-updates", "rebalancer"})
       Add(name, "component/1", kAutomation);
     Add("gateway", "component/1", {});
     Add("notify", "component/1", {});
@@ -98,6 +98,7 @@ class FakePlugins {
   };
   static constexpr SettingDescriptor kAutomation[] = {
       {"min_defaults", SettingType::kInteger, "1", "From which defaults on it acts.", 1, 3},
+      {"only_labelled", SettingType::kBool, "false", "Whether it needs a label."},
   };
   static constexpr SettingDescriptor kVault[] = {
       {"address", SettingType::kString, nullptr, "Where the vault is."},

@@ -3,6 +3,7 @@
 // Threading: [any]; pure functions.
 #pragma once
 
+#include "constraint/silence.h"
 #include "swarm/store.h"
 #include "swarm/task.h"
 
@@ -15,15 +16,17 @@ inline constexpr const char* kNeedsEndLabel = "swarm.needs-end-of";
 inline constexpr const char* kDrainLabel = "swarm.drain";
 inline constexpr const char* kForcedDrain = "force";
 
-// Returns the other task of the slot that is to run and has a node, or null. Jobs have none.
+// Returns the other task of the slot that is to run and has a node, or null. Jobs have none, and
+// standbys take no part in handovers.
 inline TaskPtr PredecessorOf(const Task& next, const Reader& store) {
   const bool job = next.extras && next.extras->has_job_iteration;
-  if (job || next.service_id.empty() || (next.slot == 0 && next.node_id.empty())) return nullptr;
+  if (job || IsStandby(next) || next.service_id.empty() || (next.slot == 0 && next.node_id.empty()))
+    return nullptr;
   TaskPtr found;
   const By by = next.slot != 0 ? By::Slot(next.service_id, next.slot) : By::Node(next.node_id);
   (void)store.FindTasks(by, [&](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
-    if (task->service_id == next.service_id && task->id != next.id &&
+    if (task->service_id == next.service_id && task->id != next.id && !IsStandby(*task) &&
         task->desired_state == pb::RUNNING && state >= pb::ASSIGNED && state <= pb::RUNNING &&
         (!found || found->status.state < state)) {
       found = task;

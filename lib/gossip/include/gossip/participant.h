@@ -48,6 +48,8 @@ class ParticipantEvents {
   virtual void OnRecordGone(const Record& record) = 0;
   // A member is new, is suspected, has died, or lives again.
   virtual void OnMember(const KnownMember& member) = 0;
+  // A dead member's records are no longer shown. Also for one of Participant::Recall.
+  virtual void OnExpired(const std::string& /*member*/) {}
   // The member at this address lives. `by_packet`: false if it has answered over a stream only, so
   // packets between the two are lost.
   virtual void OnAnswer(const std::string& /*address*/, bool /*by_packet*/) {}
@@ -92,6 +94,11 @@ class Participant {
   // Whether this member tries the machine of each suspect for some seconds, together with other
   // members. For that it connects to every member once a minute, to at most eight a second.
   virtual void ConfirmSilence(bool confirm) = 0;
+  // From now on, the records of a dead member of this kind are shown while its machine answers,
+  // unless its address is among `given_up`.
+  virtual void KeepWhileMachinesAnswer(std::vector<std::string> given_up) = 0;
+  // Members from before a restart. They are looked for, and count as dead until they answer.
+  virtual void Recall(const std::vector<KnownMember>& members) = 0;
 
   // Takes part in a network, and exchanges all records with its members.
   virtual void Attach(const std::string& network) = 0;

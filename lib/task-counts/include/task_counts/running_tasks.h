@@ -28,12 +28,16 @@ class RunningTasks {
 
   std::uint64_t OfService(const std::string& id) const;
   std::uint64_t OnNode(const std::string& id) const;
+  // Both also count nodes that are down.
+  std::uint64_t OfServiceOnNode(const std::string& service_id, const std::string& node_id) const;
+  bool SharesANode(const std::string& service_id) const;
   bool IsUp(const std::string& node_id) const;
 
  private:
   struct OfOneService {
     std::int64_t anywhere = 0;
     std::int64_t on_nodes_up = 0;
+    std::int64_t nodes = 0;
   };
   struct OnOneNode {
     bool up = false;

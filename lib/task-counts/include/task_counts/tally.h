@@ -68,6 +68,7 @@ struct ServiceTasks {
   // Of a service that is no job: how many tasks have done their work, by slot or node.
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> completed_slots;
   std::set<TaskPtr, NewestFirst> failed;
+  std::set<TaskPtr, NewestFirst> stopped;   // without a fault, and restarts are limited
   std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
 };
 

@@ -13,6 +13,7 @@ namespace swarm::volumes {
 // Each copy of a volume is a resource of this kind, with the volume's name in this custom index.
 inline constexpr char kCopyKind[] = "swarmd.local-volume";
 inline constexpr char kCopyNameIndex[] = "volume";
+inline constexpr char kCopyUserIndex[] = "volume-user";  // the names of services
 
 inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
                                                            const std::string& name) {

@@ -331,7 +331,7 @@ TEST_F(PlanTest, AFailedJobRunsAgainUnlessItHasASchedule) {
       "  b: {image: i, deploy: {mode: replicated-job}}\n"
       "  c: {image: i, deploy: {mode: replicated-job, labels: {swarm.schedule: '@daily'}}}";
   Store(file);
-  state_.failed_jobs = {"s_a", "s_c"};
+  state_.given_up = {"s_a", "s_c"};
   EXPECT_EQ(Text(file),
             "service s_a would run again, because its last run failed\n"
             "service s_b unchanged\nservice s_c unchanged\n");

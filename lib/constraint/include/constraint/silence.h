@@ -1,0 +1,65 @@
+// The tasks of a node that has fallen silent may still run. Such a task is *kept* until a
+// *standby*, its replacement on another node, serves.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+#include "swarm/task.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::constraint {
+
+// The ends of the status messages of such nodes. They are stored, so later releases must know them.
+inline constexpr std::string_view kSilenceSuffix = "; its tasks are kept until others serve";
+// The fault may then be that of the leader's own link.
+inline constexpr std::string_view kMassLossSuffix =
+    "; most nodes fell silent at once, so its tasks are kept until other nodes can take them";
+// The label of a standby. Its value is the ID of the task that is kept.
+inline constexpr const char* kStandbyLabel = "swarm.standby-for";
+// A label of the cluster: for how long a machine may be silent before its node is down.
+inline constexpr const char* kSilenceTimeoutLabel = "swarm.silence-timeout";
+// An engine label in the copy of a node that its agent gets: the addresses of the nodes whose tasks
+// are all given up, with spaces between them.
+inline constexpr const char* kGivenUpLabel = "swarm.network.given-up";
+
+// Whether that holds for every silent node. With earlier defaults, tasks are kept only in a mass
+// loss, and only until their standbys have a node.
+constexpr bool IsSilenceReversible(int defaults) { return defaults >= 3; }
+
+// Zero if it is not set.
+Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec);
+
+inline bool IsInMassLoss(const pb::Node& node) {
+  return node.status().state() == pb::NodeStatus::DOWN &&
+         node.status().message().ends_with(kMassLossSuffix);
+}
+inline bool KeepsTasks(const pb::Node& node) {
+  return IsInMassLoss(node) || (node.status().state() == pb::NodeStatus::DOWN &&
+                                node.status().message().ends_with(kSilenceSuffix));
+}
+
+inline bool IsStandby(const Task& task) {
+  return task.desired_state <= pb::RUNNING && task.extras &&
+         task.extras->annotations.labels().contains(kStandbyLabel);
+}
+inline bool IsStandby(const pb::Task& task) {
+  return task.desired_state() <= pb::RUNNING && task.annotations().labels().contains(kStandbyLabel);
+}
+inline const std::string& KeptTaskOf(const Task& standby) {
+  return standby.extras->annotations.labels().at(kStandbyLabel);
+}
+
+// Such a task gets no standby. Without a policy everything is restarted.
+inline bool NeverRestarts(const pb::TaskSpec& spec) {
+  return spec.has_restart() && spec.restart().condition() == pb::RestartPolicy::NONE;
+}
+// Whether the restart policy may leave a slot without a task.
+inline bool LimitsRestarts(const pb::TaskSpec& spec) {
+  return NeverRestarts(spec) || spec.restart().max_attempts() > 0;
+}
+
+}  // namespace swarm::constraint

@@ -1,0 +1,59 @@
+#include "given_up_nodes.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "base/host_port.h"
+#include "base/strings.h"
+
+namespace swarm::dispatcher {
+namespace {
+
+// Every session gets the label. Nodes act on it at once, so older entries have done their work.
+constexpr std::size_t kMaxGivenUp = 256;
+
+std::string MachineOf(const pb::Node& node) { return base::HostOf(node.status().addr()); }
+
+bool HasWantedEndpoints(const Reader& store, const std::string& node_id) {
+  bool found = false;
+  (void)store.FindTasks(By::Node(node_id), [&found](const TaskPtr& task) {
+    found = task->desired_state <= pb::COMPLETE && !IsTerminal(task->status.state) &&
+            task->extras && !task->extras->networks.empty();
+    return !found;
+  });
+  return found;
+}
+
+}  // namespace
+
+void GivenUpNodes::OnNode(const pb::Node& node, bool removed) {
+  if (!removed && node.status().state() == pb::NodeStatus::DOWN) return OnTaskOf(node.id());
+  if (std::erase(addresses_, MachineOf(node)) > 0 || removed) changed_ = true;
+  if (removed) addresses_.push_back(MachineOf(node));
+}
+
+bool GivenUpNodes::Update(const Reader& store) {
+  for (const std::string& id : std::exchange(unchecked_, {})) {
+    const auto node = store.Get<pb::Node>(id);
+    if (!node || node->status().state() != pb::NodeStatus::DOWN ||
+        std::ranges::count(addresses_, MachineOf(*node)) > 0 || HasWantedEndpoints(store, id))
+      continue;
+    addresses_.push_back(MachineOf(*node));
+    changed_ = true;
+  }
+  if (!std::exchange(changed_, false)) return false;
+  while (addresses_.size() > kMaxGivenUp) addresses_.pop_front();
+  // A machine that has joined again is another node at the same address.
+  (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    const auto listed = std::ranges::find(addresses_, MachineOf(node));
+    if (listed != addresses_.end() &&
+        (node.status().state() != pb::NodeStatus::DOWN || HasWantedEndpoints(store, node.id())))
+      addresses_.erase(listed);
+    return true;
+  });
+  const std::string label = base::Join({addresses_.begin(), addresses_.end()}, " ");
+  return std::exchange(label_, label) != label;
+}
+
+}  // namespace swarm::dispatcher

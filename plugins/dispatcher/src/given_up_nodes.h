@@ -1,0 +1,31 @@
+// The nodes whose tasks on networks are all given up. Other nodes keep their routes to a machine
+// that runs without its swarmd until they are told this.
+// Threading: [loop].
+#pragma once
+
+#include <deque>
+#include <set>
+#include <string>
+
+#include "swarm/store.h"
+
+namespace swarm::dispatcher {
+
+class GivenUpNodes {
+ public:
+  void OnNode(const pb::Node& node, bool removed);
+  // The node has no session, and one of its tasks has changed.
+  void OnTaskOf(const std::string& node_id) { unchecked_.insert(node_id); }
+  // Returns whether the label has changed.
+  bool Update(const Reader& store);
+  // The value of constraint::kGivenUpLabel.
+  const std::string& label() const { return label_; }
+
+ private:
+  std::set<std::string> unchecked_;
+  std::deque<std::string> addresses_;  // the oldest first
+  bool changed_ = false;
+  std::string label_;
+};
+
+}  // namespace swarm::dispatcher

@@ -1,0 +1,61 @@
+// swarm-gateway: starts the proxy again if it ends while no swarmd can (watchdog.h).
+//
+//   swarm-gateway FOLDER HAPROXY USER [ADDRESS...] 3< SITES 4< LEASE
+//
+// The swarmd that has prepared this call may be of an earlier release.
+#include <sys/file.h>
+#include <sys/stat.h>
+
+#include <chrono>
+#include <cstdio>
+#include <thread>
+
+#include "watchdog.h"
+
+namespace swarm::gateway {
+namespace {
+
+constexpr std::chrono::milliseconds kCheckInterval(500);
+
+Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
+  SiteLoader loader([&haproxy](const std::string& command) { return haproxy.Ask(command); });
+  SWARM_RETURN_IF_ERROR(loader.Read());
+  SWARM_RETURN_IF_ERROR(loader.SetFingerprint(haproxy.Fingerprint()));
+  for (bool complete = false; !complete;) {
+    SWARM_ASSIGN_OR_RETURN(complete, loader.Step(wanted));
+  }
+  return Status::Ok();
+}
+
+bool TakeLease() {
+  struct stat lease{};
+  return flock(kLeaseDescriptor, LOCK_EX) == 0 && fstat(kLeaseDescriptor, &lease) == 0 &&
+         lease.st_nlink > 0;
+}
+
+int Watch(HaproxyOptions options) {
+  api::SiteChanges all;
+  if (!all.ParseFromString(base::ReadAll(kSitesDescriptor))) return 1;
+  WantedSites wanted{{}, all.account_thumbprint()};
+  for (const api::Site& site : all.sites()) {
+    if (IsWellFormed(site)) wanted.by_host[site.host()] = site;
+  }
+  Haproxy haproxy(std::move(options));
+  for (bool loaded = true; TakeLease(); std::this_thread::sleep_for(kCheckInterval)) {
+    if (!haproxy.Runs() && haproxy.Start().ok()) loaded = false;
+    loaded = loaded || LoadSites(haproxy, wanted).ok();
+    flock(kLeaseDescriptor, LOCK_UN);
+  }
+  return 0;
+}
+
+}  // namespace
+}  // namespace swarm::gateway
+
+int main(int argc, char** argv) {
+  if (argc >= 4) return swarm::gateway::Watch({argv[1], argv[2], argv[3], {argv + 4, argv + argc}});
+  std::fputs(
+      "usage: swarm-gateway FOLDER HAPROXY USER [ADDRESS...] (started by swarmd, not by hand)\n",
+      stderr);
+  return 2;
+}

@@ -1,0 +1,158 @@
+#include "standby_rules.h"
+
+#include <algorithm>
+#include <chrono>
+#include <functional>
+#include <utility>
+
+#include "constraint/defaults.h"
+#include "constraint/eligibility.h"
+#include "constraint/silence.h"
+#include "job_rules.h"
+#include "swarm/times.h"
+
+namespace swarm::orchestrator {
+namespace {
+
+// A node that has returned has yet to say whether its task has survived, and the other nodes have
+// yet to find it. So a standby that has started goes on for this long.
+constexpr Duration kAfterReturn = std::chrono::seconds(5);
+
+bool AnyReadyNode(const View& view, const std::function<bool(const pb::Node&)>& fits) {
+  bool found = false;
+  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    found = node.status().state() == pb::NodeStatus::READY && fits(node);
+    return !found;
+  });
+  return found;
+}
+
+bool AnyWantedInSlot(const View& view, const Task& task,
+                     const std::function<bool(const Task&)>& fits) {
+  bool found = false;
+  FindInSlot(view, task.service_id, {task.slot, ""}, [&](const TaskPtr& other) {
+    found = IsWanted(*other) && fits(*other);
+    return !found;
+  });
+  return found;
+}
+
+}  // namespace
+
+Status StandbyStep::Apply(Transaction& tx, const SharedParts& parts, TaskTime now) const {
+  if (kind == Kind::kRemove) return RaiseDesired(tx, standby_id, pb::REMOVE);
+  if (kind == Kind::kRetire) return RaiseDesired(tx, standby_id, pb::SHUTDOWN);
+  // If anything has changed since the review, its event leads to another one.
+  const TaskPtr old = kept ? tx.GetTask(kept->id) : nullptr;
+  if (old && old->version != kept->version) return Status::Ok();
+  if (kind == Kind::kPromote) return PromoteStandby(tx, standby_id);
+  if (!old || !IsKept(*old, tx) || !tx.Get<pb::Service>(old->service_id)) return Status::Ok();
+  if (kind == Kind::kEndKept) return RaiseDesired(tx, old->id, pb::SHUTDOWN);
+  if (kind == Kind::kStart) return RaiseDesired(tx, standby_id, pb::RUNNING);
+  auto task = NewTask(parts, standby_id, old->service_id, {old->slot, ""}, true, now);
+  SetStandbyFor(old->id, task.get());
+  return tx.CreateTask(std::move(task));
+}
+
+StandbyRules::StandbyRules(Tools& tools, const pb::Service& service, const View& view)
+    : tools_(tools),
+      service_(service),
+      view_(view),
+      reversible_(constraint::IsSilenceReversible(constraint::DefaultsOf(tools.cluster.get()))) {}
+
+StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot) {
+  using enum StandbyStep::Kind;
+  const bool silent = kept && IsKept(*kept, view_);
+  if (silent) slot->returned_at.reset();
+  if (!standby) return silent ? WithoutStandby(*kept, *slot) : kNone;
+  const bool started = standby->desired_state == pb::RUNNING;
+  if (!kept || !IsWanted(*kept)) {
+    const bool is_vacant = (!kept || kept->desired_state < pb::REMOVE) &&
+                           !AnyWantedInSlot(view_, *standby, [](const Task&) { return true; });
+    return started && is_vacant ? kPromote : kRemove;
+  }
+  if (IsLost(*standby, view_) || standby->node_id == kept->node_id) return kRemove;
+  const bool is_needed = IsReplaceable(*kept) && IsUpToDate(service_, *standby, view_);
+  if (!reversible_ && is_needed && standby->status.state >= pb::ASSIGNED) return kPromote;
+  if (!silent) {
+    if (!slot->returned_at) slot->returned_at = tools_.context.Now();
+    return !started || HasPassed(*slot->returned_at, kAfterReturn) ? kRemove : kNone;
+  }
+  // An update replaces a standby that serves like any other task.
+  if (!is_needed) return standby->status.state == pb::RUNNING ? kPromote : kRemove;
+  if (standby->status.state == pb::COMPLETE) return kPromote;
+  if (!IsTerminal(standby->status.state)) return WhileSilent(*kept, *standby, *slot);
+  slot->failed = standby;
+  return kRetire;
+}
+
+StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot& slot) {
+  using enum StandbyStep::Kind;
+  const auto serves = [this](const Task& other) {
+    return other.status.state == pb::RUNNING && !IsLost(other, view_) &&
+           IsUpToDate(service_, other, view_);
+  };
+  if (!IsOfJob(kept) && AnyWantedInSlot(view_, kept, serves)) return kEndKept;
+  if (!IsReplaceable(kept)) return kNone;
+  if (!slot.failed || !IsUpToDate(service_, *slot.failed, view_)) return kCreate;
+  const bool again = IsOfJob(kept) ? MayRunAgain(service_, TasksOfThisRun(view_, service_, kept))
+                                   : tools_.restarts.ShouldRestart(*slot.failed);
+  const Duration delay = RestartSupervisor::DelayAfter(*slot.failed);
+  return again && HasPassed(ToWallTime(slot.failed->updated_at), delay) ? kCreate : kNone;
+}
+
+StandbyStep::Kind StandbyRules::WhileSilent(const Task& kept, const Task& standby,
+                                            const KeptSlot& slot) {
+  using enum StandbyStep::Kind;
+  const pb::TaskState state = standby.status.state;
+  // On a full network, the standby reaches the scheduler only with the kept task's address.
+  if (state == pb::NEW && !standby.status.err.empty())
+    return HasEligibleNode() && MayGiveUp(kept) ? kPromote : kNone;
+  // A job has no use for two runs, so its standby starts only when it has the slot.
+  if (state >= (IsOfJob(kept) ? pb::READY : pb::RUNNING)) return MayGiveUp(kept) ? kPromote : kNone;
+  if (IsOfJob(kept) || state < pb::ASSIGNED || standby.desired_state == pb::RUNNING) return kNone;
+  const Duration delay = slot.failed ? Duration::zero() : tools_.restarts.DelayAfterSilence(kept);
+  return HasPassed(ToWallTime(standby.created_at), delay) ? kStart : kNone;
+}
+
+bool StandbyRules::IsReplaceable(const Task& kept) {
+  if (IsTerminal(kept.status.state)) return false;
+  if (IsOfJob(kept))
+    return IsOfThisRun(service_, kept) && !(reversible_ && constraint::NeverRestarts(*kept.spec));
+  return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
+}
+
+// If the leader hears nobody, a standby on its own machine may well serve nobody.
+bool StandbyRules::MayGiveUp(const Task& kept) {
+  if (!reversible_ || !constraint::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
+  if (!hears_others_.has_value()) {
+    int managers = 0;
+    hears_others_ = AnyReadyNode(view_, [&managers](const pb::Node& node) {
+      return node.role() != pb::MANAGER || ++managers > 1;
+    });
+  }
+  return *hears_others_;
+}
+
+bool StandbyRules::HasEligibleNode() {
+  if (!has_eligible_node_.has_value()) {
+    const constraint::Eligibility eligibility(service_, view_);
+    has_eligible_node_ = AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
+      return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
+             eligibility.CanRun(node);
+    });
+  }
+  return *has_eligible_node_;
+}
+
+bool StandbyRules::HasPassed(WallTime since, Duration time) {
+  // The clock may have been set back, or be that of another leader.
+  const WallTime now = tools_.context.Now();
+  if (since > now || now - since >= time) return true;
+  const WallTime due = now + std::min<Duration>(time - (now - since), std::chrono::hours(1));
+  deadline_ = std::min(deadline_.value_or(due), due);
+  return false;
+}
+
+}  // namespace swarm::orchestrator

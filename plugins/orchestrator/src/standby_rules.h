@@ -1,0 +1,66 @@
+// The next step for a task that is kept on a silent node, and for its standby.
+// Threading: [loop].
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "tools.h"
+
+namespace swarm::orchestrator {
+
+// What the store does not say. A new leader does without it.
+struct KeptSlot {
+  std::string standby_id;  // empty: it has had none
+  TaskPtr failed;          // the last standby that ended by itself
+  std::optional<WallTime> returned_at;
+};
+
+struct StandbyStep {
+  enum class Kind : unsigned char {
+    kNone,
+    kCreate,
+    kStart,
+    kPromote,
+    kRemove,
+    kRetire,   // it has failed, and stays in the slot's history
+    kEndKept,  // another task of the slot serves
+  };
+  Status Apply(Transaction& tx, const SharedParts& parts, TaskTime now) const;
+
+  Kind kind = Kind::kNone;
+  TaskPtr kept;  // null if it was deleted
+  std::string standby_id;
+};
+
+// For the slots of one service at one time.
+class StandbyRules {
+ public:
+  StandbyRules(Tools& tools, const pb::Service& service, const View& view);
+
+  // `standby` is null only if `kept` IsKept.
+  StandbyStep::Kind Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot);
+  // When to ask again even if nothing changes.
+  std::optional<WallTime> deadline() const { return deadline_; }
+  // Whether a node that becomes ready may change an answer.
+  bool awaits_nodes() const { return hears_others_ == false || has_eligible_node_ == false; }
+
+ private:
+  StandbyStep::Kind WithoutStandby(const Task& kept, const KeptSlot& slot);
+  StandbyStep::Kind WhileSilent(const Task& kept, const Task& standby, const KeptSlot& slot);
+  bool IsReplaceable(const Task& kept);
+  bool MayGiveUp(const Task& kept);
+  bool HasEligibleNode();
+  bool HasPassed(WallTime since, Duration time);
+
+  Tools& tools_;
+  const pb::Service& service_;
+  const View& view_;
+  const bool reversible_;
+  std::optional<WallTime> deadline_;
+  // Both read all nodes, so they are filled in when they are first needed.
+  std::optional<bool> hears_others_;
+  std::optional<bool> has_eligible_node_;
+};
+
+}  // namespace swarm::orchestrator
