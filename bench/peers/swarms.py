@@ -127,7 +127,8 @@ class Swarm(abc.ABC):
                 "Name": f"site{port}",
                 "TaskTemplate": {"ContainerSpec": container,
                                  "Placement": {"Constraints": [] if number else [f"node.id=={home}"]}},
-                "EndpointSpec": {"Ports": [{"PublishedPort": port, "TargetPort": 80, "PublishMode": "host"}]}})
+                "EndpointSpec": {
+                    "Ports": [{"PublishedPort": port, "TargetPort": 80, "PublishMode": "host"}]}})
         wait_until(lambda: len(self.running_tasks(self.servers[0])) == len(scripts))
         self.set_availability(others, "active")
         return hosts

@@ -69,9 +69,10 @@ swarm_add_library(network_overlay_switch
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.
-add_executable(swarm-switch helper/swarm_switch.cpp)
+add_executable(swarm-switch helper/peer_learner.cpp helper/swarm_switch.cpp)
 target_include_directories(swarm-switch PRIVATE src)
-target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_warnings)
+target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_links swarm_warnings)
+target_link_options(swarm-switch PRIVATE -Wl,--as-needed)
 install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(network_overlay_switch swarm-switch swarm-names)
 swarm_add_test(network_overlay_switch_test LABEL integration WAITS

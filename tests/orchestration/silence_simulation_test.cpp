@@ -203,10 +203,63 @@ TEST(SilenceSimulationTest, NoTaskEndsBeforeItsSuccessorServes) {
       << "some are promoted, some fail, some are removed";
 }
 
+void OnePerNode(pb::Service& service) {
+  service.mutable_spec()->mutable_task()->mutable_placement()->set_max_replicas(1);
+}
+
+TEST(SilenceTest, AnUpdatePassesASilentNodeByAndEndsAtItsReturn) {
+  for (const bool global : {false, true}) {
+    // The node falls silent before the update, or while one of the slots has its turn.
+    for (const Duration after : {0s, 6s, 20s, 34s}) {
+      SilenceWorld world;
+      world.AddService("web", 3, [global](pb::Service& service) {
+        global ? (void)service.mutable_spec()->mutable_global() : OnePerNode(service);
+      });
+      world.Pass(15s);
+      world.UpdateService("web", [](auto& spec) { spec.mutable_task()->set_force_update(1); });
+      world.Pass(after);
+      world.Silence("n1");
+      world.Pass(1min);
+      EXPECT_EQ(world.Service("web")->update_status().state(), pb::UpdateStatus::COMPLETED)
+          << global << " " << after.count();
+      const Index before = world.view()->index();
+      world.Pass(20s);
+      EXPECT_EQ(world.view()->index(), before) << "nothing is written while the node is away";
+      world.Return("n1");
+      world.Pass(40s);
+      EXPECT_EQ(world.VerdictOn("web"), "running ");
+      for (const TaskPtr& task : world.Wanted("web")) EXPECT_EQ(task->spec->force_update(), 1U);
+    }
+  }
+}
+
+TEST(SilenceTest, ScalingDownRemovesTheSilentSlotFirst) {
+  for (const char* silent : {"n0", "n1", "n2"}) {
+    SilenceWorld world;
+    world.AddService("web", 3, OnePerNode);
+    world.Pass(15s);
+    world.Silence(silent);
+    world.Pass(2s);
+    world.UpdateService("web", [](auto& spec) { spec.mutable_replicated()->set_replicas(2); });
+    world.Pass(3s);
+    EXPECT_EQ(world.VerdictOn("web"), "running ");
+    EXPECT_EQ(world.Wanted("web").size(), 2U);
+  }
+}
+
 TEST(SilenceTest, OutagesUseNoRestartAttempt) {
   SilenceWorld world;
   world.AddService("web", 1, RestartOnce);
   world.Pass(15s);
+  const std::string home = world.Wanted("web").at(0)->node_id;
+  world.starts_fail = true;
+  world.Silence(home);
+  world.Pass(30s);
+  EXPECT_THAT(world.VerdictOn("web"), testing::StartsWith("failing"));
+  world.starts_fail = false;
+  world.Return(home);
+  world.Pass(1s);
+  EXPECT_EQ(world.VerdictOn("web"), "running ");
   for (int round = 0; round < 3; ++round) {
     const std::string node = world.Wanted("web").at(0)->node_id;
     world.Silence(node);
@@ -218,7 +271,7 @@ TEST(SilenceTest, OutagesUseNoRestartAttempt) {
   }
   world.SetState(world.Wanted("web").at(0)->id, pb::FAILED);
   world.Pass(20s);
-  EXPECT_EQ(world.VerdictOn("web"), "running ");
+  EXPECT_EQ(world.Running("web").size(), 1U);
 }
 
 TEST(SilenceTest, AStandbyGoesOnIfTheMachineReturnsWithoutItsTask) {
@@ -272,7 +325,6 @@ TEST(SilenceTest, ASlotThatWasGivenUpFailsUntilItsServiceIsDeployed) {
   world.Return(tasks[0]->node_id);
   world.EndWithNode(tasks[0]->id);
   world.Pass(2s);
-  world.UpdateService("web", [](auto& spec) { spec.mutable_replicated()->set_replicas(3); });
   world.ChangeLeader();
   world.Pass(15s);
   EXPECT_THAT(world.VerdictOn("web"), HasSubstr("failing a task was lost with its node"));

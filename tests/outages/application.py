@@ -15,7 +15,7 @@ from machines import check, eventually
 DOMAIN = "shop.localhost"
 # Its page comes from a database, which it finds by name.
 SITE = r"""mkdir -p /www/cgi-bin; echo up > /www/up
-printf '#!/busybox sh\necho; wget -qT 3 -O - %s/row\n' > /www/cgi-bin/row; chmod +x /www/cgi-bin/row
+printf '#!/busybox sh\necho; timeout 3 wget -qO- %s/row\n' > /www/cgi-bin/row; chmod +x /www/cgi-bin/row
 trap 'echo stops $SLOT $TASK >> /shared/events; exit' TERM
 sleep $(cat /shared/start-seconds) & wait
 httpd -h /www; echo serves $SLOT $TASK >> /shared/events; sleep 9999 & wait"""
@@ -98,7 +98,7 @@ class Application:
 
     def load(self, name, layers=()):
         Path("image.tar").write_bytes(image_archive(name, {}, below=layers))
-        self.ctl("image", "load", "image.tar")
+        self.ctl("image", "load", "image.tar", "--timeout", "110s")
 
     def deploy(self, homes):
         """Each of these nodes gets a database. The site uses the last one."""

@@ -2,6 +2,7 @@
 import contextlib
 import re
 import signal
+from pathlib import Path
 
 from application import Requests, fetch
 from cluster import FAILURES, retry
@@ -140,13 +141,12 @@ def unlock(node, key):
 def dead_machine(app, _):
     worker = app.cluster.nodes[1]
     app.set_start_seconds(0)
-    with open("once.yaml", "w") as file:
-        print("services: {app: {image: box, command: /busybox sleep 9999, deploy: {",
-              "restart_policy: {condition: none}, placement: {constraints: [node.hostname==n2]}}}}", file=file)
+    Path("once.yaml").write_text("""services: {app: {image: box, command: /busybox sleep 9999,
+        deploy: {restart_policy: {condition: none}, placement: {constraints: [node.hostname==n2]}}}}""")
 
     def await_state(state):
-        retry(lambda: check(f"once_app {state}" in app.ctl("service", "ls", "--format", "{{.Name}} {{.State}}"),
-                            f"once_app is not {state}"))
+        words = ("service", "ls", "--format", "{{.Name}} {{.State}}")
+        retry(lambda: check(f"once_app {state}" in app.ctl(*words), f"once_app is not {state}"))
 
     app.ctl("stack", "deploy", "-c", "once.yaml", "once")
     await_state("running")
@@ -196,5 +196,5 @@ def sweep(app, options):
                     requests.go_on_for(seconds)
                 app.cluster.must("network check")
             replaced = len(before.keys() - app.containers("site").keys())
-            print(f"  {options.sweep}, {fault.__name__}, {seconds} s: {replaced} replaced by tasks that served, "
+            print(f"  {options.sweep}, {fault.__name__}, {seconds} s: {replaced} tasks replaced, "
                   f"{len(requests.failures)} of {requests.count} requests at the other nodes failed")

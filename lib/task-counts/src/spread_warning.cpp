@@ -1,7 +1,5 @@
 #include "task_counts/spread_warning.h"
 
-#include <algorithm>
-
 #include "constraint/defaults.h"
 #include "constraint/eligibility.h"
 #include "constraint/silence.h"
@@ -14,15 +12,7 @@ namespace {
 // Whether its user, or its data, has decided where the tasks run.
 bool IsPlacedOnPurpose(const pb::ServiceSpec& spec, const View& view) {
   const auto& labels = spec.annotations().labels();
-  bool has_data = std::ranges::count(spec.task().container().mounts(), pb::Mount::CLUSTER,
-                                     &pb::Mount::type) > 0;
-  (void)view.FindMessages(Table::kResource,
-                          By::Custom(volumes::kCopyUserIndex, spec.annotations().name()),
-                          [&has_data](const MessagePtr&) {
-                            has_data = true;
-                            return false;
-                          });
-  return has_data || labels.contains("swarm.rebalance") ||
+  return volumes::HasStoredData(view, spec) || labels.contains("swarm.rebalance") ||
          labels.contains(std::string(volumes::kMachineLabel)) ||
          !spec.task().placement().preferences().empty() ||
          !spec.task().resources().reservations().generic().empty();

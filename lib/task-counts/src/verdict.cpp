@@ -178,6 +178,8 @@ class Judgement {
     for (const TaskPtr& task : tasks_.failed) {
       if (read++ == kFailuresRead || (!lacks && (job_ || AgeOf(*task) > kLoopSeconds))) break;
       if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
+      // The task that it was to replace serves again.
+      if (!lacks && constraint::WasStandby(*task)) continue;
       if (slots.emplace(task->slot, per_node_ ? task->node_id : "").second) JudgeSlot(task, lacks);
     }
   }
@@ -198,22 +200,22 @@ class Judgement {
   }
 
   void FindSlotOnSilentNode() {
-    if (per_node_ || tasks_.live <= counts().running ||
-        !constraint::NeverRestarts(service_.spec().task()))
-      return;
-    (void)view_.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
+    const bool runs_once = constraint::NeverRestarts(service_.spec().task());
+    if (per_node_ || tasks_.live <= counts().running || !(runs_once || job_)) return;
+    (void)view_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
       const auto& node = static_cast<const pb::Node&>(*message);
-      if (!constraint::KeepsTasks(node)) return true;
+      if (!(runs_once ? constraint::KeepsTasks(node) : constraint::IsInMassLoss(node))) return true;
       (void)view_.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
         if (task->service_id == service_.id() && IsLive(*task) && IsCurrent(*task))
           out_.task = task;
         return !out_.task;
       });
       if (!out_.task) return true;
+      const std::string& name = node.description().hostname();
       out_.reason =
-          "node " + node.description().hostname() +
-          " is silent, and the restart policy allows no other task: bring the node back, or " +
-          RestartHint();
+          "node " + name +
+          " is silent, and its task may still run: bring the node back, or if it is off, " +
+          (job_ ? "run `swarmctl node drain " + name + "`" : RestartHint());
       return false;
     });
   }

@@ -20,7 +20,8 @@ constexpr std::chrono::milliseconds kCheckInterval(500);
 Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
   SiteLoader loader([&haproxy](const std::string& command) { return haproxy.Ask(command); });
   SWARM_RETURN_IF_ERROR(loader.Read());
-  SWARM_RETURN_IF_ERROR(loader.SetFingerprint(haproxy.Fingerprint()));
+  if (loader.fingerprint().empty())
+    SWARM_RETURN_IF_ERROR(loader.SetFingerprint(haproxy.Fingerprint()));
   for (bool complete = false; !complete;) {
     SWARM_ASSIGN_OR_RETURN(complete, loader.Step(wanted));
   }
@@ -41,7 +42,8 @@ int Watch(HaproxyOptions options) {
     if (IsWellFormed(site)) wanted.by_host[site.host()] = site;
   }
   Haproxy haproxy(std::move(options));
-  for (bool loaded = true; TakeLease(); std::this_thread::sleep_for(kCheckInterval)) {
+  // swarmd may have ended while it loaded the sites.
+  for (bool loaded = false; TakeLease(); std::this_thread::sleep_for(kCheckInterval)) {
     if (!haproxy.Runs() && haproxy.Start().ok()) loaded = false;
     loaded = loaded || LoadSites(haproxy, wanted).ok();
     flock(kLeaseDescriptor, LOCK_UN);

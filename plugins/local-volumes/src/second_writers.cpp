@@ -93,7 +93,8 @@ bool MayStillWrite(const Reader& store, const TaskPtr& task) {
 // Its machine may still reach the share. An operator who knows better drains the node.
 bool IsOnSilentNode(const Reader& store, const Task& task) {
   const NodePtr node = store.Get<pb::Node>(task.node_id);
-  return IsWanted(task) && IsOnNode(task) && node && constraint::KeepsTasks(*node);
+  return IsOnNode(task) && task.status.state >= pb::STARTING && node &&
+         constraint::KeepsTasks(*node) && node->spec().availability() != pb::NodeSpec::DRAIN;
 }
 
 // A task beside which this one must not start, or null.

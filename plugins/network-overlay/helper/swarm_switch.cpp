@@ -12,6 +12,7 @@
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
@@ -22,6 +23,7 @@
 #include <string>
 
 #include "base/fd.h"
+#include "peer_learner.h"
 #include "switch_lock.h"
 #include "switch_names.h"
 #include "switch_traces.h"
@@ -33,8 +35,10 @@ using swarm::network_overlay::kIngressPortsFile;
 using swarm::network_overlay::kTaskPort;
 using swarm::network_overlay::LockPart;
 using swarm::network_overlay::LockRange;
+using swarm::network_overlay::PeerLearner;
 
 constexpr timespec kBetweenLooks{2, 0};
+constexpr timespec kWhileLearning{0, 200'000'000};
 
 int Fail(const char* what) {
   perror(what);
@@ -68,18 +72,32 @@ bool TasksConnected() {
 }
 
 // Returns when there is nothing left to hold the namespace for. Then no swarmd can use the folder.
-void Hold(const std::string& path, int lock, const std::string& ports_file) {
+void Hold(const std::string& path, int lock, const std::string& ports_file,
+          const swarm::links::NetworkNamespace& host) {
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
-  while (sigtimedwait(&end, nullptr, &kBetweenLooks) != SIGTERM && StillAt(path, lock)) {
-    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) continue;
+  std::optional<PeerLearner> learner;
+  while (sigtimedwait(&end, nullptr, learner ? &kWhileLearning : &kBetweenLooks) != SIGTERM &&
+         StillAt(path, lock)) {
+    if (!Lock(lock, LockPart::kOwner, F_WRLCK)) {
+      learner.reset();
+      continue;
+    }
+    if (!learner) learner = PeerLearner::Open(host);
+    if (learner) learner->Learn();
     if (!TasksConnected() && access(ports_file.c_str(), F_OK) != 0) return;
     Lock(lock, LockPart::kOwner, F_UNLCK);
   }
 }
 
 }  // namespace
+
+// It is all that lib/links needs of the core, which would load some sixty libraries.
+void swarm::CheckFailed(const char* /*condition*/, const char* /*belief*/, const char* /*file*/,
+                        int /*line*/) {
+  abort();
+}
 
 int main(int argc, char** argv) {
   if (argc != 3) {
@@ -93,8 +111,8 @@ int main(int argc, char** argv) {
   const std::string path = std::string(argv[1]) + "/lock";
   const Fd lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!lock) return Fail("swarm-switch: lock");
-  const Fd host(open("/proc/self/ns/net", O_RDONLY | O_CLOEXEC));
-  if (!host || setns(0, CLONE_NEWNET) != 0) return Fail("swarm-switch: namespace");
+  const auto host = swarm::links::NetworkNamespace::At("/proc/self/ns/net");
+  if (!host.ok() || setns(0, CLONE_NEWNET) != 0) return Fail("swarm-switch: namespace");
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
@@ -117,7 +135,7 @@ int main(int argc, char** argv) {
   if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
   told.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
-  Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile);
-  if (setns(host.get(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);
+  Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile, *host);
+  if (setns(host->fd(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);
   return 0;
 }

@@ -19,10 +19,14 @@ Slot NotAssigned(Slot tasks) {
   return tasks;
 }
 
-// An update passes a lost node by, so an outdated task is not kept there.
+// An update passes a lost node by, so an outdated task is kept there only while the update is
+// paused.
 Slot NotKept(const pb::Service& service, Slot tasks, const View& view) {
+  const auto state = service.update_status().state();
+  const bool paused =
+      state == pb::UpdateStatus::PAUSED || state == pb::UpdateStatus::ROLLBACK_PAUSED;
   std::erase_if(tasks, [&](const TaskPtr& task) {
-    return IsKept(*task, view) && IsUpToDate(service, *task, view);
+    return IsKept(*task, view) && (paused || IsUpToDate(service, *task, view));
   });
   return tasks;
 }

@@ -84,7 +84,8 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   if (mode == Mode::kOther) return;
   if (constraint::IsStandby(*task)) return findings_.standbys.push_back(task);
   // Only what limits restarts needs its history. That of jobs is read when it is needed.
-  if (!IsJob(mode) && task->has_spec_version && task->spec->restart().max_attempts() > 0) {
+  if (!IsJob(mode) && !constraint::WasStandby(*task) && task->has_spec_version &&
+      task->spec->restart().max_attempts() > 0) {
     findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
   }
   if (!IsWanted(*task)) return;
@@ -214,6 +215,13 @@ void Orchestrator::OnNode(const Event& event, const View& view) {
   standbys_.OnNode(node, removed, view);
   if (removed || IsInvalid(&node)) return NodeLost(node.id(), removed, view);
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
+  if (before && constraint::KeepsTasks(*before)) {
+    // Updates have passed its tasks by.
+    (void)view.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
+      if (IsWanted(*task)) QueueReconcileAfterEvents(task->service_id);
+      return true;
+    });
+  }
   if (before && node.status().state() == before->status().state() &&
       constraint::SamePlace(node, *before)) {
     return;
@@ -229,6 +237,7 @@ void Orchestrator::NodeLost(const std::string& node_id, bool removed, const View
     if (!removed && !IsWanted(*task) && !IsOfJob(*task)) return true;
     const auto service = view.Get<pb::Service>(task->service_id);
     if (!service) return true;
+    if (IsKept(*task, view)) updates_.OnKept(*task);
     if (IsJob(ModeOf(*service))) {
       QueueReconcileAfterEvents(task->service_id);
     } else if (ModeOf(*service) == Mode::kGlobal) {

@@ -75,7 +75,7 @@ void PlanDeletions(const Groups& groups, std::vector<Op>& ops) {
 
 }  // namespace
 
-std::vector<Slot> OrderForScaling(std::vector<Slot> slots) {
+std::vector<Slot> OrderForScaling(std::vector<Slot> slots, const Reader& reader) {
   constexpr std::uint64_t kLast = std::numeric_limits<std::uint64_t>::max();
   std::stable_sort(slots.begin(), slots.end(), [](const Slot& a, const Slot& b) {
     const bool a_runs = HasRunning(a);
@@ -89,7 +89,9 @@ std::vector<Slot> OrderForScaling(std::vector<Slot> slots) {
   for (Slot& slot : slots) {
     const std::string& node = slot[0]->node_id;
     const bool settled = slot.size() == 1 && !node.empty();
-    const std::uint64_t rank = settled ? ++on_node[node] : kLast;
+    const std::uint64_t rank = IsKept(*slot[0], reader) ? kLast
+                               : settled                ? ++on_node[node]
+                                                        : kLast - 1;
     counted.emplace_back(rank, std::move(slot));
   }
   std::stable_sort(counted.begin(), counted.end(),
@@ -108,7 +110,7 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
 
   std::vector<Op> ops;
   if (slots.size() > wanted) {
-    slots = OrderForScaling(std::move(slots));
+    slots = OrderForScaling(std::move(slots), *view);
     for (std::size_t i = wanted; i < slots.size(); ++i) {
       for (const TaskPtr& task : slots[i]) ops.push_back({Op::Kind::kRemove, task->id, {}});
     }

@@ -10,7 +10,7 @@ namespace swarm::orchestrator {
 
 // Which slots stay when there are more than `replicas`, best first: running before not running,
 // one on each node before a second one, low numbers before high ones.
-std::vector<Slot> OrderForScaling(std::vector<Slot> slots);
+std::vector<Slot> OrderForScaling(std::vector<Slot> slots, const Reader& reader);
 
 // Threading: [loop].
 class Replicated {

@@ -10,6 +10,7 @@
 #include "constraint/silence.h"
 #include "job_rules.h"
 #include "swarm/times.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -81,9 +82,11 @@ StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby
   }
   // An update replaces a standby that serves like any other task.
   if (!is_needed) return standby->status.state == pb::RUNNING ? kPromote : kRemove;
-  if (standby->status.state == pb::COMPLETE) return kPromote;
-  if (!IsTerminal(standby->status.state)) return WhileSilent(*kept, *standby, *slot);
+  if (!IsTerminal(standby->status.state) || HasDoneItsWork(service_, *standby))
+    return WhileSilent(*kept, *standby, *slot);
+  if (slot->failed && slot->failed->spec_version != standby->spec_version) slot->failures = 0;
   slot->failed = standby;
+  if (tools_.restarts.UsesAttempt(*standby)) ++slot->failures;
   return kRetire;
 }
 
@@ -96,8 +99,9 @@ StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot&
   if (!IsOfJob(kept) && AnyWantedInSlot(view_, kept, serves)) return kEndKept;
   if (!IsReplaceable(kept)) return kNone;
   if (!slot.failed || !IsUpToDate(service_, *slot.failed, view_)) return kCreate;
-  const bool again = IsOfJob(kept) ? MayRunAgain(service_, TasksOfThisRun(view_, service_, kept))
-                                   : tools_.restarts.ShouldRestart(*slot.failed);
+  // Standbys may fail because of the outage itself, so they have attempts of their own.
+  const std::uint64_t attempts = slot.failed->spec->restart().max_attempts();
+  const bool again = attempts == 0 || slot.failures <= attempts;
   const Duration delay = RestartSupervisor::DelayAfter(*slot.failed);
   return again && HasPassed(ToWallTime(slot.failed->updated_at), delay) ? kCreate : kNone;
 }
@@ -138,7 +142,9 @@ bool StandbyRules::MayGiveUp(const Task& kept) {
 bool StandbyRules::HasEligibleNode() {
   if (!has_eligible_node_.has_value()) {
     const constraint::Eligibility eligibility(service_, view_);
-    has_eligible_node_ = AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
+    // Only the scheduler could tell whether another node has its data.
+    const bool is_tied = reversible_ && volumes::HasStoredData(view_, service_.spec());
+    has_eligible_node_ = !is_tied && AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
       return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
              eligibility.CanRun(node);
     });

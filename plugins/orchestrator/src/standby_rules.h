@@ -13,6 +13,7 @@ namespace swarm::orchestrator {
 struct KeptSlot {
   std::string standby_id;  // empty: it has had none
   TaskPtr failed;          // the last standby that ended by itself
+  std::uint64_t failures = 0;
   std::optional<WallTime> returned_at;
 };
 

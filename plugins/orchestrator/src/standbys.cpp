@@ -91,10 +91,7 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
       continue;
     }
     const StandbyStep::Kind kind = rules.Next(kept, standby, &slot);
-    if (kind == StandbyStep::Kind::kCreate) {
-      slot.standby_id = tools_.context.NewId();
-      if (slot.failed) CountAttempt(*slot.failed, *slot.failed);
-    }
+    if (kind == StandbyStep::Kind::kCreate) slot.standby_id = tools_.context.NewId();
     if (kind != StandbyStep::Kind::kNone) steps.push_back({kind, kept, slot.standby_id});
     ++next;
   }
@@ -106,11 +103,6 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
   if (watched.slots.empty()) services_.erase(service_id);
   if (steps.empty()) return release();
   Write(service, std::move(steps), std::move(release));
-}
-
-void Standbys::CountAttempt(const Task& ended, const Task& replacement) {
-  if (!IsOfJob(ended) && tools_.restarts.UsesAttempt(ended))
-    tools_.restarts.Record(replacement, tools_.context.Now());
 }
 
 void Standbys::Write(const ServicePtr& service, std::vector<StandbyStep> steps,
@@ -132,7 +124,8 @@ void Standbys::Write(const ServicePtr& service, std::vector<StandbyStep> steps,
       if (step.kind != StandbyStep::Kind::kPromote || !task || constraint::IsStandby(*task) ||
           task->desired_state != pb::READY)
         continue;
-      CountAttempt(*step.kept, *task);
+      if (!IsOfJob(*task) && tools_.restarts.UsesAttempt(*step.kept))
+        tools_.restarts.Record(*task, tools_.context.Now());
       tools_.restarts.StartLater(id, task->id, tools_.restarts.DelayAfterSilence(*step.kept),
                                  step.kept);
     }

@@ -39,7 +39,6 @@ class Standbys {
   void ReviewSoon(const std::string& service_id, Duration least = {});
   void QueueReview(const std::string& service_id);
   void Review(const std::string& service_id, Function<void()> release);
-  void CountAttempt(const Task& ended, const Task& replacement);
   void Write(const ServicePtr& service, std::vector<StandbyStep> steps, Function<void()> release);
 
   Tools& tools_;

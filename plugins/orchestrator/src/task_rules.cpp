@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "constraint/availability.h"
+#include "constraint/completion.h"
 #include "constraint/silence.h"
 #include "service/up_to_date.h"
 
@@ -55,6 +56,13 @@ Mode ModeOf(const pb::Service& service) {
   if (service.spec().has_replicated_job()) return Mode::kReplicatedJob;
   if (service.spec().has_global_job()) return Mode::kGlobalJob;
   return Mode::kOther;
+}
+
+bool HasDoneItsWork(const pb::Service& service, const Task& task) {
+  const bool runs_for_ever =
+      !task.spec->has_restart() || task.spec->restart().condition() == pb::RestartPolicy::ANY;
+  return task.status.state == pb::COMPLETE &&
+         (!runs_for_ever || constraint::MayComplete(service.spec().annotations()));
 }
 
 SlotKey SlotOf(const Task& task) {
@@ -134,6 +142,7 @@ TaskPtr LastOf(const pb::Service& service, const Slot& tasks, const View& view) 
   TaskPtr made;
   TaskPtr heard_of;
   for (const TaskPtr& task : tasks) {
+    if (constraint::WasStandby(*task)) continue;
     if (!made || std::tuple(made->created_at, TaskTimestamp(*made)) <
                      std::tuple(task->created_at, TaskTimestamp(*task))) {
       made = task;

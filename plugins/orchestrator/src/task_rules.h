@@ -38,6 +38,9 @@ inline bool HasFailed(const Task& task) {
   return task.status.state == pb::FAILED || task.status.state == pb::REJECTED;
 }
 
+// Whether the task of a service has ended with 0, and was meant to.
+bool HasDoneItsWork(const pb::Service& service, const Task& task);
+
 // Where a task stands in its service: a number for replicated services and jobs, a node for global
 // ones. Numbers of services begin at 1 and those of jobs at 0.
 struct SlotKey {

@@ -1,26 +1,27 @@
 #include "tools.h"
 
 #include <algorithm>
+#include <chrono>
 #include <utility>
 
-#include "constraint/completion.h"
 #include "constraint/defaults.h"
 #include "constraint/silence.h"
 #include "service/limits.h"
+#include "swarm/times.h"
 
 namespace swarm::orchestrator {
 namespace {
 
-// Whether a client has deployed the service since the task's slot was given up. Scaling does not
-// count. The orchestrator's own writes leave a status of the update.
-bool IsDeployedAgain(const pb::Service& service, const Task& last, const Reader& reader) {
-  const bool is_done = last.status.state == pb::COMPLETE &&
-                       (last.spec->restart().condition() != pb::RestartPolicy::ANY ||
-                        constraint::MayComplete(service.spec().annotations()));
-  return !is_done && service.has_previous_spec() && !service.has_update_status() &&
+// Whether the service has got a new version since the task's slot was given up. The orchestrator's
+// own writes leave a status of the update. An old version may be one that an earlier release has
+// passed over, and an upgrade must start nothing.
+bool IsDeployedAgain(const pb::Service& service, const Task& last, const Reader& reader,
+                     WallTime now) {
+  constexpr Duration kRecentWrite = std::chrono::minutes(1);
+  return !HasDoneItsWork(service, last) && !service.has_update_status() &&
+         service.spec_version().index() != last.spec_version &&
          service.meta().version().index() > last.version &&
-         service.previous_spec().replicated().replicas() ==
-             service.spec().replicated().replicas() &&
+         ToWallTime(service.meta().updated_at()) > now - kRecentWrite &&
          IsUpToDate(service, last, reader) &&
          constraint::IsSilenceReversible(constraint::DefaultsOf(reader));
 }
@@ -82,7 +83,7 @@ Slot Tools::Updatable(const pb::Service& service, const Slot& tasks) {
   const TaskPtr last = LastOf(service, tasks, *context.Read());
   // Already on its way out of the cluster: nothing of it is left to update.
   if (!last || last->desired_state >= pb::REMOVE || restarts.ShouldRestart(*last)) return {};
-  return IsDeployedAgain(service, *last, *context.Read()) ? Slot() : Slot{last};
+  return IsDeployedAgain(service, *last, *context.Read(), context.Now()) ? Slot() : Slot{last};
 }
 
 }  // namespace swarm::orchestrator

@@ -75,6 +75,10 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
     if (kept.size() == 1 && !up_to_date_(*kept[0], *view) && HasUsedItsAttempts(*view, *kept[0]))
       continue;
     if (kept.size() == 2) handing_over_.insert(SlotOf(*kept[0]));
+    // The update has passed it by. The node's return leads here again.
+    const bool is_through =
+        state == UpdateState::COMPLETED || state == UpdateState::ROLLBACK_COMPLETED;
+    if (is_through && kept.size() == 2 && WaitsForSilentNode(*view, *kept[0])) continue;
     if (kept.size() > 1 || !up_to_date_(*kept[0], *view)) {
       pending_.push_back(std::move(kept));
     } else if (kept[0]->status.state < pb::ASSIGNED) {
@@ -399,6 +403,9 @@ void Updater::FollowPlacement(const Task& task) {
   } else if (task.status.state >= pb::RUNNING) {
     surplus_ += additional_.erase(task.id);
     version_runs_ |= own && task.status.state == pb::RUNNING;
+  } else if (waiting_.contains(task.id) && WaitsForSilentNode(*tools_.context.Read(), task)) {
+    handing_over_.insert(SlotOf(task));
+    skippable_.insert(task.id);
   } else if (FindsNoNode(task)) {
     if (!own) additional_.insert(task.id);
     const auto awaited = waiting_.find(task.id);
@@ -409,6 +416,19 @@ void Updater::FollowPlacement(const Task& task) {
     }
   }
   SkipSlotsWithoutNode();
+}
+
+// A dead machine must not hold up the other slots.
+bool Updater::WaitsForSilentNode(const View& view, const Task& next) const {
+  const auto is_kept = [&view](const TaskPtr& task) { return IsKept(*task, view); };
+  return IsKept(next, view) ||
+         (FindsNoNode(next) && std::ranges::any_of(WantedIn(view, SlotOf(next)), is_kept));
+}
+
+void Updater::OnKept(const Task& task) {
+  const auto awaited = last_awaited_.find(SlotOf(task));
+  if (over() || awaited == last_awaited_.end()) return;
+  if (const TaskPtr next = tools_.context.Read()->GetTask(awaited->second)) FollowPlacement(*next);
 }
 
 void Updater::SkipSlotsWithoutNode() {
@@ -646,6 +666,11 @@ void UpdateSupervisor::Cancel(const std::string& service_id) {
   if (found == updaters_.end()) return;
   found->second->Cancel();
   updaters_.erase(found);
+}
+
+void UpdateSupervisor::OnKept(const Task& task) {
+  if (const auto found = updaters_.find(task.service_id); found != updaters_.end())
+    found->second->OnKept(task);
 }
 
 void UpdateSupervisor::OnTask(const Event& event) {

@@ -58,6 +58,8 @@ class Updater : public std::enable_shared_from_this<Updater> {
   bool over() const { return stage_ != Stage::kReplacing; }
   const pb::Service& target() const { return *service_; }
   void OnTask(const Event& event);
+  // The task's node has fallen silent.
+  void OnKept(const Task& task);
 
  private:
   enum class Stage : unsigned char {
@@ -97,6 +99,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void GivenUp(const std::string& task_id);
   void Await(const Task& task, const ActivePtr& active);
   void FollowPlacement(const Task& task);
+  bool WaitsForSilentNode(const View& view, const Task& next) const;
   void SkipSlotsWithoutNode();
   void SlotDone();
   void FreeWorkerAfter(Duration delay);
@@ -178,6 +181,8 @@ class UpdateSupervisor {
   void Update(const ServicePtr& service, const ClusterPtr& cluster, const std::vector<Slot>& slots);
   void Cancel(const std::string& service_id);
   void OnTask(const Event& event);
+  // The task's node has fallen silent.
+  void OnKept(const Task& task);
 
  private:
   const UpdateTools tools_;

@@ -9,6 +9,7 @@
 
 #include "automation/successor.h"
 #include "automation/update_state.h"
+#include "constraint/silence.h"
 #include "swarm/times.h"
 
 namespace swarm::rebalancer {
@@ -31,7 +32,7 @@ int Worth(const Task& task) {
 std::vector<TaskPtr> WantedIn(const View& view, const Move::Tasks& tasks) {
   std::vector<TaskPtr> out;
   (void)view.FindTasks(By::Slot(tasks.service_id, tasks.slot), [&out](const TaskPtr& task) {
-    if (IsWanted(task)) out.push_back(task);
+    if (IsWanted(task) && !constraint::IsStandby(*task)) out.push_back(task);
     return true;
   });
   return out;

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "automation/update_state.h"
+#include "constraint/silence.h"
 #include "schedule.h"
 #include "service/version.h"
 #include "swarm/times.h"
@@ -25,7 +26,13 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool current =
         task->extras && task->extras->has_job_iteration && task->extras->job_iteration == iteration;
-    if (!current) return true;
+    if (!current || constraint::IsStandby(*task)) return true;
+    // A machine that is dead must not hold up all later runs.
+    constexpr Duration kLongestStall = std::chrono::minutes(10);
+    const auto node = reader.Get<pb::Node>(task->node_id);
+    if (node && constraint::KeepsTasks(*node) && !IsTerminal(task->status.state) &&
+        ToWallTime(node->meta().updated_at()) < now - kLongestStall)
+      return true;
     live = task->desired_state <= pb::COMPLETE && !IsTerminal(task->status.state);
     if (task->status.state == pb::COMPLETE) ++completed;
     latest = std::max(latest, TaskTimestamp(*task));

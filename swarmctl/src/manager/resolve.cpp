@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "cli/flags.h"
+#include "constraint/silence.h"
 #include "output/output.h"
 #include "output/words.h"
 
@@ -229,6 +230,13 @@ Result<Found<TaskKind>> BySlot(Client& client, const std::string& text) {
   std::erase_if(tasks, [&slot](const pb::Task& task) {
     return (std::to_string(task.slot()) != slot && task.node_id() != slot) ||
            task.desired_state() > pb::COMPLETE;
+  });
+  // Of a task on a silent node and its standby, only the standby can be reached once it starts.
+  const bool has_started = std::ranges::any_of(tasks, [](const pb::Task& task) {
+    return constraint::IsStandby(task) && task.desired_state() == pb::RUNNING;
+  });
+  std::erase_if(tasks, [has_started](const pb::Task& task) {
+    return constraint::IsStandby(task) != has_started;
   });
   return tasks;
 }

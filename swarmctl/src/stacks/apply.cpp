@@ -205,8 +205,9 @@ class Deployment {
       auto service = create ? Create(spec) : Update(*step.stored, spec);
       if (service.ok()) {
         for (const auto& text : access::LeftOutAliases(spec, service->spec())) run_.Warn(text);
-        const char* updated =
-            step.action == Action::kRerun ? "runs again, because its last run failed" : "updated";
+        const char* again = IsJob(spec) ? "runs again, because its last run failed"
+                                        : "starts the tasks again that were given up";
+        const char* updated = step.action == Action::kRerun ? again : "updated";
         Say("service", step.name(), create ? "created" : updated);
       }
       // A port is free only after the allocator has seen that its service gave it up.

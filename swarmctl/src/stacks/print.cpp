@@ -4,6 +4,7 @@
 
 #include "manager/payloads.h"
 #include "output/output.h"
+#include "task_counts/verdict.h"
 #include "wait/convergence.h"
 
 namespace swarm::ctl {
@@ -46,7 +47,8 @@ std::string FateOf(const ServiceStep& step, bool built) {
     case Action::kReplace:
       return "would be removed and created again";
     case Action::kRerun:
-      return "would run again, because its last run failed";
+      return task_counts::IsJob(step.spec) ? "would run again, because its last run failed"
+                                           : "would start the tasks again that were given up";
     case Action::kUpdate:
       break;
   }

@@ -139,6 +139,9 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
                            ? !error.empty()
                            : !Ended(newest) && WaitsForVolume(error);
     if (HasFailed(newest) || waits) troubles.Add(name, ReasonOf(newest));
+    if (!PerNode(spec) && !Ended(newest) && newest.desired_state() <= pb::COMPLETE &&
+        seen.down_nodes.contains(newest.node_id()))
+      troubles.Add(name, "its node is silent; see `swarmctl service ls`");
     if (const std::string text = ProgressOf(newest); !text.empty()) activities.Add(name, text);
     // While its successor waits to be started, the one before tells why.
     if (tasks.size() > 1 && !Ended(newest) && newest.status().state() < pb::RUNNING &&

@@ -35,6 +35,8 @@ bool DependsOnNodes(const Observation& seen) {
   return std::ranges::any_of(seen.tasks, [](const pb::Task& t) {
     const pb::TaskState state = t.status().state();
     if (t.desired_state() > pb::COMPLETE) return state <= pb::RUNNING;
+    if (t.desired_state() == pb::COMPLETE)
+      return state == pb::RUNNING && constraint::NeverRestarts(t.spec());
     if (t.desired_state() != pb::RUNNING) return constraint::IsStandby(t);
     return constraint::IsStandby(t) || (t.slot() == 0 && state == pb::STARTING) ||
            (state == pb::RUNNING && constraint::LimitsRestarts(t.spec()));

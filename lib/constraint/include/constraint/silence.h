@@ -42,9 +42,12 @@ inline bool KeepsTasks(const pb::Node& node) {
                                 node.status().message().ends_with(kSilenceSuffix));
 }
 
+// Whether it was made as one, and has not got its slot.
+inline bool WasStandby(const Task& task) {
+  return task.extras && task.extras->annotations.labels().contains(kStandbyLabel);
+}
 inline bool IsStandby(const Task& task) {
-  return task.desired_state <= pb::RUNNING && task.extras &&
-         task.extras->annotations.labels().contains(kStandbyLabel);
+  return task.desired_state <= pb::RUNNING && WasStandby(task);
 }
 inline bool IsStandby(const pb::Task& task) {
   return task.desired_state() <= pb::RUNNING && task.annotations().labels().contains(kStandbyLabel);

@@ -1,6 +1,7 @@
 // Reads what the plugin local-volumes has stored, on any manager.
 #pragma once
 
+#include <algorithm>
 #include <string>
 #include <utility>
 #include <vector>
@@ -14,6 +15,18 @@ namespace swarm::volumes {
 inline constexpr char kCopyKind[] = "swarmd.local-volume";
 inline constexpr char kCopyNameIndex[] = "volume";
 inline constexpr char kCopyUserIndex[] = "volume-user";  // the names of services
+
+// Whether the service has data in a local volume, a folder or a cluster volume.
+inline bool HasStoredData(const Reader& store, const pb::ServiceSpec& spec) {
+  bool found = std::ranges::count(spec.task().container().mounts(), pb::Mount::CLUSTER,
+                                  &pb::Mount::type) > 0;
+  (void)store.FindMessages(Table::kResource, By::Custom(kCopyUserIndex, spec.annotations().name()),
+                           [&found](const MessagePtr&) {
+                             found = true;
+                             return false;
+                           });
+  return found;
+}
 
 inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
                                                            const std::string& name) {

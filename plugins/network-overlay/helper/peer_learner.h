@@ -1,0 +1,35 @@
+// While swarmd is away, gossip tells this node of no new task, so its own tasks could not answer
+// one. This learns where such tasks are from their packets, if those come from a known node. The
+// kernel's own learning would believe any sender.
+#pragma once
+
+#include <map>
+#include <optional>
+#include <set>
+#include <string_view>
+#include <utility>
+
+#include "base/fd.h"
+#include "links/links.h"
+
+namespace swarm::network_overlay {
+
+class PeerLearner {
+ public:
+  // Call it in the switch's namespace. Nothing if the switch leads to no other node.
+  static std::optional<PeerLearner> Open(const links::NetworkNamespace& host);
+  // Reads some of the packets that have come since the last call.
+  void Learn();
+
+ private:
+  explicit PeerLearner(links::Links links) : links_(std::move(links)) {}
+  void OnDatagram(const base::IpAddress& node, std::string_view datagram);
+
+  links::Links links_;
+  base::Fd socket_;
+  std::map<std::uint32_t, links::Link> tunnels_;  // by their ids
+  std::set<base::IpAddress> nodes_;
+  std::map<std::pair<std::uint32_t, base::IpAddress>, base::IpAddress> learnt_;  // tasks' nodes
+};
+
+}  // namespace swarm::network_overlay
