@@ -23,11 +23,13 @@ Status Disk::Open() {
   }
   SWARM_RETURN_IF_ERROR(files_.CreateDirectory(folder_, 0700));
   SWARM_ASSIGN_OR_RETURN(lock_, files_.Open(Path("lock"), {OpenMode::kCreate, 0600, true}));
-  SWARM_RETURN_IF_ERROR(files_.RemoveAll(Path("tmp")));
   // Layers hold programs with set-id bits, which no user of the machine may reach.
   for (const char* part : {"blobs", "images", "l", "layers", "leases", "names", "partial", "tmp"}) {
     SWARM_RETURN_IF_ERROR(files_.CreateDirectory(Path(part), 0700));
   }
+  // The folder itself stays, because a full disk may have no room to make it again.
+  SWARM_ASSIGN_OR_RETURN(const auto left, files_.List(Path("tmp")));
+  for (const std::string& name : left) SWARM_RETURN_IF_ERROR(files_.RemoveAll(Path("tmp", name)));
   return files_.SyncDirectory(folder_);
 }
 

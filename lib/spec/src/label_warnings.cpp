@@ -28,7 +28,7 @@ struct PlaceWords {
 };
 constexpr std::array<PlaceWords, 3> kPlaces = {{
     {Listed::SERVICE, OwnLabel::kService, "the service",
-     "--label, or deploy.labels in a Compose file"},
+     "--label, or deploy.labels in a Compose file; in an update, --label-add"},
     {Listed::CONTAINER, OwnLabel::kContainer, "the containers",
      "--container-label, or labels in a Compose file"},
     {Listed::NODE, OwnLabel::kNode, "a node", "`swarmctl node update NODE --label-add`"},

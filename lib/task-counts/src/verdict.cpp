@@ -150,7 +150,8 @@ class Judgement {
       out.live = out.live || IsLive(*task);
       if (task_counts::HasFailed(*task)) {
         if (AgeOf(*task) <= kLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
-      } else if (task->created_at >= failed.created_at && task->id != failed.id) {
+      } else if (task->created_at > failed.created_at ||
+                 (task->created_at == failed.created_at && task->id != failed.id)) {
         const pb::TaskState state = task->status.state;
         out.recovered = out.recovered || state == pb::COMPLETE || state == pb::RUNNING;
       }

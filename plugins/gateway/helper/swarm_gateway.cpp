@@ -3,19 +3,19 @@
 //   swarm-gateway FOLDER HAPROXY USER [ADDRESS...] 3< SITES 4< LEASE
 //
 // The swarmd that has prepared this call may be of an earlier release.
+#include <poll.h>
 #include <sys/file.h>
 #include <sys/stat.h>
 
-#include <chrono>
 #include <cstdio>
-#include <thread>
+#include <utility>
 
 #include "watchdog.h"
 
 namespace swarm::gateway {
 namespace {
 
-constexpr std::chrono::milliseconds kCheckInterval(500);
+constexpr int kCheckMilliseconds = 500;
 
 Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
   SiteLoader loader([&haproxy](const std::string& command) { return haproxy.Ask(command); });
@@ -43,7 +43,7 @@ int Watch(HaproxyOptions options) {
   }
   Haproxy haproxy(std::move(options));
   // swarmd may have ended while it loaded the sites.
-  for (bool loaded = false; TakeLease(); std::this_thread::sleep_for(kCheckInterval)) {
+  for (bool loaded = false; TakeLease(); poll(nullptr, 0, kCheckMilliseconds)) {
     if (!haproxy.Runs() && haproxy.Start().ok()) loaded = false;
     loaded = loaded || LoadSites(haproxy, wanted).ok();
     flock(kLeaseDescriptor, LOCK_UN);
