@@ -11,9 +11,10 @@ def start_engine(host: Host, *settings: str, pulls: bool = False) -> Server:
     programs = run(ROOT / "tools/newer-engine", "--where")
     run("env", *settings, ROOT / "tests/support/own-root", programs, folder)
     api = str(folder / "docker.sock")
-    # With the variable, its swarm takes the engine's image and asks no registry.
+    # Health checks need a folder for temporary files. With the other variable, its swarm takes the
+    # engine's image and asks no registry.
     return Server(api, host.start(
-        "engine", "env", f"DOCKER_SERVICE_PREFER_OFFLINE_IMAGE={int(not pulls)}",
+        "engine", "env", f"TMPDIR={folder}", f"DOCKER_SERVICE_PREFER_OFFLINE_IMAGE={int(not pulls)}",
         "nsenter", f"--mount={folder}/own/mnt", "dockerd",
         "--data-root", folder / "data", "--exec-root", folder / "exec",
         "--pidfile", folder / "pid", "--host", "unix://" + api, "--cgroup-parent", "/" + host.cgroup))
