@@ -44,7 +44,8 @@ class ProxyTest(GatewayRig):
         until(lambda: "gateway-failed" not in self.ctl("node", "ls") and "in use" not in self.listed())
         for node in self.nodes:
             self.assertNotRegex(Path(f"/proc/{self.proxy_of(node)}/status").read_text(), r"[UG]id:.*\b0\b")
-            self.assertEqual(os.listdir(f"n{node}/gateway"), ["admin.sock"])
+            sizes = {file.name: file.stat().st_size for file in Path(f"n{node}/gateway").iterdir()}
+            self.assertEqual(sizes, {"admin.sock": 0, "watchdog": 0})
 
     def try_routes(self):
         self.await_name("api", SHOP, ROOTS, "/api")
