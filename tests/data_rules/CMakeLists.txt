@@ -12,8 +12,11 @@ foreach(executor process docker)
 endforeach()
 # A relative path, with both clients in turn, and newer than a backup.
 string(JOIN " " steps add:a:uploads:project deploy:same:prune backup deploy:docker-new:keep release deploy:laptop:prune
-  deploy:docker-new:keep rename_data:a deploy:same:prune restore deploy:laptop:prune
-  deploy:docker-new:keep delete_old_checkouts deploy:same:prune)
+  deploy:docker-new:keep rename_data:a deploy:same:prune restore deploy:laptop:prune)
 add_test(NAME data_run_two_clients_test COMMAND ${run} --play ${steps})
+# Only the version that still runs mounts the folder that is deleted.
+string(JOIN " " steps add:a:uploads:project deploy:same:prune release deploy:same:prune deploy:docker-new:keep
+  delete_old_checkouts deploy:same:prune)
+add_test(NAME data_run_deleted_folder_test COMMAND ${run} --play ${steps})
 set_tests_properties(data_ways_out_test data_run_test data_run_process_test data_run_docker_test data_run_two_clients_test
-  PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)
+  data_run_deleted_folder_test PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)
