@@ -69,7 +69,7 @@ swarm_add_library(network_overlay_switch
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.
-add_executable(swarm-switch helper/peer_learner.cpp helper/swarm_switch.cpp)
+add_executable(swarm-switch helper/peer_learner.cpp helper/swarm_switch.cpp helper/tunnel_packet.cpp)
 target_include_directories(swarm-switch PRIVATE src)
 target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_links swarm_warnings)
 target_link_options(swarm-switch PRIVATE -Wl,--as-needed)
@@ -95,5 +95,6 @@ swarm_add_plugin(network-overlay
        swarm_cluster_defaults swarm_domains)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
-          tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp
+          tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp tests/tunnel_packet_test.cpp
+          helper/tunnel_packet.cpp
   LINK network_overlay_lib swarm_core_internal)

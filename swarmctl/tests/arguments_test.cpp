@@ -225,6 +225,10 @@ TEST_F(ArgumentsTest, UpdatesAClusterByEachFlag) {
   EXPECT_EQ(update({"--certexpiry", "2h"}).spec().ca_config().node_cert_expiry().seconds(), 7200);
   EXPECT_EQ(update({"--heartbeatperiod", "3s"}).spec().dispatcher().heartbeat_period().seconds(),
             3);
+  EXPECT_THAT(
+      Run({"cluster", "update", "default", "--heartbeatperiod", "3s", "--silence-timeout", "2s"})
+          .err,
+      HasSubstr("no effect below the heartbeat period of 3s"));
   EXPECT_EQ(update({"--external-ca", "protocol=cfssl,url=https://x"})
                 .spec()
                 .ca_config()

@@ -13,7 +13,7 @@ constexpr Duration kDeadProbeInterval = std::chrono::seconds(5);
 // As long as the tables keep records that are not shown.
 constexpr Duration kDeadProbedFor = std::chrono::minutes(30);
 constexpr std::size_t kDeadProbesPerSecond = 16;
-constexpr std::size_t kMaxHearsay = 1024;
+constexpr std::size_t kMaxUnconfirmed = 1024;
 
 }  // namespace
 
@@ -35,8 +35,8 @@ void DeadMembers::Add(const Member& member) {
   entries_[member.name] = {member, now, now, now + std::chrono::seconds(1), true};
 }
 
-void DeadMembers::AddHearsay(const Member& member) {
-  if (!MayBeKept(member) || entries_.size() >= kMaxHearsay) return;
+void DeadMembers::AddUnconfirmed(const Member& member) {
+  if (!MayBeKept(member) || entries_.size() >= kMaxUnconfirmed) return;
   const SteadyTime expired = clock_.SteadyNow() - patience_;
   entries_.try_emplace(member.name, Entry{member, expired, expired, expired});
 }

@@ -25,7 +25,7 @@ class DeadMembers {
   // Its records are shown at present.
   void Add(const Member& member);
   // Another member has told of it. Its records are shown once its machine has answered.
-  void AddHearsay(const Member& member);
+  void AddUnconfirmed(const Member& member);
   void Remove(const std::string& name) { entries_.erase(name); }
   // Those whose machines answer, for members that have started since they died.
   std::vector<Member> Answering() const;

@@ -42,7 +42,7 @@ void States::Merge(const PushPull& theirs) {
   for (const Member& member : theirs.members) {
     if (member.state == MemberState::kDead && roster_.Find(member.name) == nullptr &&
         !IsReplaced(member, roster_))
-      dead_.AddHearsay(member);
+      dead_.AddUnconfirmed(member);
   }
   for (const Attachment& attachment : theirs.attachments) {
     wire::NetworkEntry entry;

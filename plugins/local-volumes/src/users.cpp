@@ -147,7 +147,7 @@ Status CheckLabels(const pb::ServiceSpec& spec) {
   if (!spec.task().container().labels().contains(std::string(volumes::kPolicyLabel))) return {};
   return {Code::kInvalidArgument,
           "swarm.volumes has no effect as a label of containers\nhint: make it a label of the "
-          "service: --label, or deploy.labels in a Compose file"};
+          "service: --label, or deploy.labels in a Compose file; in an update, --label-add"};
 }
 
 Status CheckMountCount(const pb::ServiceSpec& spec) {

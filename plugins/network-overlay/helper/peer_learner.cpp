@@ -9,17 +9,11 @@
 #include <array>
 #include <vector>
 
+#include "tunnel_packet.h"
+
 namespace swarm::network_overlay {
 namespace {
 
-// Offsets in a datagram, which has the headers of UDP, VXLAN, Ethernet and IP.
-constexpr std::uint32_t kPortAt = 2;
-constexpr std::uint32_t kFlagsAt = 8;
-constexpr std::uint32_t kTunnelIdAt = 12;
-constexpr std::uint32_t kSourceMacAt = 22;
-constexpr std::uint32_t kEtherTypeAt = 28;
-constexpr std::uint32_t kInnerAt = 30;
-constexpr std::uint32_t kShortest = kInnerAt + 24;
 constexpr std::uint32_t kSnapLength = 128;
 constexpr int kPacketsPerCall = 256;
 constexpr std::size_t kMaxLearnt = 65536;
@@ -47,12 +41,6 @@ base::Fd OpenRawSocket(bool ipv6) {
       socket(ipv6 ? AF_INET6 : AF_INET, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_UDP));
   if (setsockopt(raw.get(), SOL_SOCKET, SO_ATTACH_FILTER, &filter, sizeof filter) != 0) return {};
   return raw;
-}
-
-std::uint32_t BigEndian(std::string_view bytes) {
-  std::uint32_t number = 0;
-  for (const char byte : bytes) number = number << 8 | static_cast<unsigned char>(byte);
-  return number;
 }
 
 base::IpAddress AddressIn(std::string_view bytes) {
@@ -96,8 +84,8 @@ void PeerLearner::Learn() {
     const std::string_view packet(buffer.data(), static_cast<std::size_t>(size));
     // Only a socket of IPv4 gets the outer header of IP.
     const std::size_t header =
-        from.sin6_family == AF_INET ? (BigEndian(packet.substr(0, 1)) & 15) * 4 : 0;
-    if (packet.size() < header + kShortest) continue;
+        from.sin6_family == AF_INET ? static_cast<std::size_t>(buffer[0] & 15) * 4 : 0;
+    if (packet.size() < header + kInnerAt) continue;
     const std::string_view from6(reinterpret_cast<const char*>(&from.sin6_addr),
                                  sizeof from.sin6_addr);
     OnDatagram(AddressIn(header > 0 ? packet.substr(12, 4) : from6), packet.substr(header));
@@ -105,23 +93,14 @@ void PeerLearner::Learn() {
 }
 
 void PeerLearner::OnDatagram(const base::IpAddress& node, std::string_view datagram) {
-  const auto tunnel = tunnels_.find(BigEndian(datagram.substr(kTunnelIdAt, 3)));
-  const std::uint32_t type = BigEndian(datagram.substr(kEtherTypeAt, 2));
-  if (tunnel == tunnels_.end() || !nodes_.contains(node) ||
-      (type != ETH_P_IP && type != ETH_P_IPV6) ||
-      BigEndian(datagram.substr(kPortAt, 2)) != tunnel->second.tunnel.port)
-    return;
-  const std::string_view source =
-      type == ETH_P_IP ? datagram.substr(kInnerAt + 12, 4) : datagram.substr(kInnerAt + 8, 16);
-  // A task's MAC is 02:42 and its address. Packets from outside have that of a node.
-  const std::string_view number = datagram.substr(kSourceMacAt + 2, 4);
-  if (BigEndian(datagram.substr(kSourceMacAt, 2)) != 0x0242 || !source.ends_with(number) ||
-      learnt_.size() >= kMaxLearnt)
-    return;
-  const base::IpAddress task = AddressIn(source);
+  const auto packet = ParseTunnelPacket(datagram);
+  if (!packet || !nodes_.contains(node) || learnt_.size() >= kMaxLearnt) return;
+  const auto tunnel = tunnels_.find(packet->tunnel_id);
+  if (tunnel == tunnels_.end() || packet->port != tunnel->second.tunnel.port) return;
+  const base::IpAddress task = AddressIn(packet->task);
   base::IpAddress& known = learnt_[{tunnel->first, task}];
   if (known == node) return;
-  const std::string mac = links::MacOf(BigEndian(number));
+  const std::string mac = links::MacOf(packet->mac_number);
   const int link = tunnel->second.index;
   if (links_.SetForwarding(link, {mac, node}).ok() && links_.SetNeighbour(link, {task, mac}).ok())
     known = node;

@@ -256,7 +256,7 @@ void Overlay::Stop(Function<void()> done) {
   ApplyChanges();
   if (left) saved_.SetIngressPorts(false);
   SaveSnapshot();
-  retell_timers_.clear();
+  resync_timers_.clear();
   SaveNameLists();
   if (left) saved_.SaveNameLists({});
   apply_.reset();

@@ -193,7 +193,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SaveSnapshotSoon();
   void SaveSnapshot();
   void LoadSnapshot();
-  void ExpectRetelling(const gossip::KnownMember& member);
+  void StartResyncTimer(const gossip::KnownMember& member);
   void DropRecalled(const std::string& member);
 
   // overlay_networks.cpp: what all nodes tell, and what is made of it
@@ -242,7 +242,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // See Participant::KeepWhileMachinesAnswer. Nothing with earlier defaults.
   std::optional<std::vector<std::string>> given_up_;
   std::unique_ptr<Timer> save_snapshot_;
-  std::map<std::string, std::unique_ptr<Timer>> retell_timers_;  // by recalled member
+  std::map<std::string, std::unique_ptr<Timer>> resync_timers_;  // by recalled member
   std::vector<pb::EncryptionKey> all_keys_;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;

@@ -104,7 +104,7 @@ void Overlay::OnNews(const RecordNews& news) {
 // preferred.
 void Overlay::OnMember(const gossip::KnownMember& member) {
   if (member.alive && !member.suspect && parts_.answers) parts_.answers(member.address);
-  ExpectRetelling(member);
+  StartResyncTimer(member);
   const bool changed = members_.Note(member);
   parts_.describe(kMembersLabel, members_.Roll(address_));
   if (!changed) return;

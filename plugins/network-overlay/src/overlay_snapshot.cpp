@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kSnapshotInterval = std::chrono::seconds(1);
 constexpr Duration kSnapshotIntervalPerRecord = std::chrono::microseconds(200);
 // A member that answers tells all its records within this time.
-constexpr Duration kRetellTimeout = std::chrono::milliseconds(2500);
+constexpr Duration kResyncTimeout = std::chrono::milliseconds(2500);
 
 // Empty if no swarm-switch runs, or one of a release before 0.4.0.
 base::Fd OpenSnapshot(const std::string& state_dir) {
@@ -99,7 +99,7 @@ void Overlay::LoadSnapshot() {
       OnNews({{record.network(), record.table(), record.key(), record.value(), member.name()}});
       network->second.recalled.emplace(member.name(), record.table(), record.key());
     }
-    retell_timers_.try_emplace(member.name());
+    resync_timers_.try_emplace(member.name());
   }
   exchange_->Recall(std::move(members));
   if (managers_.empty()) exchange_->Meet(std::move(addresses));
@@ -109,16 +109,16 @@ void Overlay::LoadSnapshot() {
   LimitCatchingUp();
 }
 
-void Overlay::ExpectRetelling(const gossip::KnownMember& member) {
-  const auto timer = retell_timers_.find(member.name);
-  if (timer == retell_timers_.end()) return;
+void Overlay::StartResyncTimer(const gossip::KnownMember& member) {
+  const auto timer = resync_timers_.find(member.name);
+  if (timer == resync_timers_.end()) return;
   if (!member.alive || member.suspect) return timer->second.reset();
   timer->second =
-      parts_.loop->After(kRetellTimeout, [this, name = member.name] { DropRecalled(name); });
+      parts_.loop->After(kResyncTimeout, [this, name = member.name] { DropRecalled(name); });
 }
 
 void Overlay::DropRecalled(const std::string& member) {
-  const auto timer = retell_timers_.extract(member);
+  const auto timer = resync_timers_.extract(member);
   std::vector<RecordNews> gone;
   for (const auto& [network_id, network] : networks_) {
     for (auto id = network.recalled.lower_bound({member, "", ""});

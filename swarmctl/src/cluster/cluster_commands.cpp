@@ -21,6 +21,7 @@
 #include "output/words.h"
 #include "pki/text_keys.h"
 #include "services/log_driver.h"
+#include "swarm/times.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 
@@ -299,8 +300,14 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
                 spec->mutable_dispatcher()->mutable_heartbeat_period());
   }
   if (run.flags.Given("silence-timeout")) {
+    const Duration timeout = run.flags.Time("silence-timeout");
     (*spec->mutable_annotations()->mutable_labels())[constraint::kSilenceTimeoutLabel] =
-        gotext::FormatDuration(run.flags.Time("silence-timeout"));
+        gotext::FormatDuration(timeout);
+    const Duration period = ToDuration(spec->dispatcher().heartbeat_period());
+    if (timeout > Duration::zero() && timeout < period) {
+      run.Warn("--silence-timeout has no effect below the heartbeat period of " +
+               gotext::FormatDuration(period) + ": lower that too, with --heartbeatperiod");
+    }
   }
   if (run.flags.Given("certexpiry")) {
     SetDuration(run.flags.Time("certexpiry"),

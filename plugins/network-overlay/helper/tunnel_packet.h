@@ -1,0 +1,25 @@
+// Reads from a VXLAN datagram which task has sent it.
+#pragma once
+
+#include <cstdint>
+#include <optional>
+#include <string_view>
+
+namespace swarm::network_overlay {
+
+// Offsets in a datagram, which has the headers of UDP, VXLAN, Ethernet and IP.
+inline constexpr std::uint32_t kFlagsAt = 8;
+inline constexpr std::uint32_t kEtherTypeAt = 28;
+inline constexpr std::uint32_t kInnerAt = 30;
+
+struct TunnelPacket {
+  std::uint32_t port = 0;
+  std::uint32_t tunnel_id = 0;
+  std::uint32_t mac_number = 0;  // the last four bytes of the task's MAC
+  std::string_view task;         // its address: 4 or 16 bytes of the datagram
+};
+
+// Nothing if the datagram is cut short, or is not from a task.
+std::optional<TunnelPacket> ParseTunnelPacket(std::string_view datagram);
+
+}  // namespace swarm::network_overlay
