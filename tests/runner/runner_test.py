@@ -91,16 +91,17 @@ class RunnerTest(unittest.TestCase):
     def test_the_short_run_prepares_no_other_stage_and_names_them(self):
         self.write("CMakeLists.txt", "add_custom_target(broken COMMAND false)\n"
                                      "add_dependencies(program_suites broken)\n")
-        self.expect((3, 0, 0), "./test --ci    runs programs, format, long, memory, lint\n",
+        self.expect((3, 0, 0), "./test --ci    runs programs, format, long, memory, quickstart, lint\n",
                     "./test --full  runs asan, tsan, ")
         self.assertNotIn("left out", self.expect((1, 0, 0), arguments="unit_test"))
         self.assertFalse((self.root / "installed").exists())
 
-    def test_ci_runs_the_short_run_and_five_more_stages(self):
+    def test_ci_runs_the_short_run_and_six_more_stages(self):
+        self.script("first_command", "true", "quickstart")
         self.script("checked", "true", "memory")
         self.script("linter", "true", "lint")
         self.script("slow", "false", "faults")
-        self.assertNotIn("./test --ci", self.expect((8, 0, 0), "./test --full", arguments="--ci"))
+        self.assertNotIn("./test --ci", self.expect((9, 0, 0), "./test --full", arguments="--ci"))
         self.assertEqual((self.root / "installed").read_text(), "--tests\n")
 
     def test_a_named_suite_need_not_be_in_the_short_run(self):

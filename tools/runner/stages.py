@@ -105,7 +105,8 @@ MEMORY = Stage("memory", "a few unit suites under AddressSanitizer, with the com
                (Selection("memory", frozenset(["memory"]), sanitizer_options()),))
 SIDE_BY_SIDE = (*BY_NAME, MEMORY)
 LINT = Stage("lint", "clang-tidy, flake8 and mypy", (DEV,), of_dev("lint"))
-CI = (*SIDE_BY_SIDE, LINT)
+QUICKSTART = Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart"))
+CI = (*SIDE_BY_SIDE, QUICKSTART, LINT)
 ALL = (
     *CI,
     sanitizer_stage("asan", "AddressSanitizer and UBSan, also for a real swarmd under clients"),
@@ -126,7 +127,6 @@ ALL = (
           (RELEASE, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
           with_release("upgrade")),
     Stage("faults", "the default product under each kind of fault", (PROGRAMS,), of_dev("faults")),
-    Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart")),
     Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
           (Selection("fuzz", frozenset(["fuzzer"])),)),
 )
