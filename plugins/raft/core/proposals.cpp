@@ -106,6 +106,8 @@ void Raft::UseConfiguration() {
     if (options_.step_down_on_removal) BecomeFollower(term_, kNobody);
     return;
   }
+  // A leader that is left alone gets no further answer that would count the open round.
+  UpdateConfirmed();
   // A smaller majority may have what the larger had not. And newcomers need not wait for the next
   // heartbeat.
   if (MaybeCommit()) {

@@ -404,6 +404,19 @@ TEST(ConfirmationTest, AloneItNeedsNobody) {
   EXPECT_EQ(peer.raft->confirmed_round(), 4u);
 }
 
+TEST(ConfirmationTest, ARemovedMemberIsNotWaitedFor) {
+  Peer peer({.voters = Ids({1, 2})});
+  peer.Lead();
+  ASSERT_TRUE(peer.raft->ConfirmLeadership(4));
+  EXPECT_EQ(peer.raft->confirmed_round(), 0u);
+  const ConfChange change{.type = ConfChangeType::kRemove, .member = RaftId(2)};
+  peer.raft->ApplyConfChange({.term = Term(1),
+                              .index = Index(9),
+                              .type = EntryType::kConfChange,
+                              .data = MakePayload(Encode(change))});
+  EXPECT_EQ(peer.raft->confirmed_round(), 4u);
+}
+
 TEST(ConfirmationTest, FollowersSendBackWhatTheyWereAsked) {
   Peer peer;
   const auto said = peer.Hear(
