@@ -228,7 +228,7 @@ TEST_F(ArgumentsTest, UpdatesAClusterByEachFlag) {
   EXPECT_THAT(
       Run({"cluster", "update", "default", "--heartbeatperiod", "3s", "--silence-timeout", "2s"})
           .err,
-      testing::HasSubstr("no effect below the heartbeat period of 3s"));
+      testing::HasSubstr("be silent for the heartbeat period of 3s"));
   EXPECT_EQ(update({"--external-ca", "protocol=cfssl,url=https://x"})
                 .spec()
                 .ca_config()

@@ -305,7 +305,7 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
         gotext::FormatDuration(timeout);
     const Duration period = ToDuration(spec->dispatcher().heartbeat_period());
     if (timeout > Duration::zero() && timeout < period) {
-      run.Warn("--silence-timeout has no effect below the heartbeat period of " +
+      run.Warn("a node may still be silent for the heartbeat period of " +
                gotext::FormatDuration(period) + ": lower that too, with --heartbeatperiod");
     }
   }
