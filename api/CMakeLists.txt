@@ -1,22 +1,39 @@
 # All generated protocol code, once, in one shared library: a second copy of a generated file in
 # a process makes protobuf abort.
-file(GLOB protos CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR}/proto
-  proto/etcd/*.proto proto/*/v1/*.proto)
+# That includes the package swarmd.v1 of our plugins, which released plugins link here.
+file(GLOB sources CONFIGURE_DEPENDS
+  proto/etcd/*.proto proto/*/v1/*.proto ${PROJECT_SOURCE_DIR}/plugins/*/proto/swarmd/v1/*.proto)
 
 # One command for each file, so that a change compiles only the sources that use that file.
 set(generated)
-foreach(proto ${protos})
-  string(REGEX REPLACE "\\.proto$" "" stem ${CMAKE_CURRENT_BINARY_DIR}/${proto})
+set(names)
+set(with_commands)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${sources})
+foreach(source ${sources})
+  string(REGEX MATCH "^(.*/proto)/((.*)/[^/]*)\\.proto$" matched ${source})
+  set(folder ${CMAKE_MATCH_1})
+  set(proto ${CMAKE_MATCH_2}.proto)
+  set(stem ${CMAKE_CURRENT_BINARY_DIR}/${CMAKE_MATCH_2})
+  install(FILES ${source} DESTINATION share/swarmd/proto/${CMAKE_MATCH_3} COMPONENT headers)
   list(APPEND generated ${stem}.pb.cc)
+  string(APPEND names "    \"${proto}\",\n")
+  file(STRINGS ${source} has_commands REGEX "swarm.sdk.commands")
+  if(has_commands)
+    string(APPEND with_commands "    \"${proto}\",\n")
+  endif()
   add_custom_command(
     OUTPUT ${stem}.pb.cc ${stem}.pb.h
-    COMMAND protobuf::protoc --proto_path=${CMAKE_CURRENT_SOURCE_DIR}/proto
+    COMMAND protobuf::protoc --proto_path=${folder} --proto_path=${SWARM_PROTO_DIR}
             --cpp_out=dllexport_decl=SWARM_API_EXPORT:${CMAKE_CURRENT_BINARY_DIR}
-            --dependency_out=${stem}.d ${CMAKE_CURRENT_SOURCE_DIR}/proto/${proto}
-    DEPENDS proto/${proto}
+            --dependency_out=${stem}.d ${source}
+    DEPENDS ${source}
     DEPFILE ${stem}.d
     COMMENT "Generating the code of ${proto}")
 endforeach()
+# Protobuf cannot list the files that a program has.
+file(CONFIGURE OUTPUT api_files.h CONTENT
+  "#pragma once\nnamespace swarm {\ninline constexpr const char* kApiFiles[] = {\n${names}};
+inline constexpr const char* kApiFilesWithCommands[] = {\n${with_commands}};\n}\n")
 
 add_library(swarm_api SHARED ${generated} src/any_text.cpp)
 add_library(swarm::api ALIAS swarm_api)
@@ -61,7 +78,7 @@ function(add_generated_unit name pattern)
 endfunction()
 set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
 add_generated_unit(stored "^swarmkit/v1/(objects|specs|types)")
-add_generated_unit(own "^swarmd/")
+add_generated_unit(own "^(sdk|swarmd)/")
 add_generated_unit(upstream ".")
 # Every write copies, measures and encodes the stored messages. With -O1 each look at a list is a call.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/stored.cc PROPERTIES
@@ -70,9 +87,8 @@ set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/stored.cc PROPERTIES
 install(TARGETS swarm_api EXPORT swarmd LIBRARY DESTINATION ${CMAKE_INSTALL_LIBDIR}
   COMPONENT libraries NAMELINK_COMPONENT headers)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/swarmkit ${CMAKE_CURRENT_BINARY_DIR}/etcd
-        ${CMAKE_CURRENT_BINARY_DIR}/swarmd
+        ${CMAKE_CURRENT_BINARY_DIR}/swarmd ${CMAKE_CURRENT_BINARY_DIR}/sdk
   DESTINATION include/swarm/api COMPONENT headers FILES_MATCHING PATTERN "*.pb.h")
-install(DIRECTORY proto/ DESTINATION share/swarmd/proto COMPONENT headers)
 
 swarm_add_test(wire_test LABEL unit SOURCES tests/wire_test.cpp
   ENVIRONMENT "SWARM_WIRE_GOLDEN=${CMAKE_CURRENT_SOURCE_DIR}/tests/wire.golden")

@@ -1,5 +1,6 @@
 # swarm_add_library(<name> SOURCES ... LINK ...)     a static library of our own code
 # swarm_add_plugin(<name> SOURCES ... LINK ...)      <name>_lib (the logic) and the module libswarm_<id>.so
+#   PROTOCOL <file> ... names the .proto files with its calls and records, by their paths below proto/
 # swarm_add_test(<name> SOURCES ... LINK ... LABEL unit|conformance|loader|simulation|integration|interop|fuzz [TSAN] [WAITS])
 #   the label decides in which stage of ./test the suite runs
 #   unit and simulation also run under ASan+UBSan; TSAN marks what also runs under ThreadSanitizer
@@ -77,9 +78,41 @@ function(swarm_add_protocol name stem)
   target_compile_options(${name} PRIVATE -w -g0)
 endfunction()
 
+# Makes the library <id>_protocol of .proto files below `folder`, and the source <id>_protocol.cpp. That one
+# puts their descriptors into a section of the module, which the core checks before it loads the module.
+function(swarm_generate_protocol id folder)
+  set(out ${CMAKE_CURRENT_BINARY_DIR}/${id}_protocol)
+  list(TRANSFORM ARGN PREPEND ${folder}/ OUTPUT_VARIABLE files)
+  list(TRANSFORM ARGN REPLACE "(.*)\\.proto$" ${out}/\\1.pb.cc OUTPUT_VARIABLE sources)
+  list(TRANSFORM sources REPLACE "cc$" h OUTPUT_VARIABLE headers)
+  file(MAKE_DIRECTORY ${out})
+  add_custom_command(OUTPUT ${sources} ${headers} ${out}.cpp
+    COMMAND protobuf::protoc --proto_path=${folder} --proto_path=${SWARM_PROTO_DIR} --cpp_out=${out}
+            --descriptor_set_out=${out}.bin ${files}
+    COMMAND ${CMAKE_COMMAND} -DSTEM=${out} -P ${CMAKE_CURRENT_FUNCTION_LIST_DIR}/EmbedProtocol.cmake
+    DEPENDS ${files}
+    COMMENT "Generating the protocol of ${id}")
+  add_library(${id}_protocol STATIC ${sources} ${headers})
+  target_include_directories(${id}_protocol SYSTEM PUBLIC ${out})
+  target_link_libraries(${id}_protocol PUBLIC swarm::api)
+  target_compile_options(${id}_protocol PRIVATE -w -g0)
+  swarm_plugin_properties(${id}_protocol)
+  # Generated files have local names in common.
+  set_target_properties(${id}_protocol PROPERTIES UNITY_BUILD OFF)
+endfunction()
+
 function(swarm_add_plugin name)
-  cmake_parse_arguments(ARG "" "" "SOURCES;LINK" ${ARGN})
+  cmake_parse_arguments(ARG "" "" "SOURCES;LINK;PROTOCOL" ${ARGN})
   string(REPLACE "-" "_" id ${name})
+  if(TARGET swarm_api)
+    list(FILTER ARG_PROTOCOL EXCLUDE REGEX "^swarmd/v1/") # swarm_api has them
+  endif()
+  set(protocol "")
+  if(ARG_PROTOCOL)
+    swarm_generate_protocol(${id} ${CMAKE_CURRENT_SOURCE_DIR}/proto ${ARG_PROTOCOL})
+    list(APPEND ARG_LINK ${id}_protocol)
+    set(protocol ${CMAKE_CURRENT_BINARY_DIR}/${id}_protocol.cpp $<TARGET_OBJECTS:${id}_protocol>)
+  endif()
   # A plugin of one file has no logic to link apart from its descriptor.
   set(visibility INTERFACE)
   if(ARG_SOURCES)
@@ -107,7 +140,7 @@ function(swarm_add_plugin name)
   swarm_plugin_properties(${id}_descriptor)
 
   file(CONFIGURE OUTPUT exports.map CONTENT "{ global: swarm_plugin_${id}; local: *; };\n")
-  add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor>)
+  add_library(swarm_${id} MODULE $<TARGET_OBJECTS:${id}_descriptor> ${protocol})
   target_link_libraries(swarm_${id} PRIVATE ${id}_lib swarm_warnings)
   target_link_options(swarm_${id} PRIVATE -Wl,-z,nodelete -Wl,--undefined=swarm_plugin_${id}
     -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/exports.map)

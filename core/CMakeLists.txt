@@ -36,6 +36,7 @@ target_include_directories(swarm_core_internal INTERFACE ${CMAKE_CURRENT_SOURCE_
 target_link_libraries(swarm_core_internal INTERFACE swarm::core swarm_basics)
 
 # Each folder names its own sources and tests.
+add_subdirectory(basics)
 add_subdirectory(src/base)
 add_subdirectory(src/runtime)
 add_subdirectory(src/simulation)

@@ -1,1 +1,1 @@
-swarm_add_folders(*)
+swarm_add_folders(*/*)

@@ -32,7 +32,7 @@ set(doc share/doc/swarmd)
 install(DIRECTORY ${CMAKE_SOURCE_DIR}/docs ${CMAKE_SOURCE_DIR}/config DESTINATION ${doc} COMPONENT docs)
 # With the pages of the parts, to which the others refer.
 file(GLOB pages RELATIVE ${CMAKE_SOURCE_DIR} CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/*.md
-  ${CMAKE_SOURCE_DIR}/*/README.md ${CMAKE_SOURCE_DIR}/plugins/*/README.md)
+  ${CMAKE_SOURCE_DIR}/*/README.md ${CMAKE_SOURCE_DIR}/plugins/*/README.md ${CMAKE_SOURCE_DIR}/sdk/kit/README.md)
 foreach(page ${pages})
   get_filename_component(folder ${page} DIRECTORY)
   install(FILES ${CMAKE_SOURCE_DIR}/${page} DESTINATION ${doc}/${folder} COMPONENT docs)

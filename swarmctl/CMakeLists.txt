@@ -1,7 +1,15 @@
 # swarmctl: a library of commands, so that tests run them in their own process, and the program.
-file(GLOB sources CONFIGURE_DEPENDS src/*/*.cpp)
+file(GLOB sources CONFIGURE_DEPENDS src/*/*.cpp ${PROJECT_SOURCE_DIR}/plugins/*/cli/*.cpp)
+# Commands that need C++ lie in the folder `cli` of their plugin, which defines <id>_cli::AddCommands.
+file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/plugins ${PROJECT_SOURCE_DIR}/plugins/*/cli)
+string(REPLACE "-" "_" ids "${folders}")
+string(REGEX REPLACE "([^/]+)/cli;?" "namespace \\1_cli { void AddCommands(Command&); }\n" declarations "${ids}")
+string(REGEX REPLACE "([^/]+)/cli;?" "  \\1_cli::AddCommands(root);\n" calls "${ids}")
+file(CONFIGURE OUTPUT compiled_commands.h CONTENT "#pragma once\nnamespace swarm::ctl {\nstruct Command;
+${declarations}inline void AddCompiledCommands(Command& root) {\n${calls}}\n}\n")
 add_library(swarm_ctl STATIC src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
+target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
   swarm_access_roles swarm_spec swarm_task_counts swarm_template swarm_validation swarm_volume_roles
@@ -24,7 +32,7 @@ swarm_add_test(swarmctl_test LABEL unit
   SOURCES tests/arguments_test.cpp tests/completion_test.cpp tests/compose_test.cpp tests/convergence_test.cpp
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp tests/plugins_test.cpp
-          tests/guards_test.cpp tests/local_volumes_test.cpp tests/defaults_switch_test.cpp tests/release_day_test.cpp
+          tests/described_commands_test.cpp tests/guards_test.cpp tests/local_volumes_test.cpp tests/defaults_switch_test.cpp tests/release_day_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
 
 swarm_add_folders(tests/*)

@@ -1,10 +1,19 @@
 // The descriptor of the plugin access.
 #include <iterator>
 
+#include "grant_problems.h"
+#include "grant_table.h"
 #include "instances.h"
 #include "swarm/fingerprint.h"
+#include "swarm/problems.h"
 
 namespace {
+
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(
+    swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareProblems(&swarm::access::FindEndingGrants,
+                                swarm::access::kGrants.Unreadable());
+}
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     {swarm::access::Authenticator::kRole, swarm::Scope::kNode, "", "",
@@ -13,6 +22,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
     // After audit, so that no grant is served without a record.
     {"component/1", swarm::Scope::kManager, "store/1,access/1", "audit,controlapi",
      &swarm::access::CreateForManager},
+    {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

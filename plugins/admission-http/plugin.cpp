@@ -2,12 +2,20 @@
 #include <iterator>
 
 #include "admission_http.h"
+#include "stored_servers.h"
 #include "swarm/fingerprint.h"
+#include "swarm/problems.h"
 
 namespace {
 
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(
+    swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareProblems(swarm::admission_http::kServers.Unreadable());
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::admission_http::AdmissionHttp>(swarm::Scope::kManager, "store/1"),
+    {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

@@ -2,6 +2,7 @@
 
 #include "control_api.h"
 #include "monitor_unit.h"
+#include "problem_service.h"
 #include "secret_driver/drivers.h"
 #include "swarm/fingerprint.h"
 #include "swarm/provides.h"
@@ -16,6 +17,8 @@ constexpr swarm::UnitDescriptor kUnits[] = {
         "admission-http"),
     swarm::UnitOf<swarm::controlapi::WatchApi>(swarm::Scope::kManager, "store/1,consensus/1"),
     swarm::UnitOf<swarm::controlapi::MonitorUnit>(swarm::Scope::kManager, "store/1"),
+    swarm::UnitOf<swarm::controlapi::ProblemService>(swarm::Scope::kManager,
+                                                     "store/1,swarmd.service-monitor/1"),
 };
 
 }  // namespace

@@ -7,6 +7,7 @@ set_target_properties(swarm-gateway PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE
 install(TARGETS swarm-gateway RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 
 swarm_add_plugin(gateway
+  PROTOCOL swarmd/v1/gateway.proto swarmd/v1/gateway_nodes.proto
   SOURCES src/site_feed.cpp
           src/domain_admission.cpp
           src/node_proxy.cpp src/node_units.cpp

@@ -4,10 +4,12 @@
 #include <iterator>
 
 #include "domain_admission.h"
+#include "gateway_records.h"
 #include "node_units.h"
 #include "site_keeper.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
+#include "swarm/problems.h"
 
 namespace swarm::gateway {
 namespace {
@@ -34,6 +36,12 @@ constexpr SettingDescriptor kSettings[] = {
      "IP addresses at which the proxy takes the ports 80 and 443. Empty: all of this machine."},
 };
 
+Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
+  return DeclareProblems(&FindCertificateProblems, kAlertsRecord.Unreadable(),
+                         kHostRecords.Unreadable(), kSettingsRecord.Unreadable(),
+                         kStateRecord.Unreadable());
+}
+
 constexpr UnitDescriptor kUnits[] = {
     UnitOf<NodeGateway>(Scope::kNode, "", "agent"),
     UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
@@ -41,6 +49,7 @@ constexpr UnitDescriptor kUnits[] = {
     {"component/1", Scope::kLeader, "store/1", "", &CreateKeeper},
     {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
+    {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

@@ -2,10 +2,12 @@
 #include <iterator>
 
 #include "cache_service.h"
+#include "catalog.h"
 #include "client_images.h"
 #include "node_images.h"
 #include "node_registries.h"
 #include "swarm/fingerprint.h"
+#include "swarm/problems.h"
 
 namespace {
 
@@ -52,6 +54,11 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 
 constexpr const char* kNeedsImages = swarm::images::Images::kRole;
 
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(
+    swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareProblems(sharing::UnreadableImages());
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     UnitOf<sharing::NodeRegistries>(Scope::kNode),
     UnitOf<sharing::NodeImages>(Scope::kNode, swarm::registry::NodeSettings::kRole),
@@ -60,6 +67,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
     UnitOf<sharing::WorkerLink>(Scope::kNode, kNeedsImages),
     UnitOf<sharing::ManagerLink>(Scope::kManager, kNeedsImages),
     {"component/1", Scope::kLeader, "store/1", "", &sharing::CreateCacheService},
+    {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

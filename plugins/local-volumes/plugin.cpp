@@ -5,11 +5,13 @@
 
 #include "automation/label_admission.h"
 #include "claims.h"
+#include "copies.h"
 #include "placement.h"
 #include "second_writers.h"
 #include "swarm/fingerprint.h"
 #include "swarm/gateway.h"
 #include "swarm/known_labels.h"
+#include "swarm/problems.h"
 #include "users.h"
 #include "volume_service.h"
 #include "volumes/labels.h"
@@ -96,12 +98,17 @@ Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
                         {std::string(volumes::kMachineLabel)}});
 }
 
+Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
+  return DeclareProblems(UnreadableCopies());
+}
+
 constexpr UnitDescriptor kUnits[] = {
     {"component/1", Scope::kLeader, "store/1", "", &CreateService},
     // It must outlive the store, which may still run a transaction of the last scheduler.
     UnitOf<VolumeAffinity>(Scope::kNode),
     UnitOf<VolumeAdmission>(Scope::kNode, volumes::PlacementAffinity::kRole),
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
+    {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

@@ -6,26 +6,30 @@
 
 #include "notifier.h"
 #include "swarm/fingerprint.h"
+#include "swarm/problems.h"
 
 namespace swarm::notify {
 namespace {
 
 Result<std::unique_ptr<Instance>> Create(InstanceContext& host) {
-  SWARM_ASSIGN_OR_RETURN(Store * store, host.Require<Store>());
-  return MakeComponent(
-      host, Notifier::Options(),
-      [&host, monitor = task_counts::FindMonitor(host, *store)](ComponentContext& context) {
-        http::Options options;
-        options.name = "notify";
-        options.timeout = std::chrono::seconds(10);
-        // Receivers may share a server, and silent ones must not hold up the others.
-        options.most_at_once = 2 * kMaxReceivers;
-        return std::make_unique<Notifier>(context, host, monitor,
-                                          http::MakeTransport(host.runtime(), options));
-      });
+  return MakeComponent(host, Notifier::Options(), [&host](ComponentContext& context) {
+    http::Options options;
+    options.name = "notify";
+    options.timeout = std::chrono::seconds(10);
+    // Receivers may share a server, and silent ones must not hold up the others.
+    options.most_at_once = 2 * kMaxReceivers;
+    return std::make_unique<Notifier>(context, host, http::MakeTransport(host.runtime(), options));
+  });
 }
 
-constexpr UnitDescriptor kUnits[] = {{"component/1", Scope::kLeader, "store/1", "", &Create}};
+Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
+  return DeclareProblems(kReceivers.Unreadable());
+}
+
+constexpr UnitDescriptor kUnits[] = {
+    {"component/1", Scope::kLeader, "store/1", "", &Create},
+    {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
+};
 
 }  // namespace
 }  // namespace swarm::notify

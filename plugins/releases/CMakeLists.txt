@@ -1,4 +1,5 @@
 swarm_add_plugin(releases
+  PROTOCOL swarmd/v1/releases.proto
   SOURCES src/authors.cpp src/recorder.cpp src/records.cpp src/release_service.cpp src/specs.cpp
           src/versions.cpp
   LINK swarm_access_roles swarm_base swarm_constraint swarm_spec swarm_task_counts

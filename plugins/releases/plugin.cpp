@@ -4,8 +4,10 @@
 #include <iterator>
 
 #include "authors.h"
+#include "records.h"
 #include "release_service.h"
 #include "swarm/fingerprint.h"
+#include "swarm/problems.h"
 
 namespace swarm::releases {
 namespace {
@@ -27,9 +29,14 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
                        });
 }
 
+Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
+  return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable());
+}
+
 constexpr UnitDescriptor kUnits[] = {
     {"component/1", Scope::kLeader, "store/1", "", &CreateService},
     UnitOf<Authors>(Scope::kNode),
+    {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

@@ -26,7 +26,7 @@ foreach(name ${names} address_sorting upb protobuf re2 yaml-cpp boost_filesystem
   list(APPEND archives ${SWARM_STATIC_${name}})
 endforeach()
 
-set(lazy lazy_archive.cpp ${PROJECT_SOURCE_DIR}/lib/http/src/client/lazy_curl.cpp)
+set(lazy lazy_archive.cpp ${PROJECT_SOURCE_DIR}/lib/protocols/http/src/client/lazy_curl.cpp)
 target_sources(swarmctl PRIVATE ${lazy} $<TARGET_OBJECTS:swarm_core> $<TARGET_OBJECTS:swarm_api>)
 set_source_files_properties(${lazy} TARGET_DIRECTORY swarmctl PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)
 target_link_options(swarmctl PRIVATE $<TARGET_PROPERTY:swarm_api,LINK_OPTIONS> -Wl,--as-needed,--gc-sections)

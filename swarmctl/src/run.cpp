@@ -7,16 +7,15 @@
 
 #include "access/access_commands.h"
 #include "access/remote.h"
-#include "admission/admission_commands.h"
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/completion.h"
 #include "cli/errors.h"
 #include "cluster/membership_commands.h"
+#include "compiled_commands.h"
 #include "contexts/contexts.h"
-#include "gateway/gateway_commands.h"
+#include "described/commands.h"
 #include "monitoring/usage.h"
-#include "notify/notify_commands.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
 #include "run/run_command.h"
@@ -29,19 +28,59 @@ namespace {
 // Clocks count nanoseconds in 64 bits, so a deadline cannot be much later.
 constexpr Duration kMaxTimeout = std::chrono::years(100);
 
-std::vector<FlagSpec> GlobalFlags(const Environment& environment) {
-  std::vector<FlagSpec> out = {
-      {"socket", 's', FlagKind::kString, environment.default_socket,
-       "Control socket of the manager, ssh://USER@HOST or tcp://HOST:PORT"},
-      {"credentials", 0, FlagKind::kString, environment.default_credentials,
-       "Folder of a grant, for tcp:// or ssh://"},
-      {"context", 0, FlagKind::kString, "", "Use these saved managers; see `swarmctl context`"},
-      {"no-resolve", 'n', FlagKind::kBool, "", "Show IDs instead of names"},
-      {"timeout", 0, FlagKind::kDuration, "", "Give up after this long, e.g. 30s (0s = never)"}};
-  out[0].completes = Completes::kFiles;
-  out[1].completes = Completes::kFiles;
-  out[1].may_be_empty = true;
-  return out;
+// Without the described commands, whose descriptors take time to build.
+Command CompiledCommands(const std::string& program) {
+  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
+  Command root{program,
+               {},
+               "",
+               "Control a swarm cluster",
+               {},
+               {AccessCommands(),
+                AuditCommand(),
+                ClusterCommands(),
+                CompletionCommands(),
+                ConfigCommands(),
+                ContextCommands(),
+                CopyCommand(),
+                EngineCommands(),
+                EventsCommand(),
+                ExecCommand(),
+                help,
+                ImageCommands(),
+                InfoCommand(),
+                InitCommand(),
+                JoinClusterCommand(),
+                LeaveCommand(),
+                NetworkCommands(),
+                NodeCommands(),
+                OneOffCommand(),
+                PluginCommands(),
+                PortForwardCommand(),
+                SecretCommands(),
+                ServiceCommands(),
+                StackCommands(),
+                StatsCommand(),
+                TaskCommands(),
+                TopCommand(),
+                UnlockCommand(),
+                VersionCommand(),
+                VolumeCommands(),
+                WebCommand()},
+               nullptr};
+  root.about =
+      "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
+      "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
+      "From another machine, use -s ssh://USER@HOST, or -s tcp://HOST:4242 with --credentials.\n"
+      "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
+  root.sections = {{"Application Commands",
+                    {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
+                   {"Troubleshooting Commands",
+                    {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
+                   {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
+                   {"Machine Commands", {"init", "join", "leave", "unlock", "plugin"}}};
+  AddCompiledCommands(root);
+  return root;
 }
 
 std::string Explained(const Status& status, const std::string& socket) {
@@ -55,18 +94,21 @@ class Session {
   Session(std::vector<std::string> arguments, const Environment& environment)
       : environment_(environment),
         global_(GlobalFlags(environment)),
-        root_(RootCommand(environment.program)),
+        root_(CompiledCommands(environment.program)),
         arguments_(std::move(arguments)) {}
 
   Outcome Run() {
     if (!arguments_.empty() && arguments_[0] == kCompleteCommand) return Complete();
     if (arguments_.size() == 1 && arguments_[0] == "--version") arguments_ = {"version"};
+    const Status looked_up = AddDescribedCommands();
+    if (looked_up.code() == Code::kUnavailable) return Fail(looked_up.message(), false);
     path_ = FindCommand(root_, arguments_, global_);
     const bool only_help = path_.size() > 1 && path_[1]->name == "help";
     if (only_help) path_ = FindCommand(root_, arguments_, global_);
     if (!path_.back()->run) {
       const auto word = FirstWord(*path_.back(), arguments_, global_);
-      if (word != arguments_.end()) return Fail(UnknownCommandText(path_, *word), true);
+      if (word != arguments_.end())
+        return Fail(UnknownCommandText(path_, *word) + WhyUnknown(looked_up), true);
     }
     if (only_help) return Help();
     std::vector<FlagSpec> specs = global_;
@@ -90,7 +132,69 @@ class Session {
   }
 
  private:
-  Outcome Help() const { return {0, HelpText(path_, global_), ""}; }
+  Outcome Help() const { return {0, HelpText(path_, global_), warnings_}; }
+
+  std::string WhyUnknown(const Status& looked_up) const {
+    if (path_.size() > 1) return "";
+    return (looked_up.ok() ? "" : "\n" + looked_up.message()) +
+           (warnings_.empty() ? "" : "\n" + Trim(warnings_));
+  }
+
+  // The first word of `words` that is not `help`. Empty if there is none.
+  std::string CommandWord(std::vector<std::string> words) const {
+    std::erase(words, "help");
+    const auto word = FirstWord(root_, words, global_);
+    return word == words.end() ? "" : *word;
+  }
+
+  // Adds as many as the line needs. An error says why a command of a plugin may be missing.
+  // Unavailable: it is known to exist, but the cluster does not answer.
+  Status AddDescribedCommands() {
+    const std::string word = CommandWord(arguments_);
+    if (Child(root_, word) != nullptr) return Status::Ok();
+    described::AddShippedCommands(root_);
+    if (Child(root_, word) != nullptr) return Status::Ok();
+    std::vector<std::string> words = arguments_;
+    words.emplace_back();
+    Flags flags = GlobalFlagsIn(words);
+    const auto check = ApplyContext(environment_, &flags);
+    SWARM_RETURN_IF_ERROR(check.status());
+    const std::string socket = flags.String("socket");
+    Command cached = root_;
+    described::AddClusterCommands(cached, described::CachedDescriptions(environment_, socket));
+    const bool known = Child(cached, word) != nullptr;
+    const auto has = [&words](const char* one) { return std::ranges::count(words, one) > 0; };
+    if (word.empty() ? !has("help") : known && (has("--help") || has("-h"))) {
+      root_ = std::move(cached);
+      return Status::Ok();
+    }
+
+    // A typing error must not wait for an election.
+    ClientOptions options = Options(flags);
+    if (!known && !options.timeout) options.timeout = std::chrono::seconds(5);
+    const Status fetched = Fetch(Connected(flags, *check, options.timeout, !word.empty()), options);
+    if (fetched.ok())
+      return warnings_.empty() ? Bad("if a plugin brings this command, the leader lacks it: see "
+                                     "`swarmctl plugin ls --cluster`")
+                               : Status::Ok();
+    if (fetched.code() == Code::kUnimplemented && (known || flags.Given("socket")))
+      return Bad("commands of plugins need swarmd 0.4 or later, on this manager and on the leader");
+    if (known) return {Code::kUnavailable, Explained(fetched, socket)};
+    if (!flags.Given("socket")) return Status::Ok();
+    return Bad("cannot ask the cluster for the commands of its plugins: " +
+               Explained(fetched, socket));
+  }
+
+  Status Fetch(const Environment& environment, const ClientOptions& options) {
+    Client client([&environment] { return environment.connect(environment.default_socket); },
+                  options);
+    SWARM_ASSIGN_OR_RETURN(
+        const std::string descriptions,
+        described::FetchDescriptions(client, environment, environment.default_socket));
+    for (const std::string& why : described::AddClusterCommands(root_, descriptions))
+      warnings_ += "Warning: " + Escaped(why) + "\n";
+    return Status::Ok();
+  }
 
   // A blank argument is mostly a script's variable that is not set. As a prefix or a filter, it
   // would match every object. Only the words of a container's command are no names.
@@ -102,28 +206,50 @@ class Session {
     return Status::Ok();
   }
 
-  Outcome Complete() const {
-    const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
-    // The line is unfinished and has flags of its command, so each word is tried by itself.
+  // The line has flags of a command that is not known yet, so each word is tried by itself. The
+  // last word is unfinished.
+  Flags GlobalFlagsIn(const std::vector<std::string>& words) const {
     Flags flags(global_);
     for (auto word = words.begin(); words.end() - word > 1 && *word != "--"; ++word) {
       std::vector<std::string> alone = {*word};
       std::vector<std::string> with_value = {word[0], word[1]};
       if (!flags.Parse(alone).ok() && words.end() - word > 2) (void)flags.Parse(with_value);
     }
-    const auto check = ApplyContext(environment_, &flags);
-    const SteadyTime deadline = environment_.steady() + std::chrono::seconds(2);
+    return flags;
+  }
+
+  // The environment whose default socket leads to the managers that `flags` name.
+  Environment Connected(const Flags& flags, const CheckCluster& check,
+                        std::optional<Duration> timeout, bool interactive) const {
+    const SteadyTime deadline = environment_.steady() + timeout.value_or(kMaxTimeout);
     Environment environment = WithCredentials(
         environment_, flags.String("credentials"),
         {.timed_out = [this, deadline] { return environment_.steady() >= deadline; },
-         .interactive = false},
-        check.ok() ? *check : nullptr);
+         .interactive = interactive},
+        check);
     environment.default_socket = flags.String("socket");
+    return environment;
+  }
+
+  Outcome Complete() {
+    constexpr Duration kCompletionTimeout = std::chrono::seconds(2);
+    const std::vector<std::string> words(arguments_.begin() + 1, arguments_.end());
+    Flags flags = GlobalFlagsIn(words);
+    const auto check = ApplyContext(environment_, &flags);
+    Environment environment =
+        Connected(flags, check.ok() ? *check : nullptr, kCompletionTimeout, false);
     if (!check.ok()) {
       environment.connect = [&check](const std::string&) -> Result<std::shared_ptr<Channel>> {
         return check.status();
       };
     }
+    described::AddShippedCommands(root_);
+    described::AddClusterCommands(
+        root_, described::CachedDescriptions(environment, environment.default_socket));
+    const std::string word = CommandWord(words);
+    const auto fits = [&word](const Command& command) { return command.name.starts_with(word); };
+    if (Child(root_, word) == nullptr && std::ranges::none_of(root_.children, fits))
+      (void)Fetch(environment, {.timeout = kCompletionTimeout, .clock = environment.steady});
     return {0, CompleteWords(root_, global_, words, environment), ""};
   }
 
@@ -202,68 +328,32 @@ class Session {
 
   const Environment& environment_;
   const std::vector<FlagSpec> global_;
-  const Command root_;
+  Command root_;
+  std::string warnings_;  // about the descriptions of commands
   std::vector<std::string> arguments_;
   std::vector<const Command*> path_;
 };
 
 }  // namespace
 
+std::vector<FlagSpec> GlobalFlags(const Environment& environment) {
+  std::vector<FlagSpec> out = {
+      {"socket", 's', FlagKind::kString, environment.default_socket,
+       "Control socket of the manager, ssh://USER@HOST or tcp://HOST:PORT"},
+      {"credentials", 0, FlagKind::kString, environment.default_credentials,
+       "Folder of a grant, for tcp:// or ssh://"},
+      {"context", 0, FlagKind::kString, "", "Use these saved managers; see `swarmctl context`"},
+      {"no-resolve", 'n', FlagKind::kBool, "", "Show IDs instead of names"},
+      {"timeout", 0, FlagKind::kDuration, "", "Give up after this long, e.g. 30s (0s = never)"}};
+  out[0].completes = Completes::kFiles;
+  out[1].completes = Completes::kFiles;
+  out[1].may_be_empty = true;
+  return out;
+}
+
 Command RootCommand(const std::string& program) {
-  Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{program,
-               {},
-               "",
-               "Control a swarm cluster",
-               {},
-               {AccessCommands(),
-                AdmissionCommands(),
-                AuditCommand(),
-                ClusterCommands(),
-                CompletionCommands(),
-                ConfigCommands(),
-                ContextCommands(),
-                CopyCommand(),
-                EngineCommands(),
-                EventsCommand(),
-                ExecCommand(),
-                GatewayCommands(),
-                help,
-                ImageCommands(),
-                InfoCommand(),
-                InitCommand(),
-                JoinClusterCommand(),
-                LeaveCommand(),
-                NetworkCommands(),
-                NodeCommands(),
-                NotifyCommands(),
-                OneOffCommand(),
-                PluginCommands(),
-                PortForwardCommand(),
-                SecretCommands(),
-                ServiceCommands(),
-                StackCommands(),
-                StatsCommand(),
-                TaskCommands(),
-                TopCommand(),
-                UnlockCommand(),
-                VersionCommand(),
-                VolumeCommands(),
-                WebCommand()},
-               nullptr};
-  root.about =
-      "Connects to the control socket of a manager: swarmd, or a Docker Engine in swarm mode\n"
-      "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
-      "From another machine, use -s ssh://USER@HOST, or -s tcp://HOST:4242 with --credentials.\n"
-      "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
-  root.sections = {
-      {"Application Commands",
-       {"stack", "service", "task", "image", "volume", "network", "secret", "config", "gateway"}},
-      {"Troubleshooting Commands",
-       {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
-      {"Cluster Commands",
-       {"info", "cluster", "node", "engine", "access", "admission", "audit", "notify"}},
-      {"Machine Commands", {"init", "join", "leave", "unlock", "plugin"}}};
+  Command root = CompiledCommands(program);
+  described::AddShippedCommands(root);
   return root;
 }
 

@@ -107,6 +107,8 @@ class FakeManager final : public Channel {
       done(Status(Code::kUnimplemented, "unknown service swarmd.v1.Releases"));
     } else if (found == answers.end() && method.starts_with("/swarmd.v1.Deployments/")) {
       done(Status(Code::kUnimplemented, "unknown service swarmd.v1.Deployments"));
+    } else if (found == answers.end() && (name == "ListCommands" || name == "ListProblems")) {
+      done(Status(Code::kUnimplemented, "unknown service"));
     } else if (found == answers.end()) {
       done(Status(Code::kNotFound, "object not found"));
     } else {

@@ -11,7 +11,7 @@ from urllib.parse import unquote
 ROOT = Path(__file__).resolve().parents[2]
 PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
 LABEL = r"swarm\.[a-z][a-z0-9.-]*"
-LABEL_TABLE = ROOT / "lib/spec/src/label_table.cpp"
+LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
 VERSION = r"\d+\.\d+\.\d+"
 
 

@@ -5,7 +5,7 @@ target_link_libraries(swarm_fuzz_compose PRIVATE swarm_ctl swarm_core_internal s
 add_library(swarm_fuzz_dockerapi STATIC docker_request.cpp docker_api.cpp)
 target_link_libraries(swarm_fuzz_dockerapi PRIVATE dockerapi_rig swarm_warnings)
 add_library(swarm_fuzz_images STATIC image_document.cpp)
-target_include_directories(swarm_fuzz_images PRIVATE ${CMAKE_SOURCE_DIR}/lib/images/src)
+target_include_directories(swarm_fuzz_images PRIVATE ${CMAKE_SOURCE_DIR}/lib/node/images/src)
 target_link_libraries(swarm_fuzz_images PRIVATE swarm_image_store swarm_warnings)
 add_library(swarm_fuzz_streams STATIC task_streams.cpp)
 target_link_libraries(swarm_fuzz_streams PRIVATE swarm_ctl swarm_supervisor swarm_engine_client

@@ -14,3 +14,9 @@ function(swarm_add_namespace_test name script label)
 endfunction()
 
 swarm_add_folders(*)
+
+# Such suites of a single plugin lie in its folder.
+file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR} ${PROJECT_SOURCE_DIR}/plugins/*/tests/cluster)
+foreach(folder ${folders})
+  add_subdirectory(${PROJECT_SOURCE_DIR}/${folder} ${PROJECT_BINARY_DIR}/${folder})
+endforeach()

@@ -31,8 +31,12 @@ class LayeringTest : public testing::Test {
   }
   std::vector<std::string> Below(const std::string& folder, const std::string& inside) const {
     std::vector<std::string> out;
-    for (const std::string& name : tree_.Folders(folder))
-      out.push_back(folder + "/" + name + inside);
+    for (const std::string& name : tree_.Folders(folder)) {
+      // Libraries lie in groups.
+      const auto more = folder == "lib" ? Below("lib/" + name, inside)
+                                        : std::vector{folder + "/" + name + inside};
+      out.insert(out.end(), more.begin(), more.end());
+    }
     return out;
   }
   // Folders with files that nobody but their owner includes, apart from `own`.
@@ -59,6 +63,9 @@ class LayeringTest : public testing::Test {
       if (InTests(file)) continue;
       for (const Include& include : tree_.Includes(file)) {
         if (Within(include, own) || Within(include, {FolderOf(include)})) continue;
+        // Such a file is compiled into swarmctl.
+        if (file.starts_with(owner + "/cli/") && Within(include, {"swarmctl/src", "core/src"}))
+          continue;
         if (Within(include, foreign) || include.target.find("..") != std::string::npos)
           out.push_back(Name(include));
       }
@@ -75,9 +82,9 @@ TEST_F(LayeringTest, TreeIsTheOneMeant) {
   EXPECT_GT(tree_.Folders("plugins").size(), 3u);
 }
 
-TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibraryButBase) {
+TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibrary) {
   std::vector<std::string> wrong;
-  std::vector<std::string> foreign = {"sdk"};
+  std::vector<std::string> foreign = {"sdk", "sdk/kit/include"};
   for (const char* inside : {"", "/src", "/include"}) {
     for (const char* parent : {"plugins", "lib"}) {
       for (std::string& folder : Below(parent, inside)) foreign.push_back(std::move(folder));
@@ -86,7 +93,7 @@ TEST_F(LayeringTest, CoreIncludesNoPluginAndNoLibraryButBase) {
   for (const std::string& file : tree_.Sources("core")) {
     for (const Include& include : tree_.Includes(file)) {
       const bool own =
-          Within(include, {"core/include", "core/src", "lib/base/include", FolderOf(include)});
+          Within(include, {"core/include", "core/src", "core/basics/include", FolderOf(include)});
       if (!own && Within(include, foreign)) wrong.push_back(Name(include));
     }
   }
@@ -153,7 +160,7 @@ TEST_F(LayeringTest, OnlyTheHttpLibraryKnowsBeastAndCurl) {
   std::vector<std::string> wrong;
   for (const char* folder : {"core", "lib", "plugins", "swarmd", "swarmctl"}) {
     for (const std::string& file : tree_.Sources(folder)) {
-      if (file.starts_with("lib/http/") || InTests(file)) continue;
+      if (file.starts_with("lib/protocols/http/") || InTests(file)) continue;
       for (const Include& include : tree_.Includes(file)) {
         if (include.target.starts_with("boost/beast") || include.target.starts_with("curl/"))
           wrong.push_back(Name(include));
@@ -183,12 +190,14 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
       "std::thread",       "std::jthread",      "std::this_thread", "std::random_device",
       "system_clock::now", "steady_clock::now", "std::mt19937",     "std::async("};
   std::vector<std::string> wrong;
-  for (const char* folder : {"lib", "plugins", "core/src/simulation", "core/src/host"}) {
+  for (const char* folder :
+       {"lib", "plugins", "sdk/kit", "core/basics", "core/src/simulation", "core/src/host"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       // These join their thread at once: they need a table of descriptors or a network namespace,
       // not concurrency.
-      if (InTests(file) || file == "plugins/network-overlay/links/src/nft.cpp" ||
-          file == "lib/task-io/src/port.cpp")
+      if (InTests(file) || file.find("/cli/") != std::string::npos ||
+          file == "plugins/network-overlay/links/src/nft.cpp" ||
+          file == "lib/node/task-io/src/port.cpp")
         continue;
       for (const std::string& line : tree_.Lines(file)) {
         const std::string code = line.substr(0, line.find("//"));
@@ -199,6 +208,50 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
     }
   }
   EXPECT_THAT(wrong, IsEmpty());
+}
+
+// So a copy of notify builds against the installed SDK.
+TEST_F(LayeringTest, TheKitAndNotifyIncludeNoLibrary) {
+  std::vector<std::string> wrong;
+  for (const std::string folder : {"sdk/kit/src", "sdk/kit/include", "plugins/notify"}) {
+    std::vector<std::string> unpublished = Below("lib", "/include");
+    if (folder != "sdk/kit/src") unpublished.emplace_back("core/basics/include");
+    for (const std::string& file : tree_.Sources(folder)) {
+      for (const Include& include : tree_.Includes(file)) {
+        if (!InTests(file) && Within(include, unpublished)) wrong.push_back(Name(include));
+      }
+    }
+  }
+  EXPECT_THAT(wrong, IsEmpty());
+}
+
+TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
+  const std::map<std::string, std::set<std::string>> clients = {
+      {"plugins/admission-http", {"lib/policy"}},
+      {"plugins/controlapi", {"plugins/webview", "swarmctl/src"}},
+      {"plugins/gateway", {"plugins/webview"}},
+      {"plugins/local-volumes",
+       {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/dockerapi",
+        "plugins/usage", "plugins/webview", "swarmctl/src"}},
+      {"plugins/notify", {}},
+      {"plugins/releases", {"lib/model", "swarmctl/src"}}};
+  std::map<std::string, std::set<std::string>> found;
+  const std::vector<std::string> plugins = Below("plugins", "");
+  for (const char* top : {"core", "lib", "plugins", "sdk", "swarmctl", "swarmd"}) {
+    for (const std::string& file : tree_.Sources(top)) {
+      const std::string folder = file.substr(0, file.find('/', file.find('/') + 1));
+      for (const Include& include : tree_.Includes(file)) {
+        if (InTests(file) || !include.target.starts_with("swarmd/v1/")) continue;
+        const std::string proto =
+            "/proto/" + include.target.substr(0, include.target.find('.')) + ".proto";
+        for (const std::string& plugin : plugins) {
+          if (tree_.Exists(plugin + proto)) found[plugin].insert(folder);
+        }
+      }
+    }
+  }
+  for (auto& [plugin, folders] : found) folders.erase(plugin);
+  EXPECT_EQ(found, clients);
 }
 
 TEST_F(LayeringTest, EveryPluginHasItsParts) {

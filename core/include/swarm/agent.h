@@ -2,6 +2,7 @@
 // through it and reports their status. Scope instance: one process may run many.
 #pragma once
 
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -39,6 +40,10 @@ class SWARM_EXPORT ManagerSource {
   // Nothing if none is known. Say with ReportRemote how it went.
   virtual std::optional<Peer> PickRemote() noexcept { return std::nullopt; }
   virtual void ReportRemote(const Peer&, bool /*good*/) noexcept {}
+  // While a channel from Select exists, calls `suspect` on any thread whenever ReportRemote says
+  // that its manager does badly. A machine that is off closes no connection.
+  virtual void OnSuspicion(const std::shared_ptr<Channel>&,
+                           const std::function<void()>& /*suspect*/) noexcept {}
 };
 
 // What the agent tells the node. Threading: called on the agent's loop, so it must not block.

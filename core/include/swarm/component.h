@@ -37,6 +37,7 @@ class SWARM_EXPORT ComponentContext {
   // [any]
   Loop& loop() { return *loop_; }
   const Logger& logger() const { return host_.logger(); }
+  InstanceContext& host() const { return host_; }
   WallTime Now() const { return host_.runtime().clock().Now(); }
   SteadyTime SteadyNow() const { return host_.runtime().clock().SteadyNow(); }
   ViewPtr Read() const { return store_.Read(); }

@@ -73,4 +73,21 @@ Result<std::vector<std::string>> ExportedSymbols(std::string_view image) {
   return NotShared("it has no dynamic symbols");
 }
 
+std::string_view SectionOf(std::string_view image, std::string_view name) {
+  const Elf64_Ehdr header = ReadAt<Elf64_Ehdr>(image, 0).value_or(Elf64_Ehdr());
+  const auto section = [&](unsigned index) {
+    return ReadAt<Elf64_Shdr>(image, header.e_shoff + index * sizeof(Elf64_Shdr))
+        .value_or(Elf64_Shdr());
+  };
+  const auto from = [image](std::size_t offset) {
+    return image.substr(std::min(offset, image.size()));
+  };
+  for (unsigned i = 0; i < header.e_shnum; ++i) {
+    const std::string_view rest = from(section(header.e_shstrndx).sh_offset + section(i).sh_name);
+    if (rest.substr(0, rest.find('\0')) == name)
+      return from(section(i).sh_offset).substr(0, section(i).sh_size);
+  }
+  return {};
+}
+
 }  // namespace swarm::host

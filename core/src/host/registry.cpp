@@ -15,6 +15,7 @@
 #include "host/descriptor.h"
 #include "host/elf.h"
 #include "host/nearest.h"
+#include "host/protocol.h"
 
 namespace swarm::host {
 namespace {
@@ -56,7 +57,7 @@ Status CheckWriters(const fs::path& file, const fs::path& path, std::string_view
 
 // The file is mapped because its symbols are a small part of it. Reading all plugins whole would
 // take most of a node's start.
-Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
+Result<std::vector<std::string>> SymbolsOfFile(const std::string& file, std::string* protocol) {
   const int handle = ::open(file.c_str(), O_RDONLY | O_CLOEXEC);
   if (handle < 0) return FileRefused("it cannot be read");
   struct stat info{};
@@ -66,13 +67,14 @@ Result<std::vector<std::string>> SymbolsOfFile(const std::string& file) {
   ::close(handle);
   if (size == 0) return ExportedSymbols({});
   if (image == MAP_FAILED) return FileRefused("it cannot be read");
-  auto symbols = ExportedSymbols({static_cast<const char*>(image), size});
+  const std::string_view bytes(static_cast<const char*>(image), size);
+  auto symbols = ExportedSymbols(bytes);
+  *protocol = SectionOf(bytes, ".swarm_protocol");
   ::munmap(image, size);
   return symbols;
 }
 
-Status CheckExports(const std::string& file, const std::string& wanted) {
-  SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> symbols, SymbolsOfFile(file));
+Status CheckExports(const std::vector<std::string>& symbols, const std::string& wanted) {
   if (symbols == std::vector<std::string>{wanted}) return Status::Ok();
   const bool found = std::find(symbols.begin(), symbols.end(), wanted) != symbols.end();
   if (found) {
@@ -106,13 +108,21 @@ Result<const PluginDescriptor*> Open(const std::string& file, std::string_view i
   if (error) return FileRefused("it cannot be read: " + error.message());
   SWARM_RETURN_IF_ERROR(CheckWriters(real, real.parent_path(), "folder"));
   SWARM_RETURN_IF_ERROR(CheckWriters(real, real, "file"));
-  SWARM_RETURN_IF_ERROR(CheckExports(real, symbol));
+  std::string section;
+  SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> symbols, SymbolsOfFile(real, &section));
+  SWARM_RETURN_IF_ERROR(CheckExports(symbols, symbol));
+  google::protobuf::FileDescriptorSet protocol;
+  if (!protocol.ParseFromString(section)) return FileRefused("its protocol is damaged");
+  // A file that is loaded already has passed, and would now find its own names taken.
+  if (!section.empty() && ::dlopen(real.c_str(), RTLD_NOW | RTLD_NOLOAD) == nullptr)
+    SWARM_RETURN_IF_ERROR(CheckProtocol(protocol));
   SWARM_ASSIGN_OR_RETURN(const PluginDescriptor* descriptor, MapDescriptor(real, symbol));
   SWARM_RETURN_IF_ERROR(CheckDescriptor(*descriptor));
   if (PluginId(descriptor->name) != id) {
     return FileRefused("its file is called " + fs::path(file).filename().string() +
                        ", but its descriptor names it " + descriptor->name);
   }
+  SWARM_RETURN_IF_ERROR(AddProtocol(protocol));
   return descriptor;
 }
 

@@ -80,8 +80,8 @@ std::shared_ptr<Channel> KnownManagers::Select() noexcept {
     return nullptr;
   }
   const std::lock_guard lock(mutex_);
-  std::erase_if(given_, [](const auto& entry) { return entry.first.expired(); });
-  given_.emplace_back(*channel, *peer);
+  std::erase_if(given_, [](const auto& entry) { return entry.channel.expired(); });
+  given_.push_back({*channel, *peer});
   return *channel;
 }
 
@@ -91,11 +91,12 @@ void KnownManagers::Report(const std::shared_ptr<Channel>& channel, bool good) n
     local_failures_ = good ? 0 : local_failures_ + 1;
     return;
   }
-  const auto found = std::find_if(given_.begin(), given_.end(),
-                                  [&](const auto& entry) { return entry.first.lock() == channel; });
+  const auto found = std::find_if(given_.begin(), given_.end(), [&](const auto& entry) {
+    return entry.channel.lock() == channel;
+  });
   if (found == given_.end()) return;
-  if (good) reached_ = found->second.address;
-  remotes_.ObserveIfKnown(found->second, good ? kGoodWeight : kBadWeight);
+  if (good) reached_ = found->peer.address;
+  remotes_.ObserveIfKnown(found->peer, good ? kGoodWeight : kBadWeight);
 }
 
 void KnownManagers::SetManagers(std::vector<Peer> managers) noexcept {
@@ -131,8 +132,23 @@ std::optional<Peer> KnownManagers::PickRemote() noexcept {
 }
 
 void KnownManagers::ReportRemote(const Peer& peer, bool good) noexcept {
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   remotes_.ObserveIfKnown(peer, good ? kGoodWeight : kBadWeight);
+  if (good) return;
+  const std::vector<Given> all = given_;
+  lock.unlock();
+  for (const Given& given : all) {
+    if (given.suspect && given.peer.address == peer.address && !given.channel.expired())
+      given.suspect();
+  }
+}
+
+void KnownManagers::OnSuspicion(const std::shared_ptr<Channel>& channel,
+                                const std::function<void()>& suspect) noexcept {
+  const std::lock_guard lock(mutex_);
+  for (Given& given : given_) {
+    if (given.channel.lock() == channel) given.suspect = suspect;
+  }
 }
 
 }  // namespace swarm::node

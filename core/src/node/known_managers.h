@@ -46,6 +46,8 @@ class SWARM_EXPORT KnownManagers final : public ManagerSource {
   std::shared_ptr<Channel> Local() noexcept override;
   std::optional<Peer> PickRemote() noexcept override;
   void ReportRemote(const Peer& peer, bool good) noexcept override;
+  void OnSuspicion(const std::shared_ptr<Channel>& channel,
+                   const std::function<void()>& suspect) noexcept override;
 
  private:
   Network& network_;
@@ -58,7 +60,12 @@ class SWARM_EXPORT KnownManagers final : public ManagerSource {
   std::string reached_;     // the address of the last good session with another manager
   int local_failures_ = 0;  // since its last session, or the last one with another manager
   // Whom the channels given out lead to.
-  std::vector<std::pair<std::weak_ptr<Channel>, Peer>> given_;
+  struct Given {
+    std::weak_ptr<Channel> channel;
+    Peer peer;
+    std::function<void()> suspect = nullptr;
+  };
+  std::vector<Given> given_;
 };
 
 }  // namespace swarm::node

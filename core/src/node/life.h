@@ -24,6 +24,7 @@
 #include "node/own_gateway.h"
 #include "node/removed_nodes.h"
 #include "node/role.h"
+#include "rpc/command_service.h"
 #include "rpc/forwarding/leader_calls.h"
 #include "rpc/loopback.h"
 #include "swarm/agent.h"
@@ -165,6 +166,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   NotManagerProxy not_manager_;  // outlives the router that it is given to
   rpc::RouterImpl router_;
+  const std::unique_ptr<Registration> commands_ = rpc::ServeCommands(router_);
   rpc::LeaderCalls leader_calls_{router_, runtime_, *setup_.network};
   const std::unique_ptr<Listeners> listeners_ = std::move(setup_.listeners);
   const std::shared_ptr<Loop> loop_ = runtime_.NewLoop("node", LoopKind::kBlocking);

@@ -203,6 +203,7 @@ void Node::Life::Manage() {
       });
   if (auto* store = host_->manager().FindAs<Store>(kStoreRole)) {
     SetStage(rpc::Stage::kHolding);
+    leader_calls_.barrier().Use(store, host_->manager().FindAs<Consensus>(kConsensusRole));
     removed_ = std::make_unique<RemovedNodes>(*store, *loop_, router_, *listeners_);
     const auto changed = [this](std::optional<LeaderEpoch> epoch) {
       if (stopping() || !leader_) return;

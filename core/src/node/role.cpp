@@ -1,6 +1,6 @@
 #include "node/role.h"
 
-#include "base/backoff.h"
+#include "swarm/backoff.h"
 
 namespace swarm::node {
 namespace {
@@ -103,7 +103,7 @@ RoleStep NextRole(const RoleState& before, const RoleEvent& event) {
 Duration PhaseLimit(const RoleState& state) {
   if (AwaitsCertificate(state)) return kRolePatience;
   if (state.phase != kRetrying) return Duration::zero();
-  return base::Backoff(kRetryPause, kLongestRetryPause).At(state.failed_starts - 1);
+  return Backoff(kRetryPause, kLongestRetryPause).At(state.failed_starts - 1);
 }
 
 }  // namespace swarm::node

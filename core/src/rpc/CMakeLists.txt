@@ -5,7 +5,7 @@ target_sources(swarm_core PRIVATE
   forwarding/rules.cpp forwarding/stream_bridge.cpp
   grpc_channel.cpp grpc_client.cpp grpc_threads.cpp
   loopback.cpp loopback_stream.cpp method_table.cpp
-  network.cpp payload.cpp router.cpp server.cpp)
+  network.cpp payload.cpp command_service.cpp read_barrier.cpp router.cpp server.cpp)
 
 swarm_add_test(router_test LABEL unit TSAN
   SOURCES tests/router_test.cpp tests/authorize_test.cpp LINK swarm_core_internal)

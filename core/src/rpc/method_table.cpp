@@ -2,8 +2,12 @@
 
 #include <google/protobuf/descriptor.h>
 
-#include <array>
+#include <atomic>
+#include <deque>
+#include <mutex>
 
+#include "api_files.h"
+#include "sdk/v1/options.pb.h"
 #include "swarm/check.h"
 #include "swarmkit/v1/access.pb.h"
 
@@ -12,25 +16,18 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// The library swarm_api registers every file when it is loaded.
-constexpr std::array kServiceFiles = {
-    "swarmkit/v1/ca.proto",         "swarmkit/v1/control.proto",
-    "swarmkit/v1/dispatcher.proto", "swarmkit/v1/health.proto",
-    "swarmkit/v1/logbroker.proto",  "swarmkit/v1/raft.proto",
-    "swarmkit/v1/resource.proto",   "swarmkit/v1/watch.proto",
-    "swarmd/v1/audit.proto",        "swarmd/v1/backup.proto",
-    "swarmd/v1/engine_hosts.proto", "swarmd/v1/grants.proto",
-    "swarmd/v1/images.proto",       "swarmd/v1/managers.proto",
-    "swarmd/v1/task_streams.proto", "swarmd/v1/usage.proto",
-    "swarmd/v1/plugins.proto",      "swarmd/v1/webview.proto",
-    "swarmd/v1/labels.proto",       "swarmd/v1/shared_log.proto",
-    "swarmd/v1/task_lists.proto",   "swarmd/v1/local_volumes.proto",
-    "swarmd/v1/releases.proto",     "swarmd/v1/notifications.proto",
-    "swarmd/v1/deployments.proto",  "swarmd/v1/gateway_nodes.proto",
-    "swarmd/v1/gateway.proto",      "swarmd/v1/admission.proto"};
+pb::Access AccessOf(const google::protobuf::MethodOptions& options) {
+  if (options.HasExtension(pb::access)) return options.GetExtension(pb::access);
+  pb::Access access;
+  if (options.GetExtension(sdk::rules).role() == sdk::Rules::NODE) access.add_roles("swarm-worker");
+  access.add_roles("swarm-manager");
+  access.set_remote(Answer::LEADER);
+  access.set_local(Answer::LEADER);
+  return access;
+}
 
 Method Describe(const google::protobuf::MethodDescriptor& from) {
-  const pb::Access& access = from.options().GetExtension(pb::access);
+  const pb::Access access = AccessOf(from.options());
   Method method;
   method.service = from.service()->full_name();
   method.short_name = from.name();
@@ -41,28 +38,70 @@ Method Describe(const google::protobuf::MethodDescriptor& from) {
   method.roles.assign(access.roles().begin(), access.roles().end());
   method.remote = access.remote();
   method.local = access.local();
+  method.descriptor = &from;
+  if (from.options().HasExtension(sdk::rules)) {
+    const sdk::Rules& rules = from.options().GetExtension(sdk::rules);
+    method.reads = rules.effect() == sdk::Rules::READS;
+    // The refusal of a write can be stale too.
+    method.needs_confirmation = method.reads || rules.role() != sdk::Rules::NODE;
+  } else {
+    const std::string& name = method.short_name;
+    method.reads =
+        name.starts_with("Get") || (name.starts_with("List") && !name.starts_with("Listen"));
+    // The contract of the role control/1 is that it asks for the confirmation itself.
+    method.needs_confirmation = method.reads && method.service != "docker.swarmkit.v1.Control";
+  }
   return method;
+}
+
+void AddMethods(const google::protobuf::FileDescriptor& file, std::vector<Method>* methods) {
+  for (int s = 0; s < file.service_count(); ++s) {
+    for (int m = 0; m < file.service(s)->method_count(); ++m) {
+      const auto& method = *file.service(s)->method(m);
+      // The node serves the others ahead of the table.
+      if (!method.options().HasExtension(pb::access) && !method.options().HasExtension(sdk::rules))
+        continue;
+      methods->push_back(Describe(method));
+      methods->back().index = methods->size() - 1;
+    }
+  }
+}
+
+struct MethodTables {
+  MethodTables() {
+    std::vector<Method> methods;
+    for (const char* name : kApiFiles) {
+      const auto* file = google::protobuf::DescriptorPool::generated_pool()->FindFileByName(name);
+      SWARM_CHECK(file != nullptr, "swarm_api registers its files when it is loaded");
+      AddMethods(*file, &methods);
+    }
+    newest = &all.emplace_back(std::move(methods));
+  }
+
+  std::mutex mutex;  // guards `all`
+  std::deque<MethodTable> all;
+  std::atomic<const MethodTable*> newest;
+};
+
+MethodTables& TablesOfProcess() {
+  static MethodTables tables;
+  return tables;
 }
 
 }  // namespace
 
-const MethodTable& MethodTable::Get() {
-  static const MethodTable table;
-  return table;
+const MethodTable& MethodTable::Get() { return *TablesOfProcess().newest; }
+
+void MethodTable::Extend(const google::protobuf::FileDescriptor& file) {
+  MethodTables& tables = TablesOfProcess();
+  const std::lock_guard lock(tables.mutex);
+  if (file.service_count() == 0 || Get().by_service_.contains(file.service(0)->full_name())) return;
+  std::vector<Method> methods = Get().methods_;
+  AddMethods(file, &methods);
+  tables.newest = &tables.all.emplace_back(std::move(methods));
 }
 
-MethodTable::MethodTable() {
-  for (const char* name : kServiceFiles) {
-    const auto* file = google::protobuf::DescriptorPool::generated_pool()->FindFileByName(name);
-    SWARM_CHECK(file != nullptr, "swarm_api has every file with services");
-    for (int s = 0; s < file->service_count(); ++s) {
-      const auto* service = file->service(s);
-      for (int m = 0; m < service->method_count(); ++m) {
-        methods_.push_back(Describe(*service->method(m)));
-        methods_.back().index = methods_.size() - 1;
-      }
-    }
-  }
+MethodTable::MethodTable(std::vector<Method> methods) : methods_(std::move(methods)) {
   for (const Method& method : methods_) {
     by_name_.emplace(method.name, &method);
     by_service_.emplace(method.service, &method);

@@ -27,6 +27,10 @@ struct Method {
   std::vector<std::string> roles;
   Answer remote = Answer::ABSENT;
   Answer local = Answer::ABSENT;
+  bool reads = false;  // so a call may be repeated
+  // A leader serves it only after a majority has confirmed that there is no other leader.
+  bool needs_confirmation = false;
+  const google::protobuf::MethodDescriptor* descriptor = nullptr;
 
   bool unary() const { return !client_streaming && !server_streaming; }
   Answer answer(Listener listener) const { return listener == Listener::kLocal ? local : remote; }
@@ -35,8 +39,13 @@ struct Method {
 // Immutable after construction. Threading: [any].
 class SWARM_EXPORT MethodTable {
  public:
-  // Made on first use; the same for the whole process.
+  // The newest table of the process. It has the methods of earlier ones at the same indices, and
+  // those stay valid.
   static const MethodTable& Get();
+  // Makes a newer table with the methods of a plugin's file. Routers that exist keep their table.
+  static void Extend(const google::protobuf::FileDescriptor& file);
+
+  explicit MethodTable(std::vector<Method> methods);
 
   // Null when no .proto file describes it.
   const Method* Find(std::string_view name) const;
@@ -48,8 +57,6 @@ class SWARM_EXPORT MethodTable {
   static Status UnknownService(std::string_view service);
 
  private:
-  MethodTable();
-
   std::vector<Method> methods_;
   // Keys point into `methods_`.
   std::unordered_map<std::string_view, const Method*> by_name_;

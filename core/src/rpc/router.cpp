@@ -152,6 +152,9 @@ struct RouterImpl::Entry {
   std::shared_ptr<Slot> slot;
   std::shared_ptr<UnaryHandler> here_unary;
   std::shared_ptr<StreamHandler> here_stream;
+  // For calls that this manager answers as the leader.
+  std::shared_ptr<UnaryHandler> leader_unary = here_unary;
+  std::shared_ptr<StreamHandler> leader_stream = here_stream;
 };
 
 struct RouterImpl::Self {
@@ -216,7 +219,7 @@ RouterImpl::RouterImpl()
   self->filters = std::make_shared<const FilterChain>();
   self_ = std::move(self);
   std::map<std::string_view, std::shared_ptr<Service>> services;
-  for (const Method& method : MethodTable::Get().methods()) {
+  for (const Method& method : table_.methods()) {
     auto& service = services[method.service];
     if (!service) service = std::make_shared<Service>();
     auto slot = std::make_shared<Slot>(method, service);
@@ -232,7 +235,7 @@ Result<std::unique_ptr<Registration>> RouterImpl::RegisterIn(
     std::string_view name, std::shared_ptr<Handler> handler,
     std::shared_ptr<Handler> Slot::* where) {
   constexpr bool kUnary = std::is_same_v<Handler, UnaryHandler>;
-  const Method* method = MethodTable::Get().Find(name);
+  const Method* method = table_.Find(name);
   if (method == nullptr || handler == nullptr || method->unary() != kUnary) {
     const char* why = method == nullptr    ? ": no .proto file describes this method"
                       : handler == nullptr ? ": there is no handler"
@@ -306,6 +309,14 @@ void RouterImpl::Measure(Metrics& metrics, const Clock& clock) {
   }
 }
 
+void RouterImpl::UseBarrier(ReadBarrier& barrier) {
+  for (Entry& entry : entries_) {
+    if (!entry.slot->method.needs_confirmation) continue;
+    entry.leader_unary = barrier.Before(entry.here_unary);
+    entry.leader_stream = barrier.Before(entry.here_stream);
+  }
+}
+
 void RouterImpl::Declare(std::string_view service) noexcept {
   for (const auto& entry : entries_) {
     if (entry.slot->method.service != service) continue;
@@ -345,9 +356,8 @@ std::unique_ptr<Registration> RouterImpl::AddFilter(std::shared_ptr<CallFilter> 
 }
 
 Result<const RouterImpl::Entry*> RouterImpl::Find(const CallContext& context) const {
-  const MethodTable& table = MethodTable::Get();
-  const Method* method = table.Find(context.method());
-  if (method == nullptr) return table.Unknown(context.method());
+  const Method* method = table_.Find(context.method());
+  if (method == nullptr) return table_.Unknown(context.method());
   return &entries_[method->index];
 }
 
@@ -434,7 +444,7 @@ void RouterImpl::Serve(const Entry& entry, CallContextPtr context, Payload reque
   if (IsForLeader(entry.slot->method, *context)) {
     if (const auto use = proxy()) {
       return use->proxy().Unary(std::move(context), std::move(request), std::move(reply),
-                                entry.here_unary);
+                                entry.leader_unary);
     }
   }
   entry.here_unary->Handle(std::move(context), std::move(request), std::move(reply));
@@ -442,7 +452,8 @@ void RouterImpl::Serve(const Entry& entry, CallContextPtr context, Payload reque
 
 void RouterImpl::Serve(const Entry& entry, ServerStreamPtr stream) const {
   if (IsForLeader(entry.slot->method, *stream->context())) {
-    if (const auto use = proxy()) return use->proxy().Stream(std::move(stream), entry.here_stream);
+    if (const auto use = proxy())
+      return use->proxy().Stream(std::move(stream), entry.leader_stream);
   }
   entry.here_stream->Open(std::move(stream));
 }

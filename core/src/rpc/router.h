@@ -14,6 +14,7 @@
 #include "rpc/authorize.h"
 #include "rpc/call_target.h"
 #include "rpc/method_table.h"
+#include "rpc/read_barrier.h"
 #include "swarm/call_filter.h"
 #include "swarm/export.h"
 #include "swarm/metrics.h"
@@ -59,6 +60,8 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public 
   // Counts calls for operators. Once, before anybody calls; `metrics` and `clock` outlive all
   // calls.
   void Measure(Metrics& metrics, const Clock& clock);
+  // Once, before anybody calls.
+  void UseBarrier(ReadBarrier& barrier);
   // "docker.swarmkit.v1.Control": served by this build, also while nothing is registered.
   void Declare(std::string_view service) noexcept;
   // Who answers what only the leader answers; null: this node. When it returns no thread is inside
@@ -93,6 +96,7 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public 
   void Serve(const Entry& entry, CallContextPtr context, Payload request, UnaryReply reply) const;
   void Serve(const Entry& entry, ServerStreamPtr stream) const;
 
+  const MethodTable& table_ = MethodTable::Get();
   std::function<void(const CallContext&, const Status&)> refused_;
   const std::unique_ptr<AfterFilters> after_filters_;
   const std::unique_ptr<AfterFilters> after_decision_;  // for restricted calls

@@ -8,7 +8,7 @@
 #include <string>
 #include <vector>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "swarm/rpc.h"
 
 namespace swarm::access {

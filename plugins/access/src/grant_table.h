@@ -13,6 +13,7 @@
 
 #include "access/authenticator.h"
 #include "access/grant_kind.h"
+#include "kit/records.h"
 #include "pki/root_ca.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
@@ -24,6 +25,9 @@ namespace api = ::swarmd::v1;
 
 // A login token is this, the grant's name, a hyphen and a secret.
 inline constexpr std::string_view kTokenPrefix = "SWMGRT-1-";
+
+// They are written through the control API, because a Docker Engine may lead.
+inline constexpr kit::Records<api::Grant> kGrants({.kind = kGrantKind, .prefix = "swarm-grant-"});
 
 std::string ResourceName(std::string_view grant);
 // Nothing if the resource holds no grant.

@@ -33,13 +33,14 @@ Status CheckQuotaOf(std::string_view method, Lookups& lookups, const Payload& re
   return CheckQuota(from.caller, *from.view, back ? service->previous_spec() : update->spec());
 }
 
-Status NotAllowed(const Caller& caller, const std::string& method, const Rule* rule) {
+Status NotAllowed(const Caller& caller, const std::string& method,
+                  const std::optional<Rule>& rule) {
   const std::string who =
       caller.kind == Caller::Kind::kGrant
           ? "the grant " + caller.name + " has the role " + std::string(RoleName(caller.role))
           : "this socket has the role viewer";
   const std::string what = method.substr(method.rfind('/') + 1);
-  if (rule == nullptr || !rule->least) {
+  if (!rule || !rule->least) {
     return {Code::kPermissionDenied,
             "no grant may call " + what + ": it is for nodes, or for a manager's own socket"};
   }
@@ -78,8 +79,8 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
   } else if (caller.kind != Caller::Kind::kTask) {
     return Status(Code::kUnauthenticated, "this call names no grant");
   }
-  const Rule* rule = RuleFor(context.method());
-  if (rule == nullptr || !rule->least || caller.role < *rule->least) {
+  const std::optional<Rule> rule = RuleFor(context.method());
+  if (!rule || !rule->least || caller.role < *rule->least) {
     return NotAllowed(caller, context.method(), rule);
   }
   Permit permit{std::move(caller), *rule, context.method()};
@@ -93,14 +94,15 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
 
 Result<std::optional<Payload>> Guard::Filter(const Permit& permit, const Payload& answer) const {
   SWARM_ASSIGN_OR_RETURN(ViewPtr view, table_->Read());
-  return permit.rule.filter({permit.caller, &policy_, std::move(view)}, answer);
+  return permit.rule.filter({permit.caller, &policy_, std::move(view), permit.rule.declared},
+                            answer);
 }
 
 void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done) {
   const auto view = table_->Read();
   if (!view.ok()) return done(view.status());
   const bool enters = EntersTask(permit.method);
-  Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view};
+  Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view, permit.rule.declared};
   if (const Status entry = enters ? CheckMayEnter(from) : Status::Ok(); !entry.ok()) {
     return done(entry);
   }

@@ -96,8 +96,8 @@ class PlanInspection {
       }
     }
     *checked = PayloadOf(*write);
-    const Rule* rule = RuleFor(MethodOf(*write));
-    SWARM_CHECK(rule != nullptr && rule->least == Role::kDeployer && rule->check != nullptr,
+    const auto rule = RuleFor(MethodOf(*write));
+    SWARM_CHECK(rule && rule->least == Role::kDeployer && rule->check != nullptr,
                 "only the methods of deployers can be planned");
     SWARM_RETURN_IF_ERROR(rule->check(lookups_, checked));
     // The view has the earlier writes, so their use counts too.

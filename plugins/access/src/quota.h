@@ -7,7 +7,7 @@
 #include <string>
 #include <string_view>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "swarm/store.h"
 #include "swarmd/v1/grants.pb.h"
 

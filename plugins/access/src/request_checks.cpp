@@ -14,7 +14,6 @@
 #include "swarm/store_errors.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/releases.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -338,20 +337,6 @@ Status Check(Lookups& lookups, const swarmd::v1::ListRecordsRequest& request, Pa
   return Status::Ok();
 }
 
-Status CheckOwnStack(const Lookups& lookups, const std::string& stack) {
-  if (lookups.from.caller.Sees(stack)) return Status::Ok();
-  return Denied("stack " + stack + " is none of " + StacksText(lookups));
-}
-
-Status Check(Lookups& lookups, const swarmd::v1::BeginReleaseRequest& request,
-             Payload* /*payload*/) {
-  return CheckOwnStack(lookups, request.stack());
-}
-
-Status Check(Lookups& lookups, const swarmd::v1::EndReleaseRequest& request, Payload* /*payload*/) {
-  return CheckOwnStack(lookups, request.stack());
-}
-
 // A loaded name takes precedence over a registry's, for every service of the cluster.
 Status CheckImageName(Lookups& lookups, const std::string& name) {
   if (lookups.names.OwnsImage(name)) return CheckUsersOfImage(lookups, name);
@@ -443,6 +428,11 @@ Status CheckMayEnter(const Viewpoint& from) {
                              "the grant");
 }
 
+Status CheckOwnStack(const Lookups& lookups, const std::string& stack) {
+  if (lookups.from.caller.Sees(stack)) return Status::Ok();
+  return Denied("stack " + stack + " is none of " + StacksText(lookups));
+}
+
 Status CheckLaterPiece(Payload* piece) {
   SWARM_ASSIGN_OR_RETURN(const auto parsed, piece->As<swarmd::v1::LoadImagesRequest>());
   if (!parsed->name().empty())
@@ -467,8 +457,6 @@ template Status WithinStacks<pb::RemoveConfigRequest>(Lookups&, Payload*);
 template Status WithinStacks<pb::SubscribeLogsRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::TaskStreamRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::ListRecordsRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::BeginReleaseRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::EndReleaseRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::LoadImagesRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::RemoveImageRequest>(Lookups&, Payload*);
 template Status WithinStacks<swarmd::v1::CreateLocalVolumeRequest>(Lookups&, Payload*);

@@ -12,6 +12,8 @@ using RequestCheck = Status (*)(Lookups& lookups, Payload* request);
 template <class Request>
 Status WithinStacks(Lookups& lookups, Payload* request);
 
+Status CheckOwnStack(const Lookups& lookups, const std::string& stack);
+
 // The first piece of an archive names the image, and has been checked. No later one may.
 Status CheckLaterPiece(Payload* piece);
 

@@ -2,10 +2,11 @@
 
 #include <algorithm>
 
+#include "declared_rules.h"
+#include "fields/options.h"
 #include "planned_writes.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/releases.pb.h"
 #include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmd/v1/usage.pb.h"
@@ -54,29 +55,15 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.TaskLists/ListTasksInParts", kViewer, nullptr, Visible<swarmd::v1::TaskListPart>},
     {"swarmd.v1.TaskLists/ListTasksOfContainer", kViewer, nullptr, Visible<pb::ListTasksResponse>},
     {"swarmd.v1.Labels/ListLabels", kViewer},
-    {"swarmd.v1.Gateway/GetLocalRoot", kViewer},
-    {"swarmd.v1.Gateway/ListDomains", kViewer},  // its handler leaves out other stacks
-    {"swarmd.v1.Grants/GetGrant", kViewer},      // its handler gives a caller only its own
+    {"swarmd.v1.Grants/GetGrant", kViewer},  // its handler gives a caller only its own
     {"swarmd.v1.Usage/GetUsage", kViewer, nullptr, Visible<swarmd::v1::GetUsageResponse>},
     {"swarmd.v1.Audit/ListRecords", kViewer, WithinStacks<swarmd::v1::ListRecordsRequest>,
      Visible<swarmd::v1::ListRecordsResponse>},
     {"swarmd.v1.Images/ListImages", kViewer, nullptr, Visible<swarmd::v1::ListImagesResponse>},
-    {"swarmd.v1.LocalVolumes/ListLocalVolumes", kViewer, nullptr,
-     Visible<swarmd::v1::ListLocalVolumesResponse>},
-    {"swarmd.v1.LocalVolumes/ListVolumeNotices", kViewer, nullptr,
-     Visible<swarmd::v1::ListVolumeNoticesResponse>},
-    {"swarmd.v1.Releases/ListReleases", kViewer, nullptr,
-     Visible<swarmd::v1::ListReleasesResponse>},
-    {"swarmd.v1.Releases/ListReleaseNeeds", kViewer, nullptr,
-     Visible<swarmd::v1::ListReleaseNeedsResponse>},
-    {"swarmd.v1.Releases/GetRollbackTarget", kViewer, nullptr,
-     Visible<swarmd::v1::GetRollbackTargetResponse>},
 
     // Changing a stack, and entering its tasks.
     {"swarmd.v1.Deployments/ValidateDeployment", kDeployer, CheckPlannedWrites},
     {"swarmd.v1.Deployments/CheckRights", kDeployer, CheckPlannedWrites},
-    {"swarmd.v1.Releases/BeginRelease", kDeployer, WithinStacks<swarmd::v1::BeginReleaseRequest>},
-    {"swarmd.v1.Releases/EndRelease", kDeployer, WithinStacks<swarmd::v1::EndReleaseRequest>},
     {"docker.swarmkit.v1.Control/CreateService", kDeployer, WithinStacks<pb::CreateServiceRequest>},
     {"docker.swarmkit.v1.Control/UpdateService", kDeployer, WithinStacks<pb::UpdateServiceRequest>,
      Visible<pb::UpdateServiceResponse>},
@@ -98,21 +85,27 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.Images/LoadImages", kDeployer, WithinStacks<swarmd::v1::LoadImagesRequest>, nullptr,
      CheckLaterPiece},
     {"swarmd.v1.Images/RemoveImage", kDeployer, WithinStacks<swarmd::v1::RemoveImageRequest>},
-    {"swarmd.v1.LocalVolumes/CreateLocalVolume", kDeployer,
+
+    // Their .proto file has the roles. Only this plugin knows which stack owns a volume.
+    {"swarmd.v1.LocalVolumes/ListLocalVolumes", std::nullopt, nullptr,
+     Visible<swarmd::v1::ListLocalVolumesResponse>},
+    {"swarmd.v1.LocalVolumes/ListVolumeNotices", std::nullopt, nullptr,
+     Visible<swarmd::v1::ListVolumeNoticesResponse>},
+    {"swarmd.v1.LocalVolumes/CreateLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::CreateLocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
-    {"swarmd.v1.LocalVolumes/RemoveLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/RemoveLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::LocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
-    {"swarmd.v1.LocalVolumes/ForgetLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/ForgetLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::LocalVolumeRequest>, Visible<swarmd::v1::LocalVolume>},
-    {"swarmd.v1.LocalVolumes/ExportLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/ExportLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::ExportLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
-    {"swarmd.v1.LocalVolumes/ImportLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/ImportLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::ImportLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>,
      CheckLaterImport},
-    {"swarmd.v1.LocalVolumes/GetDataPlan", kDeployer, WithinStacks<swarmd::v1::DataPlanRequest>},
-    {"swarmd.v1.LocalVolumes/CopyLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/GetDataPlan", std::nullopt, WithinStacks<swarmd::v1::DataPlanRequest>},
+    {"swarmd.v1.LocalVolumes/CopyLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::CopyLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
-    {"swarmd.v1.LocalVolumes/MoveLocalVolume", kDeployer,
+    {"swarmd.v1.LocalVolumes/MoveLocalVolume", std::nullopt,
      WithinStacks<swarmd::v1::MoveLocalVolumeRequest>, Visible<swarmd::v1::VolumeTransfer>},
 
     // The cluster itself.
@@ -133,21 +126,11 @@ constexpr Rule kRules[] = {
     {"docker.swarmkit.v1.CA/GetUnlockKey", kAdmin},
     {"swarmd.v1.Backups/CreateBackup", kAdmin},
     {"swarmd.v1.Backups/CreateLocalBackup", kAdmin},
-    {"swarmd.v1.Gateway/DisableAuthority", kAdmin},
-    {"swarmd.v1.Gateway/EnableAuthority", kAdmin},
-    {"swarmd.v1.Gateway/SetGatewayConstraints", kAdmin},
     {"swarmd.v1.Grants/CreateGrant", kAdmin},
     {"swarmd.v1.Grants/ListGrants", kAdmin},
     {"swarmd.v1.Grants/RevokeGrant", kAdmin},
     {"swarmd.v1.Grants/UpdateGrant", kAdmin},
     {"swarmd.v1.Images/PruneImages", kAdmin},
-    {"swarmd.v1.AdmissionServers/AddAdmissionServer", kAdmin},
-    {"swarmd.v1.AdmissionServers/ListAdmissionServers", kAdmin},
-    {"swarmd.v1.AdmissionServers/RemoveAdmissionServer", kAdmin},
-    {"swarmd.v1.Notifications/AddReceiver", kAdmin},
-    {"swarmd.v1.Notifications/ListReceivers", kAdmin},
-    {"swarmd.v1.Notifications/RemoveReceiver", kAdmin},
-    {"swarmd.v1.Notifications/TestReceiver", kAdmin},
     {"swarmd.v1.Plugins/ListPlugins", kAdmin},
     {"swarmd.v1.Plugins/RestartPlugin", kAdmin},
 
@@ -163,11 +146,9 @@ constexpr Rule kRules[] = {
     {"docker.swarmkit.v1.ResourceAllocator/"},
     {"swarmd.v1.AuditPeers/"},
     {"swarmd.v1.EngineHosts/"},
-    {"swarmd.v1.GatewayNodes/"},
     {"swarmd.v1.ImageCache/"},
     {"swarmd.v1.Managers/"},
     {"swarmd.v1.NodeVolumes/"},
-    {"swarmd.v1.OwnVolumes/"},
     {"swarmd.v1.SharedLog/"},
     {"swarmd.v1.TaskStreamBroker/"},
     {"swarmd.v1.UsageReports/"},
@@ -175,13 +156,16 @@ constexpr Rule kRules[] = {
 
 }  // namespace
 
-const Rule* RuleFor(std::string_view method) {
-  if (!method.starts_with('/')) return nullptr;
+std::optional<Rule> RuleFor(std::string_view method) {
+  if (!method.starts_with('/')) return std::nullopt;
+  const auto* declared = fields::MethodWithRules(method);
   method.remove_prefix(1);
   const std::string_view service = method.substr(0, method.find('/') + 1);
   const Rule* found = std::ranges::find_if(
       kRules, [&](const Rule& rule) { return rule.method == method || rule.method == service; });
-  return found == std::end(kRules) ? nullptr : found;
+  if (found == std::end(kRules)) found = nullptr;
+  if (declared != nullptr) return DeclaredRule(*declared, found);
+  return found != nullptr ? std::optional(*found) : std::nullopt;
 }
 
 std::span<const Rule> AllRules() { return kRules; }

@@ -21,10 +21,13 @@ struct Rule {
   AnswerFilter filter = nullptr;
   // Gets the further messages of a stream whose first one was checked.
   Status (*check_later)(Payload* message) = nullptr;
+  // Set if the role comes from the .proto file.
+  const google::protobuf::MethodDescriptor* declared = nullptr;
 };
 
-// `method` is the full name. Null if it has no rule.
-const Rule* RuleFor(std::string_view method);
+// `method` is the full name. Nothing if it has no rule.
+std::optional<Rule> RuleFor(std::string_view method);
+// The table. Most methods of plugins are not in it.
 std::span<const Rule> AllRules();
 
 }  // namespace swarm::access

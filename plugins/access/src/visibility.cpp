@@ -10,7 +10,6 @@
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/local_volumes.pb.h"
-#include "swarmd/v1/releases.pb.h"
 #include "swarmd/v1/task_lists.pb.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -271,34 +270,6 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
   return Status::Ok();
 }
 
-Status Fill(const Viewpoint& from, const v1::ListReleasesResponse& in,
-            v1::ListReleasesResponse* out) {
-  ShowAll(from, in.releases(), out->mutable_releases());
-  if (!IsViewer(from)) return Status::Ok();
-  for (v1::Release& release : *out->mutable_releases()) {
-    for (auto& [name, service] : *release.mutable_services()) {
-      HideValues(service.mutable_spec()->mutable_task());
-    }
-  }
-  return Status::Ok();
-}
-
-Status Fill(const Viewpoint& from, const v1::ListReleaseNeedsResponse& in,
-            v1::ListReleaseNeedsResponse* out) {
-  ShowAll(from, in.needs(), out->mutable_needs());
-  return Status::Ok();
-}
-
-// An administrator may have moved the service here from another stack.
-Status Fill(const Viewpoint& from, const v1::GetRollbackTargetResponse& in,
-            v1::GetRollbackTargetResponse* out) {
-  out->set_known(in.known());
-  if (!in.has_spec() || !from.Owns(in.spec().annotations())) return Status::Ok();
-  *out->mutable_spec() = in.spec();
-  if (IsViewer(from)) HideValues(out->mutable_spec()->mutable_task());
-  return Status::Ok();
-}
-
 bool SeesCopy(const Viewpoint& from, const Ownership& names, const v1::LocalVolume& copy) {
   const v1::NodeVolume& volume = copy.volume();
   if (volume.kind() == v1::NodeVolume::SLOT) {
@@ -418,9 +389,6 @@ SWARM_VISIBLE(v1::TaskListPart);
 SWARM_VISIBLE(v1::GetTaskSummaryResponse);
 SWARM_VISIBLE(v1::GetUsageResponse);
 SWARM_VISIBLE(v1::ListRecordsResponse);
-SWARM_VISIBLE(v1::ListReleasesResponse);
-SWARM_VISIBLE(v1::ListReleaseNeedsResponse);
-SWARM_VISIBLE(v1::GetRollbackTargetResponse);
 SWARM_VISIBLE(v1::ListImagesResponse);
 SWARM_VISIBLE(v1::ListLocalVolumesResponse);
 SWARM_VISIBLE(v1::ListVolumeNoticesResponse);

@@ -5,7 +5,7 @@
 #include <string>
 #include <string_view>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "privileges/policy.h"
 #include "swarm/store.h"
 
@@ -19,6 +19,7 @@ struct Viewpoint {
   Caller caller;
   const privileges::Policy* policy = nullptr;  // null without admission-policy
   ViewPtr view;
+  const google::protobuf::MethodDescriptor* method = nullptr;  // see Rule::declared
 
   bool Owns(const pb::Annotations& object) const { return caller.Sees(StackOf(object)); }
   // A task keeps the labels that its service had when it was made, so the service counts first.

@@ -64,8 +64,7 @@ class OwnersTest : public GuardTest {
 
   static const rpc::Method& MethodCalled(const std::string& name) {
     return *std::ranges::find_if(rpc::MethodTable::Get().methods(), [&name](const auto& method) {
-      const Rule* rule = method.short_name == name ? RuleFor(method.name) : nullptr;
-      return rule != nullptr && rule->least;
+      return method.short_name == name && RuleFor(method.name).value_or(Rule()).least;
     });
   }
 
@@ -664,9 +663,9 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
   ASSERT_THAT(seen, HasSubstr(teams_.other_stack + "_db-1"));
 
   std::vector<std::string> methods;
-  for (const Rule& rule : AllRules()) {
-    if (rule.least != Role::kDeployer) continue;
-    const std::string name(rule.method.substr(rule.method.find('/') + 1));
+  for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+    if (RuleFor(method.name).value_or(Rule()).least != Role::kDeployer) continue;
+    const std::string& name = method.short_name;
     methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 6 : 1, name);
   }
   std::map<std::string, int> accepted;

@@ -166,15 +166,15 @@ class RulesTest : public GuardTest {
 };
 
 TEST_F(RulesTest, EveryMethodHasARuleAndEveryRuleAMethod) {
-  std::set<const Rule*> used;
+  std::set<std::string_view> used;
   for (const rpc::Method& method : Methods()) {
-    const Rule* rule = RuleFor(method.name);
-    ASSERT_NE(rule, nullptr) << method.name << " needs a rule in plugins/access/src/rules.cpp";
-    used.insert(rule);
-    EXPECT_TRUE(rule->least != Role::kDeployer || rule->check != nullptr) << method.name;
+    ASSERT_TRUE(RuleFor(method.name)) << method.name << " needs the option (swarm.sdk.rules)";
+    const Rule rule = RuleFor(method.name).value_or(Rule());
+    used.insert(rule.method);
+    EXPECT_TRUE(rule.least != Role::kDeployer || rule.check != nullptr) << method.name;
   }
   for (const Rule& rule : AllRules()) {
-    EXPECT_TRUE(used.contains(&rule)) << rule.method;
+    EXPECT_TRUE(used.contains(rule.method)) << rule.method;
     EXPECT_FALSE(rule.least && rule.method.ends_with('/')) << "it would allow future methods";
   }
 }
@@ -248,11 +248,14 @@ TEST_F(RulesTest, AGrantSeesOnlyItsOwnRecordsOfImages) {
 TEST_F(RulesTest, AnEarlierVersionIsShownLikeItsService) {
   using Answer = swarmd::v1::GetRollbackTargetResponse;
   const auto shown = [this](Role role, const std::string& stack) {
-    const Viewpoint from{
-        {Caller::Kind::kGrant, "ci", "", "", role, {"shop"}}, nullptr, store_.Read()};
+    const Rule rule = RuleFor("/swarmd.v1.Releases/GetRollbackTarget").value_or(Rule());
+    const Viewpoint from{{Caller::Kind::kGrant, "ci", "", "", role, {"shop"}},
+                         nullptr,
+                         store_.Read(),
+                         rule.declared};
     const auto answer = Parsed<Answer>("known: true spec { annotations " + Annotated("x", stack) +
                                        " task { container { env: 'KEY=VALUE' } } }");
-    return Visible<Answer>(from, Payload::Of(Answer(answer))).value().value_or(Payload()).Bytes();
+    return rule.filter(from, Payload::Of(Answer(answer))).value().value_or(Payload()).Bytes();
   };
   EXPECT_THAT(shown(Role::kDeployer, "shop"), HasSubstr("KEY=VALUE"));
   EXPECT_THAT(shown(Role::kViewer, "shop"), HasSubstr("KEY=<hidden>"));

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "stored_servers.h"
 #include "swarm/bind.h"
 #include "swarm/gateway.h"

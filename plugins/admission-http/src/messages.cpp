@@ -5,10 +5,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/caller.h"
 #include "access/redaction.h"
 #include "base/json.h"
 #include "base/status_text.h"
+#include "kit/caller.h"
 #include "registry/reference.h"
 
 namespace swarm::admission_http {

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "admission/client.h"
-#include "http/transport.h"
+#include "kit/http.h"
 
 namespace swarm::admission_http {
 

@@ -8,7 +8,7 @@
 #include <string>
 
 #include "admission/client.h"
-#include "http/transport.h"
+#include "kit/http.h"
 #include "swarm/log.h"
 
 namespace swarm::admission_http {

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "http/url.h"
+#include "kit/text.h"
 #include "pki/certificate.h"
 #include "swarm/times.h"
 
@@ -14,21 +15,10 @@ namespace {
 using admission::kServerKind;
 using swarmd::v1::AdmissionServer;
 
-constexpr std::size_t kMaxServers = 8;
-constexpr std::size_t kLongestServerName = 40;
 constexpr std::size_t kLargestAuthorities = 64 << 10;
 
-// The error does not quote the name, which may be a URL in the wrong place.
 Status CheckServerName(const std::string& name) {
-  const auto plain = [](char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); };
-  const auto fits = [&](char c) { return plain(c) || c == '-' || c == '_' || c == '.'; };
-  if (!name.empty() && name.size() <= kLongestServerName && plain(name.front()) &&
-      std::ranges::all_of(name, fits)) {
-    return Status::Ok();
-  }
-  return {Code::kInvalidArgument,
-          "an admission server's name has up to 40 lower-case letters, digits and the characters - "
-          "_ . and begins with a letter or a digit"};
+  return kit::CheckName(name, "an admission server's");
 }
 
 Status CheckAuthorities(const AdmissionServer& server) {
@@ -44,16 +34,6 @@ Status CheckAuthorities(const AdmissionServer& server) {
   const auto certificates = pki::ParseCertificates(pem);
   if (certificates.ok() && !certificates->empty()) return Status::Ok();
   return invalid("the TLS authority must be one or more certificates in PEM");
-}
-
-Status RegisterKind(Transaction& tx) {
-  SWARM_ASSIGN_OR_RETURN(const auto kinds, tx.Find<pb::Extension>(By::Name(kServerKind)));
-  if (!kinds.empty()) return Status::Ok();
-  auto kind = std::make_shared<pb::Extension>();
-  kind->set_id(kServerKind);
-  kind->mutable_annotations()->set_name(kServerKind);
-  kind->set_description("Servers that are asked about services: see `swarmctl admission`.");
-  return tx.Create(std::move(kind));
 }
 
 }  // namespace
@@ -82,27 +62,14 @@ Result<AdmissionServer> CheckedSettings(const AdmissionServer& given) {
 }
 
 Status CreateServer(Transaction& tx, const std::string& id, const AdmissionServer& server) {
-  const std::string name = admission::ResourceNameOf(server.name());
-  SWARM_ASSIGN_OR_RETURN(const auto named, tx.Find<pb::Resource>(By::Name(name)));
-  if (!named.empty()) {
+  if (kServers.Has(tx, server.name())) {
     return {Code::kAlreadyExists,
             "the admission server " + server.name() +
                 " exists already\nhint: to replace it without a gap, add the new one under another "
                 "name, and then run `swarmctl admission rm " +
                 server.name() + "`"};
   }
-  if (admission::StoredServers(tx).size() >= kMaxServers) {
-    return {Code::kResourceExhausted,
-            "the cluster has 8 admission servers\nhint: remove one with `swarmctl admission rm "
-            "NAME`"};
-  }
-  SWARM_RETURN_IF_ERROR(RegisterKind(tx));
-  auto resource = std::make_shared<pb::Resource>();
-  resource->set_id(id);
-  resource->set_kind(kServerKind);
-  resource->mutable_annotations()->set_name(name);
-  resource->mutable_payload()->PackFrom(server);
-  return tx.Create(std::move(resource));
+  return kServers.Put(tx, server.name(), server, {.id = id});
 }
 
 Status RemoveServer(Transaction& tx, const std::string& name) {

@@ -4,8 +4,15 @@
 #include <string>
 
 #include "admission/servers.h"
+#include "kit/records.h"
 
 namespace swarm::admission_http {
+
+inline constexpr kit::Records<swarmd::v1::AdmissionServer> kServers(
+    {.kind = admission::kServerKind,
+     .prefix = "swarm-admission-",
+     .description = "Servers that are asked about services: see `swarmctl admission`.",
+     .max_count = 8});
 
 // Returns what a client may set, with defaults for what it has left out.
 Result<swarmd::v1::AdmissionServer> CheckedSettings(const swarmd::v1::AdmissionServer& given);

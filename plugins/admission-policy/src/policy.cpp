@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 
 namespace swarm::admission_policy {
 namespace {

@@ -4,8 +4,8 @@
 #include <optional>
 #include <string>
 
-#include "access/caller.h"
 #include "fakes/instance_context.h"
+#include "kit/caller.h"
 #include "policy.h"
 #include "swarm/plugin.h"
 #include "swarm/simulation.h"

@@ -68,12 +68,12 @@ void Core::WatchMachines() {
 
 // A machine that is off closes no connection, and the session may lead to it or through it.
 void Core::OnSilentMachine(const attachment::SilentMachine& machine) {
-  if (machine.confirmed || !constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(node_)))
-    return;
+  if (machine.confirmed) return;
   for (const Peer& manager : managers_) {
     if (base::HostOf(manager.address) != machine.address) continue;
     parts_.parameters.managers->ReportRemote(manager, false);
-    if (session_) session_->Verify();
+    if (session_ && constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(node_)))
+      session_->Verify();
   }
 }
 

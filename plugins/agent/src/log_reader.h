@@ -6,10 +6,10 @@
 #include <memory>
 #include <string>
 
-#include "base/backoff.h"
 #include "log_intake.h"
 #include "log_tasks.h"
 #include "options.h"
+#include "swarm/backoff.h"
 #include "swarm/bind.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
@@ -76,7 +76,7 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
   LogMark mark_;
   bool released_ = false;
   bool final_ = false;  // opened after the task had ended
-  base::Backoff backoff_{parts_.options.retry_initial, parts_.options.retry_maximum};
+  Backoff backoff_{parts_.options.retry_initial, parts_.options.retry_maximum};
   std::unique_ptr<Timer> retry_;
 };
 

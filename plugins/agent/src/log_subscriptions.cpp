@@ -6,23 +6,21 @@
 
 namespace swarm::agent {
 
+LogSubscriptions::LogSubscriptions(Parts parts)
+    : parts_(std::move(parts)),
+      requests_(parts_.weak_loop, parts_.log,
+                {.method = "/docker.swarmkit.v1.LogBroker/ListenSubscriptions",
+                 .request = Payload(),
+                 .backoff = {parts_.options.backoff_initial, parts_.options.backoff_maximum},
+                 .on_end = [this](const Status& why) { OnListeningEnd(why); }},
+                [this](const auto& message) { OnMessage(*message); }) {}
+
 void LogSubscriptions::Begin(std::shared_ptr<Channel> channel) {
   End();
-  channel_ = std::move(channel);
-  backoff_.Reset();
-  Listen();
-}
-
-void LogSubscriptions::Listen() {
-  requests_ = Inbound<pb::SubscriptionMessage>::Open(
-      *channel_, "/docker.swarmkit.v1.LogBroker/ListenSubscriptions",
-      pb::ListenSubscriptionsRequest(), parts_.weak_loop,
-      [this](auto message) { OnMessage(*message); },
-      [this](Status status) { OnListeningEnd(status); });
+  requests_.Attach(std::move(channel));
 }
 
 void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
-  backoff_.Reset();
   const std::string& id = message.id();
   if (message.close()) {
     auto gone = subscriptions_.extract(id);
@@ -36,29 +34,21 @@ void LogSubscriptions::OnMessage(const pb::SubscriptionMessage& message) {
                              parts_.tasks, parts_.node_id,
                              [this, id](const Status& status) { OnPublishingEnd(id, status); }},
       message);
-  slot->Begin(channel_->Open("/docker.swarmkit.v1.LogBroker/PublishLogs", {}));
+  slot->Begin(requests_.channel()->Open("/docker.swarmkit.v1.LogBroker/PublishLogs", {}));
 }
 
 void LogSubscriptions::OnListeningEnd(const Status& status) {
   // What is still wanted will be asked for again.
   Drop();
-  if (status.code() == Code::kUnimplemented) {
-    parts_.log.Info("The manager serves no task logs");
-    return;
-  }
-  parts_.log.Debug("Listening for log requests has ended", {{"error", status.ToString()}});
-  retry_ = parts_.loop.After(backoff_.Next(), [this] {
-    auto fired = std::move(retry_);
-    Listen();
-  });
+  if (status.code() != Code::kUnimplemented) return;
+  parts_.log.Info("The manager serves no task logs");
+  requests_.Detach();
 }
 
 void LogSubscriptions::OnPublishingEnd(const std::string& id, const Status& status) {
   subscriptions_.erase(id);
   // Broken off, though it may still be wanted: to listen anew tells.
-  if (status.code() != Code::kUnavailable || retry_ || !requests_) return;
-  requests_->Cancel();
-  OnListeningEnd(status);
+  if (status.code() == Code::kUnavailable && requests_.channel()) requests_.Fail(status);
 }
 
 void LogSubscriptions::Drop() {
@@ -66,10 +56,8 @@ void LogSubscriptions::Drop() {
 }
 
 void LogSubscriptions::End() {
-  retry_.reset();
-  if (requests_) std::exchange(requests_, nullptr)->Cancel();
+  requests_.Detach();
   Drop();
-  channel_.reset();
 }
 
 void LogSubscriptions::OnTask(const std::string& id) {

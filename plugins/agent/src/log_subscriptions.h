@@ -7,8 +7,7 @@
 #include <string>
 #include <unordered_map>
 
-#include "base/backoff.h"
-#include "inbound.h"
+#include "kit/manager_stream.h"
 #include "log_subscription.h"
 
 namespace swarm::agent {
@@ -23,7 +22,7 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
     std::string node_id;
     const LogTasks& tasks;  // outlives End
   };
-  explicit LogSubscriptions(Parts parts) : parts_(std::move(parts)) {}
+  explicit LogSubscriptions(Parts parts);
 
   // A session is there; until End, requests are listened to over its channel. That they cannot be
   // had does not end the session: listening is tried again.
@@ -34,18 +33,14 @@ class LogSubscriptions : public std::enable_shared_from_this<LogSubscriptions> {
   void OnTaskGoing(const std::string& id);
 
  private:
-  void Listen();
   void OnMessage(const pb::SubscriptionMessage& message);
   void OnListeningEnd(const Status& status);
   void OnPublishingEnd(const std::string& id, const Status& status);
   void Drop();
 
   Parts parts_;
-  std::shared_ptr<Channel> channel_;  // null: no session
-  std::shared_ptr<Inbound<pb::SubscriptionMessage>> requests_;
+  kit::ManagerStream<pb::ListenSubscriptionsRequest, pb::SubscriptionMessage> requests_;
   std::unordered_map<std::string, std::shared_ptr<LogSubscription>> subscriptions_;
-  base::Backoff backoff_{parts_.options.backoff_initial, parts_.options.backoff_maximum};
-  std::unique_ptr<Timer> retry_;
 };
 
 }  // namespace swarm::agent

@@ -15,44 +15,37 @@ constexpr int kManagerPicks = 64;
 
 }  // namespace
 
+StreamListener::StreamListener(Parts parts)
+    : parts_(std::move(parts)),
+      orders_(parts_.weak_loop, parts_.log,
+              {.method = "/swarmd.v1.TaskStreamBroker/Listen",
+               .request = Payload(),
+               .on_end = [this](const Status& why) { OnListeningEnd(why); }},
+              [this](const auto& order) {
+                failed_rounds_ = 0;
+                if (!order->id().empty()) Attach(order->id());
+              }) {}
+
 void StreamListener::Begin(std::shared_ptr<Channel> session) {
-  End();
   session_ = std::move(session);
   failed_rounds_ = 0;
-  BeginRound();
-}
-
-void StreamListener::BeginRound() {
-  retry_.reset();
   tried_.clear();
   no_broker_ = true;
-  Listen(session_);
-}
-
-void StreamListener::Listen(std::shared_ptr<Channel> channel) {
-  channel_ = std::move(channel);
-  orders_ = Inbound<::swarmd::v1::TaskStreamOrder>::Open(
-      *channel_, "/swarmd.v1.TaskStreamBroker/Listen", ::swarmd::v1::ListenForOrdersRequest(),
-      parts_.weak_loop,
-      [this](const auto& order) {
-        failed_rounds_ = 0;
-        if (!order->id().empty()) Attach(order->id());
-      },
-      [this](const Status& why) { OnListeningEnd(why); });
+  orders_.Attach(session_);
 }
 
 void StreamListener::OnListeningEnd(const Status& why) {
-  parts_.log.Debug("Listening for streams to tasks has ended", {{"error", why.ToString()}});
   const bool has_none = why.code() == Code::kUnimplemented;
   no_broker_ = no_broker_ && has_none;
   // Other trouble with the session's manager ends the session, and the next one begins anew.
-  if (has_none || channel_ != session_) {
-    if (auto other = NextManager()) return Listen(std::move(other));
+  if (has_none || !tried_.empty()) {
+    if (auto other = NextManager()) return orders_.ReopenOn(std::move(other));
   }
-  channel_.reset();
-  const base::Backoff backoff(parts_.options.backoff_initial,
-                              no_broker_ ? kPauseWithoutBroker : parts_.options.backoff_maximum);
-  retry_ = parts_.loop.After(backoff.At(failed_rounds_++), [this] { BeginRound(); });
+  const Backoff backoff(parts_.options.backoff_initial,
+                        no_broker_ ? kPauseWithoutBroker : parts_.options.backoff_maximum);
+  orders_.ReopenAfter(backoff.At(failed_rounds_++));
+  tried_.clear();
+  no_broker_ = true;
 }
 
 std::shared_ptr<Channel> StreamListener::NextManager() {
@@ -66,9 +59,7 @@ std::shared_ptr<Channel> StreamListener::NextManager() {
 }
 
 void StreamListener::OnManagersChanged() {
-  if (!retry_) return;
-  failed_rounds_ = 0;
-  BeginRound();
+  if (!orders_.channel()) Begin(session_);
 }
 
 void StreamListener::Attach(const std::string& order_id) {
@@ -82,21 +73,17 @@ void StreamListener::Attach(const std::string& order_id) {
     admitted_.insert(key);
     return parts_.find_controller(task_id);
   };
-  const auto stream = std::make_shared<StreamServer>(StreamServer::Parts{
-      parts_.loop, parts_.weak_loop, channel_, admit, std::ref(parts_.serve_volumes), [this, key] {
-        admitted_.erase(key);
-        streams_.erase(key);
-      }});
+  const auto stream = std::make_shared<StreamServer>(
+      StreamServer::Parts{parts_.loop, parts_.weak_loop, orders_.channel(), admit,
+                          std::ref(parts_.serve_volumes), [this, key] {
+                            admitted_.erase(key);
+                            streams_.erase(key);
+                          }});
   streams_.emplace(key, stream);
   stream->Attach(order_id);
 }
 
-void StreamListener::End() {
-  retry_.reset();
-  if (orders_) std::exchange(orders_, nullptr)->Cancel();
-  channel_.reset();
-  session_.reset();
-}
+void StreamListener::End() { Begin(nullptr); }
 
 void StreamListener::Close() {
   End();

@@ -13,16 +13,16 @@
 #include <string>
 #include <utility>
 
-#include "base/backoff.h"
-#include "inbound.h"
+#include "kit/manager_stream.h"
 #include "options.h"
 #include "swarm/agent.h"
 #include "swarm/log.h"
 #include "volume_calls.h"
 
 namespace swarmd::v1 {
+class ListenForOrdersRequest;
 class TaskStreamOrder;
-}
+}  // namespace swarmd::v1
 
 namespace swarm::agent {
 
@@ -43,7 +43,7 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
     Function<Result<Controller*>(const std::string& task_id)> find_controller;
     Function<void(const NodeVolumeRequest&, VolumeCalls::Answered)> serve_volumes = nullptr;
   };
-  explicit StreamListener(Parts parts) : parts_(std::move(parts)) {}
+  explicit StreamListener(Parts parts);
 
   void Begin(std::shared_ptr<Channel> session);
   // Stops listening. Open streams go on.
@@ -54,8 +54,6 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
   void Close();
 
  private:
-  void BeginRound();
-  void Listen(std::shared_ptr<Channel> channel);
   void OnListeningEnd(const Status& why);
   // Null once every manager has been tried in this round.
   std::shared_ptr<Channel> NextManager();
@@ -63,12 +61,10 @@ class StreamListener : public std::enable_shared_from_this<StreamListener> {
 
   Parts parts_;
   std::shared_ptr<Channel> session_;  // null: there is none
-  std::shared_ptr<Channel> channel_;  // on which it listens
-  std::shared_ptr<Inbound<::swarmd::v1::TaskStreamOrder>> orders_;
+  kit::ManagerStream<::swarmd::v1::ListenForOrdersRequest, ::swarmd::v1::TaskStreamOrder> orders_;
   std::set<std::string> tried_;  // the addresses of this round
   bool no_broker_ = true;        // all that were tried in this round have none
   std::int64_t failed_rounds_ = 0;
-  std::unique_ptr<Timer> retry_;
   std::uint64_t next_key_ = 0;
   std::map<std::uint64_t, std::shared_ptr<StreamServer>> streams_;
   std::set<std::uint64_t> admitted_;  // the streams that count towards the limit

@@ -6,8 +6,8 @@
 #include <memory>
 #include <string>
 
-#include "base/backoff.h"
 #include "state_machine.h"
+#include "swarm/backoff.h"
 #include "swarm/bind.h"
 #include "swarm/executor.h"
 #include "swarm/function.h"
@@ -92,7 +92,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   Operation running_ = Operation::kNone;
   bool cancelled_ = false;  // the operation that runs
   std::unique_ptr<Timer> retry_;
-  base::Backoff backoff_{parts_.retry_initial, parts_.retry_maximum};
+  Backoff backoff_{parts_.retry_initial, parts_.retry_maximum};
   std::string progress_;                   // the newest text that is not published yet
   bool progress_shown_ = false;            // the manager has one in place of the status's message
   std::unique_ptr<Timer> progress_pause_;  // after a text was published

@@ -27,56 +27,34 @@ void UsageReporter::CpuMeter::Add(std::uint64_t total_nanos, SteadyTime now) {
   nanos = total_nanos;
 }
 
+UsageReporter::UsageReporter(Parts parts)
+    : parts_(std::move(parts)),
+      stream_(parts_.weak_loop, parts_.log,
+              {.method = "/swarmd.v1.UsageReports/Report",
+               .backoff = {std::chrono::seconds(1), std::chrono::seconds(30)},
+               .unserved_backoff = {std::chrono::seconds(1), std::chrono::minutes(10)},
+               .on_end = [this](const Status&) { StopRounds(); }},
+              [this](const auto& schedule) { OnSchedule(*schedule); }) {}
+
 void UsageReporter::Begin(std::shared_ptr<Channel> channel) {
-  End();
-  channel_ = std::move(channel);
-  backoff_.Reset();
-  Open();
+  StopRounds();
+  stream_.Attach(std::move(channel));
 }
 
-void UsageReporter::End() {
-  CloseStream();
-  channel_.reset();
-}
+void UsageReporter::End() { Begin(nullptr); }
 
-void UsageReporter::CloseStream() {
-  ++streams_;
+void UsageReporter::StopRounds() {
   timer_.reset();
-  if (stream_) std::exchange(stream_, nullptr)->Cancel();
   sending_ = false;
   interval_ = Duration::zero();
   idle_until_ = SteadyTime::min();
 }
 
-void UsageReporter::Open() {
-  stream_ = channel_->Open("/swarmd.v1.UsageReports/Report", {});
-  ReadSchedule();
-}
-
-void UsageReporter::ReadSchedule() {
-  stream_->Read(Bind(parts_.weak_loop, weak_from_this(),
-                     [this, stream = streams_](const Result<std::optional<Payload>>& message) {
-                       if (stream == streams_) OnSchedule(message);
-                     }));
-}
-
-void UsageReporter::OnSchedule(const Result<std::optional<Payload>>& message) {
-  Result<std::shared_ptr<const ::swarmd::v1::UsageSchedule>> schedule =
-      message.ok() ? Status(Code::kUnavailable, "the stream has ended") : message.status();
-  if (message.ok() && *message) schedule = (*message)->As<::swarmd::v1::UsageSchedule>();
-  if (!schedule.ok()) {
-    parts_.log.Debug("The leader takes no usage reports",
-                     {{"error", schedule.status().ToString()}});
-    CloseStream();
-    timer_ = parts_.loop.After(backoff_.Next(), [this] { Open(); });
-    return;
-  }
-  backoff_.Reset();
+void UsageReporter::OnSchedule(const ::swarmd::v1::UsageSchedule& schedule) {
   const Duration before = interval_;
-  interval_ = std::max<Duration>(std::chrono::milliseconds((*schedule)->interval_milliseconds()),
+  interval_ = std::max<Duration>(std::chrono::milliseconds(schedule.interval_milliseconds()),
                                  kShortestUsageInterval);
-  idle_interval_ = std::chrono::milliseconds((*schedule)->idle_interval_milliseconds());
-  ReadSchedule();
+  idle_interval_ = std::chrono::milliseconds(schedule.idle_interval_milliseconds());
   if (before == Duration::zero()) return BeginRound();
   if (interval_ <= before) return;
   // The leader asks for fewer reports. Nodes would otherwise go on to send theirs close together.
@@ -150,10 +128,7 @@ void UsageReporter::Send() {
     out->mutable_usage()->set_memory_bytes(task.sample->memory_bytes);
     own_tasks::SetCounters(*task.sample, out->mutable_counters());
   }
-  stream_->Send(Payload::Of(std::move(report)),
-                Bind(parts_.weak_loop, weak_from_this(), [this, stream = streams_](bool) {
-                  if (stream == streams_) sending_ = false;
-                }));
+  stream_.Send(std::move(report), [this] { sending_ = false; });
 }
 
 }  // namespace swarm::agent

@@ -11,11 +11,16 @@
 #include <utility>
 #include <vector>
 
-#include "base/backoff.h"
+#include "kit/manager_stream.h"
 #include "swarm/log.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"
 #include "swarm/task_access.h"
+
+namespace swarmd::v1 {
+class UsageReport;
+class UsageSchedule;
+}  // namespace swarmd::v1
 
 namespace swarm::agent {
 
@@ -37,7 +42,7 @@ class UsageReporter : public std::enable_shared_from_this<UsageReporter> {
     Function<UsageSources()> sources;
     std::shared_ptr<const NodeMonitor> monitor = nullptr;
   };
-  explicit UsageReporter(Parts parts) : parts_(std::move(parts)) {}
+  explicit UsageReporter(Parts parts);
 
   // A session is there. Reports go over its channel until End, and their failure does not end it.
   void Begin(std::shared_ptr<Channel> channel);
@@ -59,22 +64,16 @@ class UsageReporter : public std::enable_shared_from_this<UsageReporter> {
     CpuMeter meter;
   };
 
-  void Open();
-  void ReadSchedule();
-  void OnSchedule(const Result<std::optional<Payload>>& message);
-  void CloseStream();
+  void OnSchedule(const ::swarmd::v1::UsageSchedule& schedule);
+  void StopRounds();
   void BeginRound();
   void OnSample(const std::string& id, std::uint64_t round, const Result<TaskUsage>& sample);
   void Send();
 
   Parts parts_;
-  std::shared_ptr<Channel> channel_;  // null: no session
-  std::shared_ptr<ClientStream> stream_;
-  std::uint64_t streams_ = 0;  // tells the callbacks of an earlier stream from those of this one
+  kit::ManagerStream<::swarmd::v1::UsageReport, ::swarmd::v1::UsageSchedule> stream_;
   bool sending_ = false;
-  // A leader that takes no reports may be one that is still starting, so it is asked again.
-  base::Backoff backoff_{std::chrono::seconds(1), std::chrono::minutes(10)};
-  std::unique_ptr<Timer> timer_;  // for the next round, or the next attempt to open the stream
+  std::unique_ptr<Timer> timer_;  // for the next round
 
   Duration interval_{};  // zero: the leader has sent no schedule
   Duration idle_interval_{};

@@ -5,8 +5,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "access/caller.h"
 #include "field_changes.h"
+#include "kit/caller.h"
 #include "shares.h"
 #include "text/json.h"
 

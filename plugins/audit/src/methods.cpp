@@ -13,12 +13,10 @@
 #include "access/checks.h"
 #include "base/strings.h"
 #include "field_changes.h"
+#include "fields/options.h"
 #include "fields/secret_fields.h"
-#include "swarmd/v1/admission.pb.h"
-#include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/notifications.pb.h"
 #include "swarmd/v1/plugins.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -318,25 +316,25 @@ bool Named(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
-// A user may have given the secret URL in the place of the name.
-bool NamedBesideUrl(const ParsedCall& parsed, api::AuditRecord* record) {
-  const std::string name = TextField(parsed.request, "name");
-  if (name.find('/') == std::string::npos) record->set_name(name);
-  return true;
-}
-
-bool GatewayChanged(const ParsedCall& parsed, api::AuditRecord* record) {
-  if (parsed.request != nullptr) AddChanges(nullptr, *parsed.request, "", record);
-  return true;
-}
-
-// The URL is left out, because it may hold a token.
-bool AdmissionServerAdded(const ParsedCall& parsed, api::AuditRecord* record) {
+// For a method whose .proto file says what is recorded.
+bool AsDeclared(const ParsedCall& parsed, api::AuditRecord* record) {
+  const sdk::Rules& rules = fields::RulesOf(*fields::MethodWithRules(parsed.call.method));
+  record->set_kind(rules.audit());
   if (parsed.request == nullptr) return true;
-  api::AdmissionServer settings = static_cast<const api::AdmissionServer&>(*parsed.request);
-  settings.clear_name();
-  AddChanges(nullptr, settings, "", record);
-  return NamedBesideUrl(parsed, record);
+  const std::unique_ptr<Message> rest(parsed.request->New());
+  rest->CopyFrom(*parsed.request);
+  const auto* field = rest->GetDescriptor()->FindFieldByName("name");
+  if (field != nullptr && field->type() == google::protobuf::FieldDescriptor::TYPE_STRING &&
+      !field->is_repeated() && !fields::IsSecret(*field)) {
+    const std::string name = TextField(rest.get(), "name");
+    // A user may have given a secret URL in the place of the name.
+    if (name.find('/') == std::string::npos) record->set_name(name);
+    rest->GetReflection()->ClearField(rest.get(), field);
+  }
+  if (const auto stacks = fields::StacksOf(*rest); !stacks.empty())
+    record->set_stack(stacks.front());
+  if (rules.audit_fields()) AddChanges(nullptr, *rest, "", record);
+  return true;
 }
 
 bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
@@ -529,11 +527,6 @@ Rules MakeRules() {
       {"/swarmd.v1.TaskStreams/Forward", task_stream},
       {validation::kValidateDeployment, validated},
       {validation::kCheckRights, validated},
-      {"/swarmd.v1.Gateway/DisableAuthority", {"gateway"}},
-      {"/swarmd.v1.Gateway/EnableAuthority",
-       {"gateway", GatewayChanged, &Parse<api::EnableAuthorityRequest>}},
-      {"/swarmd.v1.Gateway/SetGatewayConstraints",
-       {"gateway", GatewayChanged, &Parse<api::SetGatewayConstraintsRequest>}},
       {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
       {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
       {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},
@@ -557,16 +550,6 @@ Rules MakeRules() {
       {"/swarmd.v1.LocalVolumes/ExportLocalVolume",
        VolumeRule<api::ExportLocalVolumeRequest, api::VolumeTransfer>(
            RecordAt::kFirstAnswerAndEnd)},
-      {"/swarmd.v1.AdmissionServers/AddAdmissionServer",
-       {"admission", AdmissionServerAdded, &Parse<api::AdmissionServer>}},
-      {"/swarmd.v1.AdmissionServers/RemoveAdmissionServer",
-       {"admission", NamedBesideUrl, &Parse<api::RemoveAdmissionServerRequest>}},
-      {"/swarmd.v1.Notifications/AddReceiver",
-       {"receiver", NamedBesideUrl, &Parse<api::AddReceiverRequest>}},
-      {"/swarmd.v1.Notifications/RemoveReceiver",
-       {"receiver", NamedBesideUrl, &Parse<api::ReceiverRequest>}},
-      {"/swarmd.v1.Notifications/TestReceiver",
-       {"receiver", NamedBesideUrl, &Parse<api::ReceiverRequest>}},
       {"/swarmd.v1.Plugins/RestartPlugin", {"plugin", Named, &Parse<api::RestartPluginRequest>}},
       {"/swarmd.v1.Backups/CreateBackup", {"cluster"}},
       {"/swarmd.v1.Backups/CreateLocalBackup", {"cluster"}},
@@ -602,7 +585,14 @@ std::string ErrorText(const Status& status, const Message* request) {
 const MethodRule* FindRule(std::string_view method) {
   static const Rules rules = MakeRules();
   const auto found = rules.find(method);
-  return found == rules.end() ? nullptr : &found->second;
+  if (found != rules.end()) return &found->second;
+  const auto* declared = fields::MethodWithRules(method);
+  const std::string kind = declared != nullptr ? fields::RulesOf(*declared).audit() : "";
+  if (kind.empty() || kind == "none") return nullptr;
+  static const MethodRule call{"", AsDeclared};
+  static const MethodRule stream{
+      .kind = "", .describe = AsDeclared, .when = RecordAt::kFirstAnswerAndEnd};
+  return declared->server_streaming() ? &stream : &call;
 }
 
 bool NeedsView(const MethodRule& rule) { return rule.table.has_value(); }
@@ -642,6 +632,11 @@ std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
     const bool needed =
         !response || (rule->describe != Created && rule->describe != ServiceCreated);
     if (needed && rule->request) request = rule->request(call.request);
+    if (rule->describe == AsDeclared) {
+      const auto parsed =
+          fields::ParseAs(*fields::MethodWithRules(call.method)->input_type(), call.request);
+      if (parsed.ok()) request = *parsed;
+    }
     if (rule->describe && !rule->describe({call, request.get(), response.get()}, &record)) {
       return std::nullopt;
     }

@@ -6,8 +6,8 @@
 #include <string>
 #include <string_view>
 
-#include "access/caller.h"
 #include "audit/recorder.h"
+#include "kit/caller.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
 #include "swarmd/v1/audit.pb.h"

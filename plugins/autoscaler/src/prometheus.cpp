@@ -5,7 +5,7 @@
 #include <memory>
 #include <utility>
 
-#include "http/transport.h"
+#include "kit/http.h"
 
 namespace swarm::autoscaler {
 namespace {

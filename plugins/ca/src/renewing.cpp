@@ -3,10 +3,10 @@
 #include <algorithm>
 #include <utility>
 
-#include "base/backoff.h"
 #include "cluster_root.h"
 #include "pki/chain.h"
 #include "previous_pair.h"
+#include "swarm/backoff.h"
 
 namespace swarm::ca {
 
@@ -288,7 +288,7 @@ void Renewing::Failed(const Status& why) {
   enrolment_.reset();
   if (SignAlone()) return;
   Duration most =
-      kFirstBackoff + base::Backoff(kFirstBackoff, kLongestBackoff - kFirstBackoff).At(failures_++);
+      kFirstBackoff + Backoff(kFirstBackoff, kLongestBackoff - kFirstBackoff).At(failures_++);
   const pki::Certificate& leaf = parts_.held.chain.front();
   if (RoleOf(leaf) == pb::MANAGER) {
     // Not long beyond its end: other managers need it to be valid.

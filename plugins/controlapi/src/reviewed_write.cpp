@@ -3,8 +3,8 @@
 #include <string>
 #include <utility>
 
-#include "access/caller.h"
 #include "admission/warnings.h"
+#include "kit/caller.h"
 
 namespace swarm::controlapi {
 namespace {

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "access/caller.h"
 #include "cron/next_run.h"
+#include "kit/caller.h"
 #include "service_methods.h"
 #include "task_counts/spread_warning.h"
 #include "task_counts/tally.h"

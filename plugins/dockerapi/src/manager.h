@@ -6,8 +6,8 @@
 #include <string_view>
 #include <utility>
 
-#include "access/caller.h"
 #include "async.h"
+#include "kit/caller.h"
 #include "swarm/rpc.h"
 #include "swarm/settings.h"
 #include "swarmkit/v1/control.pb.h"

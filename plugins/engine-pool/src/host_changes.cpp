@@ -5,6 +5,7 @@
 
 #include "base/cluster_name.h"
 #include "engine_client/address.h"
+#include "kit/records.h"
 #include "labels.h"
 #include "preflight.h"
 
@@ -36,15 +37,8 @@ void GiveTo(const std::string& worker, const std::string& claim, pb::Resource* r
   SetLabel(kClaim, claim, record);
 }
 
-Status RegisterKind(Transaction& tx, const std::string& id) {
-  SWARM_ASSIGN_OR_RETURN(const auto known, tx.Find<pb::Extension>(By::Name(kKind)));
-  if (!known.empty()) return Status::Ok();
-  auto kind = std::make_shared<pb::Extension>();
-  kind->set_id(id);
-  kind->mutable_annotations()->set_name(kKind);
-  kind->set_description(kKindText);
-  return tx.Create(std::move(kind));
-}
+constexpr kit::UntypedRecords kEngineRecords(
+    {.kind = kKind, .prefix = "", .description = kKindText, .id_of_kind = kit::DerivedId});
 
 // Takes the worker out of those whose lists name the engine; the last one takes the engine along.
 Status Withdraw(Transaction& tx, const std::string& worker, const RecordPtr& record) {
@@ -139,7 +133,7 @@ Status OfferEngines(Transaction& tx, const std::string& worker,
             "node " + worker + " lists more than " + std::to_string(kMostOffered) + " engines"};
   }
   if (request.addresses().empty()) return Status::Ok();
-  SWARM_RETURN_IF_ERROR(RegisterKind(tx, new_id()));
+  SWARM_RETURN_IF_ERROR(kEngineRecords.Register(tx));
   for (const std::string& address : request.addresses()) {
     SWARM_RETURN_IF_ERROR(OfferOne(tx, worker, address, new_id, taken));
   }

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/served_methods.h"
 #include "host_changes.h"
+#include "kit/served_methods.h"
 #include "options.h"
 #include "swarm/component.h"
 #include "swarm/rpc.h"
@@ -72,7 +72,7 @@ class HostService final : public ComponentLogic {
   const std::shared_ptr<Loop> files_;  // for reading TLS files
   const std::string epoch_;
   const SteadyTime begun_;
-  base::ServedMethods methods_{context_, host_.router(), "swarmd.v1.EngineHosts"};
+  kit::ServedMethods methods_{context_, host_.router(), "swarmd.v1.EngineHosts"};
   std::unique_ptr<Timer> look_;
   std::uint64_t revision_ = 0;                 // of the list
   std::map<std::string, SteadyTime> heard_;    // of workers, by node ID

@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
-#include "base/backoff.h"
 #include "labels.h"
+#include "swarm/backoff.h"
 
 namespace swarm::engine_pool {
 namespace {
@@ -12,7 +12,7 @@ namespace {
 constexpr Duration kProbeInterval = std::chrono::seconds(3);
 // An inspection costs the engine much more than a ping.
 constexpr int kInspectEvery = 20;
-constexpr base::Backoff kProbeBackoff(std::chrono::seconds(1), std::chrono::seconds(15));
+constexpr Backoff kProbeBackoff(std::chrono::seconds(1), std::chrono::seconds(15));
 // A worker outlasts failed probes for so long. Its node counts as down after another fifteen
 // seconds, so an engine that is only restarted keeps its tasks.
 constexpr Duration kFailureGrace = std::chrono::seconds(4);

@@ -4,15 +4,15 @@
 #include <utility>
 
 #include "attachment/start_gate.h"
-#include "base/backoff.h"
 #include "core.h"
 #include "name_files.h"
+#include "swarm/backoff.h"
 
 namespace swarm::executor_docker {
 namespace {
 
 // Between looks at a program that is about to wait at the gate.
-constexpr base::Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
+constexpr Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
 // A busy engine says for a while that a container runs whose process has ended.
 constexpr Duration kEngineLag = std::chrono::seconds(10);
 
@@ -75,7 +75,7 @@ bool Core::HasBegun(const Handle& handle, const ContainerView& container) const 
 Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
   auto connected = co_await ConnectNamespace(handle, container);
   Status status = connected.status();
-  for (base::Backoff pauses = kGatePauses; status.ok();) {
+  for (Backoff pauses = kGatePauses; status.ok();) {
     const auto opened = attachment::OpenGate(
         parts_.machine.payloads->FolderOf(*handle.task) + kPipeName, container.started_at);
     status = opened.status();
@@ -91,7 +91,7 @@ Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& con
     if (!SameStart(look, container)) co_return StepResult::Ok();
   }
   Duration waited = Duration::zero();
-  for (base::Backoff pauses = kGatePauses;;) {
+  for (Backoff pauses = kGatePauses;;) {
     const Duration pause = pauses.Next();
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/backoff.h"
 #include "child.h"
+#include "swarm/backoff.h"
 #include "swarm/files.h"
 #include "swarm/network.h"
 #include "swarm/rpc.h"
@@ -120,7 +120,7 @@ class Program : public std::enable_shared_from_this<Program> {
   WallTime started_at_;
   std::uint64_t launches_ = 0;
   std::uint64_t replaced_run_ = 0;  // the last that Restart has ended
-  base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(10)};
+  Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(10)};
   std::unique_ptr<Timer> timer_;  // for the next Tick or Launch
   bool attempted_ = false;
   bool stopping_ = false;

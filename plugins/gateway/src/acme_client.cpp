@@ -19,7 +19,7 @@
 #include "base/json.h"
 #include "base/status_text.h"
 #include "base/strings.h"
-#include "http/transport.h"
+#include "kit/http.h"
 
 namespace swarm::gateway {
 namespace {

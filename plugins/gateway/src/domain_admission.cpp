@@ -4,8 +4,8 @@
 #include <set>
 #include <string>
 
-#include "access/caller.h"
 #include "domains/label.h"
+#include "kit/caller.h"
 #include "privileges/grant.h"
 #include "privileges/network_mode.h"
 #include "swarm/store.h"

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 
 namespace swarm::gateway {
 namespace {

@@ -4,6 +4,8 @@
 
 #include <string>
 
+#include "domains/certificates.h"
+#include "kit/records.h"
 #include "swarm/store.h"
 #include "swarmd/v1/gateway.pb.h"
 
@@ -11,17 +13,41 @@ namespace swarm::gateway {
 
 namespace api = ::swarmd::v1;
 
-// No user can give a secret a name with a slash.
-inline constexpr char kSettingsRecord[] = "gateway/settings";  // a StoredGatewaySettings
-inline constexpr char kStateRecord[] = "gateway/state";        // a StoredGatewayState
-inline constexpr char kHostRecords[] = "gateway/host/";        // with the host: a StoredHost
+std::string SecretId(const std::string& name);
+constexpr kit::RecordKind SecretKind(const char* prefix) {
+  return {.kind = prefix,
+          .prefix = prefix,
+          .description = "only the gateway reads this",
+          .secret = true,
+          .max_count = kit::kNoLimit,
+          .id_of_name = SecretId};
+}
 
-// Leaves `out` empty if there is no such record.
-void ReadRecord(const Reader& store, const std::string& name, google::protobuf::Message* out);
-// Empty data removes the record.
-Status WriteRecord(Transaction& tx, const std::string& name, const std::string& data);
+// The key of a host's record is the host. The other kinds have one record, with the empty key.
+inline constexpr kit::Records<api::StoredHost> kHostRecords(SecretKind("gateway/host/"));
+inline constexpr kit::Records<api::StoredGatewaySettings> kSettingsRecord(
+    SecretKind("gateway/settings"));
+inline constexpr kit::Records<api::StoredGatewayState> kStateRecord(SecretKind("gateway/state"));
+// This one is no secret.
+inline constexpr kit::Records<api::CertificateAlerts> kAlertsRecord(
+    {.kind = domains::kAlertsResource,
+     .prefix = domains::kAlertsResource,
+     .description = "What is wrong with certificates: see `swarmctl gateway ls`.",
+     .id_of_name = [](const std::string& name) { return name; }});
 
-api::CertificateAlerts ReadAlerts(const Reader& store);
-Status WriteAlerts(Transaction& tx, const api::CertificateAlerts& alerts);
+template <class T>
+bool IsUnreadable(const Reader& store, const kit::Records<T>& records, const std::string& key) {
+  return records.Has(store, key) && !records.Get(store, key);
+}
+
+// An empty message removes the record, unless that cannot be read.
+template <class T>
+Status PutOrRemove(Transaction& tx, const kit::Records<T>& records, const std::string& key,
+                   const T& value) {
+  if (value.ByteSizeLong() > 0) return records.Put(tx, key, value);
+  return records.Get(tx, key) ? records.Remove(tx, key) : Status::Ok();
+}
+
+void FindCertificateProblems(const View& view, WallTime now, std::vector<Problem>* out);
 
 }  // namespace swarm::gateway

@@ -150,11 +150,10 @@ void GatewayService::ChangeSettings(Function<void(api::StoredGatewaySettings&)> 
                                     UnaryReply reply) {
   context_.Update(
       [change = std::move(change)](Transaction& tx) mutable {
-        api::StoredGatewaySettings stored;
-        ReadRecord(tx, kSettingsRecord, &stored);
+        auto stored = kSettingsRecord.Get(tx, "").value_or(api::StoredGatewaySettings());
         change(stored);
         if (stored.settings().ByteSizeLong() == 0) stored.clear_settings();
-        return WriteRecord(tx, kSettingsRecord, stored.SerializeAsString());
+        return PutOrRemove(tx, kSettingsRecord, "", stored);
       },
       [this, reply = std::move(reply)](const Status& written) mutable {
         if (!written.ok()) return reply(written);

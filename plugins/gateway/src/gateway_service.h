@@ -4,7 +4,7 @@
 #include <memory>
 
 #include "acme_client.h"
-#include "base/served_methods.h"
+#include "kit/served_methods.h"
 #include "swarm/component.h"
 
 namespace swarm::gateway {
@@ -34,7 +34,7 @@ class GatewayService {
   SiteKeeper& keeper_;
   AcmeClient& acme_;
   std::unique_ptr<Subscription> directory_read_;
-  base::ServedMethods methods_;
+  kit::ServedMethods methods_;
 };
 
 }  // namespace swarm::gateway

@@ -4,7 +4,7 @@
 #include <utility>
 
 #include "base/ip_address.h"
-#include "base/stream_handler.h"
+#include "kit/stream_handler.h"
 #include "site_follower.h"
 #include "swarm/gateway.h"
 
@@ -47,7 +47,7 @@ void NodeGateway::Start(Function<void(Status)> done) noexcept {
   // A method that has had a handler answers Unavailable, not Unimplemented. So a new leader whose
   // component has not begun yet is not mistaken for one without this plugin.
   done(context_.router()
-           .Register(kFollowSites, base::MakeStreamHandler([](const ServerStreamPtr&) {}))
+           .Register(kFollowSites, kit::MakeStreamHandler([](const ServerStreamPtr&) {}))
            .status());
 }
 

@@ -4,8 +4,8 @@
 #include <array>
 #include <string_view>
 
-#include "base/backoff.h"
 #include "base/strings.h"
+#include "swarm/backoff.h"
 
 namespace swarm::gateway {
 namespace {
@@ -27,7 +27,7 @@ constexpr Allowance kFailures{4, 15 * kMinute};
 constexpr Allowance kCertificates{4, 36 * kHour};
 constexpr Allowance kOrders{250, 40 * kSecond};
 // Let's Encrypt forgives one failure of a series each day, and pauses a host after 1,152.
-constexpr base::Backoff kRetries(std::chrono::minutes(1), std::chrono::days(1));
+constexpr Backoff kRetries(std::chrono::minutes(1), std::chrono::days(1));
 constexpr Millis kLongestRefusal = 7 * kDay;
 constexpr Millis kFailureMemory = 7 * kDay;
 

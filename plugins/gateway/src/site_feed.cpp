@@ -3,10 +3,10 @@
 #include <chrono>
 #include <utility>
 
-#include "access/caller.h"
 #include "base/status_text.h"
-#include "base/stream_handler.h"
 #include "conditions/names.h"
+#include "kit/caller.h"
+#include "kit/stream_handler.h"
 
 namespace swarm::gateway {
 namespace {
@@ -44,7 +44,7 @@ SiteFeed::~SiteFeed() {
 
 void SiteFeed::Open() {
   const auto accept = [this](const ServerStreamPtr& stream) { Accept(stream); };
-  methods_.Add("FollowSites", base::MakeStreamHandler(context_.Bind(accept)));
+  methods_.Add("FollowSites", kit::MakeStreamHandler(context_.Bind(accept)));
 }
 
 void SiteFeed::Put(api::Site site) {

@@ -9,8 +9,8 @@
 #include <string>
 #include <vector>
 
-#include "base/served_methods.h"
 #include "constraint/constraint.h"
+#include "kit/served_methods.h"
 #include "swarm/component.h"
 #include "swarmd/v1/gateway_nodes.pb.h"
 
@@ -62,7 +62,7 @@ class SiteFeed {
   std::vector<constraint::Constraint> constraints_;
   std::map<std::string, std::shared_ptr<Follower>> followers_;  // by node ID
   bool sending_soon_ = false;
-  base::ServedMethods methods_;
+  kit::ServedMethods methods_;
 };
 
 }  // namespace swarm::gateway

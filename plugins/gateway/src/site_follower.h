@@ -3,14 +3,13 @@
 // Threading: [loop], a blocking one.
 #pragma once
 
-#include <chrono>
 #include <cstdint>
 #include <memory>
 #include <optional>
 #include <set>
 #include <string>
 
-#include "base/backoff.h"
+#include "kit/manager_stream.h"
 #include "node_proxy.h"
 #include "swarm/agent.h"
 
@@ -29,30 +28,20 @@ class SiteFollower {
 
  private:
   struct Session {
-    std::shared_ptr<Channel> channel;
-    std::shared_ptr<ClientStream> stream;
     std::uint64_t received = 0;
     // Until the leader has sent all sites, the hosts of those that it has sent.
     std::optional<std::set<std::string>> listed = std::set<std::string>();
   };
 
-  void Open();
-  void OpenAfter(Duration delay);
-  void Read();
-  void OnMessage(const Result<std::optional<Payload>>& message);
   void Apply(const api::SiteChanges& changes);
-  void Fail(const Status& why);
 
   const std::shared_ptr<Loop> loop_;
   const Logger log_;
-  const std::unique_ptr<Random> random_;
-  std::shared_ptr<ManagerSource> managers_;
-  std::shared_ptr<Channel> local_;
+  Runtime& runtime_;
   WantedSites wanted_;
   NodeProxy proxy_;
-  std::shared_ptr<Session> session_;
-  base::Backoff backoff_{std::chrono::milliseconds(100), std::chrono::seconds(4)};
-  std::unique_ptr<Timer> timer_;
+  Session session_;
+  kit::ManagerStream<api::ProxyReport, api::SiteChanges> stream_;
 };
 
 }  // namespace swarm::gateway

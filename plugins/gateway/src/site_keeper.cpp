@@ -49,18 +49,16 @@ SiteKeeper::SiteKeeper(ComponentContext& context, Router& router, std::unique_pt
       service_(context, router, *this, *acme_) {}
 
 void SiteKeeper::Begin(const ViewPtr& view) {
-  ReadRecord(*view, kStateRecord, &state_);
-  unsaved_alerts_ = !ReadAlerts(*view).alerts().empty();
+  state_ = kStateRecord.Get(*view, "").value_or(api::StoredGatewayState());
+  unsaved_alerts_ = kAlertsRecord.Has(*view, "");
+  for (auto& [name, id, stored] : kHostRecords.List(*view)) {
+    hosts_[name].stored = std::move(stored);
+    reviews_.Set(name, 0);
+  }
   // Searches for all objects do not fail.
   (void)view->FindMessages(Table::kSecret, By::All(), [this](const MessagePtr& message) {
     const auto& secret = static_cast<const pb::Secret&>(*message);
     if (OwnCertificates::IsOne(secret)) unread_secrets_.insert(secret.id());
-    api::StoredHost stored;
-    if (secret.internal() && secret.spec().annotations().name().starts_with(kHostRecords) &&
-        stored.ParseFromString(secret.spec().data())) {
-      hosts_[stored.host()].stored = stored;
-      reviews_.Set(stored.host(), 0);
-    }
     return true;
   });
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
@@ -93,7 +91,7 @@ void SiteKeeper::OnCommit(const Commit& commit) {
 }
 
 void SiteKeeper::LoadSettings() {
-  ReadRecord(*context_.Read(), kSettingsRecord, &settings_);
+  settings_ = kSettingsRecord.Get(*context_.Read(), "").value_or(api::StoredGatewaySettings());
   const api::GatewaySettings& settings = settings_.settings();
   if (settings.directory() != authority_.directory) orders_.clear();
   authority_ = {settings.directory(), settings_.enabled_at()};
@@ -177,7 +175,10 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
     serve(api::Domain::LOCAL, local.certificate_and_key(), local.ends_at());
     review_at = std::min(review_at, renewed.ok() ? local.renew_at() : now + kMinute);
   }
-  if (own == nullptr && CanCertify(authority_, name)) {
+  if (IsUnreadable(*context_.Read(), kHostRecords, name)) {
+    // An order that is not recorded would be repeated by each leader.
+    review_at = std::min(review_at, now + kMinute);
+  } else if (own == nullptr && CanCertify(authority_, name)) {
     const bool renews = host.shown.certificate() == api::Domain::ACME;
     Agenda& agenda = renews ? planned_renewals_ : planned_orders_;
     if (!orders_.contains(name)) agenda.Set(name, NextOrderAt(authority_, host.stored));
@@ -230,6 +231,8 @@ Status SiteKeeper::RenewLocal(Host* host, Millis now) {
   if (now < host->stored.local().renew_at()) return Status::Ok();
   ++certificates_in_step_;
   if (!root_ && state_.root_key().empty()) {
+    if (IsUnreadable(*context_.Read(), kStateRecord, ""))
+      return {Code::kDataLoss, "its record cannot be read: see `swarmctl problem ls`"};
     // Browsers confuse roots of one name, and a user may trust those of several clusters.
     const std::string name = "swarmd local authority " + context_.NewId().substr(0, 8);
     SWARM_ASSIGN_OR_RETURN(root_, pki::RootCa::Create(context_.Now(), name));
@@ -346,17 +349,19 @@ void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
 
 void SiteKeeper::Save() {
   // Until all hosts are reviewed, the alerts of the last leader are the better ones.
-  const bool with_alerts = unsaved_alerts_ && open_;
-  if (saving_ || (unsaved_hosts_.empty() && !with_alerts)) return;
-  saving_ = true;
-  std::map<std::string, std::string> records;  // by host; empty: removed
+  const bool unsaved = !unsaved_hosts_.empty() || (unsaved_alerts_ && open_);
+  if (unsaved && save_error_.empty()) saver_.Enqueue("records");
+}
+
+void SiteKeeper::Write(kit::Reconciler::Done done) {
+  std::map<std::string, api::StoredHost> records;  // by host; empty: removed
   while (!unsaved_hosts_.empty() && records.size() < kHostsPerWrite) {
     const std::string name = unsaved_hosts_.extract(unsaved_hosts_.begin()).value();
     const auto host = hosts_.find(name);
-    records[name] = host == hosts_.end() ? "" : host->second.stored.SerializeAsString();
+    records[name] = host == hosts_.end() ? api::StoredHost() : host->second.stored;
   }
   std::optional<api::CertificateAlerts> alerts;
-  if (with_alerts) {
+  if (unsaved_alerts_ && open_) {
     unsaved_alerts_ = false;
     alerts.emplace();
     std::set<std::string> secrets;  // one secret may serve many hosts
@@ -367,29 +372,30 @@ void SiteKeeper::Save() {
       }
     }
   }
-  auto write = [records, alerts, state = state_.SerializeAsString()](Transaction& tx) -> Status {
-    SWARM_RETURN_IF_ERROR(WriteRecord(tx, kStateRecord, state));
-    for (const auto& [name, data] : records) {
-      SWARM_RETURN_IF_ERROR(WriteRecord(tx, kHostRecords + name, data));
-    }
-    if (!alerts || alerts->SerializeAsString() == ReadAlerts(tx).SerializeAsString()) return {};
-    return WriteAlerts(tx, *alerts);
+  auto write = [records, alerts, state = state_](Transaction& tx) -> Status {
+    // A record that cannot be read is reported as a problem, and holds up no other.
+    const auto put = [&tx](const auto& kind, const std::string& key, const auto& value) {
+      const Status status = PutOrRemove(tx, kind, key, value);
+      return status.code() == Code::kDataLoss ? Status::Ok() : status;
+    };
+    SWARM_RETURN_IF_ERROR(put(kStateRecord, "", state));
+    for (const auto& [name, host] : records) SWARM_RETURN_IF_ERROR(put(kHostRecords, name, host));
+    return alerts ? put(kAlertsRecord, "", *alerts) : Status::Ok();
   };
-  context_.Update(std::move(write), [this, records](const Status& written) {
-    save_error_ = written.message();
-    for (const auto& [name, data] : records) {
-      if (!written.ok()) unsaved_hosts_.insert(name);
-      const auto order = orders_.find(name);
-      if (order != orders_.end() && !order->second.run && !unsaved_hosts_.contains(name)) {
-        Launch(name);
-      }
-    }
-    if (!written.ok()) unsaved_alerts_ = true;
-    save_timer_ = context_.loop().After(std::chrono::seconds(written.ok() ? 0 : 1), [this] {
-      saving_ = false;
-      Save();
-    });
-  });
+  context_.Update(
+      std::move(write), [this, records, done = std::move(done)](const Status& written) mutable {
+        save_error_ = written.message();
+        for (const auto& [name, data] : records) {
+          if (!written.ok()) unsaved_hosts_.insert(name);
+          const auto order = orders_.find(name);
+          if (order != orders_.end() && !order->second.run && !unsaved_hosts_.contains(name)) {
+            Launch(name);
+          }
+        }
+        if (!written.ok()) unsaved_alerts_ = true;
+        Save();
+        done(written);
+      });
 }
 
 }  // namespace swarm::gateway

@@ -10,11 +10,12 @@
 #include <string>
 #include <utility>
 
-#include "access/caller.h"
 #include "acme_client.h"
 #include "domain_table.h"
 #include "gateway_records.h"
 #include "gateway_service.h"
+#include "kit/caller.h"
+#include "kit/reconciler.h"
 #include "order_timing.h"
 #include "own_certificates.h"
 #include "site_feed.h"
@@ -80,6 +81,7 @@ class SiteKeeper final : public ComponentLogic {
   void Launch(const std::string& name);
   void Finish(const std::string& name, OrderOutcome outcome);
   void Save();
+  void Write(kit::Reconciler::Done done);
 
   void ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const;
 
@@ -106,9 +108,11 @@ class SiteKeeper final : public ComponentLogic {
   std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for the obstacle
   std::set<std::string> unsaved_hosts_;
   bool unsaved_alerts_ = false;
-  bool saving_ = false;
   std::string save_error_;
-  std::unique_ptr<Timer> save_timer_;
+  kit::Reconciler saver_{
+      context_, {.name = "gateway"}, [this](const std::string&, kit::Reconciler::Done done) {
+        Write(std::move(done));
+      }};
 
   bool stepping_soon_ = false;
   std::unique_ptr<Timer> timer_;

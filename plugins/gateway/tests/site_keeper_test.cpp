@@ -192,7 +192,8 @@ class SiteKeeperTest : public testing::Test {
   }
   std::vector<std::string> Alerts() {
     std::vector<std::string> out;
-    const api::CertificateAlerts stored = ReadAlerts(*world_.view());
+    const api::CertificateAlerts stored =
+        kAlertsRecord.Get(*world_.view(), "").value_or(api::CertificateAlerts());
     for (const auto& one : stored.alerts()) {
       out.push_back(one.host() + one.secret_name() + ": " + one.text());
     }

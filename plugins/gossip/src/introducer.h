@@ -8,9 +8,9 @@
 #include <string>
 #include <vector>
 
-#include "base/backoff.h"
 #include "dialer.h"
 #include "introduction.h"
+#include "swarm/backoff.h"
 #include "swarm/component.h"
 
 namespace swarm::gossip {
@@ -57,7 +57,7 @@ class Introducer final : public ComponentLogic {
   bool introduced_ = false;  // by the last look
   bool busy_ = false;
   bool news_ = false;  // while busy
-  base::Backoff backoff_{std::chrono::seconds(2), std::chrono::minutes(1)};
+  Backoff backoff_{std::chrono::seconds(2), std::chrono::minutes(1)};
   std::unique_ptr<Timer> timer_;
 };
 

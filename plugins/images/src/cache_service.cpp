@@ -112,9 +112,7 @@ class CacheService final : public ComponentLogic {
     directory_.Tick();
     relay_.Tick();
     if (std::exchange(forced_, false)) {
-      context_.Update(
-          [id = context_.NewId()](Transaction& tx) { return RecordForcedStart(tx, id); },
-          [this](const Status& status) { forced_ = !status.ok(); });
+      context_.Update(&RecordForcedStart, [this](const Status& status) { forced_ = !status.ok(); });
     }
     for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
@@ -141,10 +139,9 @@ class CacheService final : public ComponentLogic {
     if (lost.empty()) return false;
     recovering_.insert(manager);
     context_.Update(
-        [lost, restore = restore_, kind_id = context_.NewId()](Transaction& tx) {
+        [lost, restore = restore_](Transaction& tx) {
           for (const api::Image& image : lost) {
-            if (IsLostByRestore(tx, image, restore))
-              SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image, kind_id));
+            if (IsLostByRestore(tx, image, restore)) SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image));
           }
           return Status::Ok();
         },
@@ -370,9 +367,9 @@ class CacheService final : public ComponentLogic {
                               " loaded images; remove some with `swarmctl image prune --all`"));
     }
     context_.Update(
-        [named = std::move(named), kind_id = context_.NewId()](Transaction& tx) {
+        [named = std::move(named)](Transaction& tx) {
           for (const api::Image& image : named) {
-            SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image, kind_id));
+            SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image));
           }
           return Status::Ok();
         },

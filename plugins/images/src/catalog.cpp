@@ -3,6 +3,7 @@
 #include <memory>
 #include <utility>
 
+#include "kit/records.h"
 #include "swarm/times.h"
 
 namespace swarm::image_sharing {
@@ -13,22 +14,22 @@ constexpr const char* kForcedStartId = "forcedstart00000000000000";
 // The store compares names without regard to case, which matters in a tag.
 std::string RecordId(const std::string& name) { return KeyOf(name).substr(0, 25); }
 
+// The key of a record is its ID.
+constexpr kit::Records<api::Image> kLoadedImages(
+    {.kind = kImageKind,
+     .prefix = "image-",
+     .description = "Images that were loaded from archives",
+     .max_count = kit::kNoLimit,
+     .id_of_kind = kit::DerivedId});
+
 bool Unpack(const pb::Resource& record, api::Image* image) {
   return record.payload().UnpackTo(image) && IsWellFormed(*image) &&
          record.id() == RecordId(image->name());
 }
 
-Status RegisterImageKind(Transaction& tx, const std::string& id) {
-  SWARM_ASSIGN_OR_RETURN(const auto known, tx.Find<pb::Extension>(By::Name(kImageKind)));
-  if (!known.empty()) return Status::Ok();
-  auto kind = std::make_shared<pb::Extension>();
-  kind->set_id(id);
-  kind->mutable_annotations()->set_name(kImageKind);
-  kind->set_description("Images that were loaded from archives");
-  return tx.Create(std::move(kind));
-}
-
 }  // namespace
+
+CheckFn UnreadableImages() { return kLoadedImages.Unreadable(); }
 
 Catalog ReadCatalog(const Reader& reader) {
   Catalog out;
@@ -41,11 +42,9 @@ Catalog ReadCatalog(const Reader& reader) {
   return out;
 }
 
-Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_id) {
-  SWARM_RETURN_IF_ERROR(RegisterImageKind(tx, kind_id));
+Status AddToCatalog(Transaction& tx, api::Image image) {
   const std::string id = RecordId(image.name());
   const auto old = tx.Get<pb::Resource>(id);
-  auto record = old ? std::make_shared<pb::Resource>(*old) : std::make_shared<pb::Resource>();
   // Nodes take the newest image of a name, and the clocks of managers may differ.
   if (api::Image before; old && Unpack(*old, &before)) {
     const WallTime earliest = ToWallTime(before.named_at()) + Duration(1);
@@ -53,22 +52,13 @@ Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_i
   }
   image.set_loaded(true);
   image.clear_loaded_here();
-  record->set_id(id);
-  record->set_kind(kImageKind);
-  record->mutable_annotations()->set_name("image-" + id);
-  record->mutable_payload()->PackFrom(image);
-  return old ? tx.Update(std::move(record)) : tx.Create(std::move(record));
+  return kLoadedImages.Put(tx, id, image, {.id = id});
 }
 
-Status RecordForcedStart(Transaction& tx, const std::string& kind_id) {
-  SWARM_RETURN_IF_ERROR(RegisterImageKind(tx, kind_id));
+Status RecordForcedStart(Transaction& tx) {
   if (const auto old = tx.Get<pb::Resource>(kForcedStartId))
     return tx.Update(std::make_shared<pb::Resource>(*old));
-  auto record = std::make_shared<pb::Resource>();
-  record->set_id(kForcedStartId);
-  record->set_kind(kImageKind);
-  record->mutable_annotations()->set_name("image-forced-start");
-  return tx.Create(std::move(record));
+  return kLoadedImages.PutEmpty(tx, "forced-start", {.id = kForcedStartId});
 }
 
 std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader) {
@@ -86,9 +76,7 @@ Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
     if (!record) continue;
     api::Image image;
     if (restore && (!Unpack(*record, &image) || ToWallTime(image.named_at()) <= restore->time)) {
-      auto tombstone = std::make_shared<pb::Resource>(*record);
-      tombstone->clear_payload();
-      SWARM_RETURN_IF_ERROR(tx.Update(std::move(tombstone)));
+      SWARM_RETURN_IF_ERROR(kLoadedImages.PutEmpty(tx, record->id()));
     } else {
       SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(record->id()));
     }

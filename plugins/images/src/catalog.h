@@ -9,6 +9,7 @@
 
 #include "backup/restore_record.h"
 #include "protocol.h"
+#include "swarm/problems.h"
 #include "swarm/store.h"
 
 namespace swarm::image_sharing {
@@ -20,10 +21,10 @@ using Catalog = std::map<std::string, api::Image, std::less<>>;
 
 // Leaves out objects that this plugin cannot have written.
 Catalog ReadCatalog(const Reader& reader);
-// `kind_id` is used if the store does not know the kind yet.
-Status AddToCatalog(Transaction& tx, api::Image image, const std::string& kind_id);
+CheckFn UnreadableImages();
+Status AddToCatalog(Transaction& tx, api::Image image);
 // A forced log may be an old copy of the state folder, so for images it counts as a restore.
-Status RecordForcedStart(Transaction& tx, const std::string& kind_id);
+Status RecordForcedStart(Transaction& tx);
 std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader);
 // A name from before the `restore` leaves a tombstone, so that no node brings it back.
 Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,

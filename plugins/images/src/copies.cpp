@@ -5,17 +5,17 @@
 #include <set>
 #include <utility>
 
-#include "base/backoff.h"
 #include "images/errors.h"
+#include "swarm/backoff.h"
 
 namespace swarm::image_sharing {
 namespace {
 
 constexpr std::string_view kCopyPrefix = "copy-";
 constexpr Duration kLongestCopyRetry = std::chrono::minutes(1);
-constexpr base::Backoff kCopyRetries(kAnswerLifetime, kLongestCopyRetry);
+constexpr Backoff kCopyRetries(kAnswerLifetime, kLongestCopyRetry);
 // Each wait is twice as long as the one before, which makes about six hours in all.
-constexpr base::Backoff kPullRetries(std::chrono::seconds(10), std::chrono::hours(3));
+constexpr Backoff kPullRetries(std::chrono::seconds(10), std::chrono::hours(3));
 constexpr int kMostPullAttempts = 12;
 
 }  // namespace

@@ -1,6 +1,5 @@
 #include "node_images.h"
 
-#include "attachment/silent_machines.h"
 #include "copies.h"
 #include "exporter.h"
 #include "lease_collector.h"
@@ -9,7 +8,6 @@
 #include "options.h"
 #include "registry/node_settings.h"
 #include "swarm/gateway.h"
-#include "swarm/task_networks.h"
 
 namespace swarm::image_sharing {
 
@@ -52,7 +50,6 @@ struct NodeImages::Parts {
   std::unique_ptr<Users> users;
   // On the loop. Null until `users` is complete.
   NodeSession* session = nullptr;
-  std::shared_ptr<attachment::SilentMachines::Watcher> machine_watcher;
 };
 
 Result<std::unique_ptr<NodeImages>> NodeImages::Create(InstanceContext& context) {
@@ -113,15 +110,6 @@ const NodeContext& NodeImages::node_context() const { return parts_->context; }
 
 void NodeImages::Attach(Attachment attachment, Function<void()> done) {
   if (!parts_) return done();
-  auto* machines = dynamic_cast<attachment::SilentMachines*>(context_.Find<TaskNetworks>());
-  if (attachment.managers && machines != nullptr && !parts_->machine_watcher) {
-    // The session may lead to that manager, whose tasks are about to need their images here.
-    parts_->machine_watcher = std::make_shared<attachment::SilentMachines::Watcher>(
-        parts_->context.OnLoop([parts = parts_.get()](const attachment::SilentMachine& machine) {
-          if (!machine.confirmed) parts->session->Verify();
-        }));
-    machines->WatchMachines(parts_->machine_watcher);
-  }
   parts_->context.loop->Post(
       [parts = parts_.get(), attachment = std::move(attachment), done = std::move(done)]() mutable {
         if (attachment.managers) parts->users->copies.DropAll();

@@ -9,8 +9,6 @@
 namespace swarm::image_sharing {
 namespace {
 
-constexpr Duration kUnsupportedBackoff = std::chrono::seconds(20);
-
 api::ImageReport InventoryOf(std::vector<images::ImageInfo> all) {
   // If there are too many, the leader hears of those that matter most.
   std::ranges::sort(all, std::greater(), [](const images::ImageInfo& info) {
@@ -26,76 +24,43 @@ api::ImageReport InventoryOf(std::vector<images::ImageInfo> all) {
 
 }  // namespace
 
-void NodeSession::Close() {
-  ++generation_;
-  stream_.reset();
-  timer_.reset();
-  established_ = had_keep_ = reporting_ = report_again_ = false;
-}
+NodeSession::NodeSession(const NodeContext& context, images::Store& store, Uplink& uplink,
+                         Copies& copies)
+    : context_(context),
+      store_(store),
+      uplink_(uplink),
+      copies_(copies),
+      stream_(context.loop, context.logger,
+              {.method = kSessionMethod,
+               .silence_timeout = kSessionTimeout,
+               .on_open = [this] { OnOpen(); },
+               .on_end = [this](const Status& why) { uplink_.Report(why); }},
+              [this](const auto& order) { OnOrder(order); }) {}
 
 void NodeSession::Restart() {
-  Close();
-  if (!uplink_.attached()) return;
-  Channel* channel = uplink_.channel();
-  if (channel == nullptr) return Fail({Code::kUnavailable, "no manager is known"});
-  stream_ = channel->Open(kSessionMethod, {});
+  const Attachment& place = uplink_.attachment();
+  if (place.managers) return stream_.Attach(place.managers, context_.runtime.NewRandom());
+  stream_.Attach(place.local);
+}
+
+void NodeSession::OnOpen() {
+  had_keep_ = reporting_ = report_again_ = false;
+  uplink_.Use(stream_.channel());
   OnImagesChanged();
-  ReadNext();
-}
-
-void NodeSession::Fail(const Status& why) {
-  context_.logger.Debug("the session for images has ended", {{"error", why.message()}});
-  Close();
-  uplink_.Report(why);
-  const Duration delay = why.code() == Code::kUnimplemented ? kUnsupportedBackoff : backoff_.Next();
-  timer_ = context_.loop->After(random_->Between(delay / 2, delay), [this] { Restart(); });
-}
-
-void NodeSession::Verify() {
-  if (!stream_) return;
-  uplink_.Call<api::CheckLeasesResponse>(kCheckLeasesMethod, api::CheckLeasesRequest(),
-                                         std::chrono::seconds(1),
-                                         [this, generation = generation_](const auto& answer) {
-                                           if (!answer.ok() && generation == generation_)
-                                             Fail(answer.status());
-                                         });
 }
 
 void NodeSession::OnImagesChanged() {
-  if (!stream_) return;
+  if (!stream_.channel()) return;
   report_again_ = std::exchange(reporting_, true);
   if (report_again_) return;
-  stream_->Send(Payload::Of(InventoryOf(store_.List())),
-                context_.OnLoop([this, generation = generation_](bool) {
-                  if (generation != generation_) return;
-                  reporting_ = false;
-                  if (report_again_) OnImagesChanged();
-                }));
-}
-
-void NodeSession::ReadNext() {
-  timer_ = context_.loop->After(
-      kSessionTimeout, [this] { Fail({Code::kDeadlineExceeded, "the leader is silent"}); });
-  stream_->Read(context_.OnLoop(
-      [this, generation = generation_](const Result<std::optional<Payload>>& message) {
-        if (generation == generation_) OnMessage(message);
-      }));
-}
-
-void NodeSession::OnMessage(const Result<std::optional<Payload>>& message) {
-  if (!message.ok()) return Fail(message.status());
-  if (!*message) return Fail({Code::kUnavailable, "the leader has ended it"});
-  const auto order = (*message)->As<api::ImageOrder>();
-  if (!order.ok()) return Fail(order.status());
-  if (!std::exchange(established_, true)) {
-    backoff_.Reset();
-    uplink_.Report(Status::Ok());
-  }
-  OnOrder(*order);
-  ReadNext();
+  stream_.Send(InventoryOf(store_.List()), [this] {
+    reporting_ = false;
+    if (report_again_) OnImagesChanged();
+  });
 }
 
 void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
+  uplink_.Report(Status::Ok());
   auto done = Replier(order->id());
   switch (order->order_case()) {
     case api::ImageOrder::kRead:
@@ -134,15 +99,15 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
 }
 
 Function<void(Result<NodeSession::Reply>)> NodeSession::Replier(std::uint64_t order) {
-  return context_.OnLoop([this, order, generation = generation_](Result<Reply> result) {
-    if (order == 0 || generation != generation_) return;
+  return Bind(context_.loop, stream_.lifetime(), [this, order](Result<Reply> result) {
+    if (order == 0) return;
     api::ImageReport report;
     Reply* reply = report.mutable_reply();
     reply->set_code(static_cast<std::uint32_t>(result.status().code()));
     reply->set_error(result.status().message());
     if (result.ok()) *reply = *std::move(result);
     reply->set_order(order);
-    stream_->Send(Payload::Of(std::move(report)), [](bool) {});
+    stream_.Send(std::move(report));
   });
 }
 

@@ -9,8 +9,8 @@
 #include <utility>
 #include <vector>
 
-#include "base/stream_handler.h"
 #include "images/store.h"
+#include "kit/stream_handler.h"
 #include "swarm/rpc.h"
 #include "swarmd/v1/images.pb.h"
 
@@ -68,6 +68,6 @@ class Handlers {
   std::vector<std::unique_ptr<Registration>> registrations_;
 };
 
-using base::MakeStreamHandler;
+using kit::MakeStreamHandler;
 
 }  // namespace swarm::image_sharing

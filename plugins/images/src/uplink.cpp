@@ -36,11 +36,6 @@ void Uplink::Attach(Attachment attachment) {
   unsupported_ = false;
 }
 
-Channel* Uplink::channel() {
-  if (!channel_ && attachment_.managers) channel_ = attachment_.managers->Select();
-  return channel_.get();
-}
-
 void Uplink::Report(const Status& status) {
   const bool unsupported = status.code() == Code::kUnimplemented;
   if (unsupported && !unsupported_) {
@@ -48,9 +43,7 @@ void Uplink::Report(const Status& status) {
                          {{"reason", NotShared().message()}});
   }
   if (unsupported || status.ok()) unsupported_ = unsupported;
-  if (!attachment_.managers || !channel_) return;
-  if (!unsupported) attachment_.managers->Report(channel_, status.ok());
-  if (!status.ok()) channel_.reset();
+  if (!status.ok()) channel_ = attachment_.local;
 }
 
 void Uplink::Begin(const char* method, Payload request, Duration timeout,
@@ -63,8 +56,8 @@ void Uplink::Begin(const char* method, Payload request, Duration timeout,
 void Uplink::Attempt(std::uint64_t id) {
   Pending& call = pending_.at(id);
   if (unsupported_) return OnReply(id, NotShared());
-  Channel* to = channel();
-  if (to == nullptr) return OnReply(id, Status(Code::kUnavailable, "no manager is known"));
+  Channel* to = channel_.get();
+  if (to == nullptr) return OnReply(id, Status(Code::kUnavailable, "no manager answers"));
   CallOptions options;
   options.timeout = call.deadline - context_.Now();
   if (call.method != kReadMethod) {

@@ -30,9 +30,9 @@ class Uplink final : public images::Peers {
   const Attachment& attachment() const { return attachment_; }
   bool attached() const { return attachment_.managers || attachment_.local; }
 
-  // Null if no manager is known.
-  Channel* channel();
-  // The session says how the channel does. After an error, calls go to another manager.
+  // Calls go over the channel of the session.
+  void Use(std::shared_ptr<Channel> channel) { channel_ = std::move(channel); }
+  // After an error of the session, they wait for the next one.
   void Report(const Status& status);
 
   // Unimplemented if the leader shares no images.

@@ -4,7 +4,7 @@
 #include <tuple>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "users.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"

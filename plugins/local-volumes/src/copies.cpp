@@ -1,15 +1,12 @@
 #include "copies.h"
 
-#include <openssl/sha.h>
-
 #include <algorithm>
 #include <utility>
 
-#include "access/caller.h"
 #include "base/canonical_bytes.h"
-#include "base/encoding.h"
 #include "base/strings.h"
 #include "constraint/defaults.h"
+#include "kit/caller.h"
 #include "swarm/placement.h"
 #include "volumes/labels.h"
 #include "volumes/stored_copies.h"
@@ -18,8 +15,17 @@
 namespace swarm::local_volumes {
 namespace {
 
-constexpr const char* kKind = volumes::kCopyKind;
-constexpr const char* kRetirementKind = "swarmd.retired-volume";
+// The key of a record is its ID.
+constexpr kit::RecordKind VolumeKind(const char* kind) {
+  return {.kind = kind,
+          .prefix = "swarm-volume-",
+          .description = "The volumes on the disks of nodes: see `swarmctl volume`.",
+          .max_count = kit::kNoLimit,
+          .max_bytes = kit::kNoLimit,
+          .id_of_kind = DerivedId};
+}
+constexpr kit::Records<Copy> kCopies(VolumeKind(volumes::kCopyKind));
+constexpr kit::UntypedRecords kRetirements(VolumeKind("swarmd.retired-volume"));
 
 std::string IdOf(const std::string& name, const std::string& node_id) {
   return DerivedId(node_id + "/" + name);
@@ -48,19 +54,9 @@ void AddIndices(const Copy& copy, pb::Annotations* annotations) {
   }
 }
 
-Status RegisterKind(Transaction& tx, const char* name) {
-  SWARM_ASSIGN_OR_RETURN(const auto kinds, tx.Find<pb::Extension>(By::Name(name)));
-  if (!kinds.empty()) return Status::Ok();
-  auto kind = std::make_shared<pb::Extension>();
-  kind->set_id(DerivedId(name));
-  kind->mutable_annotations()->set_name(name);
-  kind->set_description("The volumes on the disks of nodes: see `swarmctl volume`.");
-  return tx.Create(std::move(kind));
-}
-
 }  // namespace
 
-By AllCopies() { return By::OfKind(kKind); }
+By AllCopies() { return By::OfKind(volumes::kCopyKind); }
 By Named(const std::string& name) { return By::Custom(volumes::kCopyNameIndex, name); }
 By OnNode(const std::string& node_id) { return By::Custom("volume-node", node_id); }
 By MissingOn(const std::string& node_id) { return By::Custom("volume-missing", node_id); }
@@ -78,27 +74,17 @@ By Locked(const std::string& name) {
   return name.empty() ? By::CustomPrefix("volume-lock", "") : By::Custom("volume-lock", name);
 }
 
-std::optional<Copy> CopyIn(const pb::Resource& resource) {
-  Copy copy;
-  if (resource.kind() != kKind || !copy.ParseFromString(resource.payload().value())) return {};
-  return copy;
-}
+std::optional<Copy> CopyIn(const pb::Resource& resource) { return kCopies.In(resource); }
 
 Copies FindCopies(const Reader& store, const By& by, std::size_t limit) {
   Copies out;
-  (void)store.FindMessages(Table::kResource, by, [&](const MessagePtr& message) {
-    if (auto copy = CopyIn(static_cast<const pb::Resource&>(*message))) {
-      out.push_back(*std::move(copy));
-    }
-    return out.size() < limit;
-  });
+  for (auto& record : kCopies.Find(store, by, limit)) out.push_back(std::move(record.value));
   return out;
 }
 
 std::optional<Copy> GetCopy(const Reader& store, const std::string& name,
                             const std::string& node_id) {
-  const auto resource = store.Get<pb::Resource>(IdOf(name, node_id));
-  return resource ? CopyIn(*resource) : std::nullopt;
+  return kCopies.Get(store, IdOf(name, node_id));
 }
 
 Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state) {
@@ -111,56 +97,29 @@ Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state) {
 }
 
 Status PutCopy(Transaction& tx, const Copy& copy) {
-  const std::string id = IdOf(NameOf(copy), copy.node_id());
-  const auto stored = tx.Get<pb::Resource>(id);
-  std::string bytes = base::CanonicalBytes(copy);
-  if (stored && stored->payload().value() == bytes) return Status::Ok();
-  auto resource = std::make_shared<pb::Resource>();
-  resource->set_id(id);
-  resource->set_kind(kKind);
-  resource->mutable_annotations()->set_name("swarm-volume-" + id);
-  AddIndices(copy, resource->mutable_annotations());
-  resource->mutable_payload()->set_type_url("type.googleapis.com/swarmd.v1.LocalVolume");
-  resource->mutable_payload()->set_value(std::move(bytes));
-  if (stored) {
-    *resource->mutable_meta() = stored->meta();
-    return tx.Update(std::move(resource));
-  }
-  SWARM_RETURN_IF_ERROR(RegisterKind(tx, kKind));
-  return tx.Create(std::move(resource));
+  kit::PutOptions options{.id = IdOf(NameOf(copy), copy.node_id())};
+  AddIndices(copy, &options.annotations);
+  return kCopies.Put(tx, options.id, copy, options);
 }
 
 Status DeleteCopy(Transaction& tx, const Copy& copy) {
-  const std::string id = IdOf(NameOf(copy), copy.node_id());
-  return tx.Get<pb::Resource>(id) ? tx.Remove<pb::Resource>(id) : Status::Ok();
+  return kCopies.Remove(tx, IdOf(NameOf(copy), copy.node_id()));
 }
 
 Status RetireCopy(Transaction& tx, const Copy& copy) {
   SWARM_RETURN_IF_ERROR(DeleteCopy(tx, copy));
   const std::string id = RetirementId(copy);
-  if (!WasReported(copy) || copy.volume().preexisting() || tx.Get<pb::Resource>(id))
-    return Status::Ok();
-  SWARM_RETURN_IF_ERROR(RegisterKind(tx, kRetirementKind));
-  auto resource = std::make_shared<pb::Resource>();
-  resource->set_id(id);
-  resource->set_kind(kRetirementKind);
-  resource->mutable_annotations()->set_name("swarm-volume-" + id);
-  return tx.Create(std::move(resource));
+  if (!WasReported(copy) || copy.volume().preexisting()) return Status::Ok();
+  return kRetirements.PutEmpty(tx, id, {.id = id});
 }
 
 Result<bool> TakeRetirement(Transaction& tx, const Copy& found) {
-  if (!tx.Get<pb::Resource>(RetirementId(found))) return false;
-  SWARM_RETURN_IF_ERROR(tx.Remove<pb::Resource>(RetirementId(found)));
+  if (!kRetirements.Has(tx, RetirementId(found))) return false;
+  SWARM_RETURN_IF_ERROR(kRetirements.Remove(tx, RetirementId(found)));
   return true;
 }
 
-std::string DerivedId(const std::string& text) {
-  constexpr std::size_t kIdLength = 25;
-  std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(reinterpret_cast<const unsigned char*>(text.data()), text.size(),
-         reinterpret_cast<unsigned char*>(digest.data()));
-  return base::EncodeHex(digest).substr(0, kIdLength);
-}
+CheckFn UnreadableCopies() { return kCopies.Unreadable(); }
 
 void SetReported(const NodeVolume& reported, Copy* copy) {
   NodeVolume volume = reported;

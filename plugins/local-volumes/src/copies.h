@@ -10,6 +10,7 @@
 #include <string>
 #include <vector>
 
+#include "kit/records.h"
 #include "swarm/store.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
@@ -49,8 +50,8 @@ Status DeleteCopy(Transaction& tx, const Copy& copy);
 // again, TakeRetirement returns true for that copy, once.
 Status RetireCopy(Transaction& tx, const Copy& copy);
 Result<bool> TakeRetirement(Transaction& tx, const Copy& found);
-// An object's id that follows from a text.
-std::string DerivedId(const std::string& text);
+using kit::DerivedId;
+CheckFn UnreadableCopies();
 
 // Takes over what the node has reported, without what changes from moment to moment.
 void SetReported(const NodeVolume& reported, Copy* copy);

@@ -204,7 +204,11 @@ void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<List
   };
   auto write = context_.Bind([this, finish](std::vector<TransactionFn> writes) {
     if (writes.empty()) return finish(Status::Ok());
-    const auto run = [](Transaction& tx, TransactionFn& one) { return one(tx); };
+    const auto run = [](Transaction& tx, TransactionFn& one) {
+      const Status status = one(tx);
+      // A record that cannot be read is reported as a problem, and holds up no other.
+      return status.code() == Code::kDataLoss ? Status::Ok() : status;
+    };
     context_.Batch(ForEach(std::move(writes), run), finish);
   });
   background_.Post([write, node, before, volumes, now = context_.Now(),

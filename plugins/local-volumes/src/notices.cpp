@@ -2,8 +2,8 @@
 #include <set>
 #include <utility>
 
-#include "access/caller.h"
 #include "claims.h"
+#include "kit/caller.h"
 #include "mount_warnings.h"
 #include "placement.h"
 #include "reports.h"

@@ -6,11 +6,11 @@
 #include <map>
 #include <utility>
 
-#include "access/caller.h"
 #include "claims.h"
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
 #include "constraint/silence.h"
+#include "kit/caller.h"
 #include "swarm/times.h"
 #include "volumes/expectation.h"
 #include "volumes/ties.h"

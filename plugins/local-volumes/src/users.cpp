@@ -3,12 +3,12 @@
 #include <algorithm>
 #include <utility>
 
-#include "access/caller.h"
 #include "automation/labels.h"
 #include "automation/successor.h"
 #include "constraint/constraint.h"
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
+#include "kit/caller.h"
 #include "service/releases.h"
 #include "template/expand.h"
 #include "text/utf8.h"

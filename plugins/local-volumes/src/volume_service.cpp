@@ -30,6 +30,14 @@ VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
       ties_(ties),
       resolver_(context, calls_, inventory_, ties),
       author_(host, "local-volumes"),
+      unlocker_(context, {.name = "volume-locks"},
+                [this](const std::string&, auto done) { UnlockInherited(std::move(done)); }),
+      predecessors_(context, {.name = "volume-writers"},
+                    [this](const std::string& id, auto done) {
+                      context_.Update(
+                          [id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
+                          std::move(done));
+                    }),
       methods_(context, host.router(), "swarmd.v1.LocalVolumes") {}
 
 VolumeService::~VolumeService() { background_->Stop(); }
@@ -106,16 +114,7 @@ void VolumeService::OnCommit(const Commit& commit) {
 }
 
 void VolumeService::EndPredecessorOf(const Task& task) {
-  if (!WaitsForWriter(task)) return;
-  // If this manager stops leading, the next leader does it.
-  context_.Update(
-      [id = task.id](Transaction& tx) { return EndAwaitedPredecessor(tx, id); },
-      [this, id = task.id](const Status& status) {
-        if (status.ok()) return;
-        context_.logger().Warn(
-            "a task goes on waiting for its predecessor; update its service with --force",
-            {{"task.id", id}, {"error", status.ToString()}});
-      });
+  if (WaitsForWriter(task)) predecessors_.Enqueue(task.id);
 }
 
 // A standby has got the claims of its slot together with its node.
@@ -169,21 +168,17 @@ void VolumeService::TakeOver(const View& view) {
   for (const TaskPtr& task :
        TasksOf(view, By::Or({By::TaskState(pb::PENDING), By::TaskState(pb::STARTING)})))
     EndPredecessorOf(*task);
-  UnlockAll(FindCopies(view, Locked("")));
+  inherited_locks_ = FindCopies(view, Locked(""));
+  if (!inherited_locks_.empty()) unlocker_.Enqueue("all");
   if (!tasks.empty()) context_.Batch(ForEach(std::move(tasks), &AdoptTask), done);
 }
 
-void VolumeService::UnlockAll(const Copies& locked) {
-  if (locked.empty()) return;
-  const auto unlock = [locked](Transaction& tx) {
+void VolumeService::UnlockInherited(kit::Reconciler::Done done) {
+  const auto unlock = [locked = inherited_locks_](Transaction& tx) {
     for (const Copy& copy : locked) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
     return Status::Ok();
   };
-  context_.Update(unlock, [this, locked](const Status& status) {
-    if (status.ok()) return;
-    unlock_retry_ =
-        context_.loop().After(std::chrono::seconds(1), [this, locked] { UnlockAll(locked); });
-  });
+  context_.Update(unlock, std::move(done));
 }
 
 // A service can mount the volume by its name alone, so the options need the permission that they

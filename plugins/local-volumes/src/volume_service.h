@@ -9,8 +9,9 @@
 #include <vector>
 
 #include "automation/author.h"
-#include "base/served_methods.h"
 #include "inventory.h"
+#include "kit/reconciler.h"
+#include "kit/served_methods.h"
 #include "operation.h"
 #include "tie_resolver.h"
 
@@ -31,7 +32,7 @@ class VolumeService final : public ComponentLogic {
   void EndPredecessorOf(const Task& task);
   void ReturnClaimsOf(const Task& withdrawn);
   void FollowFolders(const pb::Service& service);
-  void UnlockAll(const Copies& locked);
+  void UnlockInherited(kit::Reconciler::Done done);
   template <class Request>
   void ServeUnary(const std::string& method, void (Operation::*run)(const Request&));
   template <class Request>
@@ -52,8 +53,10 @@ class VolumeService final : public ComponentLogic {
   const automation::Author author_;
   std::map<std::uint64_t, std::shared_ptr<Operation>> operations_;
   std::uint64_t next_id_ = 0;
-  std::unique_ptr<Timer> unlock_retry_;
-  base::ServedMethods methods_;
+  Copies inherited_locks_;  // of the last leader's operations
+  kit::Reconciler unlocker_;
+  kit::Reconciler predecessors_;  // by the IDs of the tasks that wait for them
+  kit::ServedMethods methods_;
 };
 
 }  // namespace swarm::local_volumes

@@ -62,7 +62,9 @@ Firing Alerts::Step(Findings findings, SteadyTime now) {
     if (open.seen_at != now) {
       open.seen_at.reset();
       const bool end_is_told = !open.alert || !open.alert->recovery.empty();
-      const bool held = end_is_told && findings.undecided.contains(ObjectOf(key));
+      const bool unchecked = findings.may_lack_checks && !open.alert &&
+                             !key.starts_with("service/") && !key.starts_with("node/");
+      const bool held = unchecked || (end_is_told && findings.undecided.contains(ObjectOf(key)));
       if (held || !open.absent_since) open.absent_since = now;
     }
     if (open.absent_since && now - *open.absent_since >= kCalm.at(open.returns)) {

@@ -37,6 +37,8 @@ struct Findings {
   std::vector<Alert> alerts;
   // "KIND/ID" of the objects that are neither well nor unwell now. Their alerts do not end.
   std::set<std::string, std::less<>> undecided;
+  // The alerts of plugins that only an earlier leader has seen do not end either.
+  bool may_lack_checks = false;
 };
 
 // The alerts that count, by their keys. Null: only an earlier leader has seen it.

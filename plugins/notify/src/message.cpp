@@ -1,9 +1,12 @@
 #include "message.h"
 
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <vector>
 
-#include "gotext/runes.h"
+#include "kit/text.h"
 
 namespace swarm::notify {
 namespace {
@@ -12,35 +15,41 @@ constexpr std::size_t kRoomForCounts = 150;
 
 // The services have no escapes in common, and no switch for plain text. Slack and Mattermost read
 // "<!channel>" also in a code span. So such characters are replaced by ones that look alike.
-std::string Harmless(char32_t rune) {
-  switch (rune) {
-    case '`':
-      return "'";
-    case '<':
-      return "‹";
-    case '>':
-      return "›";
-    case '@':
-      return "＠";
-    case '&':
-      return "＆";
-    default:
-      return gotext::IsPrintable(rune) ? gotext::EncodeRune(rune) : " ";
-  }
+std::string Harmless(std::string_view text, std::size_t longest = kLongestReason) {
+  return absl::StrReplaceAll(kit::PrintableLine(text, longest),
+                             {{"<", "‹"}, {">", "›"}, {"@", "＠"}, {"&", "＆"}});
 }
 
 }  // namespace
 
 std::string Literal(std::string_view text, std::size_t longest) {
-  std::string out;
-  for (std::size_t count = 0; !text.empty() && count < longest; ++count) {
-    const std::string_view rune = gotext::FirstRune(text);
-    out += Harmless(gotext::DecodeRune(rune));
-    text.remove_prefix(rune.size());
-  }
-  if (!text.empty()) out += "…";
+  std::string out = Harmless(text, longest);
+  std::ranges::replace(out, '`', '\'');
   // Two backticks in a row would open a span instead of being one.
   return "`" + (out.empty() ? " " : out) + "`";
+}
+
+Alert AlertOf(const Problem& problem) {
+  return {problem.key,
+          Harmless(problem.subject) + (problem.name.empty() ? "" : " " + Literal(problem.name)),
+          Harmless(problem.summary) +
+              (problem.detail.empty() ? "" : ": " + Literal(problem.detail, kLongestReason)),
+          Harmless(problem.recovery),
+          problem.notify_after,
+          problem.urgent};
+}
+
+std::string HowItEnded(const View& view, const std::string& key, const std::string& recovery) {
+  const std::vector<std::string> parts = absl::StrSplit(key, '/');
+  if (recovery.empty() || parts.size() < 2) return recovery;
+  if (parts[0] == "service") {
+    const auto service = view.Get<pb::Service>(parts[1]);
+    if (!service) return "was removed";
+    const pb::ServiceSpec& spec = service->spec();
+    if (spec.has_replicated() && spec.replicated().replicas() == 0) return "was scaled to 0";
+  }
+  const bool of_node = parts[0] == "node" || parts[0] == "certificate";
+  return of_node && !view.Get<pb::Node>(parts[1]) ? "was removed" : recovery;
 }
 
 std::string MessageText(const std::string& heading, const News& news) {

@@ -4,7 +4,8 @@
 #include <chrono>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
+#include "kit/text.h"
 #include "message.h"
 #include "swarm/times.h"
 #include "webhook.h"
@@ -14,19 +15,34 @@ namespace {
 
 constexpr Duration kLookEvery = std::chrono::seconds(2);
 
-bool ChangesReceivers(const Event& event) {
-  return event.table == Table::kResource && event.change != Change::kUpdate &&
-         static_cast<const pb::Resource&>(*event.object).kind() == kReceiverKind;
+Status CheckReceiverName(const std::string& name) { return kit::CheckName(name, "a receiver's"); }
+
+Status NoSuchReceiver(const std::string& name) {
+  return {Code::kNotFound,
+          "there is no receiver " + name + "\nhint: `swarmctl notify ls` lists them"};
+}
+
+// The ID is random, so that a receiver which is replaced gets nothing of the former one.
+Status CreateReceiver(Transaction& tx, const std::string& id, const api::StoredReceiver& receiver) {
+  const std::string& name = receiver.receiver().name();
+  if (!kReceivers.Has(tx, name)) return kReceivers.Put(tx, name, receiver, {.id = id});
+  return {Code::kAlreadyExists,
+          "the receiver " + name +
+              " exists already\nhint: to replace it, first run `swarmctl notify rm " + name + "`"};
+}
+
+Status RemoveReceiver(Transaction& tx, const std::string& name) {
+  return kReceivers.Has(tx, name) ? kReceivers.Remove(tx, name) : NoSuchReceiver(name);
 }
 
 }  // namespace
 
 Notifier::Notifier(ComponentContext& context, InstanceContext& host,
-                   std::shared_ptr<task_counts::Monitor> monitor,
+
                    std::unique_ptr<http::Transport> transport)
     : context_(context),
       heading_("swarmd on " + Literal(host.node().hostname) + ":"),
-      monitor_(std::move(monitor)),
+      problems_(host.Find<Problems>()),
       transport_(std::move(transport)),
       methods_(context, host.router(), "swarmd.v1.Notifications") {}
 
@@ -39,8 +55,7 @@ void Notifier::Begin(const ViewPtr& /*view*/) {
 }
 
 void Notifier::OnCommit(const Commit& commit) {
-  if (std::ranges::any_of(commit.events, ChangesReceivers)) LoadReceivers();
-  if (watching_) watching_->survey.OnCommit(commit);
+  if (!kReceivers.Changed(commit).empty()) LoadReceivers();
 }
 
 Status Notifier::Add(const CallContext& call, const api::AddReceiverRequest& request,
@@ -117,10 +132,13 @@ Status Notifier::Test(const CallContext& /*call*/, const api::ReceiverRequest& r
 }
 
 void Notifier::LoadReceivers() {
-  const auto all = StoredReceivers(*context_.Read());
-  std::erase_if(receivers_, [&all](const auto& one) { return !all.contains(one.first); });
-  for (const auto& [id, stored] : all) {
-    if (receivers_.contains(id)) continue;
+  const ViewPtr view = context_.Read();
+  std::erase_if(receivers_,
+                [&view](const auto& one) { return !view->Get<pb::Resource>(one.first); });
+  for (const auto& [name, id, stored] : kReceivers.List(*view)) {
+    if (receivers_.contains(id) || receivers_.size() >= kMaxReceivers ||
+        name != stored.receiver().name())
+      continue;
     ReportedAlerts reported;
     for (const auto& [key, alert] : stored.reported()) {
       reported[key] = {alert.subject(), alert.recovery()};
@@ -139,23 +157,26 @@ void Notifier::BeginWatching() {
   for (const auto& [id, receiver] : receivers_) {
     for (const auto& one : receiver.outbox.reported()) watching_->alerts.Resume(one.first);
   }
-  watching_->verdicts = monitor_->Watch(
-      context_.Bind([weak = std::weak_ptr(watching_)](const task_counts::Changes& changes) {
-        if (const auto watching = weak.lock()) watching->survey.OnVerdicts(changes);
-      }));
-  Tick();
+  if (problems_ != nullptr) return Tick();
+  context_.logger().Error(
+      "receivers get no notifications, because no plugin lists the cluster's problems: add "
+      "controlapi to plugins.control");
 }
 
 void Notifier::Tick() {
+  problems_->List(
+      context_.Bind(Bind(std::weak_ptr(watching_), std::bind_front(&Notifier::OnProblems, this))));
+}
+
+void Notifier::OnProblems(ProblemList list) {
   watching_->timer = context_.loop().After(kLookEvery, [this] { Tick(); });
   const ViewPtr view = context_.Read();
-  auto findings = watching_->survey.Look(*view, context_.Now());
-  if (!findings) return;
+  Findings findings{{}, std::move(list.undecided), list.may_lack_checks};
+  for (const Problem& problem : list.problems) findings.alerts.push_back(AlertOf(problem));
   const SteadyTime now = context_.SteadyNow();
-  const Firing firing = watching_->alerts.Step(*std::move(findings), now);
+  const Firing firing = watching_->alerts.Step(std::move(findings), now);
   for (auto& [id, receiver] : receivers_) {
     if (auto news = receiver.outbox.Step(firing, now)) Deliver(id, *std::move(news), *view);
-    Save(id, &receiver);
   }
 }
 
@@ -178,7 +199,7 @@ void Notifier::Post(const std::string& id, const std::string& text,
     Receiver& receiver = found->second;
     Record(DeliveryError(receiver.url, reply), &receiver);
     done(&receiver, reply.ok() ? reply->retry_after : Duration());
-    Save(id, &receiver);
+    if (std::exchange(receiver.unsaved, false)) saver_.Enqueue(id);
   };
   transport_->Send(WebhookRequest(receivers_.at(id).url, text), context_.Bind(std::move(answered)));
 }
@@ -198,11 +219,9 @@ void Notifier::Record(const std::string& error, Receiver* receiver) {
                failed ? shown.mutable_last_error_at() : shown.mutable_last_delivery_at());
 }
 
-// After a refused write, the next tick tries again.
-void Notifier::Save(const std::string& id, Receiver* receiver) {
-  if (!receiver->unsaved || receiver->saving) return;
-  receiver->unsaved = false;
-  receiver->saving = true;
+void Notifier::Save(const std::string& id, kit::Reconciler::Done done) {
+  if (!receivers_.contains(id)) return done({});
+  const Receiver* receiver = &receivers_.at(id);
   api::StoredReceiver stored;
   *stored.mutable_receiver() = receiver->shown;
   stored.set_url(receiver->url);
@@ -212,13 +231,11 @@ void Notifier::Save(const std::string& id, Receiver* receiver) {
     alert.set_recovery(reported.recovery);
   }
   context_.Update(
-      [id, stored = std::move(stored)](Transaction& tx) { return UpdateReceiver(tx, id, stored); },
-      [this, id](const Status& written) {
-        const auto found = receivers_.find(id);
-        if (found == receivers_.end()) return;
-        found->second.saving = false;
-        if (!written.ok()) found->second.unsaved = true;
-      });
+      [id, stored = std::move(stored)](Transaction& tx) {
+        return tx.Get<pb::Resource>(id) ? kReceivers.Put(tx, stored.receiver().name(), stored)
+                                        : Status::Ok();
+      },
+      std::move(done));
 }
 
 }  // namespace swarm::notify

@@ -1,32 +1,41 @@
-// The component: it serves swarmd.v1.Notifications, and carries alerts from the survey to the
+// The component: it serves swarmd.v1.Notifications, and carries the cluster's problems to the
 // receivers. Without a receiver it looks at nothing.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <string>
 #include <vector>
 
 #include "alerts.h"
-#include "base/served_methods.h"
-#include "http/transport.h"
+#include "kit/http.h"
+#include "kit/reconciler.h"
+#include "kit/records.h"
+#include "kit/served_methods.h"
 #include "outbox.h"
-#include "stored_receivers.h"
-#include "survey.h"
 #include "swarm/component.h"
+#include "swarm/problems.h"
 #include "swarm/rpc.h"
-#include "task_counts/monitor.h"
+#include "swarmd/v1/notifications.pb.h"
 
 namespace swarm::notify {
 
+namespace api = ::swarmd::v1;
+
+inline constexpr std::size_t kMaxReceivers = 16;
+inline constexpr kit::Records<api::StoredReceiver> kReceivers(
+    {.kind = "swarm-receiver",
+     .prefix = "swarm-receiver-",
+     .description = "Webhooks that get notifications: see `swarmctl notify`.",
+     .max_count = kMaxReceivers});
+
 class Notifier final : public ComponentLogic {
  public:
-  static ComponentOptions Options() {
-    return {"notify", {Table::kNode, Table::kResource, Table::kService}};
-  }
+  static ComponentOptions Options() { return {"notify", {Table::kResource}}; }
 
   Notifier(ComponentContext& context, InstanceContext& host,
-           std::shared_ptr<task_counts::Monitor> monitor,
+
            std::unique_ptr<http::Transport> transport);
 
   void Begin(const ViewPtr& view) override;
@@ -39,14 +48,11 @@ class Notifier final : public ComponentLogic {
     std::string url;
     Outbox outbox;
     bool unsaved = false;
-    bool saving = false;
     bool testing = false;
   };
   // Exists while there is a receiver.
   struct Watching {
-    Survey survey;
     Alerts alerts;
-    std::unique_ptr<Subscription> verdicts;
     std::unique_ptr<Timer> timer;
   };
 
@@ -60,20 +66,22 @@ class Notifier final : public ComponentLogic {
   void LoadReceivers();
   void BeginWatching();
   void Tick();
+  void OnProblems(ProblemList list);
   void Deliver(const std::string& id, News news, const View& view);
   // `done` gets null if the receiver was removed meanwhile.
   void Post(const std::string& id, const std::string& text,
             Function<void(Receiver* receiver, Duration retry_after)> done);
   void Record(const std::string& error, Receiver* receiver);
-  void Save(const std::string& id, Receiver* receiver);
+  void Save(const std::string& id, kit::Reconciler::Done done);
 
   ComponentContext& context_;
   const std::string heading_;
-  const std::shared_ptr<task_counts::Monitor> monitor_;
+  Problems* const problems_;  // may be null
   const std::unique_ptr<http::Transport> transport_;
   std::map<std::string, Receiver> receivers_;  // by the IDs of their resources
   std::shared_ptr<Watching> watching_;
-  base::ServedMethods methods_;
+  kit::Reconciler saver_{context_, {.name = "notify"}, std::bind_front(&Notifier::Save, this)};
+  kit::ServedMethods methods_;
 };
 
 }  // namespace swarm::notify

@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "alerts.h"
-#include "base/backoff.h"
+#include "swarm/backoff.h"
 
 namespace swarm::notify {
 
@@ -52,8 +52,8 @@ class Outbox {
   bool sending_ = false;
   std::optional<SteadyTime> waiting_since_;
   std::optional<SteadyTime> not_before_;
-  base::Backoff pauses_{std::chrono::seconds(10), std::chrono::minutes(2)};
-  base::Backoff retries_{std::chrono::seconds(5), std::chrono::minutes(5)};
+  Backoff pauses_{std::chrono::seconds(10), std::chrono::minutes(2)};
+  Backoff retries_{std::chrono::seconds(5), std::chrono::minutes(5)};
 };
 
 }  // namespace swarm::notify

@@ -6,7 +6,7 @@
 #include <string>
 #include <string_view>
 
-#include "http/transport.h"
+#include "kit/http.h"
 #include "swarm/status.h"
 
 namespace swarm::notify {

@@ -6,6 +6,7 @@
 #include <map>
 #include <optional>
 #include <set>
+#include <span>
 #include <string>
 #include <vector>
 
@@ -21,6 +22,9 @@
 #include "swarmd/v1/gateway.pb.h"
 #include "swarmd/v1/grants.pb.h"
 
+extern "C" const swarm::PluginDescriptor swarm_plugin_access;
+extern "C" const swarm::PluginDescriptor swarm_plugin_controlapi;
+extern "C" const swarm::PluginDescriptor swarm_plugin_gateway;
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator;
 
 namespace swarm::notify {
@@ -62,8 +66,20 @@ class NotifierTest : public testing::Test {
     world_.RunTasks([this](const Task& task) {
       return broken_.contains(task.service_id) || task.spec->container().image() == "bad";
     });
+    Provide(swarm_plugin_access, ProblemCheck::kRole);
+    Provide(swarm_plugin_gateway, ProblemCheck::kRole);
+    Provide(swarm_plugin_controlapi, Problems::kRole);
     Lead();
     EXPECT_TRUE(Add("chat", kChat).ok());
+  }
+
+  void Provide(const PluginDescriptor& plugin, std::string_view role) {
+    for (const UnitDescriptor& unit : std::span(plugin.units, plugin.unit_count)) {
+      if (unit.role != role) continue;
+      Instance& instance = *providers_.emplace_back(unit.create(world_.context()).value());
+      instance.Start([](const Status& started) { EXPECT_TRUE(started.ok()); });
+      world_.context().roles[unit.role].push_back(instance.role());
+    }
   }
 
   void Lead() {
@@ -71,9 +87,8 @@ class NotifierTest : public testing::Test {
     LeadWithoutOrchestrator();
   }
   void LeadWithoutOrchestrator() {
-    const auto monitor = task_counts::FindMonitor(world_.context(), world_.store());
-    world_.Start(Notifier::Options(), [this, monitor](ComponentContext& context) {
-      return std::make_unique<Notifier>(context, world_.context(), monitor,
+    world_.Start(Notifier::Options(), [this](ComponentContext& context) {
+      return std::make_unique<Notifier>(context, world_.context(),
                                         std::make_unique<FakeReceivers>(got_, status_));
     });
   }
@@ -134,7 +149,7 @@ class NotifierTest : public testing::Test {
       if (!tx.Get<pb::Extension>("grants")) SWARM_RETURN_IF_ERROR(tx.Create(std::move(kind)));
       auto resource = std::make_shared<pb::Resource>();
       resource->set_id(name);
-      resource->mutable_annotations()->set_name(name);
+      resource->mutable_annotations()->set_name("swarm-grant-" + name);
       resource->set_kind(access::kGrantKind);
       resource->mutable_payload()->PackFrom(grant);
       return tx.Create(std::move(resource));
@@ -153,6 +168,7 @@ class NotifierTest : public testing::Test {
   std::set<std::string> broken_;
   fakes::MemoryRouter router_;
   fakes::World world_;
+  std::vector<std::unique_ptr<Instance>> providers_;
   const pki::RootCa root_ = pki::RootCa::Create(Now() - 8760h).value();
 };
 

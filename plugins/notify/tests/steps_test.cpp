@@ -178,5 +178,14 @@ TEST_F(StepsTest, WhateverHappensAReceiverEndsUpKnowingTheTruthAndHearsNothingTw
   EXPECT_GT(messages, 100U);
 }
 
+TEST(ResumedAlerts, ALeaderThatMayLackAPluginEndsNoneOfItsProblems) {
+  Alerts alerts;
+  for (const char* key : {"lease/shop/bad", "service/web/fails"}) alerts.Resume(key);
+  const auto at = [](int minutes) { return SteadyTime(std::chrono::minutes(minutes)); };
+  alerts.Step({{}, {}, true}, at(1));
+  EXPECT_EQ(alerts.Step({{}, {}, true}, at(2)), (Firing{{"lease/shop/bad", nullptr}}));
+  EXPECT_TRUE(alerts.Step({}, at(3)).empty());
+}
+
 }  // namespace
 }  // namespace swarm::notify

@@ -3,8 +3,8 @@
 #include <chrono>
 #include <utility>
 
-#include "base/backoff.h"
 #include "health_check.h"
+#include "swarm/backoff.h"
 #include "swarm/bind.h"
 
 namespace swarm::raft {
@@ -16,7 +16,7 @@ constexpr Duration kWatchCheckTimeout = std::chrono::seconds(2);
 // The least time between two connections that work.
 constexpr Duration kShortestWatch = std::chrono::milliseconds(100);
 // After a connection that did not work. A process that is just ending may still accept one.
-constexpr base::Backoff kWatchBackoff(std::chrono::milliseconds(10), std::chrono::seconds(2));
+constexpr Backoff kWatchBackoff(std::chrono::milliseconds(10), std::chrono::seconds(2));
 // A message that the leader sent before its end may arrive after a suspicion, and undo it. But
 // a leader that goes on sending is alive, and only cannot be reached from here.
 constexpr int kMaxSuspicions = 3;

@@ -1,6 +1,6 @@
 #include "authors.h"
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "specs.h"
 
 namespace swarm::releases {

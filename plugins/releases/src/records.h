@@ -6,9 +6,24 @@
 #include <string>
 #include <vector>
 
+#include "kit/records.h"
+#include "service/releases.h"
 #include "specs.h"
 
 namespace swarm::releases {
+
+constexpr kit::RecordKind HistoryKind(const char* kind, const char* prefix) {
+  return {.kind = kind,
+          .prefix = prefix,
+          .description = "What rollbacks return to",
+          .max_count = kit::kNoLimit,
+          .id_of_kind = kit::DerivedId};
+}
+inline constexpr kit::Records<api::Release> kReleases(HistoryKind(services::kReleaseKind,
+                                                                  "release-"));
+// By the IDs of services.
+inline constexpr kit::Records<api::ServiceVersions> kVersions(HistoryKind(services::kVersionsKind,
+                                                                          "service-versions-"));
 
 // The stacks that have releases.
 std::set<std::string> RecordedStacks(const Reader& reader);
@@ -18,10 +33,6 @@ std::vector<api::Release> ReadReleases(const Reader& reader, const std::string& 
 Status SaveRelease(Transaction& tx, api::Release release, std::size_t keep);
 Status RemoveReleases(Transaction& tx, const std::string& stack);
 
-std::optional<api::ServiceVersions> ReadVersions(const Reader& reader, const std::string& service);
 Status SaveVersions(Transaction& tx, const std::string& service, api::ServiceVersions versions);
-Status RemoveVersions(Transaction& tx, const std::string& service);
-// The IDs of the services that have versions.
-std::vector<std::string> ServicesWithVersions(const Reader& reader);
 
 }  // namespace swarm::releases

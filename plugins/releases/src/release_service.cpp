@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "records.h"
 #include "service/releases.h"
 #include "versions.h"
@@ -51,9 +51,10 @@ void ReleaseService::Begin(const ViewPtr& view) {
     recorders_.try_emplace(stack, std::move(stored.back()), std::move(members), context_.Now());
     LookSoon(stack);
   }
-  for (const std::string& id : ServicesWithVersions(*view)) {
+  for (const std::string& id : kVersions.Keys(*view)) {
     if (view->Get<pb::Service>(id)) continue;
-    context_.Update([id](Transaction& tx) { return RemoveVersions(tx, id); }, [](const Status&) {});
+    context_.Update([id](Transaction& tx) { return kVersions.Remove(tx, id); },
+                    [](const Status&) {});
   }
   methods_.Add("ListReleases", this, &ReleaseService::List);
   methods_.Add("ListReleaseNeeds", this, &ReleaseService::ListNeeds);
@@ -94,13 +95,13 @@ void ReleaseService::OnCommit(const Commit& commit) {
 // `after` is null if the service was removed.
 void ReleaseService::TrackVersions(const ServicePtr& before, const ServicePtr& after) {
   const ViewPtr view = context_.Read();
-  if (!after && !ReadVersions(*view, before->id())) return;
+  if (!after && !kVersions.Get(*view, before->id())) return;
   const bool ran = after && HasRun(*before, *view);
   const auto write = [before, ran, after](Transaction& tx) {
     const std::string& id = before->id();
-    if (!after || !tx.Get<pb::Service>(id)) return RemoveVersions(tx, id);
-    auto next = VersionsAfter(*before, ran, ReadVersions(tx, id), *after);
-    return next ? SaveVersions(tx, id, *std::move(next)) : RemoveVersions(tx, id);
+    if (!after || !tx.Get<pb::Service>(id)) return kVersions.Remove(tx, id);
+    auto next = VersionsAfter(*before, ran, kVersions.Get(tx, id), *after);
+    return next ? SaveVersions(tx, id, *std::move(next)) : kVersions.Remove(tx, id);
   };
   // Without the record, a rollback leads to the previous specification.
   context_.Update(write, [](const Status&) {});
@@ -143,7 +144,7 @@ void ReleaseService::Look(const std::string& stack) {
     if (found->second.Assess(verdicts_, context_.Now())) LookSoon(stack);
     Collect(stack);
   }
-  Save(stack);
+  if (unsaved_.contains(stack)) saver_.Enqueue(stack);
 }
 
 void ReleaseService::Collect(const std::string& stack) {
@@ -162,17 +163,16 @@ void ReleaseService::Collect(const std::string& stack) {
   }
 }
 
-void ReleaseService::Save(const std::string& stack) {
+void ReleaseService::Save(const std::string& stack, kit::Reconciler::Done done) {
   const auto found = unsaved_.find(stack);
-  if (found == unsaved_.end() || found->second.writing) return;
+  if (found == unsaved_.end()) return done({});
   Unsaved& unsaved = found->second;
   if (!unsaved.removes && unsaved.releases.empty()) {
     auto waiting = std::move(unsaved.waiting);
     unsaved_.erase(found);
-    for (auto& done : waiting) done(Status::Ok());
-    return;
+    for (auto& answer : waiting) answer(Status::Ok());
+    return done({});
   }
-  unsaved.writing = true;
   // Null: the stack's releases are removed.
   std::shared_ptr<const api::Release> release;
   if (!std::exchange(unsaved.removes, false)) {
@@ -183,20 +183,16 @@ void ReleaseService::Save(const std::string& stack) {
   const auto write = [stack, release, keep = keep_](Transaction& tx) {
     return release ? SaveRelease(tx, *release, keep) : RemoveReleases(tx, stack);
   };
-  context_.Update(write, [this, stack, release](const Status& status) {
-    Unsaved& rest = unsaved_[stack];
-    rest.writing = false;
-    rest.being_written.reset();
-    if (status.ok()) return Save(stack);
-    if (!release) rest.removes = true;
-    if (!rest.removes) rest.releases.try_emplace(release->number(), *release);
-    if (!std::exchange(rest.warned, true)) {
-      context_.logger().Warn("release not stored yet",
-                             {{"stack", stack}, {"error", status.ToString()}});
-    }
-    for (auto& done : std::exchange(rest.waiting, {})) done(status);
-    LookSoon(stack);
-  });
+  context_.Update(write,
+                  [this, stack, release, done = std::move(done)](const Status& status) mutable {
+                    Unsaved& rest = unsaved_[stack];
+                    rest.being_written.reset();
+                    if (status.ok()) return Save(stack, std::move(done));
+                    if (!release) rest.removes = true;
+                    if (!rest.removes) rest.releases.try_emplace(release->number(), *release);
+                    for (auto& answer : std::exchange(rest.waiting, {})) answer(status);
+                    done(status);
+                  });
 }
 
 void ReleaseService::AnswerWhenSaved(const std::string& stack, UnaryReply reply,
@@ -266,7 +262,10 @@ void ReleaseService::ListNeeds(const CallContext&, const api::ListReleaseNeedsRe
     if (--*left > 0) return;
     AnswerAfterWrites(std::move(*shared), [this] { return Payload::Of(Needs()); });
   };
-  for (auto& [stack, unsaved] : unsaved_) unsaved.waiting.emplace_back(count_down);
+  for (auto& [stack, unsaved] : unsaved_) {
+    unsaved.waiting.emplace_back(count_down);
+    saver_.Enqueue(stack);
+  }
   count_down(Status::Ok());
 }
 
@@ -294,7 +293,7 @@ void ReleaseService::GetTarget(const CallContext&, const api::GetRollbackTargetR
   AnswerAfterWrites(std::move(reply), [this, id = request.service_id()] {
     const ViewPtr view = context_.Read();
     const auto service = view->Get<pb::Service>(id);
-    return Payload::Of(service ? RollbackTarget(*service, ReadVersions(*view, id))
+    return Payload::Of(service ? RollbackTarget(*service, kVersions.Get(*view, id))
                                : api::GetRollbackTargetResponse());
   });
 }

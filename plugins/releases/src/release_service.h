@@ -1,6 +1,7 @@
 // The component: it feeds the recorders, stores what they find, and serves swarmd.v1.Releases.
 #pragma once
 
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -8,7 +9,8 @@
 #include <vector>
 
 #include "authors.h"
-#include "base/served_methods.h"
+#include "kit/reconciler.h"
+#include "kit/served_methods.h"
 #include "recorder.h"
 #include "swarm/component.h"
 #include "task_counts/monitor.h"
@@ -29,9 +31,7 @@ class ReleaseService final : public ComponentLogic {
   struct Unsaved {
     bool removes = false;  // the stored releases go first
     std::map<std::uint64_t, api::Release> releases;
-    bool writing = false;
     std::shared_ptr<const api::Release> being_written;  // no longer in `releases`
-    bool warned = false;
     std::vector<Function<void(Status)>> waiting;
   };
 
@@ -57,7 +57,7 @@ class ReleaseService final : public ComponentLogic {
   void LookAtDue();
   void Look(const std::string& stack);
   void Collect(const std::string& stack);
-  void Save(const std::string& stack);
+  void Save(const std::string& stack, kit::Reconciler::Done done);
 
   ComponentContext& context_;
   const std::shared_ptr<task_counts::Monitor> monitor_;
@@ -69,7 +69,9 @@ class ReleaseService final : public ComponentLogic {
   std::set<std::string> due_;
   std::unique_ptr<Timer> timer_;  // runs while `due_` has stacks
   std::unique_ptr<Subscription> watch_;
-  base::ServedMethods methods_;
+  kit::Reconciler saver_{
+      context_, {.name = "releases"}, std::bind_front(&ReleaseService::Save, this)};
+  kit::ServedMethods methods_;
 };
 
 }  // namespace swarm::releases

@@ -1,8 +1,8 @@
 #include "specs.h"
 
-#include "access/caller.h"
 #include "base/canonical_bytes.h"
 #include "constraint/one_off.h"
+#include "kit/caller.h"
 #include "service/defaults.h"
 
 namespace swarm::releases {

@@ -80,7 +80,7 @@ TEST_P(ReleaseServiceTest, TheHistoryCoversEveryEarlierUpdate) {
 }
 
 TEST_P(ReleaseServiceTest, AReleaseThatCannotBeStoredKeepsItsNeeds) {
-  // Other objects take the names of the second releases.
+  // Other objects take the names of the second releases, in another case.
   world_.Write([](Transaction& tx) -> Status {
     SWARM_ASSIGN_OR_RETURN(const auto first, tx.Find<pb::Resource>(By::NamePrefix("release-")));
     for (const auto& record : first) {
@@ -89,6 +89,7 @@ TEST_P(ReleaseServiceTest, AReleaseThatCannotBeStoredKeepsItsNeeds) {
       other->set_kind(record->kind());
       *other->mutable_annotations() = record->annotations();
       other->mutable_annotations()->mutable_name()->back() = '2';
+      other->mutable_annotations()->mutable_name()->front() = 'R';
       SWARM_RETURN_IF_ERROR(tx.Create(std::move(other)));
     }
     return Status::Ok();

@@ -1,6 +1,7 @@
 #include "role_manager.h"
 
 #include <algorithm>
+#include <functional>
 #include <utility>
 
 namespace swarm::rolemanager {
@@ -12,33 +13,29 @@ constexpr std::chrono::seconds kRetry{5};
 }  // namespace
 
 RoleManager::RoleManager(ComponentContext& context, Consensus& consensus)
-    : context_(context), consensus_(consensus) {}
+    : context_(context),
+      consensus_(consensus),
+      reconciler_(context, {.name = "roles", .backoff = {kRetry, kRetry}},
+                  std::bind_front(&RoleManager::Reconcile, this)) {}
 
 void RoleManager::Begin(const ViewPtr& view) {
   // Who was removed or changed while nobody led is found here.
   for (const Member& member : consensus_.Members()) {
     // Whose it is may not be known yet.
-    if (!member.node_id.empty()) pending_.insert(member.node_id);
+    if (!member.node_id.empty()) reconciler_.Enqueue(member.node_id);
   }
   const auto nodes = view->Find<pb::Node>(By::All());
   if (nodes.ok()) {
-    for (const auto& node : *nodes) pending_.insert(node->id());
+    for (const auto& node : *nodes) reconciler_.Enqueue(node->id());
   }
-  ReconcileAll();
 }
 
 void RoleManager::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
     const auto& node = static_cast<const pb::Node&>(*event.object);
-    pending_.insert(node.id());
-    Reconcile(node.id());
+    reconciler_.Enqueue(node.id());
   }
-}
-
-void RoleManager::ReconcileAll() {
-  const std::set<std::string> all = pending_;
-  for (const std::string& node_id : all) Reconcile(node_id);
 }
 
 std::optional<Member> RoleManager::MemberOf(const std::string& node_id) const {
@@ -48,44 +45,41 @@ std::optional<Member> RoleManager::MemberOf(const std::string& node_id) const {
   return std::nullopt;
 }
 
-void RoleManager::Reconcile(const std::string& node_id) {
-  if (busy_.contains(node_id)) return;
+void RoleManager::Reconcile(const std::string& node_id, Done done) {
   const auto node = context_.Read()->Get<pb::Node>(node_id);
   const bool wanted = node && node->spec().desired_role() == pb::MANAGER;
-  if (wanted && node->role() != pb::MANAGER) return SetRole(node_id, pb::MANAGER);
+  if (wanted && node->role() != pb::MANAGER) return SetRole(node_id, pb::MANAGER, std::move(done));
   if (!wanted) {
     const auto member = MemberOf(node_id);
     // Who leads is not put out for want of an object.
     const bool leaves = member && (node || !member->self);
-    if (leaves) return TakeOut(node_id, *member);
-    if (node && node->role() != pb::WORKER) return SetRole(node_id, pb::WORKER);
+    if (leaves) return TakeOut(node_id, *member, std::move(done));
+    if (node && node->role() != pb::WORKER) return SetRole(node_id, pb::WORKER, std::move(done));
   }
-  pending_.erase(node_id);
+  done({});
 }
 
-void RoleManager::TakeOut(const std::string& node_id, const Member& member) {
-  Later();
+void RoleManager::TakeOut(const std::string& node_id, const Member& member, Done done) {
   if (!consensus_.CanRemoveMember(member.raft_id)) {
-    return context_.logger().Warn(
-        "a manager is not taken out of the group, which would lose its quorum",
-        {{"node.id", node_id}});
+    return done(Status(Code::kFailedPrecondition,
+                       "a manager is not taken out of the group, which would lose its quorum"));
   }
   if (member.self) {
     // Who leads next takes this one out.
     const Status moving = consensus_.TransferLeadership();
-    if (moving.ok())
-      return context_.logger().Info("this manager is to leave: another one should lead");
-    return context_.logger().Warn("leadership cannot be given away", {{"error", moving.message()}});
+    if (!moving.ok()) return done(moving.WithContext("leadership cannot be given away"));
+    context_.logger().Info("this manager is to leave: another one should lead");
+    return done(kit::Reconciled::AgainAfter(kRetry));
   }
   context_.logger().Info("taking a manager out of the group", {{"node.id", node_id}});
-  busy_.insert(node_id);
-  consensus_.RemoveMember(member.raft_id, context_.Bind([this, node_id](const Status& outcome) {
-    Finished(node_id, outcome);
-  }));
+  consensus_.RemoveMember(
+      member.raft_id,
+      context_.Bind([this, node_id, done = std::move(done)](const Status& outcome) mutable {
+        outcome.ok() ? Reconcile(node_id, std::move(done)) : done(outcome);
+      }));
 }
 
-void RoleManager::SetRole(const std::string& node_id, pb::NodeRole role) {
-  busy_.insert(node_id);
+void RoleManager::SetRole(const std::string& node_id, pb::NodeRole role, Done done) {
   context_.logger().Info(
       "a node changes its role",
       {{"node.id", node_id}, {"role", role == pb::MANAGER ? "manager" : "worker"}});
@@ -98,23 +92,7 @@ void RoleManager::SetRole(const std::string& node_id, pb::NodeRole role) {
         changed->set_role(role);
         return tx.Update(std::move(changed));
       },
-      [this, node_id](const Status& outcome) { Finished(node_id, outcome); });
-}
-
-void RoleManager::Finished(const std::string& node_id, const Status& outcome) {
-  busy_.erase(node_id);
-  if (outcome.ok()) return Reconcile(node_id);
-  context_.logger().Warn("a node's role has not been changed yet",
-                         {{"node.id", node_id}, {"error", outcome.message()}});
-  Later();
-}
-
-void RoleManager::Later() {
-  if (retry_) return;
-  retry_ = context_.loop().After(kRetry, [this] {
-    const auto fired = std::move(retry_);
-    ReconcileAll();
-  });
+      std::move(done));
 }
 
 }  // namespace swarm::rolemanager

@@ -10,11 +10,10 @@
 // a worker only once the group does without it.
 #pragma once
 
-#include <memory>
 #include <optional>
-#include <set>
 #include <string>
 
+#include "kit/reconciler.h"
 #include "swarm/component.h"
 #include "swarm/consensus.h"
 
@@ -30,20 +29,17 @@ class RoleManager final : public ComponentLogic {
   void OnCommit(const Commit& commit) override;
 
  private:
-  void Reconcile(const std::string& node_id);
-  void ReconcileAll();
+  using Done = kit::Reconciler::Done;
+
+  void Reconcile(const std::string& node_id, Done done);
   std::optional<Member> MemberOf(const std::string& node_id) const;
   // Takes the node out of the group, or sees to it that somebody else can.
-  void TakeOut(const std::string& node_id, const Member& member);
-  void SetRole(const std::string& node_id, pb::NodeRole role);
-  void Finished(const std::string& node_id, const Status& outcome);
-  void Later();
+  void TakeOut(const std::string& node_id, const Member& member, Done done);
+  void SetRole(const std::string& node_id, pb::NodeRole role, Done done);
 
   ComponentContext& context_;
   Consensus& consensus_;
-  std::set<std::string> pending_;  // not yet what they should be
-  std::set<std::string> busy_;     // of these: something is under way
-  std::unique_ptr<Timer> retry_;
+  kit::Reconciler reconciler_;
 };
 
 }  // namespace swarm::rolemanager

@@ -1,4 +1,5 @@
 #include "record.h"
+#include "kit/records.h"
 
 #include <memory>
 #include <utility>
@@ -36,25 +37,20 @@ std::optional<Record> Decode(const pb::Resource& resource) {
   return Record{text(kSchedule), *settled, ReadTime(text(kLastRun)), text(kQueued) == "true"};
 }
 
-void Encode(const Record& record, pb::Resource* resource) {
-  auto& labels = *resource->mutable_annotations()->mutable_labels();
-  labels.clear();
+void Encode(const Record& record, pb::Annotations* annotations) {
+  auto& labels = *annotations->mutable_labels();
   labels[std::string(kSchedule)] = record.schedule;
   labels[std::string(kSettled)] = cron::Format(record.settled);
   if (record.last_run) labels[std::string(kLastRun)] = cron::Format(*record.last_run);
   if (record.queued) labels[std::string(kQueued)] = "true";
 }
 
-// Resources need an extension that says that there is such a kind.
-Status AllowKind(Transaction& tx) {
-  SWARM_ASSIGN_OR_RETURN(const auto found, tx.Find<pb::Extension>(By::Name(std::string(kKind))));
-  if (!found.empty()) return Status::Ok();
-  auto extension = std::make_shared<pb::Extension>();
-  extension->set_id(std::string(kKind));
-  extension->mutable_annotations()->set_name(std::string(kKind));
-  extension->set_description("What is known of the runs of services with a schedule");
-  return tx.Create(std::move(extension));
-}
+// Their values are in labels.
+constexpr kit::UntypedRecords kRuns(
+    {.kind = kKind,
+     .prefix = "swarm.schedule.",
+     .description = "What is known of the runs of services with a schedule",
+     .max_count = kit::kNoLimit});
 
 }  // namespace
 
@@ -64,36 +60,15 @@ std::optional<Record> ReadRecord(const Reader& reader, std::string_view service_
 }
 
 Status WriteRecord(Transaction& tx, const std::string& service_id, const Record& record) {
-  if (const auto stored = tx.Get<pb::Resource>(IdOf(service_id))) {
-    if (Decode(*stored) == record) return Status::Ok();
-    auto changed = std::make_shared<pb::Resource>(*stored);
-    Encode(record, changed.get());
-    return tx.Update(std::move(changed));
-  }
-  SWARM_RETURN_IF_ERROR(AllowKind(tx));
-  auto resource = std::make_shared<pb::Resource>();
-  resource->set_id(IdOf(service_id));
-  resource->mutable_annotations()->set_name(IdOf(service_id));
-  resource->set_kind(std::string(kKind));
-  Encode(record, resource.get());
-  return tx.Create(std::move(resource));
+  kit::PutOptions options{.id = IdOf(service_id)};
+  Encode(record, &options.annotations);
+  return kRuns.PutEmpty(tx, service_id, options);
 }
 
 Status RemoveRecord(Transaction& tx, std::string_view service_id) {
-  const std::string id = IdOf(service_id);
-  return tx.Get<pb::Resource>(id) ? tx.Remove<pb::Resource>(id) : Status::Ok();
+  return kRuns.Remove(tx, std::string(service_id));
 }
 
-std::vector<std::string> RecordedServices(const Reader& reader) {
-  std::vector<std::string> out;
-  const std::size_t prefix = kKind.size() + 1;
-  (void)reader.FindMessages(Table::kResource, By::OfKind(std::string(kKind)),
-                            [&](const MessagePtr& message) {
-                              const auto& id = static_cast<const pb::Resource&>(*message).id();
-                              if (id.size() > prefix) out.push_back(id.substr(prefix));
-                              return true;
-                            });
-  return out;
-}
+std::vector<std::string> RecordedServices(const Reader& reader) { return kRuns.Keys(reader); }
 
 }  // namespace swarm::schedules

@@ -14,7 +14,7 @@
 namespace swarm::schedules {
 
 // The kind of the resources, and the name of the extension that allows them.
-inline constexpr std::string_view kKind = "swarm.schedule";
+inline constexpr char kKind[] = "swarm.schedule";
 
 struct Record {
   // Schedule::text that the rest belongs to.

@@ -12,7 +12,6 @@ namespace {
 // A new leader first lets the others begin, and hears from the nodes what still runs.
 constexpr Duration kAfterBegin = std::chrono::seconds(5);
 constexpr Duration kWhileQueued = std::chrono::seconds(5);
-constexpr Duration kAfterFailure = std::chrono::seconds(5);
 // Timers follow the steady clock, and the wall clock may jump meanwhile.
 constexpr Duration kLongestSleep = std::chrono::minutes(1);
 
@@ -58,7 +57,6 @@ void Schedules::Begin(const ViewPtr& view) {
   });
   // Also those that are gone, or whose labels are.
   for (const std::string& id : RecordedServices(*view)) VisitSoon(id, kAfterBegin);
-  Arm();
 }
 
 void Schedules::OnCommit(const Commit& commit) {
@@ -71,50 +69,28 @@ void Schedules::OnCommit(const Commit& commit) {
       VisitSoon(service.id(), Duration::zero());
     }
   }
-  Arm();
 }
 
 void Schedules::VisitAt(const std::string& service_id, cron::Time time) {
-  Forget(service_id);
-  times_[service_id] = time;
-  due_.emplace(time, service_id);
+  times_[service_id] = {time, context_.Now()};
+  reconciler_.Enqueue(service_id);
 }
 
 void Schedules::VisitSoon(const std::string& service_id, Duration delay) {
   VisitAt(service_id, std::chrono::ceil<std::chrono::seconds>(context_.Now() + delay));
 }
 
-void Schedules::Forget(const std::string& service_id) {
-  const auto found = times_.find(service_id);
-  if (found == times_.end()) return;
-  due_.erase({found->second, service_id});
-  times_.erase(found);
-}
-
-void Schedules::Arm() {
-  timer_.reset();
+void Schedules::Reconcile(const std::string& service_id, kit::Reconciler::Done done) {
+  if (!times_.contains(service_id)) return done({});
+  Due& due = times_.at(service_id);
   const WallTime now = context_.Now();
-  // The times were planned by a clock that was ahead, and may lie months away.
-  if (now < std::exchange(armed_at_, now)) {
-    for (const auto& [time, id] : std::exchange(due_, {})) VisitSoon(id, Duration::zero());
-  }
-  if (due_.empty()) return;
-  const Duration left = due_.begin()->first - now;
-  timer_ = context_.loop().After(std::min(left, kLongestSleep), [this] { VisitDue(); });
+  // A time that was planned by a clock that was ahead may lie months away.
+  if (now < std::exchange(due.checked_at, now)) due.time = {};
+  if (due.time <= now) return Visit(service_id, Action::kRan, std::move(done));
+  done(kit::Reconciled::AgainAfter(std::min<Duration>(due.time - now, kLongestSleep)));
 }
 
-void Schedules::VisitDue() {
-  const WallTime now = context_.Now();
-  while (!due_.empty() && due_.begin()->first <= now) {
-    const std::string id = due_.begin()->second;
-    // Until its visit has ended.
-    VisitSoon(id, kLongestSleep);
-    Visit(id);
-  }
-  Arm();
-}
-
-void Schedules::Visit(const std::string& service_id, Action run) {
+void Schedules::Visit(const std::string& service_id, Action run, kit::Reconciler::Done done) {
   changed_.erase(service_id);
   auto outcome = std::make_shared<Outcome>();
   author_.Update(
@@ -125,26 +101,18 @@ void Schedules::Visit(const std::string& service_id, Action run) {
         *outcome = *std::move(made);
         return Status::Ok();
       },
-      [this, outcome, service_id, run](const Status& status) {
+      [this, outcome, service_id, run, done = std::move(done)](const Status& status) mutable {
         // To repeat the run would not help.
         if (run == Action::kRan && status.cause() == Cause::kTooLarge) {
-          return Visit(service_id, Action::kSkippedTooLarge);
+          return Visit(service_id, Action::kSkippedTooLarge, std::move(done));
         }
         if (run == Action::kRan && automation::IsRefused(status)) {
           context_.logger().Warn("scheduled run refused",
                                  {{"service.id", service_id}, {"error", status.message()}});
-          return Visit(service_id, Action::kSkippedRefused);
+          return Visit(service_id, Action::kSkippedRefused, std::move(done));
         }
-        if (!status.ok()) {
-          if (std::exchange(complaints_[service_id], status.message()) != status.message()) {
-            context_.logger().Warn("schedule not followed yet",
-                                   {{"service.id", service_id}, {"error", status.ToString()}});
-          }
-          VisitSoon(service_id, kAfterFailure);
-        } else {
-          Report(service_id, *outcome);
-        }
-        Arm();
+        if (status.ok()) Report(service_id, *outcome);
+        done(status);
       });
 }
 
@@ -169,7 +137,7 @@ void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
   } else if (outcome.next) {
     VisitAt(service_id, *outcome.next);
   } else {
-    Forget(service_id);
+    times_.erase(service_id);
   }
 }
 

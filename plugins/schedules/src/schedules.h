@@ -1,13 +1,13 @@
 // Runs services at the times that their labels name.
 #pragma once
 
+#include <functional>
 #include <map>
-#include <memory>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "automation/author.h"
+#include "kit/reconciler.h"
 #include "swarm/component.h"
 #include "visit.h"
 
@@ -22,24 +22,25 @@ class Schedules final : public ComponentLogic {
   void OnCommit(const Commit& commit) override;
 
  private:
+  struct Due {
+    cron::Time time;
+    WallTime checked_at;
+  };
+
   void VisitAt(const std::string& service_id, cron::Time time);
   void VisitSoon(const std::string& service_id, Duration delay);
-  void Forget(const std::string& service_id);
-  void Arm();
-  void VisitDue();
-  void Visit(const std::string& service_id, Action run = Action::kRan);
+  void Reconcile(const std::string& service_id, kit::Reconciler::Done done);
+  void Visit(const std::string& service_id, Action run, kit::Reconciler::Done done);
   void Report(const std::string& service_id, const Outcome& outcome);
 
   ComponentContext& context_;
   const Options options_;
   const automation::Author author_;
-  // When to look at each service again, both ways round.
-  std::map<std::string, cron::Time> times_;
-  std::set<std::pair<cron::Time, std::string>> due_;
+  std::map<std::string, Due> times_;               // when to look at each service again
   std::set<std::string> changed_;                  // since their last visit began
   std::map<std::string, std::string> complaints_;  // the last one about each service
-  std::unique_ptr<Timer> timer_;
-  WallTime armed_at_;
+  kit::Reconciler reconciler_{
+      context_, {.name = "schedules"}, std::bind_front(&Schedules::Reconcile, this)};
 };
 
 }  // namespace swarm::schedules

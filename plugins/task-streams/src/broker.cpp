@@ -5,8 +5,8 @@
 #include <optional>
 #include <utility>
 
-#include "access/caller.h"
 #include "client_call.h"
+#include "kit/caller.h"
 #include "relay_call.h"
 #include "swarm/bind.h"
 

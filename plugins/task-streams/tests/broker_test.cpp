@@ -8,9 +8,9 @@
 #include <utility>
 #include <vector>
 
-#include "access/caller.h"
 #include "broker_unit.h"
 #include "call.h"
+#include "kit/caller.h"
 #include "support/manager_rig.h"
 #include "swarm/call_filter.h"
 #include "swarm/consensus.h"

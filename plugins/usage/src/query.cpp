@@ -5,7 +5,7 @@
 #include <string_view>
 #include <utility>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "swarm/times.h"
 
 namespace swarm::usage {

@@ -55,6 +55,17 @@ function showBanner() {
   replace(byId('connection'), text);
 }
 
+// Nobody waits for the leader, so the rest of the page works without one.
+async function showProblems() {
+  byId('problems').hidden = !state.view.hasSummary;
+  if (state.askingProblems || !state.view.hasSummary) return;
+  state.askingProblems = true;
+  const {items, total} = await get('/problems').catch(() => ({items: [], total: 0}));
+  state.askingProblems = false;
+  if (total > items.length) items.push('and ' + number(total - items.length) + ' more: see swarmctl problem ls');
+  replace(byId('problems'), state.view && total > 0 ? callout('Problems', items.join('\n')) : null);
+}
+
 function showOverview(overview) {
   state.overview = overview;
   const {services, failing, running, waiting, nodes, ready, impaired, leader, manager, user} = overview;
@@ -73,6 +84,7 @@ function showOverview(overview) {
   byId('sections').hidden = byId('session').hidden = false;
   byId('summary').hidden = !state.view.hasSummary;
   showBanner();
+  showProblems();
 }
 
 // Ends all streams, and takes everything about the cluster off the screen.
@@ -82,7 +94,7 @@ function leave(content) {
   Object.assign(state, {session: null, view: null, overview: null, connected: null});
   byId('question').close();
   byId('summary').hidden = byId('sections').hidden = byId('session').hidden = true;
-  for (const id of ['summary', 'manager', 'user', 'question-details']) replace(byId(id));
+  for (const id of ['problems', 'summary', 'manager', 'user', 'question-details']) replace(byId(id));
   showBanner();
   document.title = 'swarmd';
   replace(main, content);

@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "swarm/function.h"
 #include "swarm/rpc.h"
 

@@ -9,9 +9,9 @@
 #include <unordered_map>
 #include <vector>
 
-#include "access/caller.h"
 #include "census.h"
 #include "http/message.h"
+#include "kit/caller.h"
 #include "responses.h"
 #include "swarm/consensus.h"
 #include "swarm/status.h"

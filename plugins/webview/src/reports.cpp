@@ -7,6 +7,7 @@
 #include "swarm/rpc_typed.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/gateway.pb.h"
+#include "swarmd/v1/problems.pb.h"
 #include "swarmd/v1/usage.pb.h"
 
 namespace swarm::webview {
@@ -115,6 +116,15 @@ Json DomainsToJson(const api::ListDomainsResponse& response) {
   return {{"items", std::move(items)}, {"warnings", warnings}};
 }
 
+Json ProblemsToJson(const api::ListProblemsResponse& response) {
+  constexpr std::size_t kShown = 5;
+  std::vector<std::string> items;
+  for (const api::ListedProblem& problem : response.problems()) {
+    if (items.size() < kShown) items.push_back(problem.text());
+  }
+  return {{"items", items}, {"total", response.problems_size()}};
+}
+
 }  // namespace
 
 void ReportUsage(Channel& channel, const ExchangePtr& exchange) {
@@ -151,6 +161,11 @@ void ReportHistory(Channel& channel, const std::string& service_id, const Exchan
 void ReportDomains(Channel& channel, const ExchangePtr& exchange) {
   Report(channel, "/swarmd.v1.Gateway/ListDomains", api::ListDomainsRequest(), exchange,
          DomainsToJson);
+}
+
+void ReportProblems(Channel& channel, const ExchangePtr& exchange) {
+  Report(channel, "/swarmd.v1.Problems/ListProblems", api::ListProblemsRequest(), exchange,
+         ProblemsToJson);
 }
 
 }  // namespace swarm::webview

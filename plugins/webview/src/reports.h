@@ -15,5 +15,6 @@ void ReportUsage(Channel& channel, const ExchangePtr& exchange);
 void ReportHistory(Channel& channel, const std::string& service_id, const ExchangePtr& exchange);
 // All that `swarmctl gateway ls` shows.
 void ReportDomains(Channel& channel, const ExchangePtr& exchange);
+void ReportProblems(Channel& channel, const ExchangePtr& exchange);
 
 }  // namespace swarm::webview

@@ -7,7 +7,7 @@
 #include <memory>
 #include <string>
 
-#include "access/caller.h"
+#include "kit/caller.h"
 #include "responses.h"
 #include "swarm/rpc.h"
 #include "swarm/runtime.h"

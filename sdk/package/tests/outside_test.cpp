@@ -14,6 +14,7 @@
 #include "config/config.h"
 #include "host/host.h"
 #include "host/registry.h"
+#include "support/test_cluster.h"
 
 namespace swarm {
 namespace {
@@ -46,6 +47,8 @@ class OutsideTest : public testing::Test {
   static void SetUpTestSuite() {
     std::string pattern = testing::TempDir() + "swarm-sdk-XXXXXX";
     folder_ = fs::canonical(::mkdtemp(pattern.data()));
+    // swarmctl caches the commands of plugins there.
+    ::setenv("XDG_CONFIG_HOME", folder_.c_str(), 1);
     const char* build = std::getenv("SWARM_BUILD_DIR");
     ASSERT_NE(build, nullptr);
     const Finished installed = Shell("cmake --install '" + std::string(build) +
@@ -58,9 +61,10 @@ class OutsideTest : public testing::Test {
   static std::string Build(const std::string& role) {
     const std::string source = folder_ + "/" + role;
     const std::string build = source + "/build";
-    if (fs::exists(source)) return build + "/plugins";
-    fs::copy(folder_ + "/prefix/share/swarmd/templates/" + role, source,
-             fs::copy_options::recursive);
+    if (fs::exists(build)) return build + "/plugins";
+    if (!fs::exists(source))
+      fs::copy(folder_ + "/prefix/share/swarmd/templates/" + role, source,
+               fs::copy_options::recursive);
     const Finished configured =
         Shell("cmake -G Ninja -S '" + source + "' -B '" + build + "' -DCMAKE_PREFIX_PATH='" +
               folder_ + "/prefix' -DCMAKE_CXX_FLAGS='-O0 -Werror' " + Launcher());
@@ -81,6 +85,13 @@ class OutsideTest : public testing::Test {
         << lines;
     return Shell("cmake -G Ninja -S '" + source + "' -B '" + source +
                  "/build' -DCMAKE_PREFIX_PATH='" + folder_ + "/prefix'");
+  }
+  // Makes a grant for the stack shop, and returns the beginning of its command lines.
+  static std::string CtlOfGrant(const test::TestNode& node, const std::string& role) {
+    const std::string folder = node.folder() / role;
+    node.GoodCtl({"access", "grant", role, "--role", role, "--stack", "shop", "--out", folder});
+    return "'" + node.CtlLine().front() + "' -s tcp://" + node.address() + " --credentials '" +
+           folder + "' ";
   }
   static std::string Launcher() {
     return Shell("ccache --version").code == 0 ? "-DCMAKE_CXX_COMPILER_LAUNCHER=ccache" : "";
@@ -119,6 +130,59 @@ TEST_F(OutsideTest, TemplatesBuildOutsideTheTreeAndAreUsed) {
   const Finished tested = Shell("ctest --test-dir '" + folder_ + "/component/build'");
   EXPECT_EQ(tested.code, 0) << tested.output;
   EXPECT_THAT(tested.output, HasSubstr("component_test"));
+}
+
+TEST_F(OutsideTest, TheFeatureTemplateKeepsADeployerWithinItsStacks) {
+  test::TestCluster cluster({.executor = "{use: sim}",
+                             .plugins = {"path: [" + Build("feature") + "]",
+                                         "components: [{use: defaults}, {use: feature-template}]"}},
+                            test::AtEnd::kKill);
+  ASSERT_TRUE(cluster.StartNode("n1"));
+  test::TestNode& node = cluster["n1"];
+  node.GoodCtl({"expiry", "set", "blog", "1h"});
+  const std::string as_ci = CtlOfGrant(node, "deployer");
+  EXPECT_THAT(Shell(as_ci + "expiry set shop 3h").output, HasSubstr("shop ends "));
+  EXPECT_THAT(Shell(as_ci + "expiry set blog 1s").output, HasSubstr("stack blog is none of"));
+  EXPECT_EQ(Shell(as_ci + "expiry ls -q").output, "shop\n");
+  EXPECT_EQ(node.GoodCtl({"expiry", "ls", "-q"}), "blog\nshop\n");
+}
+
+TEST_F(OutsideTest, ARenamedCopyOfNotifyIsAWholeFeature) {
+  const Finished copied = Shell("set -e; cp -r \"$SWARM_SOURCE_DIR/plugins/notify\" '" + folder_ +
+                                "/alarm'; cd '" + folder_ + R"sh(/alarm'
+    mv proto/swarmd proto/example
+    sed -Ei 's/notify\b/alarm/g; s/swarmd(.v1|::v1)/example\1/g; s/swarm-receiver/alarm/g' \
+      CMakeLists.txt plugin.cpp src/* proto/*/*/*
+    sed -i '1i cmake_minimum_required(VERSION 3.22)\nproject(alarm CXX)\nfind_package(swarmd)
+      1i set(SWARM_TESTS OFF)\nset(CMAKE_UNITY_BUILD ON)' CMakeLists.txt)sh");
+  ASSERT_EQ(copied.code, 0) << copied.output;
+  test::TestCluster cluster({.executor = "{use: sim}",
+                             .plugins = {"path: [" + Build("alarm") + "]",
+                                         "components: [{use: defaults}, {use: alarm}]"}},
+                            test::AtEnd::kKill);
+  for (const char* name : {"n1", "n2"}) ASSERT_TRUE(cluster.StartNode(name));
+  ASSERT_TRUE(cluster.AwaitManagers(2));
+  test::TestNode& follower = cluster[cluster.Leader() == &cluster["n1"] ? "n2" : "n1"];
+  EXPECT_EQ(follower.GoodCtl({"alarm", "add", "ops", "http://127.0.0.1:1/hunter2"}), "ops\n");
+  EXPECT_THAT(follower.Ctl({"alarm", "test", "ops"}).err, HasSubstr("no answer"));
+  EXPECT_EQ(follower.Json({"alarm", "ls"}).at(0).at("failing"), true);
+  EXPECT_EQ(follower.GoodCtl({"notify", "ls", "-q"}), "");
+  EXPECT_THAT(Shell(CtlOfGrant(follower, "viewer") + "alarm ls").output,
+              HasSubstr("needs the role admin"));
+  EXPECT_THAT(follower.GoodCtl({"audit", "--format", "json"}),
+              testing::AllOf(HasSubstr("AddReceiver"), Not(HasSubstr("hunter2"))));
+
+  // A cluster without the plugin passes its records on.
+  const std::string backup = folder_ + "/backup";
+  follower.GoodCtl({"cluster", "backup", backup});
+  cluster.KillNodes();
+  test::TestNode& plain = cluster.AddNodeWith({.executor = "{use: sim}"});
+  ASSERT_TRUE(plain.Start({"--restore", backup}));
+  EXPECT_THAT(plain.Ctl({"alarm", "ls"}).err, HasSubstr("swarmctl plugin ls"));
+  plain.GoodCtl({"cluster", "backup", backup + "2"});
+  test::TestNode& restored = cluster.AddNode();
+  ASSERT_TRUE(restored.Start({"--restore", backup + "2"}));
+  EXPECT_EQ(restored.GoodCtl({"alarm", "rm", "ops"}), "ops\n");
 }
 
 TEST_F(OutsideTest, ThePagesThatHeadersReferToAreInstalled) {

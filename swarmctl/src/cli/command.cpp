@@ -9,16 +9,6 @@
 namespace swarm::ctl {
 namespace {
 
-const Command* Child(const Command& parent, std::string_view name) {
-  for (const Command& child : parent.children) {
-    const auto& aliases = child.aliases;
-    if (child.name == name || std::find(aliases.begin(), aliases.end(), name) != aliases.end()) {
-      return &child;
-    }
-  }
-  return nullptr;
-}
-
 bool TakesValue(const std::string& argument, const std::vector<FlagSpec>& global,
                 const Command& command) {
   if (argument.find('=') != std::string::npos) return false;
@@ -85,6 +75,32 @@ std::string UsageText(const std::vector<const Command*>& path,
 }
 
 }  // namespace
+
+const Command* Child(const Command& parent, std::string_view name) {
+  for (const Command& child : parent.children) {
+    const auto& aliases = child.aliases;
+    if (child.name == name || std::find(aliases.begin(), aliases.end(), name) != aliases.end()) {
+      return &child;
+    }
+  }
+  return nullptr;
+}
+
+Command& GroupOf(Command& parent, std::string_view name) {
+  return *std::ranges::find(parent.children, name, &Command::name);
+}
+
+void AddCommand(Command& parent, Command child, const std::string& section) {
+  if (!section.empty()) {
+    auto found =
+        std::ranges::find(parent.sections, section, [](const auto& one) { return one.first; });
+    if (found == parent.sections.end()) found = parent.sections.insert(found, {section, {}});
+    found->second.push_back(child.name);
+  }
+  const auto next = std::ranges::find_if(
+      parent.children, [&child](const Command& other) { return other.name > child.name; });
+  parent.children.insert(next, std::move(child));
+}
 
 Result<std::string> Invocation::OneArgument(std::string_view missing, std::string_view too_many) {
   if (arguments.empty()) return Misused(std::string(missing));

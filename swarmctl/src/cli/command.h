@@ -74,10 +74,22 @@ struct Command {
   std::optional<Completes> completes_second = {};  // if it differs from the first argument
   // Headings of the help, each with names of children. The other children follow.
   std::vector<std::pair<std::string, std::vector<std::string>>> sections = {};
+  // In place of `completes`: asks for the words that complete an argument.
+  std::function<std::vector<std::string>(Invocation&)> list_arguments = nullptr;
 };
 
-// The whole tree. `program`: the name of its root.
+// By name or alias. Null if there is none.
+const Command* Child(const Command& parent, std::string_view name);
+// The child of this name, which must exist.
+Command& GroupOf(Command& parent, std::string_view name);
+// Keeps the children in alphabetical order. `section` is a heading of the parent's help.
+void AddCommand(Command& parent, Command child, const std::string& section = "");
+
+// All that this program knows without a cluster. `program`: the name of its root.
 Command RootCommand(const std::string& program);
+
+// The flags that every command has.
+std::vector<FlagSpec> GlobalFlags(const Environment& environment);
 
 // The groups, each in a file of its own.
 Command ClusterCommands();

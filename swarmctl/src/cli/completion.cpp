@@ -1,6 +1,7 @@
 #include "cli/completion.h"
 
 #include <algorithm>
+#include <cctype>
 #include <optional>
 
 #include "cli/flags.h"
@@ -99,6 +100,7 @@ class Line {
     command_ = FindCommand(root, rest, flags_).back();
     const bool second =
         command_->completes_second && FirstWord(*command_, rest, flags_) != rest.end();
+    listed_ = command_->list_arguments && !second;
     argument_ = second ? *command_->completes_second : command_->completes;
     flags_.insert(flags_.end(), command_->flags.begin(), command_->flags.end());
     flags_.push_back({"help", 'h', FlagKind::kBool, "", "Help for " + command_->name});
@@ -110,6 +112,7 @@ class Line {
     if (last_.starts_with("-")) return FlagNames();
     if (!command_->children.empty()) return Children();
     if (argument_ == Completes::kFiles) return std::string(kFiles);
+    if (listed_) return Print(Listed(), "", last_);
     return Print(Ask(argument_), "", last_);
   }
 
@@ -174,13 +177,30 @@ class Line {
     return out;
   }
 
-  Candidates Ask(Completes kind) {
-    if (kind == Completes::kNothing) return {};
-    ClientOptions options;
-    options.timeout = kPatience;
-    options.clock = environment_.steady;
-    Client client([this] { return environment_.connect(environment_.default_socket); }, options);
+  Client Connect() const {
+    return {[this] { return environment_.connect(environment_.default_socket); },
+            {.timeout = kPatience, .clock = environment_.steady}};
+  }
+
+  Candidates Ask(Completes kind) const {
+    Client client = Connect();
     return Objects(client, kind);
+  }
+
+  Candidates Listed() const {
+    Client client = Connect();
+    Invocation run(client, environment_, Flags({}), {});
+    Candidates out;
+    for (std::string& word : command_->list_arguments(run)) {
+      // A shell puts the word on the line without quotes.
+      const auto plain = [](unsigned char c) {
+        return std::isalnum(c) != 0 ||
+               std::string_view("_.:/@=-").find(static_cast<char>(c)) != std::string_view::npos;
+      };
+      if (std::ranges::all_of(word, plain) && word.find_first_of("-:") != 0)
+        out.push_back({std::move(word), ""});
+    }
+    return out;
   }
 
   std::vector<std::string> words_;  // before the one to complete
@@ -189,6 +209,7 @@ class Line {
   std::vector<FlagSpec> flags_;
   const Command* command_ = nullptr;
   Completes argument_ = Completes::kNothing;
+  bool listed_ = false;  // the command lists the candidates itself
 };
 
 }  // namespace

@@ -8,6 +8,7 @@
 #include "constraint/defaults.h"
 #include "output/listing.h"
 #include "output/table.h"
+#include "swarmd/v1/problems.pb.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -64,6 +65,24 @@ Status AddServices(Invocation& run, std::vector<Fact>* facts) {
   return Status::Ok();
 }
 
+// Returns the lines for people. An earlier leader or a Docker Engine lists no problems.
+std::string AddProblems(Invocation& run, std::vector<Fact>* facts) {
+  constexpr int kShown = 10;
+  const auto found = run.client.CallService<swarmd::v1::ListProblemsResponse>(
+      "/swarmd.v1.Problems/ListProblems", swarmd::v1::ListProblemsRequest());
+  if (!found.ok()) {
+    if (found.status().code() != Code::kUnimplemented)
+      run.Warn("cannot list the problems: " + found.status().message());
+    return "";
+  }
+  const int count = found->problems_size();
+  facts->push_back({"Problems", std::to_string(count)});
+  std::string lines;
+  for (int i = 0; i < std::min(count, kShown); ++i)
+    lines += "  " + Escaped(found->problems(i).text()) + "\n";
+  return count > kShown ? lines + "  and more: see `swarmctl problem ls`\n" : lines;
+}
+
 Status Info(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("info"));
   SWARM_ASSIGN_OR_RETURN(const auto clusters, run.client.Call<pb::ListClustersResponse>(
@@ -84,6 +103,7 @@ Status Info(Invocation& run) {
   AddNodes(nodes, &facts);
   SWARM_RETURN_IF_ERROR(AddServices(run, &facts));
   facts.push_back({"Control Socket", run.flags.String("socket")});
+  const std::string problems = AddProblems(run, &facts);
 
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   std::vector<Column> columns;
@@ -101,7 +121,7 @@ Status Info(Invocation& run) {
   if (form == Form::kJson) {
     run.out += base::WriteJson(json, 1) + "\n";
   } else if (form == Form::kText) {
-    run.out += table.Text();
+    run.out += table.Text() + problems;
   } else {
     RowTemplate row(run, columns);
     if (row.Add(values)) row.End();

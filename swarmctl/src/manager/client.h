@@ -108,6 +108,8 @@ class Client {
     }
     return std::shared_ptr<Response>(std::move(arena), response);
   }
+  // The same as CallService, for messages whose types are not compiled in.
+  Result<Payload> Wait(const std::string& method, Payload request);
   // Begins a call with one answer, and does not wait for it. `method` is as for CallService.
   Result<std::shared_ptr<Mailbox<Result<Payload>>>> Begin(const std::string& method,
                                                           Payload request);
@@ -130,7 +132,6 @@ class Client {
   void RestartTimeout();
 
  private:
-  Result<Payload> Wait(const std::string& method, Payload request);
   Status Reach();
   CallOptions Options() const;
   std::string NameTask(const pb::Task& task);

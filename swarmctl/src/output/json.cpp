@@ -1,6 +1,7 @@
 #include "output/json.h"
 
 #include <google/protobuf/stubs/logging.h>
+#include <google/protobuf/text_format.h>
 #include <google/protobuf/util/json_util.h>
 #include <google/protobuf/util/type_resolver.h>
 #include <google/protobuf/util/type_resolver_util.h>
@@ -189,14 +190,18 @@ class JsonWriter::Object {
     out_ += ']';
   }
 
-  // The keys of all maps of the protocol are strings.
   void AppendMap(const Shape::Field& field) {
     const FieldDescriptor* key = field.field->message_type()->map_key();
     std::vector<std::pair<std::string, const Message*>> entries;
     const int size = reflection_.FieldSize(message_, field.field);
     for (int i = 0; i < size; ++i) {
       const Message& entry = reflection_.GetRepeatedMessage(message_, field.field, i);
-      entries.emplace_back(entry.GetReflection()->GetString(entry, key), &entry);
+      std::string& name = entries.emplace_back("", &entry).first;
+      if (key->cpp_type() == FieldDescriptor::CPPTYPE_STRING) {
+        name = entry.GetReflection()->GetString(entry, key);
+      } else {
+        google::protobuf::TextFormat::PrintFieldValueToString(entry, key, -1, &name);
+      }
     }
     std::ranges::sort(entries);
     out_ += '{';

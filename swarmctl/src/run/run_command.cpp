@@ -7,11 +7,11 @@
 #include <string>
 #include <utility>
 
-#include "admission/admission_commands.h"
 #include "cli/errors.h"
 #include "constraint/one_off.h"
 #include "manager/resolve.h"
 #include "run/one_off_job.h"
+#include "services/admission_warnings.h"
 #include "streams/exec_command.h"
 #include "tasks/task_reason.h"
 

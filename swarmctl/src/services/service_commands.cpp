@@ -5,7 +5,6 @@
 #include <cctype>
 #include <map>
 
-#include "admission/admission_commands.h"
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
@@ -18,6 +17,7 @@
 #include "output/table.h"
 #include "registry/logins.h"
 #include "service/warnings.h"
+#include "services/admission_warnings.h"
 #include "services/earlier_spec.h"
 #include "services/service_flags.h"
 #include "services/service_summary.h"

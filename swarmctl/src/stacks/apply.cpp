@@ -8,10 +8,10 @@
 #include <utility>
 
 #include "access/left_out_aliases.h"
-#include "admission/admission_commands.h"
 #include "domains/label.h"
 #include "manager/payloads.h"
 #include "output/words.h"
+#include "services/admission_warnings.h"
 #include "stacks/remove.h"
 #include "storage/volume_notices.h"
 #include "wait/group.h"

@@ -3,9 +3,9 @@
 #include <map>
 #include <utility>
 
-#include "access/caller.h"
 #include "constraint/completion.h"
 #include "constraint/silence.h"
+#include "kit/caller.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
 #include "service/payload_version.h"

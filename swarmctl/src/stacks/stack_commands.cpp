@@ -1,4 +1,4 @@
-// swarmctl stack: config, deploy, history, logs, ls, ps, remove, rollback, services.
+// swarmctl stack: config, deploy, logs, ls, ps, remove, services.
 #include <algorithm>
 #include <cstdlib>
 #include <map>
@@ -15,9 +15,7 @@
 #include "services/service_table.h"
 #include "stacks/cluster_state.h"
 #include "stacks/deploy.h"
-#include "stacks/history.h"
 #include "stacks/remove.h"
-#include "stacks/rollback.h"
 #include "stacks/stack_table.h"
 #include "storage/volume_notices.h"
 #include "tasks/logs.h"
@@ -189,7 +187,6 @@ Command StackCommands() {
         Deploy,
         Completes::kNothing,
         kDeployAbout},
-       StackHistoryCommand(),
        {"logs",
         {"log"},
         "<stack>",
@@ -202,7 +199,6 @@ Command StackCommands() {
        {"ls", {"list"}, "", "List stacks", ListFlags(""), {}, ListStacks},
        {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
        {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, RemoveStacks},
-       StackRollbackCommand(),
        {"services",
         {},
         "<stack>",

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-#include "admission/admission_commands.h"
+#include "services/admission_warnings.h"
 #include "stacks/data_plan.h"
 #include "stacks/probes.h"
 #include "validation/writes.h"

@@ -1,4 +1,5 @@
 // swarmctl volume, for local volumes: forget, prune, and their part of create, inspect, ls, remove.
+// Defined in plugins/local-volumes/cli.
 #pragma once
 
 #include <string>

@@ -10,7 +10,6 @@
 #include "output/words.h"
 #include "services/service_flags.h"
 #include "storage/local_volume_commands.h"
-#include "storage/volume_transfers.h"
 
 namespace swarm::ctl {
 namespace {
@@ -404,9 +403,6 @@ Command VolumeCommands() {
         CreateVolumeFlags(),
         {},
         CreateVolume},
-       ExportVolumeCommand(),
-       ForgetVolumeCommand(),
-       ImportVolumeCommand(),
        {"inspect",
         {},
         "<volume ID>",
@@ -425,10 +421,7 @@ Command VolumeCommands() {
         Completes::kNothing,
         "The table shows cluster volumes and local volumes. --quiet, JSON and templates show only\n"
         "cluster volumes, unless --local or --node selects the local ones."},
-       MoveVolumeCommand(),
-       CopyVolumeCommand(),
        VolumeOwnerCommand(),
-       PruneVolumesCommand(),
        {"remove",
         {"rm"},
         "<volume ID...>",

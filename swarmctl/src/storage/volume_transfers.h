@@ -1,4 +1,5 @@
 // swarmctl volume: export, import, move.
+// Defined in plugins/local-volumes/cli.
 #pragma once
 
 #include "cli/command.h"

@@ -2,6 +2,7 @@
 #include <absl/strings/str_join.h>
 
 #include "describe.h"
+#include "rpc/method_table.h"
 #include "rules.h"
 #include "swarmkit/v1/access.pb.h"
 
@@ -10,12 +11,13 @@ namespace swarm::frozen {
 void DescribeRights(const Paths& sets) {
   for (const auto* method : MethodsOfNodes(sets)) {
     const std::string path = MethodPath(*method);
-    const pb::Access& options = method->options().GetExtension(pb::access);
-    Fact(path, " nodes: [", absl::StrJoin(options.roles(), ", "), "]",
-         options.anonymous() ? ", anonymous" : "", ", remote ", pb::Answer_Name(options.remote()),
-         ", local ", pb::Answer_Name(options.local()));
-    const access::Rule* rule = access::RuleFor(path);
-    if (rule == nullptr || !rule->least) {
+    const rpc::Method* known = rpc::MethodTable::Get().Find(path);
+    const rpc::Method options = known != nullptr ? *known : rpc::Method();
+    Fact(path, " nodes: [", absl::StrJoin(options.roles, ", "), "]",
+         options.anonymous ? ", anonymous" : "", ", remote ", pb::Answer_Name(options.remote),
+         ", local ", pb::Answer_Name(options.local));
+    const auto rule = access::RuleFor(path);
+    if (!rule || !rule->least) {
       Fact(path, " grants: none");
       continue;
     }

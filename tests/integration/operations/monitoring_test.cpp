@@ -12,7 +12,7 @@
 #include <regex>
 #include <set>
 
-#include "http/transport.h"
+#include "kit/http.h"
 #include "runtime/production.h"
 #include "support/test_cluster.h"
 

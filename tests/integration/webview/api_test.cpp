@@ -7,7 +7,7 @@
 #include <future>
 #include <nlohmann/json.hpp>
 
-#include "http/transport.h"
+#include "kit/http.h"
 #include "runtime/production.h"
 #include "support/test_cluster.h"
 

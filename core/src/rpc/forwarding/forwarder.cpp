@@ -12,11 +12,11 @@
 #include <utility>
 #include <vector>
 
-#include "base/backoff.h"
 #include "rpc/forwarding/rules.h"
 #include "rpc/forwarding/stream_attempt.h"
 #include "rpc/forwarding/stream_bridge.h"
 #include "rpc/method_table.h"
+#include "swarm/backoff.h"
 #include "swarm/bind.h"
 #include "swarm/store_errors.h"
 
@@ -53,6 +53,21 @@ bool IsUnconfirmedRead(const CallContext& context, const Status& outcome) {
   return store_errors::Is(outcome, store_errors::kLostLeader) && OnlyReads(context.method());
 }
 
+// A component drops its calls when its manager stops leading. The next leader gets a read.
+class ReplyOrLostLeader {
+ public:
+  explicit ReplyOrLostLeader(UnaryReply reply) : reply_(std::move(reply)) {}
+  ReplyOrLostLeader(ReplyOrLostLeader&& other) noexcept
+      : reply_(std::exchange(other.reply_, nullptr)) {}
+  ~ReplyOrLostLeader() {
+    if (reply_) reply_(Status(Code::kUnavailable, std::string(store_errors::kLostLeader)));
+  }
+  void operator()(Result<Payload> result) { std::exchange(reply_, nullptr)(std::move(result)); }
+
+ private:
+  UnaryReply reply_;
+};
+
 // Calls are counted by the copies of a ticket that they hold.
 using Ticket = std::shared_ptr<const int>;
 
@@ -65,7 +80,7 @@ struct LeaderCall {
   std::string address;
   Status outcome;
   SteadyTime next_try;
-  base::Backoff backoff{kAskPause, kLongestPause};
+  Backoff backoff{kAskPause, kLongestPause};
   // The leader that has the call fell silent and is no longer waited for.
   std::atomic<bool> abandoned = false;
 
@@ -433,13 +448,14 @@ void Forwarder::Unary(CallContextPtr context, Payload request, UnaryReply reply,
   call->answer_here = [state = state_, weak = std::weak_ptr(call), request, answer,
                        here = std::move(here)](Ticket answering) {
     const auto self = weak.lock();  // whoever calls this has it
-    here->Handle(
-        self->context, request,
-        [state, self, answer, answering = std::move(answering)](Result<Payload> result) mutable {
-          answering.reset();
-          if (!result.ok() && state->RetryHere(self, result.status())) return;
-          (*answer)(std::move(result));
-        });
+    UnaryReply answered = [state, self, answer,
+                           answering = std::move(answering)](Result<Payload> result) mutable {
+      answering.reset();
+      if (!result.ok() && state->RetryHere(self, result.status())) return;
+      (*answer)(std::move(result));
+    };
+    if (OnlyReads(self->context->method())) answered = ReplyOrLostLeader(std::move(answered));
+    here->Handle(self->context, request, std::move(answered));
   };
   call->forward = [state = state_, weak = std::weak_ptr(call), request, answer](
                       const std::shared_ptr<Channel>& channel, CallOptions options) {

@@ -3,7 +3,9 @@
 namespace swarm::rpc {
 
 LeaderCalls::LeaderCalls(RouterImpl& router, Runtime& runtime, Network& network)
-    : router_(router), runtime_(runtime), network_(network), guard_(network) {}
+    : router_(router), runtime_(runtime), network_(network), guard_(network) {
+  router_.UseBarrier(barrier_);
+}
 LeaderCalls::~LeaderCalls() { End(); }
 
 void LeaderCalls::Begin(RouteFinder* finder, Proxy* proxy) {
@@ -17,11 +19,15 @@ void LeaderCalls::Begin(RouteFinder* finder, Proxy* proxy) {
   }
 }
 
-void LeaderCalls::Refuse() { forwarder_ ? forwarder_->Stop() : End(); }
+void LeaderCalls::Refuse() {
+  forwarder_ ? forwarder_->Stop() : End();
+  barrier_.Use(nullptr, nullptr);
+}
 
 void LeaderCalls::End() {
   router_.SetProxy(nullptr);
   forwarder_.reset();
+  barrier_.Use(nullptr, nullptr);
 }
 
 }  // namespace swarm::rpc

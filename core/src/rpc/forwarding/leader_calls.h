@@ -5,6 +5,7 @@
 
 #include "rpc/forwarding/caller_guard.h"
 #include "rpc/forwarding/forwarder.h"
+#include "rpc/read_barrier.h"
 #include "rpc/router.h"
 #include "swarm/export.h"
 #include "swarm/network.h"
@@ -26,6 +27,8 @@ class SWARM_EXPORT LeaderCalls {
   // From now on `finder` says where calls go, or `proxy` takes them there. Null for the role that
   // the configured plugin does not have; without either, this manager answers everything.
   void Begin(RouteFinder* finder, Proxy* proxy);
+  // Refuse and End take its store and consensus away.
+  ReadBarrier& barrier() { return barrier_; }
   // Null unless there is a `finder`. Valid until End.
   Forwarder* forwarder() { return forwarder_.get(); }
   // [blocking] As End, but with a `finder` calls are refused until End, in words that let other
@@ -39,6 +42,7 @@ class SWARM_EXPORT LeaderCalls {
   Runtime& runtime_;
   Network& network_;
   CallerGuard guard_;
+  ReadBarrier barrier_{runtime_};
   std::unique_ptr<Forwarder> forwarder_;
 };
 

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "rpc/authorize.h"
+#include "rpc/method_table.h"
 #include "swarm/call_filter.h"
 
 namespace swarm::rpc {
@@ -78,12 +79,8 @@ bool IsControl(std::string_view method) {
 }
 
 bool OnlyReads(std::string_view method) {
-  const bool known = IsControl(method) || method.starts_with("/docker.swarmkit.v1.CA/") ||
-                     method.starts_with("/swarmd.v1.Usage/") ||
-                     method.starts_with("/swarmd.v1.Images/");
-  if (!known) return false;
-  method.remove_prefix(method.rfind('/') + 1);
-  return method.starts_with("Get") || method.starts_with("List");
+  const Method* known = MethodTable::Get().Find(method);
+  return known != nullptr && known->reads;
 }
 
 Status NoAnswer(const std::string& node_id, const Route& now) {

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "swarm/rpc.h"
+#include "swarm/store_errors.h"
 
 namespace swarm::rpc {
 
@@ -23,6 +24,10 @@ class StreamAttempt final : public ServerStream {
         kept_(std::move(kept)),
         request_(std::move(request)),
         retry_(std::move(retry)) {}
+  // A component drops its calls when its manager stops leading. The next leader gets a read.
+  ~StreamAttempt() override {
+    if (retry_) Finish({Code::kUnavailable, std::string(store_errors::kLostLeader)});
+  }
 
   const CallContextPtr& context() const noexcept override { return caller_->context(); }
 

@@ -15,7 +15,7 @@ namespace {
 
 // As long as Docker waits.
 constexpr Duration kAttachTimeout = std::chrono::seconds(20);
-constexpr base::Backoff kManagerRetries(std::chrono::milliseconds(100), std::chrono::seconds(5));
+constexpr Backoff kManagerRetries(std::chrono::milliseconds(100), std::chrono::seconds(5));
 
 Status NoOverlayNetworks() {
   return {
@@ -33,7 +33,7 @@ Status NotAttachable(const std::string& name) {
 // Calls ResourceAllocator, and tries other managers until the deadline while none can be reached.
 Async<Result<Payload>> CallAllocator(const Attachments::Parts& parts, std::string method,
                                      Payload request, SteadyTime deadline) {
-  for (base::Backoff retries = kManagerRetries;;) {
+  for (Backoff retries = kManagerRetries;;) {
     const std::shared_ptr<ManagerSource> managers = parts.tasks.managers();
     if (!managers) co_return NoOverlayNetworks();
     Result<Payload> reply = Status(Code::kUnavailable, "no manager is known");
@@ -161,7 +161,7 @@ Async<Status> Attachments::Detach(std::string task_id) {
   pb::DetachNetworkRequest request;
   request.set_attachment_id(task_id);
   const Payload payload = Payload::Of(std::move(request));
-  for (base::Backoff retries = kManagerRetries; parts_.tasks.active();) {
+  for (Backoff retries = kManagerRetries; parts_.tasks.active();) {
     const auto call = CallAllocator(parts_, "DetachNetwork", payload, SteadyTime());
     const Result<Payload> reply = co_await call;
     const Code code = reply.status().code();

@@ -17,7 +17,7 @@ namespace {
 constexpr Duration kEngineLag = std::chrono::seconds(10);
 // A program reaches its gate at once, unless the container is paused.
 constexpr Duration kGateTimeout = std::chrono::seconds(30);
-constexpr base::Backoff kProcessPolling(std::chrono::milliseconds(2), std::chrono::seconds(1));
+constexpr Backoff kProcessPolling(std::chrono::milliseconds(2), std::chrono::seconds(1));
 constexpr std::size_t kShortIdLength = 12;
 
 std::string ProcessFolder(const StandaloneContainer& container) {
@@ -136,7 +136,7 @@ Async<Status> Attachments::SyncOrRetry(std::string id) {
 Async<Status> Attachments::Sync(const std::string& id) {
   StandaloneContainer container;
   const SteadyTime deadline = parts_.runtime.clock().SteadyNow() + kEngineLag;
-  for (base::Backoff polling = kProcessPolling;;) {
+  for (Backoff polling = kProcessPolling;;) {
     auto inspected = co_await Inspect(id);
     if (!inspected.ok() && inspected.status().code() != Code::kNotFound)
       co_return inspected.status();
@@ -209,7 +209,7 @@ Async<Status> Attachments::OpenGate(const StandaloneContainer& container) {
     co_return Status();
   }
   const SteadyTime deadline = parts_.runtime.clock().SteadyNow() + kGateTimeout;
-  for (base::Backoff polling = kProcessPolling; parts_.runtime.clock().SteadyNow() < deadline;) {
+  for (Backoff polling = kProcessPolling; parts_.runtime.clock().SteadyNow() < deadline;) {
     // After a quick restart, the program that waits is not the one that was connected.
     if (!CheckRuns(container).ok()) co_return Status();
     SWARM_CO_ASSIGN_OR_RETURN(const bool opened, attachment::OpenGate(pipe, container.started_at));

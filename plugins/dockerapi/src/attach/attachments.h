@@ -16,7 +16,7 @@
 #include "async.h"
 #include "attach/container_json.h"
 #include "attach/node_tasks.h"
-#include "base/backoff.h"
+#include "swarm/backoff.h"
 
 namespace swarm::dockerapi {
 
@@ -74,7 +74,7 @@ class Attachments {
     std::vector<std::string> addresses;  // without the length of the prefix
   };
   struct Retry {
-    base::Backoff backoff{std::chrono::milliseconds(250), std::chrono::seconds(15)};
+    Backoff backoff{std::chrono::milliseconds(250), std::chrono::seconds(15)};
     std::unique_ptr<Timer> timer;
     bool logged = false;
   };

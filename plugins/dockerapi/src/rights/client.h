@@ -3,8 +3,8 @@
 
 #include <memory>
 
-#include "access/caller.h"
 #include "api.h"
+#include "kit/caller.h"
 
 namespace swarm::dockerapi {
 

@@ -2,8 +2,8 @@
 // Threading: [any]. `recorder` may be null.
 #pragma once
 
-#include "access/caller.h"
 #include "api.h"
+#include "kit/caller.h"
 
 namespace swarm::dockerapi {
 

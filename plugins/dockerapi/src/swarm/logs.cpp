@@ -6,7 +6,7 @@
 #include <cstdio>
 #include <map>
 
-#include "http/transport.h"
+#include "kit/http.h"
 #include "swarm/routes.h"
 #include "swarm/streams.h"
 #include "swarm/times.h"

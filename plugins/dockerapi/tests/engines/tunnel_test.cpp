@@ -7,7 +7,7 @@
 
 #include "engines/route_target.h"
 #include "fake_engine.h"
-#include "http/transport.h"
+#include "kit/http.h"
 #include "runtime/production.h"
 
 namespace swarm::dockerapi {

@@ -1,0 +1,191 @@
+#include <fcntl.h>
+#include <gmock/gmock.h>
+#include <gtest/gtest.h>
+#include <sys/wait.h>
+#include <unistd.h>
+
+#include <csignal>
+
+#include "base/child_process.h"
+#include "base/encoding.h"
+#include "base/fair_queue.h"
+#include "base/hang_detector.h"
+#include "base/host_port.h"
+#include "base/ip_address.h"
+#include "base/strings.h"
+#include "swarm/backoff.h"
+
+namespace swarm::base {
+namespace {
+
+using namespace std::chrono_literals;
+using testing::ElementsAre;
+
+TEST(HangDetectorTest, AThreadThatNeverSleepsWorks) {
+  HangDetector detector;
+  for (int look = 0; look < 3 * HangDetector::kLooks; ++look)
+    EXPECT_EQ(detector.Look({gettid()}), HangDetector::Verdict::kWorking);
+}
+
+// Returns the items of the next turns. Each takes as much work as it is large.
+std::string TakeTurns(FairQueue<char>& queue, int turns) {
+  std::string out;
+  for (; turns > 0 && !queue.empty(); --turns) {
+    const auto turn = queue.Pop();
+    queue.Charge(*turn, turn->of.least);
+    out += turn->item;
+  }
+  return out;
+}
+
+TEST(FairQueueTest, SmallAndLargeItemsGetEqualSharesOfTheWork) {
+  FairQueue<char> queue;
+  for (const char large : std::string("ABC")) queue.Push(large, 8);
+  for (const char small : std::string("abcdefgh")) queue.Push(small, 2);
+  EXPECT_EQ(TakeTurns(queue, 20), "aAbcdeBfghC");
+}
+
+TEST(FairQueueTest, AClassSavesNothingUpWhileItIsEmpty) {
+  FairQueue<char> queue;
+  for (const char large : std::string("ABCDEF")) queue.Push(large, 8);
+  EXPECT_EQ(TakeTurns(queue, 4), "ABCD");
+  for (const char small : std::string("abcdefgh")) queue.Push(small, 2);
+  EXPECT_EQ(TakeTurns(queue, 20), "abcdeEfghF");
+}
+
+TEST(FairQueueTest, ClassesThatMayNotGoKeepTheirItems) {
+  FairQueue<char> queue;
+  queue.Push('a', 2);
+  EXPECT_FALSE(queue.Pop([](std::uint64_t size) { return size > 2; }));
+  EXPECT_EQ(TakeTurns(queue, 1), "a");
+}
+
+TEST(StringsTest, OnlyAsciiChanges) {
+  EXPECT_EQ(ToLower("Ab\xC4Z"), "ab\xC4z");
+  EXPECT_EQ(ToUpper("aB\xE4z"), "AB\xE4Z");
+  EXPECT_TRUE(EqualsIgnoreCase("Host", "hOST"));
+  EXPECT_FALSE(EqualsIgnoreCase("Host", "Hosts"));
+  EXPECT_EQ(Trim(" \t\va b\r\n"), "a b");
+  EXPECT_EQ(Trim(" "), "");
+}
+
+TEST(StringsTest, EmptyPartsStayUnlessAskedOtherwise) {
+  EXPECT_THAT(Split("a,,b,", ','), ElementsAre("a", "", "b", ""));
+  EXPECT_THAT(Split({}, ','), ElementsAre(""));
+  EXPECT_THAT(SplitNonEmpty(" a\t b ", " \t"), ElementsAre("a", "b"));
+  EXPECT_EQ(Join({"", "a", ""}, ", "), ", a, ");
+  EXPECT_EQ(Join(std::vector<std::string_view>(), ","), "");
+}
+
+TEST(EncodingTest, Base64HasTwoAlphabets) {
+  EXPECT_EQ(EncodeBase64("\xfb\xff"), "+/8=");
+  EXPECT_EQ(EncodeBase64Url("\xfb\xff"), "-_8=");
+  EXPECT_EQ(DecodeBase64("+/\r\n8="), "\xfb\xff");
+  for (const char* text : {"+/8=", "+/8", "-_8=", "-_8"}) {
+    EXPECT_EQ(DecodeAnyBase64(text), "\xfb\xff") << text;
+  }
+  for (const char* text : {"+/8", "-_8=", "+/9=", "+/8."}) EXPECT_FALSE(DecodeBase64(text)) << text;
+  for (const char* text : {"A", "A*AA", "AA=A"}) EXPECT_FALSE(DecodeAnyBase64(text)) << text;
+}
+
+TEST(EncodingTest, Hex) {
+  EXPECT_EQ(EncodeHex("\x01\xfe"), "01fe");
+  EXPECT_EQ(FormatHex(0), "0");
+  EXPECT_EQ(FormatHex(0xab, 4), "00ab");
+  EXPECT_EQ(FormatHex(UINT64_MAX, 4), "ffffffffffffffff");
+  EXPECT_EQ(ParseHex("00aB"), 0xabU);
+  for (const char* text : {"", "0x1", "-1", "g", "10000000000000000"}) {
+    EXPECT_FALSE(ParseHex(text)) << text;
+  }
+}
+
+TEST(BackoffTest, DoublesUpToTheLongestDelay) {
+  Backoff backoff(1s, 5s);
+  for (const auto delay : {1s, 2s, 4s, 5s, 5s}) EXPECT_EQ(backoff.Next(), delay);
+  EXPECT_EQ(backoff.failures(), 5);
+  backoff.Reset();
+  EXPECT_EQ(backoff.Next(), 1s);
+  EXPECT_EQ(Backoff(9s, 5s).At(0), 5s);
+  EXPECT_EQ(Backoff(0s, 5s).At(INT64_MAX), 0s);
+  EXPECT_EQ(Backoff(1ns, Backoff::Delay::max()).At(INT64_MAX), Backoff::Delay::max());
+}
+
+TEST(HostPortTest, SplitsAnyTextAndParsesOnlyWholeAddresses) {
+  const struct {
+    const char* text;
+    const char* host;
+    const char* port;
+    bool whole;
+  } rows[] = {{"a:80", "a", "80", true},       {":0", "", "0", true},
+              {"[::1]:80", "::1", "80", true}, {"a:65536", "a", "65536", false},
+              {"a:+1", "a", "+1", false},      {"a:", "a", "", false},
+              {"a", "a", "", false},           {"[::1]", "::1", "", false},
+              {"::1", "::1", "", false},       {"[::1:80", "[::1:80", "", false}};
+  for (const auto& row : rows) {
+    const HostPort parts = HostPort::Split(row.text);
+    EXPECT_EQ(parts.host, row.host) << row.text;
+    EXPECT_EQ(parts.port, row.port) << row.text;
+    EXPECT_EQ(HostPort::Parse(row.text).has_value(), row.whole) << row.text;
+    EXPECT_TRUE(!row.whole || parts.ToString() == row.text) << row.text;
+  }
+}
+
+TEST(IpPrefixTest, ContainsOnlyAddressesOfItsFamily) {
+  const IpPrefix subnet = IpPrefix::Parse("10.0.0.5/23").value();
+  EXPECT_TRUE(subnet.Contains(IpAddress::Parse("10.0.1.255").value()));
+  EXPECT_FALSE(subnet.Contains(IpAddress::Parse("10.0.2.0").value()));
+  EXPECT_FALSE(IpPrefix::Parse("::/0")->Contains(subnet.address));
+}
+
+TEST(ChildProcessTest, GetsOnlyWhatItIsGiven) {
+  const Fd inheritable(fcntl(STDERR_FILENO, F_DUPFD, 7));
+  const Fd input = MemoryFile("in ");
+  const Fd output = MemoryFile();
+  const std::string script = "/bin/cat; echo \"$A$HOME\"; [ -e /proc/self/fd/" +
+                             std::to_string(inheritable.get()) + " ] || exit 3";
+  const pid_t child = Spawn({.command = {"sh", "-c", script},
+                             .environment = {"A=1"},
+                             .descriptors = {input.get(), output.get(), kDevNull},
+                             .search_path = true});
+  ASSERT_GT(child, 0);
+  EXPECT_EQ(WaitForChild(child, 1min), W_EXITCODE(3, 0));
+  EXPECT_EQ(ReadMemoryFile(output, 100), "in 1\n");
+  EXPECT_EQ(ReadMemoryFile(output, 2), "in");
+}
+
+TEST(ChildProcessTest, ADescriptorMayMoveToAHigherNumber) {
+  const Fd output = MemoryFile();
+  std::vector<int> descriptors(output.get() + 1, kDevNull);
+  const std::string script = "echo out > /proc/self/fd/" + std::to_string(descriptors.size());
+  descriptors.push_back(output.get());
+  const pid_t child = Spawn({.command = {"/bin/sh", "-c", script}, .descriptors = descriptors});
+  ASSERT_GT(child, 0);
+  EXPECT_EQ(WaitForChild(child), 0);
+  EXPECT_EQ(ReadMemoryFile(output, 100), "out\n");
+}
+
+TEST(ChildProcessTest, ATimeoutEndsItsWholeGroup) {
+  int input[2];
+  int output[2];
+  ASSERT_EQ(pipe2(input, O_CLOEXEC) | pipe2(output, O_CLOEXEC), 0);
+  const Fd kept[] = {Fd(input[0]), Fd(input[1]), Fd(output[0])};
+  Fd writing(output[1]);
+  const pid_t child = Spawn({.command = {"/bin/sh", "-c", "/bin/cat | /bin/cat"},
+                             .descriptors = {input[0], writing.get(), kDevNull},
+                             .own_process_group = true});
+  ASSERT_GT(child, 0);
+  writing.Reset();
+  ASSERT_TRUE(WriteAll(kept[1].get(), "up"));
+  EXPECT_EQ(ReadAll(kept[2].get(), 2), "up");
+  EXPECT_EQ(WaitForChild(child, 0ms), std::nullopt);
+  // The pipe ends only when the grandchildren have.
+  EXPECT_EQ(ReadAll(kept[2].get()), "");
+}
+
+TEST(ChildProcessTest, AMissingProgramSetsErrno) {
+  EXPECT_EQ(Spawn({.command = {"/no/such/program"}}), -1);
+  EXPECT_EQ(errno, ENOENT);
+}
+
+}  // namespace
+}  // namespace swarm::base

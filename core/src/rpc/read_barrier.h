@@ -1,0 +1,34 @@
+// Holds a call until a majority has confirmed that this manager still leads. A leader that was cut
+// off or suspended does not know that it is deposed, and would answer with old state.
+#pragma once
+
+#include <memory>
+
+#include "swarm/consensus.h"
+#include "swarm/export.h"
+#include "swarm/rpc.h"
+#include "swarm/store.h"
+
+namespace swarm::rpc {
+
+// Threading: [any].
+class SWARM_EXPORT ReadBarrier {
+ public:
+  explicit ReadBarrier(Runtime& runtime);
+  ~ReadBarrier();
+
+  // Both are borrowed until the next call. Without them, calls pass at once.
+  void Use(Store* store, Consensus* consensus);
+
+  std::shared_ptr<UnaryHandler> Before(std::shared_ptr<UnaryHandler> next);
+  std::shared_ptr<StreamHandler> Before(std::shared_ptr<StreamHandler> next);
+
+ private:
+  struct State;
+  class Handler;
+
+  const std::shared_ptr<Loop> loop_;
+  const std::shared_ptr<State> state_;
+};
+
+}  // namespace swarm::rpc

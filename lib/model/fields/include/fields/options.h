@@ -1,0 +1,32 @@
+// What .proto files say of their methods and fields (sdk/v1/options.proto).
+// Threading: [any].
+#pragma once
+
+#include <google/protobuf/message.h>
+
+#include <memory>
+#include <string>
+#include <string_view>
+#include <vector>
+
+#include "sdk/v1/options.pb.h"
+#include "swarm/rpc.h"
+
+namespace swarm::fields {
+
+// `path` is "/package.Service/Method". Null unless the method exists and has rules.
+const google::protobuf::MethodDescriptor* MethodWithRules(std::string_view path);
+inline const sdk::Rules& RulesOf(const google::protobuf::MethodDescriptor& method) {
+  return method.options().GetExtension(sdk::rules);
+}
+inline const sdk::Field& OptionsOf(const google::protobuf::FieldDescriptor& field) {
+  return field.options().GetExtension(sdk::field);
+}
+
+// A copy that may be changed.
+Result<std::shared_ptr<google::protobuf::Message>> ParseAs(const google::protobuf::Descriptor& type,
+                                                           const Payload& payload);
+// The values of the message's own fields that are marked as a stack.
+std::vector<std::string> StacksOf(const google::protobuf::Message& message);
+
+}  // namespace swarm::fields

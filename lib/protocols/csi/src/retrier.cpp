@@ -1,0 +1,99 @@
+#include "csi/retrier.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "swarm/backoff.h"
+
+namespace swarm::csi {
+namespace {
+
+// Plugins are small programs; more calls at a time would only wait there.
+constexpr std::size_t kMostBusy = 16;
+
+}  // namespace
+
+Duration RetryDelay(unsigned failures) {
+  return Backoff(std::chrono::milliseconds(100), std::chrono::minutes(10)).At(failures);
+}
+
+Retrier::Retrier(Loop& loop, Work work)
+    : loop_(loop), work_(std::move(work)), self_(std::make_shared<Retrier*>(this)) {}
+
+Retrier::~Retrier() { *self_ = nullptr; }
+
+void Retrier::Wake(const std::string& key, const std::string& plugin) {
+  Item& item = items_[key];
+  if (!item.busy && !item.queued) item.plugin = plugin;
+  item.gone = false;
+  item.failures = 0;
+  item.timer.reset();
+  if (item.busy) {
+    item.news = true;
+  } else {
+    Queue(key, &item);
+  }
+}
+
+void Retrier::Forget(const std::string& key) {
+  const auto found = items_.find(key);
+  if (found == items_.end()) return;
+  if (found->second.busy) {
+    found->second.gone = true;
+    found->second.news = false;
+  } else {
+    items_.erase(found);
+  }
+}
+
+void Retrier::Queue(const std::string& key, Item* item) {
+  if (std::exchange(item->queued, true)) return;
+  queues_[item->plugin].keys.push_back(key);
+  Schedule(item->plugin);
+}
+
+// Never inside the caller, who may be in the middle of a change of its own.
+void Retrier::Schedule(const std::string& plugin) {
+  loop_.Post([self = self_, plugin] {
+    if (*self) (*self)->Begin(plugin);
+  });
+}
+
+void Retrier::Begin(const std::string& plugin) {
+  PluginQueue& queue = queues_[plugin];
+  while (queue.busy < kMostBusy && !queue.keys.empty()) {
+    const std::string key = std::move(queue.keys.front());
+    queue.keys.pop_front();
+    const auto found = items_.find(key);
+    if (found == items_.end() || found->second.busy || !found->second.queued) continue;
+    found->second.queued = false;
+    found->second.busy = true;
+    ++queues_[found->second.plugin].busy;
+    work_(key, [self = self_, key](const Status& status) {
+      if (*self) (*self)->OnDone(key, status);
+    });
+  }
+  if (queue.busy == 0 && queue.keys.empty()) queues_.erase(plugin);
+}
+
+void Retrier::OnDone(const std::string& key, const Status& status) {
+  const auto found = items_.find(key);
+  Item& item = found->second;
+  item.busy = false;
+  --queues_.at(item.plugin).busy;
+  Schedule(item.plugin);
+  if (!item.gone && std::exchange(item.news, false)) {
+    Queue(key, &item);
+  } else if (item.gone || status.ok()) {
+    items_.erase(found);
+  } else {
+    item.timer = loop_.After(RetryDelay(++item.failures), [this, key] {
+      Item& again = items_.at(key);
+      const auto fired = std::move(again.timer);
+      Queue(key, &again);
+    });
+  }
+}
+
+}  // namespace swarm::csi

@@ -1,0 +1,140 @@
+// One HTTP request and its answer, on a Driver. Most users want the simpler kit/http.h.
+#pragma once
+
+#include <array>
+#include <chrono>
+#include <cstddef>
+#include <functional>
+#include <optional>
+#include <span>
+#include <string>
+#include <string_view>
+
+#include "http/driver.h"
+#include "http/message.h"
+#include "kit/http.h"
+
+struct curl_slist;
+struct ssl_ctx_st;
+
+namespace swarm::http {
+
+struct ClientTls {
+  std::string authorities;  // a PEM file; empty: the machine's
+  // PEM text with authorities that add to the machine's. It outlives the transfer.
+  std::string_view more_authorities;
+  std::string certificate;  // a PEM file; empty: none is shown
+  std::string key;
+  // Whether new connections may reuse sessions and the authorities as they were read before.
+  bool cache = true;
+  // If it is set, no authority is loaded, and this function prepares OpenSSL's context.
+  std::function<bool(ssl_ctx_st*)> configure;
+};
+
+struct TransferOptions {
+  std::string method = "GET";
+  std::string url;
+  HeaderList headers;
+  std::string_view body;  // outlives the transfer
+  bool upload = false;    // the body comes from TransferObserver::OnUpload
+  // Whether the server is asked before a large body is sent, which costs a round trip.
+  bool expect_continue = false;
+  bool path_as_is = false;  // "." and ".." in the path are left to the server
+  // Follows a few, never from https to http, and shows Authorization to no other host or port.
+  bool follow_redirects = false;
+
+  std::string socket;         // a unix socket, which is connected to in place of the URL's host
+  std::string connect_to;     // "host:port", likewise
+  bool use_proxies = false;   // those of the environment
+  bool fresh = false;         // the request gets a connection of its own
+  bool connect_only = false;  // no request is sent
+  ClientTls tls;
+
+  Duration connect_timeout = std::chrono::seconds(10);
+  std::optional<Duration> timeout;        // for the whole transfer
+  std::optional<Duration> stall_timeout;  // for a time in which next to nothing arrives
+  long buffer_bytes = 16 << 10;
+};
+
+struct TransferResult {
+  enum Error : unsigned char {
+    kNone,
+    kNoSuchHost,
+    kNoConnection,  // `system_error` says why, if it is not 0
+    kTimeout,
+    kUntrusted,  // either side refuses the other's certificate
+    kNotHttp,
+    kLost,          // the connection ended before the whole answer
+    kUploadFailed,  // OnUpload said so
+    kOther,
+  };
+  Error error = kNone;
+  int system_error = 0;
+  std::string detail = {};  // libcurl's words
+};
+
+// Threading: [io]. Only in OnTransferEnd may transfers be begun or destroyed.
+class TransferObserver {
+ public:
+  enum class Verdict : unsigned char { kTaken, kLater, kAbort };
+  struct Upload {
+    Verdict verdict = Verdict::kTaken;
+    std::size_t count = 0;  // kTaken with no bytes ends the body
+  };
+
+  virtual ~TransferObserver() = default;
+  // `head` has the status and the headers.
+  virtual void OnHead(const Reply& /*head*/) noexcept {}
+  // After kLater, the same bytes come again once ResumeBody is called.
+  virtual Verdict OnBody(std::string_view bytes) noexcept = 0;
+  // Fills `out` with more of the request's body. After kLater, ResumeUpload asks again.
+  virtual Upload OnUpload(std::span<std::byte> /*out*/) noexcept { return {}; }
+  virtual void OnTransferEnd(const TransferResult& result) noexcept = 0;
+};
+
+// Threading: [io]. Destroying it before its end cuts the connection.
+class Transfer {
+ public:
+  // `observer` outlives it.
+  Transfer(Driver& driver, TransferObserver& observer) : driver_(driver), observer_(observer) {}
+  ~Transfer();
+  Transfer(const Transfer&) = delete;
+  Transfer& operator=(const Transfer&) = delete;
+
+  // Call it once. If it succeeds, OnTransferEnd follows.
+  Status Begin(const TransferOptions& options);
+  void ResumeBody();
+  void ResumeUpload();
+  // What is known of the answer so far. The body is left to the observer.
+  Reply& reply() { return reply_; }
+
+ private:
+  friend class Driver;
+
+  static std::size_t OnHeader(char* data, std::size_t size, std::size_t count, void* self);
+  static std::size_t OnWrite(char* data, std::size_t size, std::size_t count, void* self);
+  static std::size_t OnRead(char* out, std::size_t size, std::size_t count, void* self);
+  // `code` is a CURLcode.
+  void OnEnd(int code);
+
+  void SetConnection(const TransferOptions& options);
+  void SetTls(const ClientTls& tls);
+  void SetRequest(const TransferOptions& options);
+  void TakeHeader(std::string_view line);
+  void ApplyPauses();
+
+  Driver& driver_;
+  TransferObserver& observer_;
+  void* easy_ = nullptr;  // CURL
+  curl_slist* headers_ = nullptr;
+  curl_slist* connect_to_ = nullptr;
+  std::function<bool(ssl_ctx_st*)> configure_tls_;
+  bool added_ = false;
+  bool body_paused_ = false;
+  bool upload_paused_ = false;
+  Reply reply_;
+  std::size_t header_bytes_ = 0;
+  std::array<char, 256> error_ = {};
+};
+
+}  // namespace swarm::http

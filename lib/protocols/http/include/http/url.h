@@ -1,0 +1,15 @@
+// URLs that users give. They may be secret, so no error quotes a part of one.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+#include "base/host_port.h"
+#include "kit/http.h"
+
+namespace swarm::http {
+
+base::HostPort ServerIn(std::string_view url);
+
+}  // namespace swarm::http

@@ -1,0 +1,33 @@
+#include "grant_problems.h"
+
+#include <algorithm>
+#include <chrono>
+
+#include "grant_table.h"
+#include "kit/text.h"
+#include "pki/text_keys.h"
+#include "swarm/times.h"
+
+namespace swarm::access {
+
+void FindEndingGrants(const View& view, WallTime now, std::vector<Problem>* out) {
+  constexpr std::chrono::seconds kWarning = std::chrono::days(7);
+  constexpr std::chrono::seconds kShortGrant = std::chrono::days(1);
+  const auto cluster = ClusterOf(view);
+  if (!cluster) return;
+  const std::string root = pki::Sha256Digest(cluster->root_ca().ca_cert());
+  const std::int64_t seconds = ToTaskTime(now).seconds;
+  for (const auto& [name, id, grant] : kGrants.List(view)) {
+    const std::int64_t end = grant.expires_at().seconds();
+    if (grant.root_digest() != root || end <= seconds) continue;
+    const std::int64_t life = end - std::clamp<std::int64_t>(grant.created_at().seconds(), 0, end);
+    // Whoever makes a grant for a day knows that it ends. Its end was rounded up to a second.
+    if (life <= kShortGrant.count() + 1) continue;
+    if (end - seconds > std::min<std::int64_t>(kWarning.count(), life / 4)) continue;
+    out->push_back({"grant/" + id + "/ends", "Grant", grant.name(),
+                    "ends at " + kit::DateText(ToWallTime(grant.expires_at())) +
+                        ": `swarmctl access revoke` and `swarmctl access grant` replace it"});
+  }
+}
+
+}  // namespace swarm::access

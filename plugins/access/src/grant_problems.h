@@ -1,0 +1,12 @@
+// Grants that end soon.
+#pragma once
+
+#include <vector>
+
+#include "swarm/problems.h"
+
+namespace swarm::access {
+
+void FindEndingGrants(const View& view, WallTime now, std::vector<Problem>* out);
+
+}  // namespace swarm::access

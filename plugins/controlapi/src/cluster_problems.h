@@ -1,0 +1,50 @@
+// Finds what is wrong in the cluster: with services, jobs, updates, nodes and their certificates.
+#pragma once
+
+#include <cstddef>
+#include <map>
+#include <memory>
+#include <string>
+#include <unordered_map>
+
+#include "swarm/problems.h"
+#include "swarm/store.h"
+#include "task_counts/monitor.h"
+
+namespace swarm::controlapi {
+
+// Threading: one user at a time.
+class ClusterProblems {
+ public:
+  void OnVerdicts(const task_counts::Changes& changes);
+  void OnCommit(const Commit& commit, WallTime now);
+  // For the time in which nobody calls those two.
+  void ForgetServices() {
+    verdicts_.clear();
+    rollbacks_.clear();
+  }
+  ProblemList Look(const View& view, WallTime now);
+
+ private:
+  struct Rollback {
+    std::shared_ptr<const pb::Service> service;  // as it was when the rollback began
+    WallTime seen_at;
+  };
+  struct NodeCertificate {
+    std::size_t hash = 0;
+    WallTime warn_at = {};
+    WallTime end = {};
+  };
+
+  void LookAtRollbacks(WallTime now, ProblemList* out);
+  void LookAtNodes(const View& view, WallTime now, ProblemList* out);
+  // Returns whether it had to parse the certificate.
+  bool LookAtCertificate(const pb::Node& node, bool may_parse, WallTime now, ProblemList* out);
+
+  // These three are by ID. Services that are well have no entry, so they cost no time.
+  std::map<std::string, task_counts::Verdict> verdicts_;
+  std::map<std::string, Rollback> rollbacks_;
+  std::unordered_map<std::string, NodeCertificate> certificates_;
+};
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,60 @@
+// Gathers the problems of the cluster and of all plugins, for swarmd.v1.Problems, the role
+// problems/1 and the metrics. While nobody asks, it watches nothing.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "cluster_problems.h"
+#include "swarm/bind.h"
+#include "swarm/metrics.h"
+#include "swarm/problems.h"
+#include "swarm/rpc.h"
+
+namespace swarm::controlapi {
+
+class ProblemService final : public Provides<Problems> {
+ public:
+  static Result<std::unique_ptr<ProblemService>> Create(InstanceContext& host);
+  ProblemService(InstanceContext& host, Store& store);
+  ~ProblemService() override { loop_->Stop(); }
+
+  void Start(Function<void(Status)> done) noexcept override;
+  void Stop(Function<void()> done) noexcept override;
+  void List(Function<void(ProblemList)> done) noexcept override;
+
+ private:
+  struct Watching {
+    bool has_verdicts = false;
+    std::unique_ptr<Subscription> verdicts;
+    std::unique_ptr<Subscription> commits;
+    std::unique_ptr<Timer> idle;
+  };
+
+  template <class Fn>
+  auto OnLoop(Fn fn) {
+    return Bind(loop_, std::weak_ptr(loop_), std::move(fn));
+  }
+  Status Serve(const std::string& method, std::shared_ptr<UnaryHandler> handler);
+  void Watch();
+  void Answer();
+  void Discard(const std::string& id, const ProblemList& list, UnaryReply reply);
+  void Measure();
+
+  InstanceContext& host_;
+  Store& store_;
+  const std::shared_ptr<Loop> loop_;
+  std::shared_ptr<task_counts::Monitor> monitor_;
+  std::vector<void*> checks_;
+  std::vector<std::unique_ptr<Registration>> registrations_;
+  // The rest belongs to the loop.
+  ClusterProblems cluster_;
+  std::shared_ptr<Watching> watching_;
+  std::vector<Function<void(ProblemList)>> waiting_;
+  std::map<std::string, std::shared_ptr<Gauge>> gauges_;  // by kind
+  std::unique_ptr<Timer> measure_timer_;
+};
+
+}  // namespace swarm::controlapi

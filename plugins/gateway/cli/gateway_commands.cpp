@@ -1,0 +1,205 @@
+// swarmctl gateway.
+#include <string>
+#include <vector>
+
+#include "base/strings.h"
+#include "compiled_commands.h"
+#include "output/listing.h"
+#include "swarmd/v1/gateway.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+using swarmd::v1::Domain;
+using swarmd::v1::GatewaySettings;
+
+template <class Response, class Request>
+Result<Response> CallGateway(Invocation& run, const std::string& method, const Request& request) {
+  auto answer = run.client.CallService<Response>("/swarmd.v1.Gateway/" + method, request);
+  if (answer.status().code() != Code::kUnimplemented) return answer;
+  return Status(Code::kFailedPrecondition,
+                "this manager or the leader serves no domains\nboth must be swarmd 0.3 or later, "
+                "with version 2 or 3, or with {use: gateway} in plugins.components");
+}
+
+Result<swarmd::v1::ListDomainsResponse> ReadDomains(Invocation& run) {
+  return CallGateway<swarmd::v1::ListDomainsResponse>(run, "ListDomains",
+                                                      swarmd::v1::ListDomainsRequest());
+}
+
+Status EnableAuthority(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("enable"));
+  if (!run.flags.Given("email")) return run.Misused("--email is missing");
+  swarmd::v1::EnableAuthorityRequest request;
+  request.set_email(run.flags.String("email"));
+  request.set_directory(run.flags.String("acme"));
+  if (run.flags.Given("acme-ca")) {
+    if (!run.flags.Given("acme")) return run.Misused("--acme-ca needs --acme");
+    const auto roots = run.environment.read(run.flags.String("acme-ca"));
+    if (!roots.ok()) return roots.status().WithContext("cannot read the file of --acme-ca");
+    if (roots->empty()) return run.Misused("the file of --acme-ca is empty");
+    request.set_server_roots(*roots);
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto settings,
+                         CallGateway<GatewaySettings>(run, "EnableAuthority", request));
+  run.out += "Certificates are ordered from " + Escaped(settings.directory()) + "\n";
+  if (!settings.terms().empty()) {
+    run.out += "With this you accept its terms: " + Escaped(settings.terms()) + "\n";
+  }
+  run.err += "To see the certificates, run `swarmctl gateway ls`.\n";
+  return Status::Ok();
+}
+
+Status DisableAuthority(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("disable"));
+  const swarmd::v1::DisableAuthorityRequest request;
+  SWARM_RETURN_IF_ERROR(CallGateway<GatewaySettings>(run, "DisableAuthority", request).status());
+  run.out += "No more certificates are ordered. The present ones serve until they end.\n";
+  return Status::Ok();
+}
+
+Status ChooseGatewayNodes(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("nodes"));
+  const bool limits = run.flags.Given("constraint");
+  const bool all = run.flags.Bool("all");
+  if (limits && all) return run.Misused("give either --constraint or --all");
+  if (limits || all) {
+    swarmd::v1::SetGatewayConstraintsRequest request;
+    for (const std::string& one : run.flags.Strings("constraint")) request.add_constraints(one);
+    SWARM_RETURN_IF_ERROR(
+        CallGateway<GatewaySettings>(run, "SetGatewayConstraints", request).status());
+  }
+  SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
+  const auto& constraints = found.settings().constraints();
+  run.out += constraints.empty()
+                 ? "Every node serves the domains.\n"
+                 : "Only the nodes with " + Escaped(base::Join(constraints, " and ")) +
+                       " serve the domains.\n";
+  for (const std::string& text : found.warnings()) run.Warn(text);
+  return Status::Ok();
+}
+
+Status PrintLocalRoot(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("root"));
+  SWARM_ASSIGN_OR_RETURN(const auto root,
+                         CallGateway<swarmd::v1::GetLocalRootResponse>(
+                             run, "GetLocalRoot", swarmd::v1::GetLocalRootRequest()));
+  run.out += root.certificate();
+  return Status::Ok();
+}
+
+std::string NextOrderText(const Invocation& run, const Domain& domain) {
+  if (domain.ordering()) return "under way";
+  if (!domain.has_next_order_at()) return "";
+  const bool due = ToWallTime(domain.next_order_at()) <= run.now;
+  return due ? "due" : RelativeTime(domain.next_order_at(), run.now);
+}
+
+std::vector<std::string> DomainRow(const Invocation& run, const Domain& domain) {
+  const bool served = domain.certificate() != Domain::NONE;
+  return {domain.host() + domain.path(),
+          domain.service_name(),
+          domain.port() == 0 ? "" : std::to_string(domain.port()),
+          base::ToLower(Domain::Certificate_Name(domain.certificate())) +
+              (domain.secret_name().empty() ? "" : " " + domain.secret_name()),
+          served ? RelativeTime(domain.certificate_ends_at(), run.now) : "",
+          NextOrderText(run, domain),
+          domain.error()};
+}
+
+// They are too long for a column.
+void PrintDomainErrors(Invocation& run, const swarmd::v1::ListDomainsResponse& found) {
+  const char* before = "\n";
+  for (const Domain& domain : found.domains()) {
+    if (domain.error().empty()) continue;
+    const std::string name = domain.host() + domain.path();
+    run.out += std::exchange(before, "") +
+               Escaped((name.empty() ? "" : name + " of ") + domain.service_name() + ": " +
+                       domain.error()) +
+               "\n";
+  }
+}
+
+Status ListDomains(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("ls"));
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
+  if (form == Form::kJson) {
+    ShowJson(run, found.domains());
+  } else if (form == Form::kIds) {
+    for (const Domain& domain : found.domains()) {
+      if (!domain.host().empty()) run.out += Escaped(domain.host() + domain.path()) + "\n";
+    }
+  } else {
+    ShowRows(run, form, found.domains(), ListTable(),
+             {"Domain",
+              "Service",
+              {"Port", Column::Use::kExpendable},
+              "Certificate",
+              "Ends",
+              "Next Order",
+              {"Error", Column::Use::kField}},
+             [&run](const Domain& domain) { return DomainRow(run, domain); });
+    if (form == Form::kText) PrintDomainErrors(run, found);
+  }
+  for (const std::string& text : found.warnings()) run.Warn(text);
+  return Status::Ok();
+}
+
+Command GatewayCommands() {
+  FlagSpec roots{"acme-ca", 0, FlagKind::kString, "",
+                 "PEM file with the authority of a private ACME server's own TLS certificate"};
+  roots.completes = Completes::kFiles;
+  return {
+      "gateway",
+      {},
+      "",
+      "Manage the domains of services and their certificates",
+      {},
+      {{"disable", {}, "", "Order no more certificates", {}, {}, DisableAuthority},
+       {"enable",
+        {},
+        "",
+        "Order certificates from Let's Encrypt or another ACME authority",
+        {{"email", 0, FlagKind::kString, "", "The address that the authority gets"},
+         {"acme", 0, FlagKind::kString, "", "URL of the ACME directory, if not Let's Encrypt's"},
+         roots},
+        {},
+        EnableAuthority,
+        Completes::kNothing,
+        "This accepts the authority's terms, and prints where they are. The DNS records of each\n"
+        "domain must lead to the nodes, and port 80 must be open. Run it again to have failed\n"
+        "orders tried now."},
+       {"ls",
+        {"list"},
+        "",
+        "List domains, with their certificates and errors",
+        ListFlags(""),
+        {},
+        ListDomains},
+       {"nodes",
+        {},
+        "",
+        "Show or limit which nodes serve the domains and get their keys",
+        {{"constraint", 0, FlagKind::kRepeated, "",
+          "Only nodes that fit, such as node.labels.edge==true; replaces the earlier ones"},
+         {"all", 0, FlagKind::kBool, "", "Remove the constraints"}},
+        {},
+        ChooseGatewayNodes},
+       {"root",
+        {},
+        "",
+        "Print the local authority's root certificate, as for curl --cacert",
+        {},
+        {},
+        PrintLocalRoot}},
+      nullptr};
+}
+
+}  // namespace
+
+void gateway_cli::AddCommands(Command& root) {
+  AddCommand(root, GatewayCommands(), "Application Commands");
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,369 @@
+#include "storage/volume_transfers.h"
+
+#include <absl/strings/str_cat.h>
+#include <fcntl.h>
+#include <poll.h>
+#include <unistd.h>
+
+#include <cerrno>
+#include <chrono>
+#include <filesystem>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "archive_output.h"
+#include "base/fd.h"
+#include "cli/errors.h"
+#include "image/calls.h"
+#include "manager/resolve.h"
+#include "output/display.h"
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+using ::swarmd::v1::ImportLocalVolumeRequest;
+using ::swarmd::v1::VolumeTransfer;
+
+// The longest wait between two looks for Ctrl-C.
+constexpr std::chrono::milliseconds kTransferTick{100};
+
+// One call that answers with VolumeTransfer, and its progress on standard error. Destroying it
+// aborts the transfer.
+class TransferCall {
+ public:
+  // `output`: for the archive of an export.
+  TransferCall(Invocation& run, const std::string& volume, Answers answers,
+               ArchiveOutput* output = nullptr)
+      : run_(run),
+        answers_(std::move(answers)),
+        output_(output),
+        columns_(run.environment.columns ? run.environment.columns() : 0),
+        display_(volume, columns_),
+        shown_at_(run.environment.steady()) {}
+
+  // Handles the next response, if it comes within `timeout`.
+  Status Poll(Duration timeout) {
+    // A write to a pipe can block for ever, so there Ctrl-C simply ends the program.
+    const bool catches_interrupt = output_ == nullptr || output_->is_file();
+    if (catches_interrupt && !run_.environment.pause(Duration::zero())) {
+      return {Code::kCancelled, "interrupted"};
+    }
+    if (ended_ || !answers_.Wait(timeout)) return Status::Ok();
+    const Answers::Message message = answers_.Next();
+    if (!message.ok()) return ExplainedVolumeError(message.status());
+    ended_ = !*message;
+    if (ended_) return Status::Ok();
+    SWARM_ASSIGN_OR_RETURN(const auto response, (*message)->As<VolumeTransfer>());
+    if (!response->warning().empty()) {
+      EraseProgress();
+      run_.Warn(response->warning());
+      run_.Flush();
+    }
+    if (response->step() == VolumeTransfer::DONE) copy_ = response->volume();
+    Advance(response->step(), response->copied_bytes(), response->expected_bytes());
+    return output_ != nullptr ? output_->Write(response->data()) : Status::Ok();
+  }
+
+  // Waits for the end, and returns the copy that was read or written.
+  Result<LocalVolume> Finish() {
+    while (!ended_) SWARM_RETURN_IF_ERROR(Poll(kTransferTick));
+    EraseProgress();
+    if (!copy_) return Status(Code::kUnavailable, "the leader has ended the call early");
+    return *copy_;
+  }
+
+  void Advance(VolumeTransfer::Step step, std::uint64_t copied, std::uint64_t expected) {
+    constexpr Duration kLogInterval = std::chrono::seconds(5);
+    if (expected > 0) expected_ = expected;
+    if (step == VolumeTransfer::DONE || (step == VolumeTransfer::COPYING && copied == 0)) return;
+    const SteadyTime now = run_.environment.steady();
+    const Duration interval = columns_ > 0 ? Duration(kTransferTick) : kLogInterval;
+    if (std::exchange(step_, step) == step && now - shown_at_ < interval) return;
+    shown_at_ = now;
+    std::string text = "copied " + IecBytes(copied);
+    if (expected_ >= copied) text += " of about " + IecBytes(expected_);
+    if (step == VolumeTransfer::STOPPING) text = "stopping its users";
+    if (step == VolumeTransfer::VERIFYING) text = "verifying";
+    run_.err.AppendRaw(display_.Note(text));
+    run_.Flush();
+  }
+
+ private:
+  void EraseProgress() {
+    run_.err.AppendRaw(display_.Draw({}));
+    run_.Flush();
+  }
+
+  Invocation& run_;
+  Answers answers_;
+  ArchiveOutput* const output_;
+  const int columns_;
+  Display display_;
+  SteadyTime shown_at_;
+  VolumeTransfer::Step step_ = VolumeTransfer::COPYING;
+  std::uint64_t expected_ = 0;
+  std::optional<LocalVolume> copy_;
+  bool ended_ = false;
+};
+
+// Whether the leader may have finished although the call has failed.
+bool IsOutcomeUnknown(const Status& status) {
+  return status.code() == Code::kUnavailable || status.code() == Code::kCancelled ||
+         status.code() == Code::kDeadlineExceeded || status.code() == Code::kAborted;
+}
+
+// "Moved data (12 MiB) to node w1."
+std::string TransferResult(const char* verb, const LocalVolume& copy, const char* direction) {
+  const NodeVolume& volume = copy.volume();
+  const std::string size =
+      volume.has_size() ? " (" + IecBytes(volume.size().disk_bytes()) + ")" : "";
+  return Escaped(absl::StrCat(verb, " ", volume.name(), size, " ", direction, " node ",
+                              HostOfCopy(copy))) +
+         ".\n";
+}
+
+Status ExportVolume(Invocation& run) {
+  if (run.arguments.size() != 2) {
+    return run.Misused("name the volume, then the file to write, or - for standard output");
+  }
+  const std::string& name = run.arguments[0];
+  ArchiveOutput output;
+  SWARM_RETURN_IF_ERROR(output.Open(run.arguments[1]));
+  swarmd::v1::ExportLocalVolumeRequest request;
+  request.set_name(name);
+  request.set_stop(run.flags.Bool("stop"));
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "node"));
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(LocalVolumesMethod("ExportLocalVolume"),
+                                                          Payload::Of(std::move(request))));
+  SWARM_ASSIGN_OR_RETURN(LocalVolume copy,
+                         TransferCall(run, name, std::move(answers), &output).Finish());
+  SWARM_RETURN_IF_ERROR(output.Commit());
+  // An export does not measure the volume, so its size may be old.
+  copy.mutable_volume()->clear_size();
+  run.err += TransferResult("Exported", copy, "from");
+  return Status::Ok();
+}
+
+struct ArchiveInput {
+  std::string name;
+  base::Fd fd;
+  std::uint64_t size = 0;  // 0: unknown
+};
+
+Result<ArchiveInput> OpenArchiveInput(const std::string& path) {
+  const bool piped = path == "-";
+  ArchiveInput input{piped ? "standard input" : path,
+                     base::Fd(piped ? fcntl(STDIN_FILENO, F_DUPFD_CLOEXEC, 0)
+                                    : open(path.c_str(), O_RDONLY | O_CLOEXEC | O_NOCTTY))};
+  if (!input.fd) return CannotRead(input.name);
+  if (isatty(input.fd.get()) != 0) {
+    return Bad(input.name + " is a terminal\nname the archive's file, or pipe the archive in");
+  }
+  std::error_code error;
+  const std::uint64_t size = piped ? 0 : std::filesystem::file_size(path, error);
+  if (!error) input.size = size;
+  return input;
+}
+
+// Returns "" at the end. While the input is silent, it watches `call`, unless that is null.
+Result<std::string> ReadArchivePiece(const ArchiveInput& input, TransferCall* call) {
+  constexpr std::size_t kMostBytes = std::size_t{255} * 1024;
+  for (std::string piece(kMostBytes, '\0');;) {
+    pollfd readable{input.fd.get(), POLLIN, 0};
+    const bool ready = poll(&readable, 1, static_cast<int>(kTransferTick.count())) > 0;
+    // After the wait, because Ctrl-C also ends the pipe's writer, which looks like the end.
+    if (call != nullptr) SWARM_RETURN_IF_ERROR(call->Poll(Duration::zero()));
+    if (!ready) continue;
+    const ssize_t size = read(input.fd.get(), piece.data(), piece.size());
+    if (size < 0 && (errno == EINTR || errno == EAGAIN)) continue;
+    if (size < 0) return CannotRead(input.name);
+    piece.resize(static_cast<std::size_t>(size));
+    return piece;
+  }
+}
+
+// Waits until the request is on its way, so that memory does not grow with the archive.
+Status SendImportRequest(ImportLocalVolumeRequest request, ClientStream& stream,
+                         TransferCall& call) {
+  const auto sent = std::make_shared<Mailbox<bool>>();
+  stream.Send(Payload::Of(std::move(request)), [sent](bool ok) { sent->Put(ok); });
+  while (!sent->Wait(kTransferTick)) SWARM_RETURN_IF_ERROR(call.Poll(Duration::zero()));
+  return sent->Take() ? Status::Ok() : call.Finish().status();
+}
+
+Status ImportVolume(Invocation& run) {
+  if (run.arguments.size() != 2) {
+    return run.Misused("name the volume, then the file to read, or - for standard input");
+  }
+  const std::string& name = run.arguments[0];
+  SWARM_ASSIGN_OR_RETURN(const ArchiveInput input, OpenArchiveInput(run.arguments[1]));
+  ImportLocalVolumeRequest first;
+  first.set_name(name);
+  first.set_replace(run.flags.Bool("replace"));
+  first.set_stop(run.flags.Bool("stop"));
+  // A removed node names the copy that the archive replaces.
+  const Result<std::string> node = NodeForNewCopy(run, "node");
+  if (node.status().code() != Code::kNotFound) SWARM_RETURN_IF_ERROR(node.status());
+  first.set_node_id(node.ok() ? *node : run.flags.String("node"));
+  // No user is stopped for a pipe whose writer has failed.
+  SWARM_ASSIGN_OR_RETURN(std::string piece, ReadArchivePiece(input, nullptr));
+  if (piece.empty()) return Bad(input.name + " is empty; the volume needs a tar archive");
+
+  SWARM_ASSIGN_OR_RETURN(const auto stream,
+                         run.client.OpenStream(LocalVolumesMethod("ImportLocalVolume")));
+  TransferCall call(run, name, Answers(stream));
+  SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(first), *stream, call));
+  for (std::uint64_t sent = 0; !piece.empty();) {
+    sent += piece.size();
+    ImportLocalVolumeRequest request;
+    request.mutable_data()->swap(piece);
+    SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(request), *stream, call));
+    call.Advance(VolumeTransfer::COPYING, sent, input.size);
+    SWARM_ASSIGN_OR_RETURN(piece, ReadArchivePiece(input, &call));
+  }
+  ImportLocalVolumeRequest last;
+  last.set_end_of_input(true);
+  SWARM_RETURN_IF_ERROR(SendImportRequest(std::move(last), *stream, call));
+  stream->CloseSend();
+  const auto copy = call.Finish();
+  if (IsOutcomeUnknown(copy.status())) {
+    run.Warn("the import is either complete or has changed nothing; see `swarmctl volume inspect " +
+             name + "`");
+  }
+  if (copy.ok()) run.out += TransferResult("Imported", *copy, "on");
+  return copy.status();
+}
+
+Status MoveVolume(Invocation& run) {
+  if (run.arguments.size() != 2) return run.Misused("name the volume, then the node to move it to");
+  swarmd::v1::MoveLocalVolumeRequest request;
+  request.set_name(run.arguments[0]);
+  SWARM_ASSIGN_OR_RETURN(const pb::Node target, FindNode(run.client, run.arguments[1]));
+  request.set_target_node_id(target.id());
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
+  return MoveLocalVolume(run, request);
+}
+
+Status CopyVolume(Invocation& run) {
+  if (run.arguments.size() != 2)
+    return run.Misused("name the volume or folder, then the volume that gets its files");
+  swarmd::v1::CopyLocalVolumeRequest request;
+  request.set_name(run.arguments[0]);
+  request.set_target_name(run.arguments[1]);
+  request.set_replace(run.flags.Bool("replace"));
+  request.set_stop(run.flags.Bool("stop"));
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_node_id(), NodeOfCopy(run, "from"));
+  SWARM_ASSIGN_OR_RETURN(Answers answers, run.client.Open(LocalVolumesMethod("CopyLocalVolume"),
+                                                          Payload::Of(std::move(request))));
+  const auto copy = TransferCall(run, run.arguments[0], std::move(answers)).Finish();
+  if (IsOutcomeUnknown(copy.status()))
+    run.Warn("the copy is either complete or has changed nothing; repeat it with --replace");
+  if (copy.ok()) run.out += TransferResult("Copied to", *copy, "on");
+  return copy.status();
+}
+
+FlagSpec SourceNodeFlag() {
+  FlagSpec from = VolumeNodeFlag("Node of the copy, if several have one", "from");
+  from.aliases = {"node"};
+  return from;
+}
+
+FlagSpec ReplaceContentsFlag() {
+  return {"replace", 0, FlagKind::kBool, "", "Replace the contents of a volume that exists"};
+}
+
+FlagSpec StopUsersFlag() {
+  return {"stop", 0, FlagKind::kBool, "", "Stop the tasks that use the volume meanwhile"};
+}
+
+}  // namespace
+
+Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest& request) {
+  SWARM_ASSIGN_OR_RETURN(Answers answers,
+                         run.client.Open(LocalVolumesMethod("MoveLocalVolume"),
+                                         Payload::Of(swarmd::v1::MoveLocalVolumeRequest(request))));
+  const auto copy = TransferCall(run, request.name(), std::move(answers)).Finish();
+  if (IsOutcomeUnknown(copy.status())) {
+    run.Warn("the move is either complete or has changed nothing; `swarmctl volume inspect " +
+             request.name() + "` shows the copy that counts, and any other as \"set aside\"");
+  }
+  if (copy.ok()) run.out += TransferResult("Moved", *copy, "to");
+  run.Flush();
+  return copy.status();
+}
+
+Command ExportVolumeCommand() {
+  return {"export",
+          {},
+          "<volume name> <file>",
+          "Write a local volume to a tar archive",
+          {VolumeNodeFlag("Node of the copy, if several have one"), StopUsersFlag()},
+          {},
+          ExportVolume,
+          Completes::kLocalVolumes,
+          "For example:\n"
+          "  swarmctl volume export shop_data shop.tar --stop\n"
+          "  swarmctl volume export shop_data - | gzip > shop.tar.gz\n"
+          "The file appears only when it is complete, and only its owner can read it. The archive\n"
+          "of a running database may be inconsistent unless you add --stop.",
+          kAnyNumber,
+          Completes::kFiles};
+}
+
+Command ImportVolumeCommand() {
+  return {"import",
+          {},
+          "<volume name> <file>",
+          "Fill a local volume from a tar archive",
+          {VolumeNodeFlag("Node for the volume (default: its own, or else any suitable one)"),
+           ReplaceContentsFlag(), StopUsersFlag()},
+          {},
+          ImportVolume,
+          Completes::kLocalVolumes,
+          "For example:\n"
+          "  swarmctl volume import shop_data shop.tar\n"
+          "  zcat shop.tar.gz | swarmctl volume import shop_data - --replace --stop\n"
+          "Nothing changes unless the whole archive arrives. The new copy takes the place of one\n"
+          "whose node is lost, and the tasks that wait for the volume start with it.",
+          kAnyNumber,
+          Completes::kFiles};
+}
+
+Command CopyVolumeCommand() {
+  return {
+      "copy",
+      {"cp"},
+      "<volume name or folder> <volume name>",
+      "Copy a local volume or a node's folder into a volume",
+      {SourceNodeFlag(), ReplaceContentsFlag(), StopUsersFlag()},
+      {},
+      CopyVolume,
+      Completes::kLocalVolumes,
+      "For example:\n"
+      "  swarmctl volume copy shop_data shop_pg --replace --stop\n"
+      "  swarmctl volume copy /srv/shop/data shop_data\n"
+      "The source is anything that `swarmctl volume ls` lists, and stays as it is. A new volume\n"
+      "is made on its node. With the same name twice, a copy that is set aside is taken back."};
+}
+
+Command MoveVolumeCommand() {
+  return {
+      "move",
+      {},
+      "<volume name> <node>",
+      "Move a local volume and its tasks to another node",
+      {SourceNodeFlag()},
+      {},
+      MoveVolume,
+      Completes::kLocalVolumes,
+      "Stops the tasks that use the volume, copies and verifies it, deletes the old copy, and\n"
+      "starts the tasks on the new node. Their other volumes go along. If the move fails or is\n"
+      "interrupted, exactly one whole copy counts.",
+      kAnyNumber,
+      Completes::kNodes};
+}
+
+}  // namespace swarm::ctl
