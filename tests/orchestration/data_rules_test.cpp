@@ -124,6 +124,23 @@ TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
   EXPECT_THAT(Places("db"), ElementsAre("n1"));
 }
 
+TEST_F(DataRulesTest, DataIsMissedUntilAVersionWithoutItHasRun) {
+  for (const std::string node : {"n1", "none"}) {
+    const std::string name = "data-" + node;
+    AddOnN1(name, {name});
+    Report("n1", {Listed(name)});
+    Update(name, [&](pb::ServiceSpec& spec) {
+      FirstMount(spec).set_source("other-" + node);
+      spec.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
+      Constrain("node.id==" + node)(spec);
+    });
+    world_.SetState(world_.Running(name).at(0)->id, pb::FAILED);
+    Pass();
+    Report("n1", {});
+    EXPECT_EQ(GetCopy(*world_.view(), name, "n1").has_value(), node == "none");
+  }
+}
+
 TEST_F(DataRulesTest, TheDataOfARemovedServiceIsMissedOnlyAfterABoot) {
   for (const bool booted : {false, true}) {
     AddOnN1("db", {"data"});

@@ -106,6 +106,23 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   return DepartFromOtherNodes(tx, task, *service);
 }
 
+// While the stored version cannot start, the slot's data is that of the version that has last run.
+// That task need not run any more: it often fails because its data is gone.
+bool IsUsedByEarlierVersion(const Reader& store, const std::string& service_id, std::uint64_t slot,
+                            const Copy& copy) {
+  const auto uses_copy = [&](const TaskPtr& task) {
+    return task->node_id == copy.node_id() && WouldUse(store, *task, copy);
+  };
+  TaskPtr last_run;
+  for (const TaskPtr& task : TasksOf(store, By::Slot(service_id, slot))) {
+    if (IsWanted(*task) && uses_copy(task)) return true;
+    const pb::TaskState state = task->status.state;
+    const bool has_run = state == pb::RUNNING || state == pb::COMPLETE || state == pb::FAILED;
+    if (has_run && (!last_run || last_run->created_at < task->created_at)) last_run = task;
+  }
+  return last_run && uses_copy(last_run);
+}
+
 // The copies that the task will use on its node, and those on other nodes that it will reach
 // through a share.
 Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& service) {
@@ -163,12 +180,8 @@ bool HasDependents(const Reader& store, const Copy& copy) {
     const ServicePtr service = FindService(store, claim.service());
     const std::uint64_t slot = claim.slots().empty() ? 0 : claim.slots(0);
     if (IsDisposable(*service)) return false;
-    // An earlier version runs on while the stored one cannot start.
-    const auto runs_on_it = [&](const TaskPtr& task) {
-      return IsWanted(*task) && task->node_id == copy.node_id() && WouldUse(store, *task, copy);
-    };
     return WouldUse(store, ExampleTask(service, slot), copy) ||
-           std::ranges::any_of(TasksOf(store, By::Slot(service->id(), slot)), runs_on_it);
+           IsUsedByEarlierVersion(store, service->id(), slot, copy);
   });
 }
 
