@@ -8,3 +8,5 @@ swarm_add_plugin(local-volumes
   LINK swarm_access_roles swarm_automation swarm_base swarm_constraint swarm_privileges swarm_spec swarm_template
        swarm_volume_mounts OpenSSL::Crypto)
 swarm_add_test(volume_labels_test LABEL unit SOURCES tests/labels_test.cpp LINK local_volumes_lib)
+swarm_add_test(volume_placement_test LABEL unit SOURCES tests/volume_placement_test.cpp tests/data_rules_test.cpp
+  LINK local_volumes_descriptor orchestrator_descriptor scheduler_descriptor allocator_descriptor swarm_fakes)

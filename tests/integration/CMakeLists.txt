@@ -3,14 +3,14 @@
 set(SWARM_ONE_TEST_PROGRAM ON)
 include(AsDeployer.cmake)
 
-# A script that uses tests/support/namespace_cluster.py. Further arguments go to the script.
+# A script that makes its own namespaces with a module of tests/support. Further arguments go to the script.
 function(swarm_add_namespace_test name script label)
   if(NOT SWARM_TESTS)
     return()
   endif()
   add_test(NAME ${name} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS "${label};waits" TIMEOUT 900 SKIP_RETURN_CODE 77
-    ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support")
+    ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
 swarm_add_folders(*)

@@ -254,6 +254,17 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
   EXPECT_EQ(found, clients);
 }
 
+TEST_F(LayeringTest, AFeatureHasItsProtocolCommandsAndTestsInItsFolder) {
+  for (const std::string name :
+       {"admission-http", "gateway", "local-volumes", "notify", "releases"}) {
+    const std::string folder = "plugins/" + name;
+    EXPECT_TRUE(tree_.Exists(folder + "/proto")) << name;
+    EXPECT_TRUE(tree_.Exists(folder + "/tests/cluster")) << name;
+    // The protocol of notify describes all its commands.
+    EXPECT_EQ(tree_.Exists(folder + "/cli"), name != "notify") << name;
+  }
+}
+
 TEST_F(LayeringTest, EveryPluginHasItsParts) {
   std::vector<std::string> missing;
   for (const std::string& plugin : Below("plugins", "")) {

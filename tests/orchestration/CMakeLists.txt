@@ -13,8 +13,6 @@ swarm_add_test(orchestration_threads_test LABEL integration TSAN
   LINK orchestrator_lib scheduler_lib allocator_lib swarm_fakes swarm_core_internal)
 swarm_add_test(orchestration_load_test LABEL simulation TIMEOUT 1800
   SOURCES load_simulation_test.cpp LINK scale_cluster)
-swarm_add_test(volume_placement_test LABEL unit SOURCES volume_placement_test.cpp data_rules_test.cpp
-  LINK local_volumes_descriptor orchestrator_descriptor scheduler_descriptor allocator_descriptor swarm_fakes)
 foreach(suite chaos worlds steps)
   swarm_long_cases(orchestration_${suite}_test SEEDED *SimulationTest.*)
 endforeach()

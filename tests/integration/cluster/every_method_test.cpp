@@ -106,6 +106,15 @@ class EveryMethodTest : public testing::Test {
   std::map<std::string, std::shared_ptr<Channel>> channels_;
 };
 
+// The other cases call at the socket, so a method that it lacks would escape them.
+TEST(MethodsWithoutSocketTest, AreNoStreamsAndTheirReadsAreConfirmed) {
+  for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+    if (method.remote != rpc::Answer::LEADER || method.local == rpc::Answer::LEADER) continue;
+    EXPECT_TRUE(method.unary()) << method.name;
+    EXPECT_TRUE(!method.reads || method.needs_confirmation) << method.name;
+  }
+}
+
 TEST_F(EveryMethodTest, ALeaderThatIsCutOffAnswersNoRead) {
   TestNode* leader = Leader();
   ASSERT_NE(leader, nullptr);

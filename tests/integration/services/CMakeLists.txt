@@ -10,6 +10,3 @@ swarm_add_test(labels_test LABEL integration WAITS TIMEOUT 300 SOURCES labels_te
   LINK swarm_test_cluster swarm_test_registry)
 swarm_add_test(long_lists_test LABEL integration TIMEOUT 300 SOURCES long_lists_test.cpp
   LINK swarm_test_minted swarm_base)
-swarm_add_test(bad_releases_test LABEL interop WAITS TIMEOUT 900 SOURCES bad_releases_test.cpp
-  LINK swarm_test_teams swarm_test_images)
-swarm_also_as_deployer(bad_releases_test)
