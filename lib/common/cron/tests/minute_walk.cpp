@@ -5,7 +5,7 @@
 namespace swarm::cron {
 namespace {
 
-constexpr std::chrono::minutes kMinute{1};
+constexpr std::chrono::minutes kWalkStep{1};
 
 // As if the clock showed UTC: only good to compare and to count.
 std::time_t Count(std::tm shown) { return timegm(&shown); }
@@ -50,7 +50,7 @@ std::optional<Time> WalkToNext(const Sets& sets, const WallClock& clock, Time af
   // Begins a day before, to know what the clock has shown already.
   Time time = std::chrono::floor<std::chrono::minutes>(after) - std::chrono::days(1);
   std::time_t latest = Count(clock.At(time));
-  for (time += kMinute; time <= end; time += kMinute) {
+  for (time += kWalkStep; time <= end; time += kWalkStep) {
     const std::tm shown = clock.At(time);
     const std::time_t count = Count(shown);
     const bool shown_before = count <= latest;
