@@ -109,10 +109,10 @@ QUICKSTART = Stage("quickstart", "./quickstart", (PROGRAMS,), of_dev("quickstart
 CI = (*SIDE_BY_SIDE, QUICKSTART, LINT)
 ALL = (
     *CI,
-    Stage("lint-all", "the stage lint, also on the files that are as in the last release", (DEV,),
-          (Selection("dev", frozenset(["lint"]), {"SWARM_TIDY_ALL": "1"}),)),
     sanitizer_stage("asan", "AddressSanitizer and UBSan, also for a real swarmd under clients"),
     sanitizer_stage("tsan", "ThreadSanitizer, also for a real swarmd under clients"),
+    Stage("lint-all", "the stage lint, also on the files that are as in the last release", (DEV,),
+          (Selection("dev", frozenset(["lint"]), {"SWARM_TIDY_ALL": "1"}),)),
     Stage("newer-engine", "a newer Docker Engine, alone and beside Debian's",
           (DEV, Step("fetch-engine", (("tools/newer-engine",),))), of_dev("newer-engine")),
     Stage("other-etcd", "the newest and the oldest etcd that Debian has",
