@@ -22,7 +22,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
   for (void* admission : host.FindAll(Admission::kRole)) {
     if (auto* own = dynamic_cast<Authors*>(static_cast<Admission*>(admission))) authors = own;
   }
-  return MakeComponent(host, {"releases", {Table::kService}},
+  return MakeComponent(host, {"releases", {Table::kService, Table::kTask, Table::kNode}},
                        [&host, monitor = task_counts::FindMonitor(host, *store),
                         authors](ComponentContext& context) {
                          return std::make_unique<ReleaseService>(context, host, monitor, authors);
@@ -30,7 +30,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable());
+  return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable(), kRollouts.Unreadable());
 }
 
 constexpr UnitDescriptor kUnits[] = {
@@ -42,12 +42,13 @@ constexpr UnitDescriptor kUnits[] = {
 }  // namespace
 }  // namespace swarm::releases
 
-SWARM_PLUGIN(releases) = {SWARM_PLUGIN_HEADER,
-                          "releases",
-                          swarm::kSdkVersion,
-                          "Keeps the releases of stacks, for their history and for rollbacks",
-                          swarm::Maturity::kAlpha,
-                          swarm::releases::kSettings,
-                          std::size(swarm::releases::kSettings),
-                          swarm::releases::kUnits,
-                          std::size(swarm::releases::kUnits)};
+SWARM_PLUGIN(releases) = {
+    SWARM_PLUGIN_HEADER,
+    "releases",
+    swarm::kSdkVersion,
+    "Runs the releases of stacks, and keeps them for their history and for rollbacks",
+    swarm::Maturity::kAlpha,
+    swarm::releases::kSettings,
+    std::size(swarm::releases::kSettings),
+    swarm::releases::kUnits,
+    std::size(swarm::releases::kUnits)};

@@ -1,5 +1,5 @@
 swarm_add_plugin(schedules
-  SOURCES src/record.cpp src/run.cpp src/schedule.cpp src/schedules.cpp src/visit.cpp
+  SOURCES src/hung_runs.cpp src/record.cpp src/run.cpp src/schedule.cpp src/schedules.cpp src/visit.cpp
   LINK swarm::kit swarm_constraint swarm_audit_roles swarm_automation swarm_cron swarm_spec)
 swarm_add_test(schedules_test LABEL unit
   SOURCES tests/labels_test.cpp tests/runs_test.cpp

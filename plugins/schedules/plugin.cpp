@@ -6,6 +6,7 @@
 #include "automation/label_admission.h"
 #include "automation/min_defaults.h"
 #include "cron/zone.h"
+#include "hung_runs.h"
 #include "schedule.h"
 #include "schedules.h"
 #include "swarm/component.h"
@@ -51,13 +52,18 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateAdmission(swarm::InstanceC
 
 swarm::Result<std::unique_ptr<swarm::Instance>> CreateLabels(swarm::InstanceContext& host) {
   return swarm::automation::DeclareLabelsOf(host, swarm::schedules::kPrefix,
-                                            {"", "zone", "overlap", "missed"});
+                                            {"", "zone", "overlap", "missed", "on-deploy"});
+}
+
+swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(swarm::InstanceContext& host) {
+  return swarm::DeclareProblems(swarm::schedules::HungRuns(host.settings().GetString("zone")));
 }
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     {"component/1", swarm::Scope::kLeader, "store/1", "orchestrator", &Create},
     {swarm::Admission::kRole, swarm::Scope::kNode, "", "", &CreateAdmission},
     {swarm::KnownLabels::kRole, swarm::Scope::kNode, "", "", &CreateLabels},
+    {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace

@@ -234,7 +234,7 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
        {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/dockerapi",
         "plugins/usage", "plugins/webview", "swarmctl/src"}},
       {"plugins/notify", {}},
-      {"plugins/releases", {"lib/model", "swarmctl/src"}}};
+      {"plugins/releases", {"lib/model", "plugins/webview", "swarmctl/src"}}};
   std::map<std::string, std::set<std::string>> found;
   const std::vector<std::string> plugins = Below("plugins", "");
   for (const char* top : {"core", "lib", "plugins", "sdk", "swarmctl", "swarmd"}) {

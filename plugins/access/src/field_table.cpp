@@ -44,6 +44,7 @@ bool Among(std::string_view words, std::string_view text) {
 constexpr std::string_view kServiceLabels =
     "swarm.publish-address swarm.network-mode swarm.may-complete swarm.volumes swarm.schedule "
     "swarm.schedule.zone swarm.schedule.overlap swarm.schedule.missed swarm.rebalance "
+    "swarm.schedule.on-deploy swarm.may-start-unhealthy swarm.check-ports "
     "swarm.autoscale.min swarm.autoscale.max swarm.autoscale.cpu swarm.autoscale.memory "
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of "

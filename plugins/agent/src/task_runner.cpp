@@ -6,6 +6,7 @@
 
 #include "base/status_text.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/readiness.h"
 #include "gotext/runes.h"
 #include "swarm/progress.h"
 
@@ -47,11 +48,31 @@ void TaskRunner::Begin() {
     source->SetProgressHandler(Bind(parts_.weak_loop, weak_from_this(),
                                     [this](std::string text) { OnProgress(std::move(text)); }));
   }
+  if (parts_.ports) CheckPortsAfter(Duration::zero());
   Run();
+}
+
+void TaskRunner::CheckPorts() {
+  if (parts_.ports && status_.state() == pb::RUNNING && desired_ < pb::SHUTDOWN && !closing_)
+    CheckPortsAfter(parts_.ports->Look(parts_.clock.SteadyNow(), &status_));
+}
+
+void TaskRunner::CheckPortsAfter(Duration delay) {
+  port_timer_ = parts_.loop.After(delay, [this] {
+    const auto fired = std::move(port_timer_);
+    const pb::TaskStatus before = status_;
+    CheckPorts();
+    Publish(before);
+  });
 }
 
 void TaskRunner::OnProgress(std::string text) {
   if (running_ == Operation::kNone || closing_) return;
+  if (constraint::IsUnready(status_.state(), text)) {
+    const pb::TaskStatus before = status_;
+    status_.set_err(base::StatusText(text));
+    return Publish(before);
+  }
   progress_ = std::move(text);
   if (!progress_pause_) PublishProgress();
 }
@@ -143,6 +164,8 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
     status_.set_message(complete ? "finished" : std::string(constraint::kNodeShutDownMessage));
   }
   Observe(result);
+  // The first report of a running task must not pass for one with open ports.
+  CheckPorts();
   Publish(before);
   progress_.clear();
   // The operation may have ended without a change of the status.

@@ -6,6 +6,7 @@
 #include <memory>
 #include <string>
 
+#include "port_check.h"
 #include "state_machine.h"
 #include "swarm/backoff.h"
 #include "swarm/bind.h"
@@ -35,6 +36,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
     Function<void(const pb::TaskStatus&)> changed;
     // The same status, with the progress of an operation as its message.
     Function<void(const pb::TaskStatus&)> progressed;
+    std::unique_ptr<PortCheck> ports = nullptr;  // null: the task has no domain
   };
   TaskRunner(Parts parts, std::unique_ptr<Controller> controller, pb::TaskState desired,
              pb::TaskStatus status);
@@ -75,6 +77,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   void OnProgress(std::string text);
   void PublishProgress();
   void Observe(const StepResult& result);
+  void CheckPorts();
+  void CheckPortsAfter(Duration delay);
   void Publish(const pb::TaskStatus& before);
   void Retry();
   void CancelOperation();
@@ -92,6 +96,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   Operation running_ = Operation::kNone;
   bool cancelled_ = false;  // the operation that runs
   std::unique_ptr<Timer> retry_;
+  std::unique_ptr<Timer> port_timer_;
   Backoff backoff_{parts_.retry_initial, parts_.retry_maximum};
   std::string progress_;                   // the newest text that is not published yet
   bool progress_shown_ = false;            // the manager has one in place of the status's message

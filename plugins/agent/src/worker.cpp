@@ -306,6 +306,8 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
                           ConnectionOf(task),
                           [this, id](const pb::TaskStatus& changed) { SetStatus(id, changed); },
                           [this, id](const pb::TaskStatus& changed) { SetProgress(id, changed); }};
+  // Only the process of a task on this node's networks is known to be on this machine.
+  if (parts.connection) parts.ports = PortCheck::For(task, parts_.files);
   entry->runner = std::make_shared<TaskRunner>(std::move(parts), std::move(*controller), desired,
                                                std::move(status));
 }

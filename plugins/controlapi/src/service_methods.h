@@ -12,7 +12,7 @@ namespace swarm::controlapi {
 inline bool IsJobSpec(const pb::ServiceSpec& spec) {
   return spec.has_replicated_job() || spec.has_global_job();
 }
-// Every change of a job runs it once more. `number`: of the run, from 0.
+// `number`: of the run, from 0.
 inline void BeginRun(const Backend& backend, std::uint64_t number, pb::Service* job) {
   job->mutable_job_status()->mutable_job_iteration()->set_index(number);
   backend.SetNow(job->mutable_job_status()->mutable_last_execution());

@@ -4,6 +4,7 @@
 
 #include "access/checks.h"
 #include "answer.h"
+#include "constraint/scheduled.h"
 #include "messages.h"
 #include "planned_writes.h"
 #include "registry/login.h"
@@ -105,15 +106,17 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   SWARM_RETURN_IF_ERROR(CheckChange(stored->spec(), request.spec(), tx));
   auto service = std::make_shared<pb::Service>(*stored);
   *service->mutable_meta()->mutable_version() = request.service_version();
-  if (IsJobSpec(service->spec())) {
-    BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
-  }
   if (request.rollback() == Request::PREVIOUS) {
     SWARM_RETURN_IF_ERROR(RollBack(backend, service.get()));
   } else {
     services::BeginVersion(request.spec(), service.get());
     DropLoginOfOtherRegistry(stored->spec(), service->mutable_spec());
   }
+  const bool is_restart =
+      service->spec().task().force_update() > stored->spec().task().force_update();
+  if (IsJobSpec(service->spec()) &&
+      (is_restart || !constraint::RunsOnlyOnSchedule(service->spec())))
+    BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));
   SWARM_RETURN_IF_ERROR(
       backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));

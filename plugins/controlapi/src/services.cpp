@@ -8,6 +8,7 @@
 #include "access/checks.h"
 #include "answer.h"
 #include "constraint/defaults.h"
+#include "constraint/scheduled.h"
 #include "filters.h"
 #include "planned_writes.h"
 #include "registrar.h"
@@ -43,6 +44,7 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
   *service->mutable_spec() = spec;
   service->mutable_spec_version();
   if (IsJobSpec(spec)) BeginRun(backend, 0, service.get());
+  if (constraint::RunsOnlyOnSchedule(spec)) service->mutable_job_status()->clear_last_execution();
   return service;
 }
 

@@ -4,6 +4,7 @@
 
 #include "constraint/completion.h"
 #include "constraint/one_off.h"
+#include "constraint/readiness.h"
 #include "core.h"
 #include "task_io/messages.h"
 
@@ -151,7 +152,12 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
     }
-    if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);
+    if (look.view->health == Health::kUnhealthy) {
+      if (!constraint::MayStartUnhealthy(handle.task->service_annotations()))
+        co_return co_await Unhealthy(handle, *look.view);
+      handle.Report(
+          task_io::WithHealthOutput(constraint::kUnhealthyPrefix, look.view->health_output));
+    }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
 }

@@ -44,10 +44,6 @@ Status ContainerController::Update(const pb::Task& task) noexcept {
   return Status::Ok();
 }
 
-void ContainerController::SetProgressHandler(Function<void(std::string)> report) noexcept {
-  Post([this, report = std::move(report)]() mutable { report_ = std::move(report); });
-}
-
 void ContainerController::OnPrepare() {
   WithPlan([this] { ProcessController::OnPrepare(); });
 }
@@ -100,9 +96,7 @@ void ContainerController::WithPlan(Function<void()> then) {
   acquiring_ = host_->images->Acquire(
       {task_id(), ImageToAcquire(spec.image(), core().files(), folder()),
        spec.pull_options().registry_auth()},
-      Resume([this](std::string text) {
-        if (report_) report_(std::move(text));
-      }),
+      Resume([this](std::string text) { Report(std::move(text)); }),
       Resume([this, then = std::move(then)](Result<images::UnpackedImage> image) mutable {
         acquiring_.reset();
         if (!image.ok()) return Finish(StepResult::Failed(image.status()));

@@ -7,18 +7,16 @@
 
 #include "container_host.h"
 #include "supervisor/process_controller.h"
-#include "swarm/progress.h"
 
 namespace swarm::executor_oci {
 
-class ContainerController final : public supervisor::ProcessController, public ProgressSource {
+class ContainerController final : public supervisor::ProcessController {
  public:
   ContainerController(std::shared_ptr<supervisor::ProcessCore> core,
                       std::shared_ptr<const ContainerHost> host, pb::Task task,
                       std::shared_ptr<const Dependencies> dependencies);
 
   Status Update(const pb::Task& task) noexcept override;
-  void SetProgressHandler(Function<void(std::string)> report) noexcept override;
 
  private:
   void OnPrepare() override;
@@ -37,7 +35,6 @@ class ContainerController final : public supervisor::ProcessController, public P
 
   const std::shared_ptr<const ContainerHost> host_;
   pb::Task task_;
-  Function<void(std::string)> report_;
   std::shared_ptr<void> acquiring_;
   std::optional<images::UnpackedImage> image_;  // until the container has been started
   bool current_ = false;  // the base class has what this version of the task means

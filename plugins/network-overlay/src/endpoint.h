@@ -45,14 +45,16 @@ struct Endpoint {
   bool outranked = false;               // a later task has its address
   // Its node is one of ours, which needs no source translation for published ports.
   bool on_swarmd = false;
+  bool starting = false;  // it is not ready yet, but is used while no other task is
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
 // Names and connections lead only to the tasks of a service that have the best of these.
-enum class Standing : std::uint8_t { kSure, kDoubtful, kLost, kNotReady };
+enum class Standing : std::uint8_t { kSure, kDoubtful, kStarting, kLost, kNotReady };
 
 inline Standing StandingOf(const Endpoint& endpoint) {
+  if (endpoint.starting && !endpoint.lost && !endpoint.outranked) return Standing::kStarting;
   if (!endpoint.ready || endpoint.outranked) return Standing::kNotReady;
   if (endpoint.lost) return Standing::kLost;
   return endpoint.doubtful ? Standing::kDoubtful : Standing::kSure;

@@ -17,6 +17,7 @@ Endpoint EndpointIn(const NameMessage& message) {
   out.aliases.assign(record.aliases().begin(), record.aliases().end());
   out.task_names.assign(record.task_aliases().begin(), record.task_aliases().end());
   out.ready = !record.service_disabled();
+  out.starting = record.starting();
   out.lost = message.lost();
   out.doubtful = message.doubtful();
   return out;
@@ -57,7 +58,8 @@ NameMessage NameMessageOf(const Endpoint& endpoint) {
   record.set_endpoint_ipv6(endpoint.address6);
   record.mutable_aliases()->Assign(endpoint.aliases.begin(), endpoint.aliases.end());
   record.mutable_task_aliases()->Assign(endpoint.task_names.begin(), endpoint.task_names.end());
-  record.set_service_disabled(StandingOf(endpoint) == Standing::kNotReady);
+  record.set_service_disabled(!endpoint.ready || endpoint.outranked);
+  record.set_starting(StandingOf(endpoint) == Standing::kStarting);
   out.set_remote(!endpoint.member.empty());
   out.set_lost(endpoint.lost);
   out.set_doubtful(endpoint.doubtful);

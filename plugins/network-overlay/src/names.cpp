@@ -43,7 +43,7 @@ struct Names::Network {
       Count(targets, base::ToLower(text), target, change);
   }
   void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
-    if (!endpoint.ready) return;
+    if (StandingOf(endpoint) == Standing::kNotReady) return;
     const int doubt = static_cast<int>(StandingOf(endpoint));
     CountName(text, {doubt, endpoint.address, false, endpoint.service}, change);
     CountName(text, {doubt, endpoint.address6, false, endpoint.service}, change);

@@ -175,7 +175,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   Status SetTaskRules(const Task& task, bool starting);
   void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
-  void SetReady(Task& task, bool ready);
+  void SetReady(Task& task, bool ready, bool starting = false);
   void TakeOut(const std::string& task_id, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
   void LeaveNetwork(Task& task, const std::string& id);

@@ -208,7 +208,8 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   const auto known = network.virtual_ips.find(endpoint.virtual_ip);
   const bool new_virtual_ip =
       !network.network.ingress && !endpoint.virtual_ip.empty() &&
-      (known == network.virtual_ips.end() || (endpoint.ready && known->second.tasks.empty()));
+      (known == network.virtual_ips.end() ||
+       ((endpoint.ready || endpoint.starting) && known->second.tasks.empty()));
   network.endpoints[endpoint.id] = std::move(endpoint);
   Changed(network, new_virtual_ip);
 }

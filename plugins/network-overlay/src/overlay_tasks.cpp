@@ -160,6 +160,8 @@ void Overlay::Complete(const std::string& task_id, Function<void(Result<Connecte
     SetReady(found->second, true);
   } else if (announced_early_.erase(task_id) > 0) {
     Announce(task_id);
+  } else if (plan.reachable_while_starting && !found->second.saved.announced()) {
+    SetReady(found->second, false, true);
   }
   if (connected.ok() && !host_rules) return done(std::move(connected));
   batch_.answers.emplace_back([done = std::move(done), connected = std::move(connected)]() mutable {
@@ -321,7 +323,7 @@ Status Overlay::PublishHostPorts(Task& task) {
 }
 
 // An endpoint's key is used once: engines misunderstand a record that is ready again.
-void Overlay::SetReady(Task& task, bool ready) {
+void Overlay::SetReady(Task& task, bool ready, bool starting) {
   const bool was_ready = task.saved.announced();
   task.saved.set_announced(ready);
   std::vector<gossip::Record> records;
@@ -338,13 +340,14 @@ void Overlay::SetReady(Task& task, bool ready) {
     Endpoint endpoint = planned.endpoint;
     endpoint.id = id;
     endpoint.ready = ready;
+    endpoint.starting = starting;
     records.push_back({planned.network.id, kEndpointTable, id, EncodeEndpoint(endpoint), ""});
     SetEndpoint(network->second, std::move(endpoint));
   };
   for (const PlannedNetwork& planned : task.plan.networks) set(planned);
   if (task.plan.ingress) set(*task.plan.ingress);
   unsent_.erase(task.plan.task_id);
-  if (exchange_ && ready) {
+  if (exchange_ && (ready || starting)) {
     // Others send connections as soon as they hear of the task, so the rules here come first.
     unsent_[task.plan.task_id] = std::move(records);
   } else if (exchange_) {

@@ -78,6 +78,7 @@ std::string EncodeEndpoint(const Endpoint& endpoint) {
   record.set_endpoint_ipv6(endpoint.address6);
   record.set_virtual_ipv6(endpoint.virtual_ip6);
   record.set_service_disabled(!endpoint.ready);
+  record.set_starting(endpoint.starting);
   return record.SerializeAsString();
 }
 
@@ -115,6 +116,7 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   out.aliases.assign(record.aliases().begin(), record.aliases().end());
   out.task_names.assign(record.task_aliases().begin(), record.task_aliases().end());
   out.ready = !record.service_disabled();
+  out.starting = record.starting();
   return out;
 }
 

@@ -8,6 +8,7 @@
 
 #include "addresses.h"
 #include "base/strings.h"
+#include "constraint/readiness.h"
 #include "domains/mesh.h"
 #include "engine_resolver.h"
 #include "packet_sizes.h"
@@ -306,6 +307,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   std::erase(out.name_servers, "127.0.0.11");
   out.health_command = base::ToLower(
       Words(task.spec().container().healthcheck().test()).substr(0, kLongestHealthCommand));
+  out.reachable_while_starting = constraint::HasHealthCheck(task.spec()) &&
+                                 constraint::MayStartUnhealthy(task.service_annotations());
   const auto& labels = task.service_annotations().labels();
   if (labels.contains(kStack)) out.stack = labels.at(kStack);
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);

@@ -40,6 +40,7 @@ struct TaskPlan {
   // It is a container outside of services. Its engine gives it the way out and other names, and its
   // networks can change while it runs.
   bool standalone = false;
+  bool reachable_while_starting = false;
 
   // If not, the task has only the gateway: the way out of the node, and its ports in mode `host`.
   bool OnOverlay() const { return !networks.empty() || ingress; }

@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "constraint/eligibility.h"
+#include "constraint/scheduled.h"
 #include "constraint/silence.h"
 
 namespace swarm::orchestrator {
@@ -111,6 +112,7 @@ void Jobs::PlanNode(const pb::Node& node, bool eligible, const JobSlot& slot, Pl
 }
 
 void Jobs::Reconcile(const ServicePtr& service, Function<void(bool settled)> done) {
+  if (constraint::AwaitsFirstRun(*service)) return done(true);
   const ViewPtr view = tools_.context.Read();
   Plan plan;
   if (ModeOf(*service) == Mode::kReplicatedJob) {

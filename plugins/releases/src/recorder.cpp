@@ -5,6 +5,9 @@
 #include <set>
 #include <utility>
 
+#include "base/canonical_bytes.h"
+#include "constraint/scheduled.h"
+#include "rollout/equivalence.h"
 #include "swarm/times.h"
 
 namespace swarm::releases {
@@ -42,11 +45,16 @@ bool WasRolledBack(const pb::Service& service) {
                                           state == pb::UpdateStatus::ROLLBACK_COMPLETED);
 }
 
-api::ReleasedService Released(const pb::Service& service) {
+// `earlier` is a release that may have the same tasks.
+api::ReleasedService Released(const pb::Service& service, const Release& earlier) {
   api::ReleasedService out;
   out.set_id(service.id());
   out.set_version(service.spec_version().index());
   *out.mutable_spec() = WithoutLogin(service.spec());
+  const auto before = earlier.services().find(service.spec().annotations().name());
+  if (before != earlier.services().end() &&
+      base::CanonicalBytes(before->second.spec().task()) == base::CanonicalBytes(out.spec().task()))
+    out.set_image_digest(before->second.image_digest());
   return out;
 }
 
@@ -56,7 +64,7 @@ Recorder::Recorder(Release newest, std::map<std::string, ServicePtr> services, W
     : newest_(std::move(newest)), services_(std::move(services)), health_since_(now) {
   if (newest_.too_large()) {
     for (const auto& [name, service] : services_) {
-      (*newest_.mutable_services())[name] = Released(*service);
+      (*newest_.mutable_services())[name] = Released(*service, newest_);
     }
   }
   if (newest_.number() == 0 && !services_.empty()) StartRelease(Release::FOUND, "", now);
@@ -101,6 +109,8 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
     known->set_version(service->spec_version().index());
     return;
   }
+  // An image update must not end a deployment halfway.
+  if (automatic && has_rollout_) return Record(name, service, now);
   if (!Joins(known, user, now)) StartRelease(Release::UPDATE, user, now);
   if (!user.empty()) newest_.set_user(user);
   SetState(Release::DEPLOYING, "");
@@ -122,15 +132,16 @@ bool Recorder::TakeAnnounced(const std::string& name, bool removed, const std::s
 // Whether a write that nobody announced belongs to the same deployment as the one before.
 bool Recorder::Joins(const api::ReleasedService* known, const std::string& user,
                      WallTime now) const {
-  return newest_.origin() == Release::UPDATE && !newest_.incomplete() && written_at_ &&
-         now - *written_at_ < kLongestPause && (known == nullptr || !known->changed()) &&
+  return !has_rollout_ && newest_.origin() == Release::UPDATE && !newest_.incomplete() &&
+         written_at_ && now - *written_at_ < kLongestPause &&
+         (known == nullptr || !known->changed()) &&
          (user.empty() || newest_.user().empty() || user == newest_.user());
 }
 
 void Recorder::Record(const std::string& name, const ServicePtr& service, WallTime now) {
   if (service) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
-    recorded = Released(*service);
+    recorded = Released(*service, newest_);
     recorded.set_changed(true);
   } else {
     newest_.mutable_services()->erase(name);
@@ -149,7 +160,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
   next.set_user(user);
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*next.mutable_services())[name];
-    recorded = Released(*service);
+    recorded = Released(*service, newest_);
     const auto before = newest_.services().find(name);
     recorded.set_completed(before != newest_.services().end() && before->second.completed() &&
                            IsAsRecorded(*service, before->second));
@@ -160,6 +171,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     if (unsaved_) superseded_.push_back(std::move(newest_));
   }
   newest_ = std::move(next);
+  has_rollout_ = converged_ = false;
   unsaved_ = true;
   written_at_.reset();
   health_ = Health::kUnderWay;
@@ -195,11 +207,22 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
   return out;
 }
 
-void Recorder::End(const api::EndReleaseRequest& request) {
-  if (request.number() != newest_.number() || request.number() == 0) return;
+void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags) {
+  if (number != newest_.number()) return;
+  for (auto& [name, service] : *newest_.mutable_services()) {
+    const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
+    if (tag == tags.end() || !service.image_digest().empty()) continue;
+    service.set_image_digest(tag->second);
+    unsaved_ = true;
+  }
+}
+
+void Recorder::End(const api::EndReleaseRequest& request, const std::string& reason) {
+  if (request.number() != newest_.number()) return;
+  has_rollout_ = false;
+  if (request.number() == 0) return;
   if (request.state() == Release::FAILED && newest_.state() != Release::FAILED) {
-    SetState(Release::FAILED,
-             health_ == Health::kFailing ? trouble_ : "the client has given up waiting");
+    SetState(Release::FAILED, health_ == Health::kFailing ? trouble_ : reason);
   }
   GiveUpWrites();
   if (request.state() == Release::CONVERGED && !newest_.incomplete()) {
@@ -226,6 +249,7 @@ void Recorder::GiveUpWrites() {
 void Recorder::SetState(Release::State state, const std::string& reason) {
   if (state == newest_.state() && reason == newest_.reason()) return;
   newest_.set_state(state);
+  converged_ = state == Release::CONVERGED;
   newest_.set_reason(reason);
   unsaved_ = true;
 }
@@ -248,7 +272,9 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     }
     const bool job = task_counts::IsJob(service->spec());
     // How a job's run ended says nothing about a release that did not run it.
-    if (ignored.contains(name) || (job && !recorded.changed())) continue;
+    if (ignored.contains(name) || (job && !recorded.changed()) ||
+        constraint::RunsOnlyOnSchedule(service->spec()))
+      continue;
     if (state == State::kFailing || state == State::kPaused) {
       if (out != Health::kFailing) trouble_ = "service " + name + ": " + found->second.reason;
       out = Health::kFailing;
@@ -263,6 +289,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
 bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
   const Health health = HealthOf(verdicts);
   if (std::exchange(health_, health) != health) health_since_ = now;
+  if (has_rollout_) return false;
   const Duration lasted = now - health_since_;
   if (health == Health::kWell && awaits_writes()) {
     if (lasted < kClientPatience) return true;
@@ -285,9 +312,15 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
 }
 
 bool Recorder::gone(WallTime now) const {
-  if (!services_.empty() || awaits_writes()) return false;
+  if (!services_.empty() || awaits_writes() || has_rollout_) return false;
   return !newest_.incomplete() || newest_.number() == 1 ||
          now - ToWallTime(newest_.created_at()) >= kKeepEmptied;
+}
+
+std::vector<Release> Recorder::Unsaved() const {
+  std::vector<Release> out = superseded_;
+  if (unsaved_) out.push_back(newest_);
+  return out;
 }
 
 std::vector<Release> Recorder::TakeUnsaved() {

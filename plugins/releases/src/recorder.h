@@ -5,8 +5,10 @@
 #include <map>
 #include <optional>
 #include <string>
+#include <utility>
 #include <vector>
 
+#include "rollout/rollback.h"
 #include "specs.h"
 #include "task_counts/verdict.h"
 
@@ -25,12 +27,21 @@ class Recorder {
                WallTime now);
   api::BeginReleaseResponse Begin(const api::BeginReleaseRequest& request, const std::string& user,
                                   WallTime now);
-  void End(const api::EndReleaseRequest& request);
+  // `reason` is that of a failure, unless a service's verdict has one.
+  void End(const api::EndReleaseRequest& request,
+           const std::string& reason = "the client has given up waiting");
+  // Until End or the next release, the leader's rollout decides the outcome.
+  void LeaveToRollout() { has_rollout_ = true; }
+  // Whether the newest release has converged since the last call.
+  bool TakeConverged() { return std::exchange(converged_, false); }
+  void AddDigests(std::uint64_t number, const rollout::TagDigests& tags);
   // Call it after each change of the above or of a verdict. Returns whether to call it again soon.
   bool Assess(const Verdicts& verdicts, WallTime now);
 
   // The releases that have changed since the last call, the oldest first.
   std::vector<api::Release> TakeUnsaved();
+  std::vector<api::Release> Unsaved() const;
+  const std::map<std::string, ServicePtr>& services() const { return services_; }
   const api::Release& newest() const { return newest_; }
   // Whether the stack has no services and expects none, so that its history ends. If a deployment
   // has removed the last one and failed to create its successor, the history stays for a rollback.
@@ -53,6 +64,8 @@ class Recorder {
   std::map<std::string, ServicePtr> services_;
   std::vector<api::Release> superseded_;
   bool unsaved_ = false;
+  bool has_rollout_ = false;
+  bool converged_ = false;
   std::optional<WallTime> written_at_;  // of the newest release's last write, if it was seen
   Health health_ = Health::kUnderWay;
   WallTime health_since_;

@@ -25,6 +25,14 @@ inline constexpr kit::Records<api::Release> kReleases(HistoryKind(services::kRel
 inline constexpr kit::Records<api::ServiceVersions> kVersions(HistoryKind(services::kVersionsKind,
                                                                           "service-versions-"));
 
+// By the derived IDs of stacks.
+inline constexpr kit::Records<api::StoredRollout> kRollouts(
+    {.kind = "swarmd.rollout",
+     .prefix = "swarmd.rollout/",
+     .description = "Releases that are under way",
+     .secret = true,
+     .max_count = kit::kNoLimit});
+
 // The stacks that have releases.
 std::set<std::string> RecordedStacks(const Reader& reader);
 // The oldest comes first.

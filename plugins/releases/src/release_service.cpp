@@ -34,6 +34,11 @@ ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
       monitor_(std::move(monitor)),
       authors_(authors),
       keep_(static_cast<std::size_t>(host.settings().GetInteger("keep"))),
+      rollouts_(context, {[this](const std::string& stack) -> Recorder& {
+                            LookSoon(stack);
+                            return RecorderOf(stack);
+                          },
+                          verdicts_, keep_}),
       methods_(context, host.router(), "swarmd.v1.Releases") {}
 
 void ReleaseService::Begin(const ViewPtr& view) {
@@ -56,6 +61,9 @@ void ReleaseService::Begin(const ViewPtr& view) {
     context_.Update([id](Transaction& tx) { return kVersions.Remove(tx, id); },
                     [](const Status&) {});
   }
+  rollouts_.Begin(*view);
+  methods_.Add("ApplyRelease", &rollouts_, &Rollouts::Apply);
+  methods_.Add("WatchRelease", &rollouts_, &Rollouts::Watch);
   methods_.Add("ListReleases", this, &ReleaseService::List);
   methods_.Add("ListReleaseNeeds", this, &ReleaseService::ListNeeds);
   methods_.Add("BeginRelease", this, &ReleaseService::BeginRelease);
@@ -77,19 +85,32 @@ void ReleaseService::OnCommit(const Commit& commit) {
     const std::string stack = removed ? "" : StackOf(service->spec());
     if (const std::string left = before ? StackOf(before->spec()) : "";
         !left.empty() && left != stack) {
-      RecorderOf(left).Observe(name, nullptr, "", context_.Now());
-      LookSoon(left);
+      Observe(left, name, before, nullptr, "");
       if (RecorderOf(left).gone(context_.Now())) Collect(left);
     }
     if (stack.empty()) continue;
-    const std::string user = written && authors_ != nullptr ? authors_->Take(service->spec()) : "";
-    Recorder& recorder = RecorderOf(stack);
-    const std::uint64_t newest = recorder.newest().number();
-    recorder.Observe(name, service, user, context_.Now());
-    LookSoon(stack);
-    // A new release changes which ones are kept, and other plugins read that from the store.
-    if (recorder.newest().number() != newest) Look(stack);
+    Observe(stack, name, before, service,
+            written && authors_ != nullptr ? authors_->Take(service->spec()) : "");
   }
+  rollouts_.OnCommit(commit);
+}
+
+void ReleaseService::Observe(const std::string& stack, const std::string& name,
+                             const ServicePtr& before, const ServicePtr& service,
+                             std::string user) {
+  // The recorder would take another command's write for the one that the rollout has announced.
+  if ((!service || !user.empty()) && rollouts_.WillWrite(stack, name)) {
+    const bool is_restart = before && service && IsAutomatic(*before, *service);
+    is_restart ? user.clear() : rollouts_.Supersede(stack);
+  }
+  Recorder& recorder = RecorderOf(stack);
+  const std::uint64_t newest = recorder.newest().number();
+  recorder.Observe(name, service, user, context_.Now());
+  LookSoon(stack);
+  if (recorder.newest().number() == newest) return;
+  rollouts_.Supersede(stack);
+  // A new release changes which ones are kept, and other plugins read that from the store.
+  if (service) Look(stack);
 }
 
 // `after` is null if the service was removed.
@@ -142,6 +163,7 @@ void ReleaseService::Look(const std::string& stack) {
   const auto found = recorders_.find(stack);
   if (found != recorders_.end()) {
     if (found->second.Assess(verdicts_, context_.Now())) LookSoon(stack);
+    rollouts_.RecordDigests(found->second);
     Collect(stack);
   }
   if (unsaved_.contains(stack)) saver_.Enqueue(stack);
@@ -272,6 +294,7 @@ void ReleaseService::ListNeeds(const CallContext&, const api::ListReleaseNeedsRe
 void ReleaseService::BeginRelease(const CallContext& call, const api::BeginReleaseRequest& request,
                                   UnaryReply reply) {
   if (const Status bad = CheckBegin(request); !bad.ok()) return reply(bad);
+  rollouts_.Supersede(request.stack());
   const auto response =
       RecorderOf(request.stack()).Begin(request, access::CallerOf(call).Text(), context_.Now());
   AnswerWhenSaved(request.stack(), std::move(reply),

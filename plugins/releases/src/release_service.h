@@ -12,6 +12,7 @@
 #include "kit/reconciler.h"
 #include "kit/served_methods.h"
 #include "recorder.h"
+#include "rollouts.h"
 #include "swarm/component.h"
 #include "task_counts/monitor.h"
 
@@ -51,6 +52,9 @@ class ReleaseService final : public ComponentLogic {
   api::ListReleaseNeedsResponse Needs() const;
 
   Recorder& RecorderOf(const std::string& stack);
+  // `service` is null if it has left the stack.
+  void Observe(const std::string& stack, const std::string& name, const ServicePtr& before,
+               const ServicePtr& service, std::string user);
   void TrackVersions(const ServicePtr& before, const ServicePtr& after);
   void OnVerdicts(const task_counts::Changes& changes);
   void LookSoon(const std::string& stack);
@@ -71,6 +75,7 @@ class ReleaseService final : public ComponentLogic {
   std::unique_ptr<Subscription> watch_;
   kit::Reconciler saver_{
       context_, {.name = "releases"}, std::bind_front(&ReleaseService::Save, this)};
+  Rollouts rollouts_;
   kit::ServedMethods methods_;
 };
 

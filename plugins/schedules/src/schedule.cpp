@@ -12,11 +12,17 @@ Result<std::optional<Schedule>> ReadSchedule(const pb::ServiceSpec& spec,
   const auto zone_name = labels.Text("zone");
   const auto overlap = labels.Choice("overlap", {"skip", "queue", "replace"});
   const auto missed = labels.Choice("missed", {"skip", "once"});
+  // The control API acts on it.
+  const auto on_deploy = labels.Choice("on-deploy", {"true", "false"});
   SWARM_RETURN_IF_ERROR(labels.Finish());
   const std::string service = "service " + spec.annotations().name();
   if (!times) {
     return Status(Code::kInvalidArgument, service + " has labels of a schedule, but not " +
                                               labels.NameOf("") + ", which says when it runs");
+  }
+  if (on_deploy && !IsJob(spec)) {
+    return Status(Code::kInvalidArgument, service + " is no job, so " + labels.NameOf("on-deploy") +
+                                              " has no effect; remove it");
   }
 
   auto expression = cron::Expression::Parse(*times);

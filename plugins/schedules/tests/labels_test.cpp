@@ -53,7 +53,8 @@ TEST(ScheduleLabelsTest, ErrorsNameServiceAndLabel) {
             "label swarm.schedule.overlap of service web is \"never\"; use skip, queue or replace");
   EXPECT_EQ(ErrorOf({{"", "@daily"}, {".zoen", "UTC"}}),
             "label \"swarm.schedule.zoen\" of service web is unknown; use swarm.schedule, "
-            "swarm.schedule.missed, swarm.schedule.overlap or swarm.schedule.zone");
+            "swarm.schedule.missed, swarm.schedule.on-deploy, swarm.schedule.overlap or "
+            "swarm.schedule.zone");
 }
 
 }  // namespace

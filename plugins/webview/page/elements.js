@@ -48,10 +48,10 @@ export function withNote(content, note, style = 'quiet') {
 }
 
 const kStyles = {
-  good: ['running', 'ready', 'active', 'reachable', 'leader', 'in_use'],
-  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove', 'unused', 'set_aside'],
+  good: ['running', 'ready', 'active', 'reachable', 'leader', 'in_use', 'converged'],
+  idle: ['complete', 'completed', 'stopped', 'shutdown', 'remove', 'unused', 'set_aside', 'superseded'],
   bad: ['failing', 'failed', 'rejected', 'orphaned', 'down', 'disconnected', 'unreachable', 'degraded', 'missing',
-        'node_down', 'node_removed'],
+        'node_down', 'node_removed', 'interrupted'],
 };
 
 export function badge(word) {

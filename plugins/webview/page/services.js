@@ -7,6 +7,7 @@ import {ago, badge, button, link, make, number, quiet, replace, timestamp, withN
   from './elements.js';
 import {breadcrumbs, listView, objectView} from './layout.js';
 import {outputPanel} from './output.js';
+import {releasesPanel} from './releases.js';
 import {get, post} from './server.js';
 import {Table} from './table.js';
 import {taskTable} from './tasks.js';
@@ -32,7 +33,7 @@ function serviceTable(selector, empty) {
       ['State', (service) => make('div', {}, healthOf(service), ...noticeNotes(service)), 'wide'],
       ['Tasks', (service) => withNote(taskCount(service), [service.mode !== 'replicated' && service.mode,
           service.nextRun && 'next run ' + nextRun(service)].filter(Boolean).join(', ')), 'tight'],
-      ['Ports', (service) => service.ports.join('\n'), 'tight lines'],
+      ['Ports', (service) => [...service.domains.slice(0, 3), ...service.ports].join('\n'), 'tight lines'],
       ...usage.columns(),
     ],
     load: (query) => get('/services', {...query, ...selector}),
@@ -64,8 +65,18 @@ export function stacksView() {
 }
 
 export function stackView(stack) {
-  return listView(stack, ['service', 'task'], serviceTable({stack}, 'This stack has no services.'),
-                  breadcrumbs(make('a', {href: '#/stacks'}, 'Stacks')));
+  const services = serviceTable({stack}, 'This stack has no services.');
+  let mayChange = false;
+  const releases = releasesPanel(stack, () => mayChange);
+  return listView(stack, ['service', 'task'], {
+    search: services.search,
+    element: make('div', {}, services.element, releases.element),
+    async refresh() {
+      await services.refresh();
+      mayChange = services.items[0]?.mayChange ?? mayChange;
+      releases.refresh();
+    },
+  }, breadcrumbs(make('a', {href: '#/stacks'}, 'Stacks')));
 }
 
 function describeChange(record) {
@@ -151,6 +162,8 @@ export function serviceView(id, tab, signal) {
       facts: (service) => [
         ['Tasks', taskCount(service) + ', ' + service.mode], ['Image', service.image],
         ['Newest run', ago(service.lastRun)], ['Next run', nextRun(service)],
+        ['Domains', service.domains.length > 0 && make('div', {}, ...service.domains.map(
+            (href) => make('div', {}, make('a', {href, target: '_blank', rel: 'noreferrer'}, href))))],
         ['Ports', service.ports.join(', ')], ['Last update', service.updateMessage], ['ID', service.id],
       ],
       panels(service) {

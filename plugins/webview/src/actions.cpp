@@ -6,6 +6,7 @@
 #include "base/json.h"
 #include "responses.h"
 #include "swarm/rpc_typed.h"
+#include "swarmd/v1/releases.pb.h"
 #include "swarmkit/v1/control.pb.h"
 
 namespace swarm::webview {
@@ -21,7 +22,8 @@ struct Actor {
 };
 
 template <class Response, class Request, class Fn>
-void Call(const Actor& actor, const char* method, Request request, Fn done) {
+void Call(const Actor& actor, const char* method, Request request, Fn done,
+          const char* service = "/docker.swarmkit.v1.Control/") {
   const auto channel = actor.channel.lock();
   if (!channel)
     return done(Result<std::shared_ptr<const Response>>(
@@ -30,8 +32,8 @@ void Call(const Actor& actor, const char* method, Request request, Fn done) {
   access::NameCaller(actor.caller, &options.metadata);
   // An admission server may take 30 seconds.
   options.timeout = std::chrono::seconds(40);
-  CallUnary<Response>(*channel, "/docker.swarmkit.v1.Control/" + std::string(method),
-                      std::move(options), std::move(request), std::move(done));
+  CallUnary<Response>(*channel, service + std::string(method), std::move(options),
+                      std::move(request), std::move(done));
 }
 
 // `edit` gets the service as the leader has it now, and a request that would change nothing.
@@ -86,6 +88,27 @@ void RemoveService(const Actor& actor, const std::string& id, Done done) {
       [done = std::move(done)](const auto& removed) mutable { done(removed.status()); });
 }
 
+void RollBackStack(const Actor& actor, const std::string& stack, const Json& json, Done done) {
+  const Json target = json.value("release", Json());
+  const Json newest = json.value("newest", Json());
+  if (!target.is_number_unsigned() || !newest.is_number_unsigned())
+    return done({Code::kInvalidArgument, "release and newest must be numbers of releases"});
+  swarmd::v1::ApplyReleaseRequest request;
+  request.set_stack(stack);
+  request.set_client("web view");
+  request.set_target(target.get<std::uint64_t>());
+  request.set_base(newest.get<std::uint64_t>());
+  // A second click repeats the request.
+  request.set_id("from " + newest.dump() + " to " + target.dump());
+  Call<swarmd::v1::ApplyReleaseResponse>(
+      actor, "ApplyRelease", std::move(request),
+      [done = std::move(done)](const auto& applied) mutable {
+        if (!applied.ok() || !(*applied)->stale()) return done(applied.status());
+        done({Code::kAborted, "somebody has changed the stack meanwhile: look at it again"});
+      },
+      "/swarmd.v1.Releases/");
+}
+
 }  // namespace
 
 void Act(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
@@ -99,6 +122,7 @@ void Act(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
   const Json json = base::ParseJson(body);
   if (!json.is_object()) return done({Code::kInvalidArgument, "the request is no JSON object"});
   const Actor actor{channel, caller};
+  if (action == "stacks/rollback") return RollBackStack(actor, id, json, std::move(done));
   if (action == "services/remove") return RemoveService(actor, id, std::move(done));
   if (action == "services/restart") {
     return ChangeService(

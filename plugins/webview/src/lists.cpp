@@ -16,6 +16,7 @@
 #include "conditions/labels.h"
 #include "constraint/needs.h"
 #include "cron/next_run.h"
+#include "domains/label.h"
 #include "plugin_list/plugin_list.h"
 
 namespace swarm::webview {
@@ -401,6 +402,9 @@ Json Describe(const Snapshot& cluster, const pb::Service& service) {
                     std::to_string(port.target_port()) + " " + Word(port.protocol()));
   }
   out["ports"] = std::move(ports);
+  out["domains"] = Json::array();
+  for (const domains::Route& route : domains::RoutesOf(service.spec()))
+    out["domains"].push_back(domains::UrlOf(route));
   return out;
 }
 

@@ -3,7 +3,9 @@
 #include <utility>
 #include <vector>
 
+#include "base/status_text.h"
 #include "base/strings.h"
+#include "rollout/history.h"
 #include "swarm/rpc_typed.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/gateway.pb.h"
@@ -125,7 +127,39 @@ Json ProblemsToJson(const api::ListProblemsResponse& response) {
   return {{"items", items}, {"total", response.problems_size()}};
 }
 
+Json ReleasesToJson(const api::ListReleasesResponse& response) {
+  constexpr std::size_t kMostDetails = 100;
+  Json items = Json::array();
+  for (int i = response.releases_size() - 1; i >= 0; --i) {
+    const api::Release& release = response.releases(i);
+    std::vector<std::string> details =
+        rollout::DetailsOfRelease(i > 0 ? &response.releases(i - 1) : nullptr, release, {});
+    if (!release.reason().empty()) details.erase(details.begin());
+    const std::size_t count = details.size();
+    details.resize(std::min(count, kMostDetails));
+    items.push_back({{"number", release.number()},
+                     {"at", release.created_at().seconds()},
+                     {"user", release.user()},
+                     {"client", release.client()},
+                     {"origin", rollout::OriginText(release)},
+                     {"outcome", rollout::OutcomeText(release)},
+                     {"reason", release.reason()},
+                     {"toWrite", std::vector<std::string>(release.to_write().begin(),
+                                                          release.to_write().end())},
+                     {"kept", !release.too_large()},
+                     {"changes", details},
+                     {"more", count - details.size()}});
+  }
+  return {{"total", response.releases_size()}, {"items", std::move(items)}};
+}
+
 }  // namespace
+
+void ReportReleases(Channel& channel, const ExchangePtr& exchange) {
+  api::ListReleasesRequest request;
+  request.set_stack(base::StatusText(exchange->request().Query("stack")));
+  Report(channel, "/swarmd.v1.Releases/ListReleases", std::move(request), exchange, ReleasesToJson);
+}
 
 void ReportUsage(Channel& channel, const ExchangePtr& exchange) {
   api::GetUsageRequest request;

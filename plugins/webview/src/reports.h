@@ -16,5 +16,7 @@ void ReportHistory(Channel& channel, const std::string& service_id, const Exchan
 // All that `swarmctl gateway ls` shows.
 void ReportDomains(Channel& channel, const ExchangePtr& exchange);
 void ReportProblems(Channel& channel, const ExchangePtr& exchange);
+// Of the stack that the query names, the newest first.
+void ReportReleases(Channel& channel, const ExchangePtr& exchange);
 
 }  // namespace swarm::webview

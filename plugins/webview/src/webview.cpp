@@ -203,6 +203,7 @@ void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
   if (!range.ok()) return exchange->Reply(ErrorResponse(range.status()));
   if (path == "/changes") return live_.Listen(exchange, caller, grants_);
   if (path == "/domains") return ReportDomains(*access::ChannelAs(channel_, caller), exchange);
+  if (path == "/releases") return ReportReleases(*access::ChannelAs(channel_, caller), exchange);
   if (path == "/problems") return ReportProblems(*access::ChannelAs(channel_, caller), exchange);
   if (path == "/usage") return ReportUsage(*access::ChannelAs(channel_, caller), exchange);
   if (path == "/volumes") {

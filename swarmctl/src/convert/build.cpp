@@ -2,8 +2,8 @@
 #include <utility>
 
 #include "convert/conversion.h"
-#include "convert/equivalence.h"
 #include "output/words.h"
+#include "rollout/equivalence.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -77,7 +77,7 @@ Status ConvertBuild(Conversion& all, ServiceDraft& service) {
                  " has no effect without build; the executor of each node decides when to pull");
   }
   service.SetLabel(kImageLabel, image);
-  service.container().set_image(FamiliarImage(image));
+  service.container().set_image(rollout::FamiliarImage(image));
   return Status::Ok();
 }
 

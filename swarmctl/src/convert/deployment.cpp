@@ -4,7 +4,9 @@
 
 #include "cli/flags.h"
 #include "constraint/completion.h"
+#include "constraint/readiness.h"
 #include "convert/conversion.h"
+#include "domains/label.h"
 #include "output/words.h"
 #include "services/service_flags.h"
 
@@ -198,7 +200,11 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   // A service with `deploy` is written for a swarm, where a task that ends is missing.
   const bool always =
       spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
-  if (all.stack.follows_compose && !deploy && !always) {
+  const bool is_server = !service.fields["ports"].items().empty() ||
+                         domains::LabelOf(spec) != nullptr ||
+                         constraint::HasHealthCheck(spec.task());
+  service.out.has_deploy = static_cast<bool>(deploy);
+  if (all.stack.follows_compose && !deploy && !always && !is_server) {
     service.SetLabel(constraint::kMayCompleteLabel, "true");
   }
   auto mode = pb::EndpointSpec::VIP;

@@ -10,13 +10,14 @@
 
 #include "compose/project.h"
 #include "manager/client.h"
+#include "rollout/objects.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl::convert {
 
 inline constexpr const char* kNamespace = "com.docker.stack.namespace";
 // The service label with the image as the file spells it.
-inline constexpr const char* kImageLabel = "com.docker.stack.image";
+using rollout::kImageLabel;
 
 // Each `place` below is "file:line:column".
 
@@ -105,6 +106,7 @@ struct StackService {
   std::vector<Bind> binds;
   // It is a job only because another service waits for it to complete.
   bool implicit_job = false;
+  bool has_deploy = false;  // so it is written for a swarm
 };
 
 struct Stack {

@@ -59,6 +59,10 @@ std::optional<Duration> Client::TimeLeft() const {
 
 void Client::RestartTimeout() { deadline_ = Deadline(options_); }
 
+void Client::ExtendTimeout(Duration more) {
+  if (deadline_) *deadline_ += more;
+}
+
 CallOptions Client::Options() const {
   CallOptions out;
   out.timeout = TimeLeft();

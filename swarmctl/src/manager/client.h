@@ -130,6 +130,8 @@ class Client {
   std::optional<Duration> TimeLeft() const;
   // Gives the whole timeout anew, for undoing what has used it up.
   void RestartTimeout();
+  void ExtendTimeout(Duration more);
+  std::optional<Duration> timeout() const { return options_.timeout; }
 
  private:
   Status Reach();

@@ -73,16 +73,8 @@ std::string Display::Draw(const std::vector<std::string>& lines) {
 }
 
 std::string Display::Show(const Progress& progress) {
-  const std::string summary = title_ + ": " + ProgressText(progress);
-  if (columns_ == 0) {
-    std::string line = summary;
-    if (!progress.troubles.empty()) line += " (" + progress.troubles.front() + ")";
-    if (!progress.activities.empty()) line += " (" + progress.activities.front() + ")";
-    if (line == last_) return "";
-    last_ = line;
-    return Escaped(line) + "\n";
-  }
-  std::vector<std::string> lines{summary};
+  if (columns_ == 0) return Note(rollout::LogLine(progress));
+  std::vector<std::string> lines{title_ + ": " + ProgressText(progress)};
   const std::uint64_t total = progress.wanted + progress.leftover;
   for (auto it = progress.states.rbegin(); it != progress.states.rend(); ++it) {
     const char mark = it->first >= pb::RUNNING ? kThere : kOnItsWay;

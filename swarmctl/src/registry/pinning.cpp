@@ -3,7 +3,6 @@
 #include "base/strings.h"
 #include "convert/stack.h"
 #include "registry/reference.h"
-#include "service/logins.h"
 
 namespace swarm::ctl {
 
@@ -11,11 +10,6 @@ std::string TaggedName(const std::string& image) {
   const auto reference = registry::ParseReference(image);
   if (!reference.ok() || reference->tag.empty()) return "";
   return reference->FamiliarName() + ":" + reference->tag;
-}
-
-std::string DigestIn(const std::string& image) {
-  const std::size_t at = image.find('@');
-  return at == std::string::npos ? "" : image.substr(at + 1);
 }
 
 void SetImage(const std::string& image, const std::vector<ImagePlatform>& platforms,
@@ -57,15 +51,6 @@ bool HasSameImage(const pb::ServiceSpec& stored, const pb::ServiceSpec& wanted) 
   if (label != stored.annotations().labels().end() && !DigestIn(label->second).empty())
     return false;
   return TaggedName(has) == TaggedName(wants);
-}
-
-void KeepLogin(const pb::ServiceSpec& stored, pb::ServiceSpec* spec) {
-  const pb::ContainerSpec& old = stored.task().container();
-  pb::ContainerSpec* container = spec->mutable_task()->mutable_container();
-  if (old.has_pull_options() &&
-      services::RegistryOf(old.image()) == services::RegistryOf(container->image())) {
-    *container->mutable_pull_options() = old.pull_options();
-  }
 }
 
 }  // namespace swarm::ctl

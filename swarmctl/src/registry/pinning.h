@@ -7,14 +7,16 @@
 
 #include "manager/client.h"
 #include "registry/lookup.h"
+#include "rollout/rollback.h"
 
 namespace swarm::ctl {
+
+using rollout::DigestIn;
+using rollout::KeepLogin;
 
 // "nginx:latest" of "docker.io/library/nginx" or "nginx:latest@sha256:...". Empty if `image` is no
 // name of an image, or has only a digest.
 std::string TaggedName(const std::string& image);
-// "sha256:...", or an empty text.
-std::string DigestIn(const std::string& image);
 
 // Sets the image. The service is limited to `platforms`, unless it has some already.
 void SetImage(const std::string& image, const std::vector<ImagePlatform>& platforms,
@@ -25,7 +27,5 @@ std::vector<ImagePlatform> PlatformsOf(const pb::ServiceSpec& spec);
 
 // Whether `stored` was deployed with the image that `wanted` names, and still has it.
 bool HasSameImage(const pb::ServiceSpec& stored, const pb::ServiceSpec& wanted);
-// Copies the stored login, unless the image is now on another registry, which must not see it.
-void KeepLogin(const pb::ServiceSpec& stored, pb::ServiceSpec* spec);
 
 }  // namespace swarm::ctl

@@ -41,34 +41,12 @@ Status LookForObject(Client& client, const std::string& kind, const std::string&
 
 }  // namespace
 
-Result<pb::ServiceSpec> EarlierSpec(Invocation& run, Logins& logins, pb::ServiceSpec kept,
+Result<pb::ServiceSpec> EarlierSpec(Invocation& run, Logins& logins, const pb::ServiceSpec& kept,
                                     const pb::Service* stored) {
-  const bool had_login = kept.task().container().has_pull_options();
-  if (had_login) kept.mutable_task()->mutable_container()->clear_pull_options();
-  if (stored != nullptr) {
-    const pb::ServiceSpec& now = stored->spec();
-    KeepLogin(now, &kept);
-    kept.mutable_task()->set_force_update(now.task().force_update());
-    auto& labels = *kept.mutable_annotations()->mutable_labels();
-    if (labels.contains("swarm.autoscale.max") && kept.has_replicated() &&
-        now.annotations().labels().contains("swarm.autoscale.max") && now.has_replicated()) {
-      *kept.mutable_replicated() = now.replicated();
-    }
-    // The plugin image-updates would otherwise roll out the same image again.
-    const std::string digest = DigestIn(now.task().container().image());
-    if (labels.contains("swarm.image-updates") && !digest.empty() &&
-        digest != DigestIn(kept.task().container().image())) {
-      labels["swarm.image-updates.tried"] = digest;
-    }
-  }
-  SWARM_RETURN_IF_ERROR(logins.Apply(&kept));
-  if (had_login && kept.task().container().pull_options().registry_auth().empty()) {
-    run.Warn("service " + kept.annotations().name() +
-             " had a registry login then, which is not kept; if nodes cannot pull its image, run "
-             "`swarmctl service update --with-registry-auth " +
-             kept.annotations().name() + "`");
-  }
-  return kept;
+  pb::ServiceSpec spec = rollout::EarlierSpec(kept, stored);
+  SWARM_RETURN_IF_ERROR(logins.Apply(&spec));
+  if (const std::string text = rollout::LoginWarning(kept, spec); !text.empty()) run.Warn(text);
+  return spec;
 }
 
 Status CheckStillExist(Client& client, const pb::ServiceSpec& spec, const pb::Service* stored) {

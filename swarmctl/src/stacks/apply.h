@@ -1,4 +1,4 @@
-// Carries out a plan.
+// Writes the networks, secrets and configs of a plan. The leader gets no content of a file.
 #pragma once
 
 #include "cli/command.h"
@@ -7,9 +7,9 @@
 
 namespace swarm::ctl {
 
-// Writes each service as soon as its needs are met, and says what it does. With `wait`, it returns
-// when all services have converged. A new plan for the same stack finishes what an error has left.
-// With `atomic`, it prunes only after that.
-Status ApplyPlan(Invocation& run, const Plan& plan, bool wait, bool atomic = false);
+// Gives the plan's services the IDs of what it creates.
+Status WriteObjects(Invocation& run, Plan* plan);
+// The release runs, so a failure is only a warning.
+void RemoveObsoleteObjects(Invocation& run, const Plan& plan);
 
 }  // namespace swarm::ctl

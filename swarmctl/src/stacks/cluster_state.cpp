@@ -10,7 +10,6 @@
 #include "manager/payloads.h"
 #include "service/payload_version.h"
 #include "services/service_summary.h"
-#include "swarm/store_errors.h"
 #include "tasks/service_reports.h"
 #include "validation/writes.h"
 #include "wait/observer.h"
@@ -141,14 +140,6 @@ Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& s
   pb::ListServicesRequest request;
   (*request.mutable_filters()->mutable_labels())[convert::kNamespace] = stack;
   return client.Call<pb::ListServicesResponse>("ListServices", request);
-}
-
-bool IsVersionConflict(const Status& status) { return status.cause() == Cause::kSequenceConflict; }
-
-bool IsUnanswered(const Status& status) {
-  return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
-         status.code() == Code::kCancelled || store_errors::Is(status, store_errors::kLostLeader) ||
-         store_errors::Is(status, store_errors::kStopped);
 }
 
 }  // namespace swarm::ctl

@@ -10,6 +10,7 @@
 #include "constraint/one_off.h"
 #include "convert/stack.h"
 #include "manager/client.h"
+#include "rollout/objects.h"
 #include "service/placement.h"
 #include "swarm/status.h"
 
@@ -40,32 +41,11 @@ Result<pb::ListServicesResponse> AllServices(Client& client);
 // A blank name is an error, because a manager takes a label without a value for any value.
 Result<pb::ListServicesResponse> ServicesOf(Client& client, const std::string& stack);
 
-bool IsVersionConflict(const Status& status);
-// Whether the error says nothing about the request, because no manager answered in time.
-bool IsUnanswered(const Status& status);
-
-template <class Object>
-const std::string& NameOf(const Object& object) {
-  return object.spec().annotations().name();
-}
-
-// Returns "" for an object that belongs to no stack.
-template <class Object>
-std::string StackOf(const Object& object) {
-  const auto& labels = object.spec().annotations().labels();
-  const auto found = labels.find(convert::kNamespace);
-  return found == labels.end() ? "" : found->second;
-}
-
-// The job of `swarmctl run` has a stack's label for its rights, but is none of its services.
-inline bool IsServiceOf(const std::string& stack, const pb::Service& service) {
-  return StackOf(service) == stack && !constraint::IsOneOff(service.spec());
-}
-
-template <class Object>
-std::string OwnerText(const Object& object) {
-  const std::string stack = StackOf(object);
-  return stack.empty() ? "no stack" : "the stack " + stack;
-}
+using rollout::IsServiceOf;
+using rollout::IsUnanswered;
+using rollout::IsVersionConflict;
+using rollout::NameOf;
+using rollout::OwnerText;
+using rollout::StackOf;
 
 }  // namespace swarm::ctl

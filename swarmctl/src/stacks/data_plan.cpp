@@ -91,8 +91,9 @@ Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   return Status::Ok();
 }
 
-void PrintDataPlan(Invocation& run, const Plan& plan) {
+void PrintNotices(Invocation& run, const Plan& plan) {
   for (const swarmd::v1::VolumeNotice& notice : plan.data) PrintVolumeNotice(run, notice);
+  for (const std::string& note : plan.notes) run.err += "Note: " + Escaped(note) + "\n";
   run.Flush();
 }
 

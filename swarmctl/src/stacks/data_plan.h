@@ -14,6 +14,6 @@ bool LeaderHasDataRules(Client& client);
 // Adds the refusals to the plan's errors, and the other lines to `plan->data`. A service that takes
 // data over gets its `predecessors`.
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan);
-void PrintDataPlan(Invocation& run, const Plan& plan);
+void PrintNotices(Invocation& run, const Plan& plan);
 
 }  // namespace swarm::ctl

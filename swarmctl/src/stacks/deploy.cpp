@@ -7,7 +7,10 @@
 #include <utility>
 
 #include "builder/stack_images.h"
+#include "constraint/readiness.h"
 #include "manager/label_check.h"
+#include "rollout/history.h"
+#include "rollout/rollout.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
@@ -34,30 +37,45 @@ Result<bool> WantsToWait(Invocation& run) {
   return !detach;
 }
 
-// Writes the plan as one release.
-Status ApplyRelease(Invocation& run, const std::string& stack, const Plan& plan, bool wait) {
-  swarmd::v1::BeginReleaseRequest request;
-  request.set_stack(stack);
-  SWARM_ASSIGN_OR_RETURN(const auto begun, BeginRelease(run, std::move(request), plan));
-  const bool atomic = run.flags.Bool("atomic");
-  if (atomic && begun.number() == 0 && !plan.services.empty()) {
+Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
+  SWARM_ASSIGN_OR_RETURN(const Releases releases, ListReleases(run.client, stack));
+  for (auto release = releases.rbegin(); release != releases.rend(); ++release) {
+    if (release->state() != Release::CONVERGED) continue;
+    if (!release->too_large()) break;
     return {Code::kFailedPrecondition,
-            "stack " + Escaped(stack) + " was not changed, because --atomic needs its releases"};
+            absl::StrCat(
+                "stack ", Escaped(stack), " was not changed, because release ", release->number(),
+                " was larger than 1 MiB and is not kept; deploy with --wait instead of --atomic")};
   }
-  Status status = ApplyPlan(run, plan, wait, atomic);
-  if (atomic && !status.ok() && status.code() != Code::kCancelled) {
-    return UndoDeployment(run, stack, begun, status);
+  return Status::Ok();
+}
+
+// An earlier leader would refuse the label to a deployer.
+void LabelComposeServices(convert::Stack* stack) {
+  for (auto& [key, service] : stack->services) {
+    if (service.has_deploy || IsJob(service.spec)) continue;
+    (*service.spec.mutable_annotations()->mutable_labels())[constraint::kMayStartUnhealthyLabel] =
+        "true";
   }
+}
+
+// Rolls back for a leader that does not, or says how to.
+Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& status, bool wait) {
+  const bool atomic = run.flags.Bool("atomic");
+  if (!release.has_ended() || (atomic && release.is_leaders())) return status;
+  if (atomic && !status.ok() && status.code() != Code::kCancelled)
+    return UndoDeployment(run, release, status);
   // The leader also finds the outcome by itself.
-  if (!IsUnanswered(status)) (void)EndRelease(run.client, stack, begun, OutcomeOf(status, wait));
+  if (!IsUnanswered(status)) (void)release.End(rollout::OutcomeOf(status, wait));
   const bool hints = status.code() == Code::kAborted || (atomic && !status.ok());
-  if (!hints || !begun.created()) return status;
-  const auto releases = ListReleases(run.client, stack);
-  const Release* target = releases.ok() ? DefaultTarget(*releases) : nullptr;
+  if (!hints || !release.begun()->created()) return status;
+  const auto releases = ListReleases(run.client, release.stack());
+  const Release* target = releases.ok() ? rollout::DefaultTarget(*releases) : nullptr;
   if (target == nullptr) return status;
-  return {status.code(),
-          absl::StrCat(status.message(), "\nundo the whole release with: swarmctl stack rollback ",
-                       Escaped(stack), " ", target->number(), ConnectionFlags(run.flags))};
+  return {
+      status.code(),
+      absl::StrCat(status.message(), "\nundo the whole release with: swarmctl stack rollback ",
+                   Escaped(release.stack()), " ", target->number(), ConnectionFlags(run.flags))};
 }
 
 }  // namespace
@@ -80,14 +98,14 @@ std::vector<FlagSpec> DeployFlags() {
 Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_ASSIGN_OR_RETURN(const bool wait, WantsToWait(run));
   const bool prune = run.flags.Bool("prune");
-  if (run.flags.Bool("atomic"))
-    SWARM_RETURN_IF_ERROR(ListReleases(run.client, stack.name).status());
+  if (run.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run, stack.name));
   SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
   const MountReport mounts = PlaceMounts(facts, &stack);
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
   if (facts.keeps_data) LabelNearVolumes(&stack, facts.has_rules ? &stored : nullptr);
   if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelMachine(run, stored, &stack));
+  if (facts.has_rules) LabelComposeServices(&stack);
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   const PlannedBuilds builds = images.Builds();
   std::set<std::string> to_build;
@@ -108,7 +126,7 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   }
   SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan, builds));
   if (!plan.unchecked.empty()) run.Warn(plan.unchecked);
-  PrintDataPlan(run, plan);
+  PrintNotices(run, plan);
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
   if (run.flags.Bool("dry-run")) {
     SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
@@ -117,14 +135,22 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   }
   run.Flush();
   SWARM_RETURN_IF_ERROR(images.Build());
-  if (!to_build.empty()) {
-    // The images are new, and the cluster may have changed during the builds.
-    SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack, facts.keeps_data));
-    plan = make_plan(run.environment.now());
-    SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+  ReleaseRun release(run, stack.name, 0, wait, run.flags.Bool("atomic"));
+  // Builds make new images, and the cluster may have changed meanwhile.
+  for (bool is_current = to_build.empty();; is_current = false) {
+    if (!is_current) {
+      SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack, facts.keeps_data));
+      plan = make_plan(run.environment.now());
+      SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
+    }
+    SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
+    SWARM_RETURN_IF_ERROR(WriteObjects(run, &plan));
+    const Result<bool> applied = release.Apply(plan);
+    if (applied.ok() && !*applied) continue;
+    SWARM_RETURN_IF_ERROR(ConcludeRelease(run, release, applied.status(), wait));
+    break;
   }
-  SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
-  SWARM_RETURN_IF_ERROR(ApplyRelease(run, stack.name, plan, wait));
+  RemoveObsoleteObjects(run, plan);
   images.RemoveOldBuilds();
   return Status::Ok();
 }

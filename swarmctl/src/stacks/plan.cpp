@@ -8,8 +8,8 @@
 
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
-#include "convert/equivalence.h"
-#include "domains/mesh.h"
+#include "constraint/readiness.h"
+#include "constraint/scheduled.h"
 #include "output/words.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
@@ -24,16 +24,10 @@ namespace {
 // PlacementWarnings begins with the same words.
 constexpr const char* kRunsNowhere = "no node can run it yet; ";
 
-std::string ModeName(const pb::ServiceSpec& spec) {
-  if (spec.has_replicated_job()) return "replicated-job";
-  if (spec.has_global_job()) return "global-job";
-  return spec.has_global() ? "global" : "replicated";
-}
-
-// A node pulls with a new login the next time, so the login alone replaces no task.
-bool ConcernsTasks(const FieldChange& change) {
-  return (change.field.starts_with("task.") || change.field.starts_with("endpoint.")) &&
-         !change.field.starts_with("task.container.pull_options.");
+// An earlier release has deployed the same file. The label comes with the service's next change.
+bool OnlyAddsStartLabel(const ServiceStep& step) {
+  return step.changes.size() == 1 &&
+         step.changes[0].field.ends_with(constraint::kMayStartUnhealthyLabel);
 }
 
 // The options with which a node creates the volume, without those of one mount.
@@ -62,21 +56,25 @@ class Planner {
     for (const auto& [key, file] : stack_.configs) configs_.Add(key, file, &plan_.configs);
     WarnOfVolumes();
     PlanServices();
-    PlanPorts(state_, &plan_);
+    RepeatMigrations();
+    PlanPorts(state_.services.services(), &plan_);
+    DescribeEffects(&plan_);
     const std::set<std::string> used = PayloadsUsedAfterwards();
     plan_.secrets.obsolete = secrets_.Obsolete(used);
     plan_.configs.obsolete = configs_.Obsolete(used);
     return std::move(plan_);
   }
 
-  Plan MakeRollback(const std::set<std::string>& spared) && {
-    has_ids_ = true;
+  Plan CompleteRollback(rollout::ServicePlan services) && {
+    static_cast<rollout::ServicePlan&>(plan_) = std::move(services);
     PlanNetworks();
-    PlanServices();
-    std::erase_if(plan_.orphans, [&spared](const pb::Service* orphan) {
-      return spared.contains(NameOf(*orphan));
-    });
-    PlanPorts(state_, &plan_);
+    for (ServiceStep& step : plan_.services) {
+      if (step.action == Action::kNone) JudgeUnchanged(&step);
+      convert::StackService service;
+      service.place = step.where.substr(0, step.where.find(':'));
+      WarnOfService(step, ReportObstacle(service, step));
+    }
+    DescribeEffects(&plan_);
     return std::move(plan_);
   }
 
@@ -169,7 +167,7 @@ class Planner {
       return Warn(where, absl::StrCat("network ", NameOf(stored), " belongs to ", OwnerText(stored),
                                       ", and is used as it is; mark it with `external: true`"));
     }
-    const auto changes = DiffNetworks(stored.spec(), wanted);
+    const auto changes = rollout::DiffNetworks(stored.spec(), wanted);
     if (changes.empty()) return;
     Warn(where,
          absl::StrCat("network ", NameOf(stored), " stays as it is, because a network cannot ",
@@ -223,8 +221,13 @@ class Planner {
         Refuse(step.where, "another service has the same name in other letter case; rename one");
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
-      if (!has_ids_) Link(&step);
-      ChooseAction(&step);
+      Link(&step);
+      ChooseAction(stack_.name, network_names_, &step, &plan_);
+      if (!service.has_deploy && OnlyAddsStartLabel(step)) {
+        step.action = Action::kNone;
+        step.changes.clear();
+      }
+      if (step.action == Action::kNone) JudgeUnchanged(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
     for (const auto& [name, service] : stored) {
@@ -251,48 +254,37 @@ class Planner {
     }
   }
 
-  void ChooseAction(ServiceStep* step) {
-    step->action = Action::kCreate;
-    if (step->stored == nullptr) return;
-    const pb::ServiceSpec& stored = step->stored->spec();
-    if (StackOf(*step->stored) != stack_.name || NameOf(*step->stored) != step->name()) {
-      return Refuse(step->where,
-                    absl::StrCat("service ", NameOf(*step->stored), " exists and belongs to ",
-                                 OwnerText(*step->stored), "; remove it, or choose another name"));
+  // Nobody knows whether the files in a folder of a node are new, and Compose runs the job each
+  // time.
+  void RepeatMigrations() {
+    const auto is_bind = [](const pb::Mount& mount) { return mount.type() == pb::Mount::BIND; };
+    // A service comes after those that it needs, so this also covers a chain of jobs.
+    for (auto step = plan_.services.rbegin(); step != plan_.services.rend(); ++step) {
+      const bool keeps_tasks = step->action == Action::kUpdate && !step->replaces_tasks;
+      if (step->action == Action::kNone || step->action == Action::kRerun || keeps_tasks) continue;
+      for (const ServiceStep::Need& need : step->needs) {
+        ServiceStep& job = plan_.services[need.step];
+        if (need.waits && job.action == Action::kNone && constraint::RunsOnce(job.spec) &&
+            std::ranges::any_of(job.spec.task().container().mounts(), is_bind))
+          job.action = Action::kRepeat;
+      }
     }
-    if (stored.mode_case() != step->spec.mode_case()) return ChangeMode(step);
-    convert::AlignWithStored(stored, &step->spec);
-    if (!convert::SameMeaning(stored, step->spec)) {
-      step->action = Action::kUpdate;
-      step->changes = DiffServices(stored, step->spec, network_names_);
-      step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
-                             domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
-      return;
-    }
-    // A job with a schedule runs only at its times.
-    const bool scheduled = stored.annotations().labels().contains("swarm.schedule");
+  }
+
+  void JudgeUnchanged(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
-    step->action = failed && !scheduled ? Action::kRerun : Action::kNone;
+    if (failed && !constraint::HasSchedule(step->spec)) {
+      step->action = Action::kRerun;
+    } else if (failed) {
+      Warn("service " + step->name(),
+           "its last run has failed; see `swarmctl service logs " + step->name() + "`");
+    }
     if (state_.completed.contains(step->stored->id())) {
       Warn("service " + step->name(),
            "it has ended with 0 and is not started again. To run it once more, use `swarmctl "
            "service update --force " +
                step->name() + "`; to keep it running, add `restart: always`");
     }
-  }
-
-  void ChangeMode(ServiceStep* step) {
-    const pb::ServiceSpec& stored = step->stored->spec();
-    const std::string change = absl::StrCat("the mode of service ", step->name(), " changes from ",
-                                            ModeName(stored), " to ", ModeName(step->spec));
-    // Nobody expects a deployment to take a running service away for a moment.
-    if (!IsJob(stored) && !IsJob(step->spec)) {
-      return Refuse(step->where,
-                    absl::StrCat(change, ", which an update cannot do; remove it first with ",
-                                 "`swarmctl service remove ", step->name(), "`"));
-    }
-    step->action = Action::kReplace;
-    Warn(step->where, change + ", so the service is removed and created again");
   }
 
   // Returns whether there is one.
@@ -342,7 +334,6 @@ class Planner {
   const ClusterState& state_;
   services::ClusterFacts facts_;  // with the networks that are to be created
   Plan plan_;
-  bool has_ids_ = false;  // the specs need no linking
   PayloadPlanner<Secrets> secrets_;
   PayloadPlanner<Configs> configs_;
   std::map<std::string, std::string> network_ids_;    // of the stack's networks, by name
@@ -355,9 +346,8 @@ Plan MakePlan(const convert::Stack& stack, const ClusterState& state, bool prune
   return Planner(stack, state, prune, now).Make();
 }
 
-Plan MakeRollbackPlan(const convert::Stack& stack, const ClusterState& state,
-                      const std::set<std::string>& spared) {
-  return Planner(stack, state, true, WallTime()).MakeRollback(spared);
+Plan CompleteRollbackPlan(rollout::ServicePlan services, const ClusterState& state) {
+  return Planner(convert::Stack(), state, true, WallTime()).CompleteRollback(std::move(services));
 }
 
 }  // namespace swarm::ctl

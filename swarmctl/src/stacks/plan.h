@@ -10,21 +10,18 @@
 #include <vector>
 
 #include "convert/stack.h"
+#include "rollout/plan.h"
 #include "stacks/cluster_state.h"
-#include "stacks/diff.h"
 #include "swarm/runtime.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "validation/writes.h"
 
 namespace swarm::ctl {
 
-enum class Action : unsigned char {
-  kNone,
-  kCreate,
-  kUpdate,
-  kReplace,  // a service is removed and created, because its mode cannot be updated
-  kRerun,    // it is unchanged, but a slot was given up
-};
+using rollout::Action;
+using rollout::DiffMessages;
+using rollout::FieldChange;
+using rollout::ServiceStep;
 
 // Services refer to an object that does not exist yet by a placeholder instead of an ID.
 inline std::string PlaceholderId(const std::string& kind, const std::string& name) {
@@ -49,42 +46,12 @@ struct NetworkStep {
   pb::NetworkSpec spec;
 };
 
-struct ServiceStep {
-  struct Need {
-    std::size_t step;
-    bool waits;  // until that service is healthy or complete, and not just until it is stored
-    bool required;
-  };
-
-  std::string key;
-  std::string where;  // "compose.yaml:3:5: services.web", with which its messages begin
-  Action action = Action::kNone;
-  pb::ServiceSpec spec;
-  const pb::Service* stored = nullptr;
-  std::vector<FieldChange> changes;
-  bool replaces_tasks = false;
-  std::vector<Need> needs;
-  // Published ports that other services of the stack have now and give up.
-  std::set<std::uint32_t> taken_ports;
-  // Pruned services that must be removed first, because they have such a port.
-  std::set<const pb::Service*> displaces;
-  // Pruned services that must end first, because it takes their data over.
-  std::set<const pb::Service*> predecessors;
-
-  const std::string& name() const { return spec.annotations().name(); }
-};
-
-struct Plan {
+struct Plan : rollout::ServicePlan {
   std::vector<NetworkStep> networks;  // those to create
   PayloadPlan<pb::Secret, pb::SecretSpec> secrets;
   PayloadPlan<pb::Config, pb::ConfigSpec> configs;
-  std::vector<ServiceStep> services;  // in the order of the stack's
-  // The stack's services that the files do not have.
-  std::vector<const pb::Service*> orphans;
-  bool prune = false;  // whether they are removed
-  std::vector<std::string> warnings;
+  std::vector<std::string> notes;              // what users should expect, though nothing is wrong
   std::vector<swarmd::v1::VolumeNotice> data;  // what it means for data, as the leader says
-  std::vector<std::string> errors;             // a plan that has some must not be applied
   // Why no node would run a service. These are errors unless the user says that a node will come.
   std::vector<std::string> obstacles;
   std::string unchecked;  // what the managers could not check, and why; empty if nothing
@@ -93,13 +60,10 @@ struct Plan {
 // The result points into `state`. `now` dates new versions of secrets and configs.
 Plan MakePlan(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now);
 
-// The same for specs that have the IDs of their networks, secrets and configs already. It removes
-// the stack's other services, except those that `spared` names, and no other object.
-Plan MakeRollbackPlan(const convert::Stack& stack, const ClusterState& state,
-                      const std::set<std::string>& spared);
+// Adds to the plan of a rollback what only the tasks and the nodes tell.
+Plan CompleteRollbackPlan(rollout::ServicePlan services, const ClusterState& state);
 
-// The part of MakePlan that finds conflicts of published ports, and orders the services so that
-// one gives up a port or domain before another takes it.
-void PlanPorts(const ClusterState& state, Plan* plan);
+// Says which addresses end, which sites will be away for a moment, and which jobs run off schedule.
+void DescribeEffects(Plan* plan);
 
 }  // namespace swarm::ctl

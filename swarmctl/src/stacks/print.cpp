@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include "constraint/scheduled.h"
 #include "manager/payloads.h"
 #include "output/output.h"
 #include "task_counts/verdict.h"
@@ -49,9 +50,13 @@ std::string FateOf(const ServiceStep& step, bool built) {
     case Action::kRerun:
       return task_counts::IsJob(step.spec) ? "would run again, because its last run failed"
                                            : "would start the tasks again that were given up";
+    case Action::kRepeat:
+      return "would run again, because it mounts files and a service that waits for it changes";
     case Action::kUpdate:
       break;
   }
+  if (constraint::RunsOnlyOnSchedule(step.spec))
+    return "would be updated, and run at its next time";
   if (IsJob(step.spec)) return "would be updated, and run again";
   if (step.replaces_tasks) return "would be updated, and its tasks replaced";
   return built ? "would be updated, and its tasks replaced if its image changes"

@@ -1,10 +1,22 @@
 #include "stacks/release.h"
 
+#include <absl/strings/str_cat.h>
 #include <unistd.h>
 
+#include <algorithm>
 #include <array>
+#include <chrono>
 #include <cstdlib>
+#include <random>
 #include <set>
+
+#include "rollout/rollout.h"
+#include "storage/volume_notices.h"
+#include "swarm/times.h"
+#include "wait/failure_cause.h"
+#include "wait/pacer.h"
+#include "wait/rollout.h"
+#include "wait/wait.h"
 
 namespace swarm::ctl {
 namespace {
@@ -22,42 +34,137 @@ std::string UserAtHost() {
   return host.data();
 }
 
+void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& plan, bool waited) {
+  const auto stored = ServicesOf(run.client, stack);
+  if (!stored.ok()) return;
+  std::vector<pb::Service> services;
+  for (const ServiceStep& step : plan.services) {
+    const auto found = std::ranges::find(stored->services(), step.name(), &NameOf<pb::Service>);
+    if (found != stored->services().end()) services.push_back(*found);
+  }
+  PrintVolumeNotices(run, services, waited, &plan.data);
+}
+
 }  // namespace
 
-Result<swarmd::v1::BeginReleaseResponse> BeginRelease(Invocation& run,
-                                                      swarmd::v1::BeginReleaseRequest request,
-                                                      const Plan& plan) {
+Status AcrossElections(Invocation& run, const std::function<Status()>& attempt) {
+  const SteadyTime end = run.environment.steady() + std::chrono::minutes(1);
+  for (bool first = true;; first = false) {
+    Status status = attempt();
+    const bool stopped =
+        status.code() == Code::kCancelled || status.code() == Code::kDeadlineExceeded;
+    if (stopped || !IsUnanswered(status) || run.environment.steady() > end) return status;
+    if (first) run.err += "no leader answers; trying again\n";
+    run.Flush();
+    if (!run.environment.pause(kPollInterval)) return status;
+  }
+}
+
+Result<bool> ReleaseRun::Apply(const Plan& plan) {
+  constexpr int kMostPlans = 50;
+  if (++plans_ > kMostPlans)
+    return Status(Code::kFailedPrecondition,
+                  "others keep changing stack " + Escaped(stack_) + "; try again later");
+  swarmd::v1::ReleasePlan message = rollout::MessageOf(plan);
+  message.set_wait(wait_);
+  message.set_atomic(atomic_);
+  message.set_max_failures(MostFailures(run_.flags));
+  std::random_device random;
+  const std::string id = absl::StrCat(random(), "-", random());
+  const auto submitted = Submit(message, id);
+  is_leaders_ = submitted.status().code() != Code::kUnimplemented;
+  if (is_leaders_) {
+    SWARM_RETURN_IF_ERROR(submitted.status());
+    if (submitted->stale()) return false;
+    begun_ = submitted->release();
+  }
+  const Result<bool> applied = is_leaders_ ? Watch(id) : Drive(message);
+  if (has_ended_) PrintNoticesOfStack(run_, stack_, plan, wait_);
+  return applied;
+}
+
+Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::ReleasePlan& plan,
+                                                            const std::string& id) {
+  if (plan.ByteSizeLong() > rollout::kMaxPlanBytes) {
+    run_.Warn(
+        "the plan is larger than 900 KiB, so the release goes on only while this command runs");
+    return Status(Code::kUnimplemented, "the plan is too large");
+  }
+  swarmd::v1::ApplyReleaseRequest request;
+  request.set_stack(stack_);
+  request.set_id(id);
   request.set_client(UserAtHost());
-  for (const ServiceStep& step : plan.services) {
-    if (step.action != Action::kNone) request.add_to_write(step.name());
-  }
-  for (const pb::Service* orphan : plan.orphans) {
-    (plan.prune ? request.add_to_remove() : request.add_ignored())->assign(NameOf(*orphan));
-  }
-  auto begun = run.client.CallService<swarmd::v1::BeginReleaseResponse>(
-      ReleasesMethod("BeginRelease"), request);
-  if (begun.ok() || IsUnanswered(begun.status())) return begun;
-  if (begun.status().code() != Code::kUnimplemented) {
-    run.Warn("the release is not recorded: " + begun.status().message());
-  }
-  return swarmd::v1::BeginReleaseResponse();
+  request.set_target(target_);
+  *request.mutable_plan() = plan;
+  swarmd::v1::ApplyReleaseResponse response;
+  SWARM_RETURN_IF_ERROR(AcrossElections(run_, [&]() -> Status {
+    if (const auto left = run_.client.TimeLeft()) {
+      SetDuration(*left, request.mutable_timeout());
+      SetDuration(*run_.client.timeout(), request.mutable_rollback_timeout());
+    }
+    SWARM_ASSIGN_OR_RETURN(response, run_.client.CallService<swarmd::v1::ApplyReleaseResponse>(
+                                         ReleasesMethod("ApplyRelease"), request));
+    return Status::Ok();
+  }));
+  return response;
 }
 
-Release::State OutcomeOf(const Status& applied, bool waited) {
-  if (applied.ok()) return waited ? Release::CONVERGED : Release::DEPLOYING;
-  return applied.code() == Code::kAborted ? Release::FAILED : Release::INTERRUPTED;
+Result<bool> ReleaseRun::Watch(const std::string& id) {
+  const auto end = WatchRollout(run_, stack_, id);
+  // The new leader is of an earlier release.
+  if (end.status().code() == Code::kUnimplemented) {
+    begun_.reset();
+    return false;
+  }
+  if (!end.ok() && IsUnanswered(end.status())) {
+    const std::string words = Escaped(stack_) + ConnectionFlags(run_.flags);
+    return Status(end.status().code(),
+                  absl::StrCat(end.status().message(),
+                               "\nfollow the release with: swarmctl stack watch ", words,
+                               target_ == 0 && begun_->number() > 1 && begun_->created()
+                                   ? "\nend and undo it with: swarmctl stack rollback " + words
+                                   : ""));
+  }
+  SWARM_RETURN_IF_ERROR(end.status());
+  has_ended_ = !end->superseded;
+  SWARM_RETURN_IF_ERROR(end->status);
+  return true;
 }
 
-Status EndRelease(Client& client, const std::string& stack,
-                  const swarmd::v1::BeginReleaseResponse& begun, Release::State outcome) {
+Result<bool> ReleaseRun::Drive(const swarmd::v1::ReleasePlan& plan) {
+  if (!begun_) {
+    swarmd::v1::BeginReleaseRequest request;
+    request.set_stack(stack_);
+    request.set_client(UserAtHost());
+    request.set_target(target_);
+    rollout::AnnounceWrites(plan, &request);
+    const auto begun = run_.client.CallService<swarmd::v1::BeginReleaseResponse>(
+        ReleasesMethod("BeginRelease"), request);
+    if (IsUnanswered(begun.status())) return begun.status();
+    if (!begun.ok() && begun.status().code() != Code::kUnimplemented)
+      run_.Warn("the release is not recorded: " + begun.status().message());
+    begun_ = begun.ok() ? *begun : swarmd::v1::BeginReleaseResponse();
+  }
+  if (atomic_ && begun_->number() == 0 && !plan.steps().empty())
+    return Status(
+        Code::kFailedPrecondition,
+        "stack " + Escaped(stack_) + " was not changed, because --atomic needs its releases");
+  has_ended_ = true;
+  SWARM_RETURN_IF_ERROR(DriveRollout(run_, plan));
+  return true;
+}
+
+Status ReleaseRun::End(Release::State outcome) {
+  if (is_leaders_ || !begun_ || begun_->number() == 0 || outcome == Release::DEPLOYING)
+    return Status::Ok();
   // A command that has changed nothing cannot make an earlier release fail.
-  const bool tells = outcome == Release::CONVERGED || begun.created();
-  if (!tells || begun.number() == 0 || outcome == Release::DEPLOYING) return Status::Ok();
+  if (outcome != Release::CONVERGED && !begun_->created()) return Status::Ok();
   swarmd::v1::EndReleaseRequest request;
-  request.set_stack(stack);
-  request.set_number(begun.number());
+  request.set_stack(stack_);
+  request.set_number(begun_->number());
   request.set_state(outcome);
-  return client.CallService<swarmd::v1::EndReleaseResponse>(ReleasesMethod("EndRelease"), request)
+  return run_.client
+      .CallService<swarmd::v1::EndReleaseResponse>(ReleasesMethod("EndRelease"), request)
       .status();
 }
 

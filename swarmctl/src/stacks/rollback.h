@@ -2,20 +2,12 @@
 // Defined in plugins/releases/cli.
 #pragma once
 
-#include <string>
-
 #include "cli/command.h"
-#include "manager/releases.h"
+#include "stacks/release.h"
 
 namespace swarm::ctl {
 
-// The release that a rollback without a number returns to, or null.
-const Release* DefaultTarget(const Releases& releases);
-
-// For --atomic. `failure` has ended the deployment `begun`. The result is always an error.
-Status UndoDeployment(Invocation& run, const std::string& stack,
-                      const swarmd::v1::BeginReleaseResponse& begun, const Status& failure);
-
-Command StackRollbackCommand();
+// For --atomic under a leader that does not roll back. The result is always an error.
+Status UndoDeployment(Invocation& run, ReleaseRun& failed, const Status& failure);
 
 }  // namespace swarm::ctl

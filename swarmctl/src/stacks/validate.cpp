@@ -18,7 +18,7 @@
 namespace swarm::ctl {
 namespace {
 
-// Lists the writes that ApplyPlan would make, in its order.
+// Lists the writes that a deployment would make, in its order.
 class WriteList {
  public:
   // What a write stands for.

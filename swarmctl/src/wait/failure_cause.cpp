@@ -5,11 +5,11 @@
 #include <utility>
 
 #include "base/strings.h"
+#include "constraint/readiness.h"
 #include "output/words.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "tasks/service_reports.h"
 #include "tasks/task_reason.h"
-#include "wait/tracker.h"
 
 namespace swarm::ctl {
 namespace {
@@ -22,7 +22,9 @@ constexpr Duration kCauseTimeout = std::chrono::seconds(5);
 // Returns null if the task has never run, so that it has no output.
 const pb::Task* TaskToQuote(const Observation& seen, const ServiceReport& report) {
   const auto task = std::ranges::find(seen.tasks, report.task_id, &pb::Task::id);
-  if (task == seen.tasks.end() || !HasFailed(*task)) return nullptr;
+  if (task == seen.tasks.end()) return nullptr;
+  if (constraint::IsUnready(task->status().state(), task->status().err())) return &*task;
+  if (!HasFailed(*task)) return nullptr;
   return task->status().state() == pb::REJECTED ? nullptr : &*task;
 }
 
@@ -83,17 +85,17 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
   return {failure.code(), std::move(text)};
 }
 
+task_counts::Verdict AskForVerdict(Invocation& run, const pb::Service& service) {
+  const auto report = AskForReport(run, service);
+  if (!report.ok()) return {};
+  return {nullptr, report->state, OneLine(report->reason), report->counts};
+}
+
 Result<std::string> ConfirmConverged(Invocation& run, const Observation& seen) {
-  if (std::ranges::none_of(seen.tasks, [](const pb::Task& task) { return HasFailed(task); }))
-    return std::string();
-  const auto report = AskForReport(run, seen.service);
-  if (!report.ok() || report->state != task_counts::State::kFailing) return std::string();
-  // A global service has no task for a node on which its restart policy has given up.
-  if (seen.service.spec().has_global() && report->counts.running < report->counts.wanted) {
-    const std::string& name = seen.service.spec().annotations().name();
-    return WithFailureCause(NotConverged(name, OneLine(report->reason)), run, seen);
-  }
-  return "its tasks run now, but it counts as failing: " + OneLine(report->reason);
+  if (!HasFailedTask(seen)) return std::string();
+  auto note = rollout::ConfirmSettled(seen.service, AskForVerdict(run, seen.service));
+  if (note.ok()) return note;
+  return WithFailureCause(note.status(), run, seen);
 }
 
 }  // namespace swarm::ctl

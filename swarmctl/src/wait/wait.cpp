@@ -8,7 +8,6 @@
 #include "wait/failure_cause.h"
 #include "wait/observer.h"
 #include "wait/pacer.h"
-#include "wait/tracker.h"
 
 namespace swarm::ctl {
 namespace {

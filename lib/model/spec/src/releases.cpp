@@ -10,7 +10,14 @@ void ForEachKeptSpec(const Reader& reader,
   (void)reader.FindMessages(Table::kResource, kinds, [&visit](const MessagePtr& message) {
     const auto& payload = static_cast<const pb::Resource&>(*message).payload();
     if (swarmd::v1::Release release; payload.UnpackTo(&release)) {
-      for (const auto& [name, service] : release.services()) visit(service.spec());
+      for (auto& [name, service] : *release.mutable_services()) {
+        visit(service.spec());
+        if (service.image_digest().empty()) continue;
+        // The tag may mean another image by now.
+        *service.mutable_spec()->mutable_task()->mutable_container()->mutable_image() +=
+            "@" + service.image_digest();
+        visit(service.spec());
+      }
     } else if (swarmd::v1::ServiceVersions versions; payload.UnpackTo(&versions)) {
       for (const pb::ServiceSpec& spec : versions.specs()) visit(spec);
     }

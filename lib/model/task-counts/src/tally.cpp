@@ -4,6 +4,7 @@
 #include <compare>
 #include <tuple>
 
+#include "constraint/readiness.h"
 #include "constraint/silence.h"
 #include "task_counts/verdict.h"
 
@@ -52,6 +53,9 @@ void CountStatus(const Task& task, bool add, ServiceTasks* tasks) {
 void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   Step(tasks->live, add);
   if (task->slot == 0 && !IterationOf(*task)) StepIn(tasks->live_by_node, task->node_id, add);
+  if (constraint::IsUnready(task->status.state, task->status.err)) Keep(tasks->unready, task, add);
+  if (constraint::AwaitsPort(task->status.state, task->status.message))
+    Step(tasks->awaiting_port, add);
   if (IsWaiting(*task)) {
     Step(tasks->waiting, add);
     if (task->status.state == pb::PENDING && !task->status.err.empty())

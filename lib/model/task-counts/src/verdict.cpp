@@ -10,7 +10,10 @@
 #include "constraint/completion.h"
 #include "constraint/constraint.h"
 #include "constraint/one_off.h"
+#include "constraint/readiness.h"
+#include "constraint/scheduled.h"
 #include "constraint/silence.h"
+#include "domains/mesh.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -29,10 +32,12 @@ constexpr std::int64_t kLoopSeconds = 600;
 constexpr std::int64_t kLastFailureSeconds = 120;
 
 bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
-               const pb::Annotations& service) {
+               const pb::Annotations& service, const pb::Endpoint& endpoint) {
   if (state != pb::COMPLETE) return state == pb::FAILED || state == pb::REJECTED;
-  return !of_job && !constraint::MayComplete(service) &&
-         (!spec.has_restart() || spec.restart().condition() == pb::RestartPolicy::ANY);
+  if (of_job || constraint::MayComplete(service)) return false;
+  const bool is_server = constraint::HasHealthCheck(spec) || !endpoint.ports().empty() ||
+                         !domains::MeshPortsOf(endpoint).empty();
+  return is_server || !spec.has_restart() || spec.restart().condition() == pb::RestartPolicy::ANY;
 }
 
 std::string ReasonOf(const Task& task) {
@@ -68,6 +73,7 @@ class Judgement {
       return std::move(out_);
     }
     FindFailure();
+    if (!out_.task) FindUnreadyTask();
     if (!out_.task) FindStoppedSlot();
     if (!out_.task) FindSlotOnSilentNode();
     if (!job_) {
@@ -84,6 +90,7 @@ class Judgement {
   Counts& counts() { return out_.counts; }
 
   void CountJob() {
+    if (constraint::AwaitsFirstRun(service_)) return;
     counts().waiting = tasks_.waiting;
     counts().completed = tasks_.Statuses(service_.job_status().job_iteration().index()).completed;
     counts().wanted = per_node_ ? tasks_.live + counts().completed
@@ -185,6 +192,14 @@ class Judgement {
     }
   }
 
+  void FindUnreadyTask() {
+    std::size_t read = 0;
+    for (const TaskPtr& task : tasks_.unready) {
+      if (read++ == kFailuresRead) return;
+      if (IsCurrent(*task) && running_.IsUp(task->node_id)) return Blame(task);
+    }
+  }
+
   void FindStoppedSlot() {
     if (!per_node_ && tasks_.live + counts().completed >= counts().wanted) return;
     std::size_t read = 0;
@@ -257,6 +272,7 @@ class Judgement {
       return State::kUpdating;
     }
     if (have.wanted == 0 && have.completed == 0) return State::kStopped;
+    if (tasks_.awaiting_port > 0) return State::kStarting;
     if (have.running > 0 && (reached || job_)) return State::kRunning;
     return reached ? State::kComplete : State::kStarting;
   }
@@ -322,12 +338,13 @@ void AddVolumeNotice(const swarmd::v1::VolumeNotice& notice, Verdict* verdict) {
 
 bool HasFailed(const Task& task) {
   return HasFailed(task.status.state, IterationOf(task).has_value(), *task.spec,
-                   *task.service_annotations);
+                   *task.service_annotations,
+                   task.endpoint ? *task.endpoint : pb::Endpoint::default_instance());
 }
 
 bool HasFailed(const pb::Task& task) {
   return HasFailed(task.status().state(), task.has_job_iteration(), task.spec(),
-                   task.service_annotations());
+                   task.service_annotations(), task.endpoint());
 }
 
 }  // namespace swarm::task_counts

@@ -1,10 +1,23 @@
 #include "supervisor/health.h"
 
+#include <algorithm>
+
 namespace swarm::supervisor {
+
+std::int64_t Health::next() const {
+  constexpr std::int64_t kShortestPause = 200'000'000;
+  constexpr std::int64_t kLongestPause = 5'000'000'000;
+  // So a start takes at most an eighth longer than the program needs.
+  const std::int64_t pause = std::clamp((last_ - started_) / 8, kShortestPause, kLongestPause);
+  return was_healthy_ ? next_ : std::min(next_, last_ + pause);
+}
 
 bool Health::OnResult(bool good, std::int64_t begun, std::int64_t now) {
   const State before = state_;
+  last_ = now;
+  if (!good && !was_healthy_ && begun < next_) return false;
   if (good) {
+    was_healthy_ = true;
     failures_ = 0;
     state_ = State::kHealthy;
   } else if (state_ != State::kStarting || begun - started_ >= rules_.start_period) {

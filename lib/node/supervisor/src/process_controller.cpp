@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "constraint/completion.h"
+#include "constraint/readiness.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
 
@@ -80,6 +81,14 @@ std::shared_ptr<void> ProcessController::Logs(bool follow, std::int64_t tail, st
 
 void ProcessController::ForgetRun(Function<void(Status)> done) noexcept {
   Post([this, done = std::move(done)]() mutable { done(folder_.ForgetRun()); });
+}
+
+void ProcessController::SetProgressHandler(Function<void(std::string)> report) noexcept {
+  Post([this, report = std::move(report)]() mutable { report_ = std::move(report); });
+}
+
+void ProcessController::Report(std::string progress) {
+  if (report_) report_(std::move(progress));
 }
 
 // --- operations ---
@@ -290,7 +299,9 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     // Watched before it is read, as above.
     if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
-    if (state == "unhealthy") {
+    if (state == "unhealthy" && starting && manners_.may_start_unhealthy) {
+      Report(task_io::WithHealthOutput(constraint::kUnhealthyPrefix, folder_.Health().words));
+    } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;
     }

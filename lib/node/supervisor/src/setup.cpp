@@ -7,6 +7,7 @@
 #include "base/strings.h"
 #include "constraint/completion.h"
 #include "constraint/one_off.h"
+#include "constraint/readiness.h"
 #include "swarm/times.h"
 
 namespace swarm::supervisor {
@@ -120,6 +121,7 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));
+  out->manners.may_start_unhealthy = constraint::MayStartUnhealthy(task.service_annotations());
   out->manners.may_complete = constraint::MayComplete(task.service_annotations());
   out->manners.one_off = constraint::IsOneOff(task);
   out->manners.terminal = container.tty();

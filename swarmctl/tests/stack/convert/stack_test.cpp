@@ -1,6 +1,6 @@
 // What concerns several services and objects: needs, builds and secrets, and equal meanings.
-#include "convert/equivalence.h"
 #include "convert_test.h"
+#include "rollout/equivalence.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -65,10 +65,10 @@ secrets: {token: {environment: TOKEN}, spare: {environment: TOKEN}, gone: {file:
 
 TEST_F(ConvertTest, ImagesAreSpelledAsByDockersClient) {
   const std::string digest = "@sha256:" + std::string(64, 'a');
-  EXPECT_EQ(FamiliarImage("docker.io/library/nginx"), "nginx:latest");
-  EXPECT_EQ(FamiliarImage("host:5000/a/b:1" + digest), "host:5000/a/b:1" + digest);
-  EXPECT_EQ(FamiliarImage("nginx" + digest), "nginx" + digest);
-  EXPECT_EQ(FamiliarImage("No Name"), "No Name");
+  EXPECT_EQ(rollout::FamiliarImage("docker.io/library/nginx"), "nginx:latest");
+  EXPECT_EQ(rollout::FamiliarImage("host:5000/a/b:1" + digest), "host:5000/a/b:1" + digest);
+  EXPECT_EQ(rollout::FamiliarImage("nginx" + digest), "nginx" + digest);
+  EXPECT_EQ(rollout::FamiliarImage("No Name"), "No Name");
 }
 
 TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
@@ -85,11 +85,11 @@ TEST_F(ConvertTest, TheSpellingOfEarlierReleasesIsKept) {
   container.mutable_ulimits()->SwapElements(0, 1);
   container.mutable_mounts(0)->clear_volume_options();
   (*stored.mutable_annotations()->mutable_labels())["swarm.devices"] = "/dev/a:/dev/a";
-  EXPECT_TRUE(SameMeaning(stored, Spec(keys, rest)));
+  EXPECT_TRUE(rollout::SameMeaning(stored, Spec(keys, rest)));
 
   pb::ServiceSpec scaled = Spec(keys + ", scale: 2", rest);
-  AlignWithStored(stored, &scaled);
-  EXPECT_FALSE(SameMeaning(stored, scaled));
+  rollout::AlignWithStored(stored, &scaled);
+  EXPECT_FALSE(rollout::SameMeaning(stored, scaled));
   EXPECT_EQ(scaled.task().DebugString(), stored.task().DebugString());
 }
 
@@ -99,8 +99,8 @@ TEST_F(ConvertTest, DifferencesThatCountAreKept) {
        {"command: [b, a]", "command: [a, b], restart: 'no'", "command: [a, b], init: false",
         "command: [a, b], stop_grace_period: 0s", "command: [a, b], platform: linux/arm64"}) {
     pb::ServiceSpec wanted = Spec(keys);
-    AlignWithStored(stored, &wanted);
-    EXPECT_FALSE(SameMeaning(stored, wanted)) << keys;
+    rollout::AlignWithStored(stored, &wanted);
+    EXPECT_FALSE(rollout::SameMeaning(stored, wanted)) << keys;
   }
 }
 
@@ -109,7 +109,7 @@ TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
   stored.mutable_task()->set_force_update(4);
   for (const auto& [address, count] : {std::pair{"10.0.0.1", 4U}, {"127.0.0.1", 5U}}) {
     pb::ServiceSpec wanted = Spec(std::string("ports: ['") + address + ":80:80']");
-    AlignWithStored(stored, &wanted);
+    rollout::AlignWithStored(stored, &wanted);
     EXPECT_EQ(wanted.task().force_update(), count);
   }
 }

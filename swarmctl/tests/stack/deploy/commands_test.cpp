@@ -9,8 +9,9 @@
 #include "../../fake_manager.h"
 #include "../../objects.h"
 #include "base/json.h"
+#include "manager/releases.h"
+#include "rollout/history.h"
 #include "stacks/cluster_state.h"
-#include "stacks/rollback.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "validation/writes.h"
 
@@ -275,7 +276,7 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
       auto& spec = *(*release.mutable_services())["a"].mutable_spec();
       spec.mutable_task()->mutable_container()->set_image(image);
     }
-    const Release* found = DefaultTarget(releases);
+    const Release* found = rollout::DefaultTarget(releases);
     return found == nullptr ? 0 : static_cast<int>(found->number());
   };
   const std::string good = "state: CONVERGED";

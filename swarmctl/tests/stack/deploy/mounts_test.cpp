@@ -10,7 +10,7 @@
 #include <string>
 #include <vector>
 
-#include "convert/equivalence.h"
+#include "rollout/equivalence.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "stacks/mount_locations.h"
@@ -179,7 +179,7 @@ TEST_F(ProjectMountsTest, ANodesFolderStaysWhereverTheNextDeploymentComesFrom) {
   const pb::ServiceSpec first = Spec();
   for (const char* folder : {"laptop", "node-copy"}) {
     Deploy(folder, data_ + Service("b", "./data/sub:/other"));
-    EXPECT_TRUE(convert::SameMeaning(first, Spec()));
+    EXPECT_TRUE(rollout::SameMeaning(first, Spec()));
     EXPECT_EQ(Mount("b").source(), At("node/data/sub"));
     EXPECT_THAT(Constraints("b"), ElementsAre("node.id==n1"));
   }
@@ -198,7 +198,7 @@ TEST_F(ProjectMountsTest, ALaptopsChoicesStayOnANode) {
   EXPECT_EQ(Mount().source(), "s_data.c2bbd0a0");
   const pb::ServiceSpec first = Spec();
   EXPECT_THAT(Deploy("node", file).choices.at(0), HasSubstr("the copy here is not used"));
-  EXPECT_TRUE(convert::SameMeaning(first, Spec()));
+  EXPECT_TRUE(rollout::SameMeaning(first, Spec()));
   EXPECT_THAT(Deploy("laptop", file + Service("b", "./data/sub:/d")).errors,
               ElementsAre(HasSubstr("would not share its files")));
 }
@@ -208,7 +208,7 @@ TEST_F(ProjectMountsTest, AnEmptyReadOnlyFolderTravelsOnceItHasFiles) {
               ElementsAre(HasSubstr("does not exist")));
   const pb::ServiceSpec first = Spec();
   Deploy("node", Service("a", "./c:/c:ro"));
-  EXPECT_TRUE(convert::SameMeaning(first, Spec()));
+  EXPECT_TRUE(rollout::SameMeaning(first, Spec()));
   Write("laptop/c/f");
   Deploy("laptop", Service("a", "./c:/c:ro"));
   EXPECT_THAT(Files(), ElementsAre("/c/f"));

@@ -70,6 +70,8 @@ struct ServiceTasks {
   std::set<TaskPtr, NewestFirst> failed;
   std::set<TaskPtr, NewestFirst> stopped;   // without a fault, and restarts are limited
   std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
+  std::set<TaskPtr, NewestFirst> unready;   // see constraint::IsUnready
+  std::uint64_t awaiting_port = 0;
 };
 
 // Threading: one user at a time.

@@ -1,5 +1,6 @@
-// When a task is to be probed and what the results mean, as a Docker Engine does it. Pure: time is
-// an argument, in nanoseconds.
+// When a task is to be probed and what the results mean, as a Docker Engine does it. Until the
+// first success there are extra probes, whose failures do not count. Pure: time is an argument, in
+// nanoseconds.
 #pragma once
 
 #include <cstdint>
@@ -14,12 +15,12 @@ class Health {
 
   // `started`: when the process was.
   Health(const PlanHealth& rules, std::int64_t started)
-      : rules_(rules), started_(started), next_(started + Interval(started)) {}
+      : rules_(rules), started_(started), next_(started + Interval(started)), last_(started) {}
 
   State state() const { return state_; }
   std::int64_t failures() const { return failures_; }
   // When the next probe is due, while none is under way.
-  std::int64_t next() const { return next_; }
+  std::int64_t next() const;
   // A probe that was begun at `begun` has ended; whether the state changed.
   bool OnResult(bool good, std::int64_t begun, std::int64_t now);
 
@@ -34,7 +35,9 @@ class Health {
   const std::int64_t started_;
   State state_ = State::kStarting;
   std::int64_t failures_ = 0;  // in a row
-  std::int64_t next_;
+  bool was_healthy_ = false;
+  std::int64_t next_;  // of the probes that count
+  std::int64_t last_;  // when any probe has last ended
 };
 
 const char* NameOf(Health::State state);

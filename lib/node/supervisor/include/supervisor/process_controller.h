@@ -10,6 +10,7 @@
 #include "supervisor/process_core.h"
 #include "supervisor/task_network.h"
 #include "swarm/controller_base.h"
+#include "swarm/progress.h"
 #include "swarm/task_access.h"
 #include "task_io/attachable.h"
 #include "task_io/processes.h"
@@ -21,6 +22,7 @@ namespace swarm::supervisor {
 // Each executor derives from it, and says in Update what the task means.
 class ProcessController : public ControllerBase,
                           public LogSource,
+                          public ProgressSource,
                           public TaskExec,
                           public TaskFiles,
                           public TaskPorts,
@@ -37,6 +39,7 @@ class ProcessController : public ControllerBase,
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
+  void SetProgressHandler(Function<void(std::string)> report) noexcept override;
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
   void Attach(TerminalSize size, StreamOpened opened) noexcept override;
   void StatPath(std::string path, Function<void(Result<PathInfo>)> done) noexcept override;
@@ -63,6 +66,7 @@ class ProcessController : public ControllerBase,
   virtual void OnEnded() {}
 
   void Take(TaskSetup setup);
+  void Report(std::string progress);
   void Finish(StepResult result);
   // Whether the task has been started, or is being started.
   bool Launched();
@@ -123,6 +127,7 @@ class ProcessController : public ControllerBase,
   const std::string task_id_;
   const std::shared_ptr<const Dependencies> dependencies_;
   TaskFolder folder_;
+  Function<void(std::string)> report_;
   TaskManners manners_;
   std::unique_ptr<Beginning> beginning_;
   std::unique_ptr<TaskNetwork> network_;  // null: the task has the machine's

@@ -52,7 +52,8 @@ struct TaskManners {
   Duration grace = std::chrono::seconds(10);
   bool health = false;
   bool may_complete = false;  // constraint::MayComplete
-  bool one_off = false;       // constraint::IsOneOff
+  bool may_start_unhealthy = false;
+  bool one_off = false;  // constraint::IsOneOff
   bool terminal = false;
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;

@@ -1,14 +1,23 @@
-#include "wait/convergence.h"
+#include "rollout/convergence.h"
+
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <utility>
 
+#include "base/strings.h"
 #include "constraint/completion.h"
-#include "output/words.h"
-#include "tasks/task_reason.h"
+#include "constraint/readiness.h"
+#include "constraint/scheduled.h"
 
-namespace swarm::ctl {
+namespace swarm::rollout {
 namespace {
+
+using task_counts::HasFailed;
+
+std::string InOneLine(const std::string& text) {
+  return absl::StrJoin(base::SplitNonEmpty(text, " \t\r\n"), " ", absl::StreamFormatter());
+}
 
 bool PerNode(const pb::ServiceSpec& spec) { return spec.has_global() || spec.has_global_job(); }
 
@@ -89,6 +98,11 @@ Progress Judge::Assess(const Observation& seen) {
   const pb::ServiceSpec& spec = seen.service.spec();
   Progress out;
   out.word = IsJob(spec) ? "completed" : "running";
+  if (constraint::AwaitsFirstRun(seen.service)) {
+    out.reached = out.sure = true;
+    out.note = "runs only at the times of its schedule";
+    return out;
+  }
   Slots slots;
   for (const pb::Task& task : seen.tasks) {
     if (IsJob(spec) && !OfThisIteration(seen.service, task)) continue;
@@ -102,6 +116,7 @@ Progress Judge::Assess(const Observation& seen) {
   }
   Count(seen, slots, &out);
   CountFailures(seen, slots, &out);
+  out.updated = out.reached && seen.service.update_status().state() == pb::UpdateStatus::UPDATING;
   ReadUpdate(seen.service, &out);
   first_ = false;
   return out;
@@ -138,7 +153,13 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
     const bool waits = newest.status().state() <= pb::PENDING
                            ? !error.empty()
                            : !Ended(newest) && WaitsForVolume(error);
-    if (HasFailed(newest) || waits) troubles.Add(name, ReasonOf(newest));
+    const bool unready = constraint::IsUnready(newest.status().state(), error) &&
+                         HoldsSlot(seen, newest) && seen.up_to_date.contains(newest.id());
+    if (unready) {
+      out->stuck = name + ": " + ReasonOf(newest);
+      out->may_recover = newest.status().state() == pb::STARTING;
+    }
+    if (HasFailed(newest) || waits || unready) troubles.Add(name, ReasonOf(newest));
     if (!PerNode(spec) && !Ended(newest) && newest.desired_state() <= pb::COMPLETE &&
         seen.down_nodes.contains(newest.node_id()))
       troubles.Add(name, "its node is silent; see `swarmctl service ls`");
@@ -170,6 +191,7 @@ void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
   }
   if (out->missing > 0 && !dead.empty()) {
     out->stuck = dead + " (its restart policy does not start it again)";
+    out->may_recover = false;
   }
 }
 
@@ -188,8 +210,9 @@ void Judge::CountSlot(const Observation& seen, const std::vector<const pb::Task*
       out->done += state == pb::COMPLETE ? 1 : 0;
     } else if (HoldsSlot(seen, *task) && current && !counted) {
       counted = true;
-      ++out->states[state];
-      out->done += state == pb::RUNNING ? 1 : 0;
+      const bool closed = constraint::AwaitsPort(state, task->status().message());
+      ++out->states[closed ? pb::STARTING : state];
+      out->done += state == pb::RUNNING && !closed ? 1 : 0;
     } else if (lives) {
       const bool serves = task->desired_state() <= pb::RUNNING && state == pb::RUNNING;
       ++(serves ? out->outdated : out->leftover);
@@ -278,12 +301,38 @@ std::string ProgressText(const Progress& progress) {
   const pb::TaskState done = progress.word == "completed" ? pb::COMPLETE : pb::RUNNING;
   // Those that are nearest to their aim first.
   for (auto it = progress.states.rbegin(); it != progress.states.rend(); ++it) {
-    if (it->first != done) count(it->second, ToLower(pb::TaskState_Name(it->first)));
+    if (it->first != done) count(it->second, base::ToLower(pb::TaskState_Name(it->first)));
   }
   count(progress.missing, "to be created");
   count(progress.outdated, "old still running");
   count(progress.leftover, "to be stopped");
-  return parts.empty() ? "nothing left to stop" : Join(parts, ", ");
+  return parts.empty() ? "nothing left to stop" : absl::StrJoin(parts, ", ");
 }
 
-}  // namespace swarm::ctl
+std::string LogLine(const Progress& progress) {
+  std::string line = ProgressText(progress);
+  if (!progress.troubles.empty()) line += " (" + progress.troubles.front() + ")";
+  if (!progress.activities.empty()) line += " (" + progress.activities.front() + ")";
+  return line;
+}
+
+std::string ReasonOf(const pb::Task& task) {
+  const pb::TaskStatus& status = task.status();
+  if (!status.err().empty()) return InOneLine(status.err());
+  if (status.state() == pb::COMPLETE && HasFailed(task)) return task_counts::kEndsUnasked;
+  return status.message().empty() ? base::ToLower(pb::TaskState_Name(status.state()))
+                                  : InOneLine(status.message());
+}
+
+std::string ProgressOf(const pb::Task& task) {
+  const pb::TaskStatus& status = task.status();
+  if (constraint::AwaitsPort(status.state(), status.message()) && status.err().empty())
+    return InOneLine(status.message());
+  if (status.state() != pb::PREPARING && status.state() != pb::STARTING) return "";
+  // Without progress, the message repeats the state.
+  return status.message() == base::ToLower(pb::TaskState_Name(status.state()))
+             ? ""
+             : InOneLine(status.message());
+}
+
+}  // namespace swarm::rollout

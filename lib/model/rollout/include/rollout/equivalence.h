@@ -5,9 +5,9 @@
 #include <string>
 #include <string_view>
 
-#include "manager/client.h"
+#include "swarm/store.h"
 
-namespace swarm::ctl::convert {
+namespace swarm::rollout {
 
 // The image as Docker's client stores it: "nginx:latest" for "docker.io/library/nginx".
 std::string FamiliarImage(std::string_view image);
@@ -23,4 +23,4 @@ bool SameMeaning(const pb::ServiceSpec& a, const pb::ServiceSpec& b);
 // raised if nothing but a service label that nodes act on would change the tasks.
 void AlignWithStored(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted);
 
-}  // namespace swarm::ctl::convert
+}  // namespace swarm::rollout

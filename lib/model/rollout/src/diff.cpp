@@ -1,16 +1,15 @@
-#include "stacks/diff.h"
+#include "rollout/diff.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
 #include <utility>
 
-#include "convert/equivalence.h"
 #include "fields/difference.h"
-#include "manager/payloads.h"
+#include "rollout/equivalence.h"
 #include "service/defaults.h"
 
-namespace swarm::ctl {
+namespace swarm::rollout {
 namespace {
 
 using google::protobuf::Message;
@@ -22,10 +21,12 @@ pb::ServiceSpec NormalService(pb::ServiceSpec spec,
     const auto name = network_names.find(use.target());
     if (name != network_names.end()) use.set_target(name->second);
   }
-  spec = convert::Canonical(std::move(spec));
+  spec = Canonical(std::move(spec));
   services::InsertServiceDefaults(&spec);
-  for (auto& use : *Secrets::Uses(&spec)) use.clear_secret_id();
-  for (auto& use : *Configs::Uses(&spec)) use.clear_config_id();
+  if (!spec.task().has_container()) return spec;
+  pb::ContainerSpec& container = *spec.mutable_task()->mutable_container();
+  for (auto& use : *container.mutable_secrets()) use.clear_secret_id();
+  for (auto& use : *container.mutable_configs()) use.clear_config_id();
   return spec;
 }
 
@@ -73,4 +74,4 @@ std::string ChangesText(const std::vector<FieldChange>& changes) {
   return out;
 }
 
-}  // namespace swarm::ctl
+}  // namespace swarm::rollout

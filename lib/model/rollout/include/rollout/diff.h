@@ -5,9 +5,9 @@
 #include <string>
 #include <vector>
 
-#include "manager/client.h"
+#include "swarm/store.h"
 
-namespace swarm::ctl {
+namespace swarm::rollout {
 
 struct FieldChange {
   std::string field;  // "task.container.env.MODE"
@@ -28,4 +28,4 @@ std::vector<FieldChange> DiffMessages(const google::protobuf::Message& before,
 // All changes in one line.
 std::string ChangesText(const std::vector<FieldChange>& changes);
 
-}  // namespace swarm::ctl
+}  // namespace swarm::rollout

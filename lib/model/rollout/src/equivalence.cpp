@@ -1,6 +1,8 @@
-#include "convert/equivalence.h"
+#include "rollout/equivalence.h"
 
 #include <google/protobuf/util/message_differencer.h>
+
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
 #include <set>
@@ -8,14 +10,14 @@
 #include <utility>
 
 #include "base/ip_address.h"
-#include "convert/stack.h"
-#include "output/words.h"
+#include "constraint/readiness.h"
+#include "kit/caller.h"
 #include "privileges/labels.h"
 #include "registry/reference.h"
 #include "service/defaults.h"
 #include "swarm/placement.h"
 
-namespace swarm::ctl::convert {
+namespace swarm::rollout {
 namespace {
 
 using google::protobuf::util::MessageDifferencer;
@@ -90,7 +92,7 @@ std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view name) {
 
 // A service that is in no stack has no key.
 std::string KeyInStack(const pb::ServiceSpec& spec) {
-  const std::string prefix = ServiceLabel(spec, kNamespace) + "_";
+  const std::string prefix = ServiceLabel(spec, access::kStackLabel) + "_";
   const std::string& name = spec.annotations().name();
   return name.starts_with(prefix) ? name.substr(prefix.size()) : "";
 }
@@ -119,9 +121,9 @@ void CanonicalizeLabels(pb::ServiceSpec* spec) {
   if (!labelled.ok()) return;
   std::set<std::string> devices;
   for (const privileges::Device& device : labelled->devices) {
-    devices.insert(Join({device.on_host, device.in_container, device.permissions}, ":"));
+    devices.insert(absl::StrJoin({device.on_host, device.in_container, device.permissions}, ":"));
   }
-  labels[std::string(privileges::kDevicesLabel)] = Join(devices, ",");
+  labels[std::string(privileges::kDevicesLabel)] = absl::StrJoin(devices, ",");
 }
 
 // Managers replace no running task for a change of these two alone.
@@ -133,9 +135,12 @@ pb::TaskSpec WithoutPlacementAndLogin(pb::TaskSpec task) {
 
 // Tasks keep the labels that their service had when they were made.
 bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
-  const std::string_view names[] = {privileges::kPrivilegedLabel, privileges::kDevicesLabel,
-                                    privileges::kGpusLabel, privileges::kPublishAddressLabel,
-                                    kExecutorLabel};
+  const std::string_view names[] = {privileges::kPrivilegedLabel,
+                                    privileges::kDevicesLabel,
+                                    privileges::kGpusLabel,
+                                    privileges::kPublishAddressLabel,
+                                    kExecutorLabel,
+                                    constraint::kCheckPortsLabel};
   return std::ranges::all_of(
       names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
 }
@@ -196,4 +201,4 @@ void AlignWithStored(const pb::ServiceSpec& stored, pb::ServiceSpec* wanted) {
   *wanted->mutable_task() = std::move(task);
 }
 
-}  // namespace swarm::ctl::convert
+}  // namespace swarm::rollout

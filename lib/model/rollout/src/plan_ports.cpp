@@ -7,9 +7,9 @@
 #include <vector>
 
 #include "domains/label.h"
-#include "stacks/plan.h"
+#include "rollout/plan.h"
 
-namespace swarm::ctl {
+namespace swarm::rollout {
 namespace {
 
 using PortKey = std::pair<std::uint32_t, int>;  // the number and the protocol
@@ -26,9 +26,9 @@ struct PortHolder {
   bool assigned;  // the manager chose the number, so no update gives it up
 };
 
-std::multimap<PortKey, PortHolder> PortHolders(const ClusterState& state) {
+std::multimap<PortKey, PortHolder> PortHolders(const Services& all) {
   std::multimap<PortKey, PortHolder> out;
-  for (const pb::Service& service : state.services.services()) {
+  for (const pb::Service& service : all) {
     std::set<PortKey> own;
     for (const auto* ports : {&service.spec().endpoint().ports(), &service.endpoint().ports()}) {
       const bool assigned = ports == &service.endpoint().ports();
@@ -42,7 +42,7 @@ std::multimap<PortKey, PortHolder> PortHolders(const ClusterState& state) {
 }
 
 // Services may share a port in mode host, because their tasks can go to different nodes.
-void CheckPortsWithinStack(Plan* plan) {
+void CheckPortsWithinStack(ServicePlan* plan) {
   std::map<PortKey, std::pair<const ServiceStep*, bool>>
       first;  // and whether it is in mode ingress
   for (const ServiceStep& step : plan->services) {
@@ -70,7 +70,7 @@ std::set<std::string> ClaimsOf(const pb::ServiceSpec& spec, bool rivals = false)
 }
 
 // The manager names the conflicts that no order solves.
-void OrderDomains(Plan* plan) {
+void OrderDomains(ServicePlan* plan) {
   std::multimap<std::string, std::size_t> given_up;
   for (std::size_t i = 0; i < plan->services.size(); ++i) {
     const ServiceStep& step = plan->services[i];
@@ -124,7 +124,7 @@ std::vector<bool> BlockedSteps(const std::vector<ServiceStep>& steps) {
 }
 
 // The files have no cycles, so a cycle comes from a port or domain that is handed over.
-void CheckHandOvers(Plan* plan) {
+void CheckHandOvers(ServicePlan* plan) {
   const std::vector<bool> blocked = BlockedSteps(plan->services);
   for (std::size_t i = 0; i < blocked.size(); ++i) {
     const ServiceStep& step = plan->services[i];
@@ -143,9 +143,9 @@ void CheckHandOvers(Plan* plan) {
 
 }  // namespace
 
-void PlanPorts(const ClusterState& state, Plan* plan) {
+void PlanPorts(const Services& all, ServicePlan* plan) {
   CheckPortsWithinStack(plan);
-  const auto holders = PortHolders(state);
+  const auto holders = PortHolders(all);
   const std::set<const pb::Service*> orphans(plan->orphans.begin(), plan->orphans.end());
   std::map<const pb::Service*, std::size_t> steps;
   for (std::size_t i = 0; i < plan->services.size(); ++i) steps[plan->services[i].stored] = i;
@@ -182,4 +182,4 @@ void PlanPorts(const ClusterState& state, Plan* plan) {
   if (plan->errors.empty()) CheckHandOvers(plan);
 }
 
-}  // namespace swarm::ctl
+}  // namespace swarm::rollout

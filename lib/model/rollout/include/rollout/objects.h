@@ -1,0 +1,50 @@
+// The objects of a stack, and the errors of their writes.
+#pragma once
+
+#include <string>
+
+#include "constraint/one_off.h"
+#include "kit/caller.h"
+#include "swarm/store.h"
+#include "swarm/store_errors.h"
+
+namespace swarm::rollout {
+
+inline constexpr const char* kImageLabel = "com.docker.stack.image";
+
+inline bool IsVersionConflict(const Status& status) {
+  return status.cause() == Cause::kSequenceConflict;
+}
+
+// Whether the error says nothing about the request, because no manager answered in time.
+inline bool IsUnanswered(const Status& status) {
+  return status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded ||
+         status.code() == Code::kCancelled || store_errors::Is(status, store_errors::kLostLeader) ||
+         store_errors::Is(status, store_errors::kStopped);
+}
+
+template <class Object>
+const std::string& NameOf(const Object& object) {
+  return object.spec().annotations().name();
+}
+
+// Returns "" for an object that belongs to no stack.
+template <class Object>
+std::string StackOf(const Object& object) {
+  const auto& labels = object.spec().annotations().labels();
+  const auto found = labels.find(access::kStackLabel);
+  return found == labels.end() ? "" : found->second;
+}
+
+// The job of `swarmctl run` has a stack's label for its rights, but is none of its services.
+inline bool IsServiceOf(const std::string& stack, const pb::Service& service) {
+  return StackOf(service) == stack && !constraint::IsOneOff(service.spec());
+}
+
+template <class Object>
+std::string OwnerText(const Object& object) {
+  const std::string stack = StackOf(object);
+  return stack.empty() ? "no stack" : "the stack " + stack;
+}
+
+}  // namespace swarm::rollout

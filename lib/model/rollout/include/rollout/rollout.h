@@ -1,0 +1,140 @@
+// Carries out the plan of a release: the order, the waits and the pruning. It has no clock and
+// makes no call. The leader drives it, or swarmctl under a leader that cannot. Threading: one user
+// at a time.
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <optional>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "rollout/plan.h"
+#include "rollout/tracker.h"
+#include "swarm/rpc.h"
+
+namespace swarm::rollout {
+
+// A plan has to fit into an entry of the log.
+inline constexpr std::size_t kMaxPlanBytes = std::size_t{900} << 10;
+
+api::RolloutEvent EventOf(api::RolloutEvent::Kind kind, const std::string& text);
+api::RolloutEvent FailureEvent(const Status& failure);
+// What the end of a rollout means for its release.
+api::Release::State OutcomeOf(const Status& result, bool waited);
+
+class Rollout {
+ public:
+  struct Call {
+    std::string method;  // the full name
+    Payload request;
+  };
+  using VerdictOf = std::function<task_counts::Verdict(const pb::Service&)>;
+
+  // The needs of the plan's steps must name steps.
+  Rollout(api::ReleasePlan plan, VerdictOf verdict_of);
+
+  // For a plan that an earlier leader has begun: call it first, with each service of the stack.
+  void Adopt(const pb::Service& service);
+
+  // Call it after each change. If it returns a call, OnAnswer comes next.
+  std::optional<Call> NextCall(SteadyTime now);
+  void OnAnswer(const Result<Payload>& answer, SteadyTime now);
+  // The IDs of the services that it waits for, in the plan's order.
+  std::vector<std::string> Watched() const;
+  // `seen` is null if the service is gone.
+  void Observe(const std::string& id, const Observation* seen, SteadyTime now);
+  // When to observe the service again, although nothing has changed.
+  std::optional<SteadyTime> ObservationDue(const std::string& id) const;
+  // When a write that has to wait is repeated.
+  std::optional<SteadyTime> CallDue() const { return retry_at_; }
+  void Abort(const Status& why);
+  void TimeOut();
+
+  bool done() const { return done_; }
+  // The last failure.
+  const Status& result() const { return result_; }
+  // Whether it has begun to write the service of this name.
+  bool HasTouched(const std::string& name) const { return touched_.contains(name); }
+  // The events since the last call, and all services that it waits for.
+  api::RolloutProgress TakeProgress();
+
+ private:
+  using Step = api::ReleasePlan::Step;
+  using Stored = api::ReleasePlan::Stored;
+
+  struct Dependant {
+    int step;
+    bool required;
+  };
+  // A service in the graph of dependencies. Each list is emptied once its services have been told.
+  struct Node {
+    std::vector<Dependant> following;  // they go on when this service is stored
+    std::vector<Dependant> waiting;    // they go on when it is healthy or complete
+    int missing = 0;                   // its own needs that are not met yet
+    std::string adopted_id;            // an earlier leader has written it
+    bool written = false;
+    bool skipped = false;
+  };
+  struct Write {
+    enum class Kind : unsigned char { kRemove, kStop, kStep };
+    Kind kind;
+    Stored stored;
+    int step = 0;
+    pb::ServiceSpec spec = {};
+    bool reads = false;  // the next call reads the service, for its version
+    int attempts = 0;
+  };
+  struct Wait {
+    int step;
+    Tracker tracker;
+    std::optional<Progress> progress = {};
+    std::optional<SteadyTime> due = SteadyTime();
+  };
+  struct EarlierRun {
+    std::string name;
+    bool seen = false;
+  };
+
+  // In rollout.cpp: the order.
+  void Advance();
+  void Begin(int index);
+  void QueueRemoval(const Stored& service);
+  void OnStored(int index, const std::string& id);
+  void Unblock(std::vector<Dependant>* dependants);
+  void Fail(int index, const std::string& id, const Status& failure);
+  void Finish();
+  void Emit(api::RolloutEvent::Kind kind, const std::string& text, const std::string& service = "");
+
+  // In rollout_writes.cpp: the calls.
+  Call CallFor(const Write& write) const;
+  Status OnRead(const Payload& answer);
+  template <class Response>
+  Status OnWritten(const Payload& answer);
+  Status OnRefused(const Status& error, SteadyTime now);
+
+  // In rollout_waits.cpp: the waits.
+  void Watch(int index, const std::string& id);
+  // Returns whether the wait is over.
+  Result<bool> Assess(const Observation& seen, SteadyTime now, Wait* wait);
+  google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Waiting() const;
+
+  const api::ReleasePlan plan_;
+  const VerdictOf verdict_of_;
+  std::vector<Node> nodes_;  // one for each step
+  std::set<int> ready_;
+  int decided_ = 0;  // the steps that are written or skipped
+  std::deque<Write> writes_;
+  std::optional<SteadyTime> retry_at_;
+  std::set<std::string> touched_;                   // names
+  std::set<std::string> removed_;                   // IDs
+  std::map<std::string, Wait> waits_;               // by ID
+  std::map<std::string, EarlierRun> earlier_runs_;  // by ID
+  google::protobuf::RepeatedPtrField<api::RolloutEvent> events_;
+  Status result_;
+  bool done_ = false;
+};
+
+}  // namespace swarm::rollout

@@ -1,0 +1,154 @@
+#include "rollout/history.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "base/strings.h"
+#include "constraint/scheduled.h"
+#include "rollout/diff.h"
+#include "rollout/objects.h"
+#include "task_counts/verdict.h"
+
+namespace swarm::rollout {
+namespace {
+
+// Restarts and logins are no part of a release, and the label only repeats the image.
+pb::ServiceSpec ComparedPart(pb::ServiceSpec spec) {
+  spec.mutable_task()->clear_force_update();
+  if (spec.task().has_container()) spec.mutable_task()->mutable_container()->clear_pull_options();
+  spec.mutable_annotations()->mutable_labels()->erase(kImageLabel);
+  return spec;
+}
+
+std::vector<std::string> ReleaseChanges(const Release& before, const Release& after,
+                                        const std::map<std::string, std::string>& network_names) {
+  std::set<std::string> names;
+  for (const Release* release : {&before, &after}) {
+    for (const auto& [name, service] : release->services()) names.insert(name);
+  }
+  std::vector<std::string> out;
+  for (const std::string& name : names) {
+    if (!after.services().contains(name)) {
+      out.push_back(name + " removed");
+      continue;
+    }
+    const pb::ServiceSpec& spec = after.services().at(name).spec();
+    if (!before.services().contains(name)) {
+      out.push_back(absl::StrCat(name, " created with ", spec.task().container().image()));
+      continue;
+    }
+    const swarmd::v1::ReleasedService& earlier = before.services().at(name);
+    const std::string& image = spec.task().container().image();
+    const std::string& digest = after.services().at(name).image_digest();
+    if (earlier.spec().task().container().image() == image && !digest.empty() &&
+        !earlier.image_digest().empty() && digest != earlier.image_digest())
+      out.push_back(absl::StrCat(name, ": the image ", image, " has other content"));
+    for (const FieldChange& change :
+         DiffServices(ComparedPart(earlier.spec()), ComparedPart(spec), network_names)) {
+      out.push_back(absl::StrCat(name, ": ", change.Text()));
+    }
+  }
+  return out;
+}
+
+// Whether a rollback from one to the other would change no service.
+bool RunTheSame(Release a, Release b) {
+  for (Release* release : {&a, &b}) {
+    const auto all = release->services();
+    for (const auto& [name, service] : all) {
+      if (!RanOnce(service)) continue;
+      a.mutable_services()->erase(name);
+      b.mutable_services()->erase(name);
+    }
+  }
+  return !a.too_large() && ReleaseChanges(a, b, {}).empty();
+}
+
+Release WithoutReplicas(Release release) {
+  for (auto& [name, service] : *release.mutable_services()) {
+    if (service.spec().has_replicated())
+      service.mutable_spec()->mutable_replicated()->clear_replicas();
+  }
+  return release;
+}
+
+}  // namespace
+
+std::string OriginText(const Release& release) {
+  if (release.origin() == Release::ROLLBACK) return absl::StrCat("rollback to ", release.target());
+  return base::ToLower(Release::Origin_Name(release.origin()));
+}
+
+std::vector<std::string> DetailsOfRelease(const Release* before, const Release& release,
+                                          const NetworkNames& networks) {
+  std::vector<std::string> out;
+  if (!release.reason().empty()) out.push_back(release.reason());
+  if (release.too_large() || (before != nullptr && before->too_large())) {
+    out.emplace_back("its changes are not known, because a release was too large to be kept");
+  } else if (before != nullptr || (release.number() == 1 && release.origin() != Release::FOUND)) {
+    if (before != nullptr && before->number() + 1 != release.number()) {
+      out.push_back(absl::StrCat("changes since release ", before->number(), ":"));
+    }
+    for (std::string& line : ReleaseChanges(before ? *before : Release(), release, networks)) {
+      out.push_back(std::move(line));
+    }
+  }
+  return out;
+}
+
+std::string OutcomeText(const Release& release) {
+  return base::ToLower(Release::State_Name(release.state()));
+}
+
+bool RanOnce(const swarmd::v1::ReleasedService& service) {
+  return task_counts::IsJob(service.spec()) ? constraint::RunsOnce(service.spec())
+                                            : service.completed();
+}
+
+const Release* NumberedRelease(const Releases& releases, std::uint64_t number) {
+  const auto found = std::ranges::find(releases, number, &Release::number);
+  return found == releases.end() ? nullptr : &*found;
+}
+
+const Release* DefaultTarget(const Releases& releases) {
+  if (releases.empty()) return nullptr;
+  const Release& newest = releases.Get(releases.size() - 1);
+  const bool converged = newest.state() == Release::CONVERGED;
+  // Whoever repeats a rollback that did not finish does not want what it was to undo.
+  if (newest.origin() == Release::ROLLBACK && !converged) {
+    const Release* target = NumberedRelease(releases, newest.target());
+    if (target != nullptr && target->state() == Release::CONVERGED) return target;
+  }
+  // After a release that has failed, any earlier one is better.
+  const bool runs =
+      converged || (newest.origin() == Release::UPDATE && newest.state() == Release::DEPLOYING);
+  const Release* other_scale = nullptr;
+  for (int i = releases.size() - 2; i >= 0; --i) {
+    const Release& release = releases.Get(i);
+    if (release.state() != Release::CONVERGED) continue;
+    if (!runs || !RunTheSame(WithoutReplicas(release), WithoutReplicas(newest))) return &release;
+    // Clients spell a service in different ways, which gives a release without a difference.
+    if (other_scale == nullptr && !RunTheSame(release, newest)) other_scale = &release;
+  }
+  return other_scale;
+}
+
+Result<const Release*> UndoTarget(const std::string& stack, const Releases& releases,
+                                  std::uint64_t failed) {
+  const Release* newest = releases.empty() ? nullptr : &releases.Get(releases.size() - 1);
+  const Release* target = DefaultTarget(releases);
+  const char* obstacle = target == nullptr ? "no earlier release has converged" : nullptr;
+  if (newest != nullptr && newest->number() != failed) {
+    obstacle = "somebody else has changed it meanwhile";
+  } else if (newest != nullptr && newest->state() == Release::CONVERGED) {
+    obstacle = "this deployment has changed nothing";
+  }
+  if (obstacle == nullptr) return target;
+  return Status(Code::kAborted,
+                absl::StrCat("stack ", stack, " was not rolled back, because ", obstacle));
+}
+
+}  // namespace swarm::rollout

@@ -1,0 +1,112 @@
+#include "rollout/plan.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "constraint/scheduled.h"
+#include "domains/mesh.h"
+#include "rollout/equivalence.h"
+#include "task_counts/verdict.h"
+
+namespace swarm::rollout {
+namespace {
+
+std::string ModeName(const pb::ServiceSpec& spec) {
+  if (spec.has_replicated_job()) return "replicated-job";
+  if (spec.has_global_job()) return "global-job";
+  return spec.has_global() ? "global" : "replicated";
+}
+
+// A node pulls with a new login the next time, so the login alone replaces no task.
+bool ConcernsTasks(const FieldChange& change) {
+  return (change.field.starts_with("task.") || change.field.starts_with("endpoint.")) &&
+         !change.field.starts_with("task.container.pull_options.");
+}
+
+void ChangeMode(ServiceStep* step, ServicePlan* plan) {
+  const pb::ServiceSpec& stored = step->stored->spec();
+  const std::string change =
+      absl::StrCat(step->where, ": the mode of service ", step->name(), " changes from ",
+                   ModeName(stored), " to ", ModeName(step->spec));
+  // Nobody expects a deployment to take a running service away for a moment.
+  if (!task_counts::IsJob(stored) && !task_counts::IsJob(step->spec)) {
+    return plan->errors.push_back(absl::StrCat(change,
+                                               ", which an update cannot do; remove it first with ",
+                                               "`swarmctl service remove ", step->name(), "`"));
+  }
+  step->action = Action::kReplace;
+  plan->warnings.push_back(change + ", so the service is removed and created again");
+}
+
+void SetStored(const pb::Service& service, api::ReleasePlan::Stored* out) {
+  out->set_id(service.id());
+  out->set_name(NameOf(service));
+  out->set_version(service.meta().version().index());
+  out->set_spec_version(service.spec_version().index());
+  out->set_force_update(service.spec().task().force_update());
+}
+
+}  // namespace
+
+void ChooseAction(const std::string& stack, const std::map<std::string, std::string>& network_names,
+                  ServiceStep* step, ServicePlan* plan) {
+  step->action = Action::kCreate;
+  if (step->stored == nullptr) return;
+  const pb::ServiceSpec& stored = step->stored->spec();
+  if (StackOf(*step->stored) != stack || NameOf(*step->stored) != step->name()) {
+    return plan->errors.push_back(absl::StrCat(step->where, ": service ", NameOf(*step->stored),
+                                               " exists and belongs to ", OwnerText(*step->stored),
+                                               "; remove it, or choose another name"));
+  }
+  if (stored.mode_case() != step->spec.mode_case()) return ChangeMode(step, plan);
+  AlignWithStored(stored, &step->spec);
+  step->action = SameMeaning(stored, step->spec) ? Action::kNone : Action::kUpdate;
+  if (step->action == Action::kNone) return;
+  step->changes = DiffServices(stored, step->spec, network_names);
+  step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
+                         domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
+}
+
+api::ReleasePlan MessageOf(const ServicePlan& plan) {
+  api::ReleasePlan out;
+  out.set_prune(plan.prune);
+  for (const auto& [name, why] : plan.spared) out.add_spared(name);
+  for (const pb::Service* orphan : plan.orphans) SetStored(*orphan, out.add_orphans());
+  std::set<const pb::Service*> migrations;
+  for (const ServiceStep& step : plan.services) {
+    api::ReleasePlan::Step& added = *out.add_steps();
+    added.set_where(step.where);
+    added.set_action(static_cast<api::ReleasePlan::Action>(step.action));
+    *added.mutable_spec() = step.spec;
+    if (step.stored != nullptr) SetStored(*step.stored, added.mutable_stored());
+    added.set_takes_port(!step.taken_ports.empty());
+    for (const pb::Service* orphan : step.displaces) SetStored(*orphan, added.add_displaces());
+    for (const pb::Service* orphan : step.predecessors)
+      SetStored(*orphan, added.add_predecessors());
+    for (const ServiceStep::Need& need : step.needs) {
+      api::ReleasePlan::Need& on = *added.add_needs();
+      on.set_step(need.step);
+      on.set_waits(need.waits);
+      on.set_required(need.required);
+      const ServiceStep& needed = plan.services[need.step];
+      if (need.waits && needed.action != Action::kNone && needed.stored != nullptr &&
+          constraint::RunsOnce(needed.stored->spec()) && migrations.insert(needed.stored).second)
+        SetStored(*needed.stored, out.add_migrations());
+    }
+  }
+  return out;
+}
+
+void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request) {
+  request->clear_to_write();
+  request->clear_to_remove();
+  *request->mutable_ignored() = plan.spared();
+  for (const api::ReleasePlan::Step& step : plan.steps()) {
+    if (step.action() != api::ReleasePlan::NONE) request->add_to_write(NameOf(step));
+  }
+  for (const api::ReleasePlan::Stored& orphan : plan.orphans())
+    (plan.prune() ? request->add_to_remove() : request->add_ignored())->assign(orphan.name());
+}
+
+}  // namespace swarm::rollout

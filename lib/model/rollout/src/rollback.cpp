@@ -1,0 +1,171 @@
+#include "rollout/rollback.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "base/strings.h"
+#include "constraint/scheduled.h"
+#include "rollout/equivalence.h"
+#include "service/logins.h"
+#include "swarm/times.h"
+
+namespace swarm::rollout {
+namespace {
+
+constexpr const char* kRunsOnce = "it runs only once, like a migration";
+
+// In the order of their names.
+std::map<std::string, const api::ReleasedService*> ServicesIn(const Release& release) {
+  std::map<std::string, const api::ReleasedService*> out;
+  for (const auto& [name, service] : release.services()) out[name] = &service;
+  return out;
+}
+
+pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const TagDigests& tags) {
+  pb::ServiceSpec spec = service.spec();
+  const auto tag = tags.find(FamiliarImage(spec.task().container().image()));
+  if (service.image_digest().empty() || tag == tags.end() || tag->second == service.image_digest())
+    return spec;
+  const std::string pinned = tag->first + "@" + service.image_digest();
+  spec.mutable_task()->mutable_container()->set_image(pinned);
+  // With this label, the next deployment by any client follows the tag again.
+  (*spec.mutable_annotations()->mutable_labels())[kImageLabel] = pinned;
+  return spec;
+}
+
+bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  return std::ranges::any_of(a.task().container().mounts(), [&b](const pb::Mount& one) {
+    return std::ranges::any_of(b.task().container().mounts(), [&one](const pb::Mount& other) {
+      return !one.readonly() && !other.readonly() && !one.source().empty() &&
+             one.source() == other.source();
+    });
+  });
+}
+
+void PlanLaterService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
+  // If it were removed, the next deployment would repeat it.
+  if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
+    plan->spared[NameOf(service)] = kRunsOnce;
+  if (plan->spared.contains(NameOf(service))) return;
+  plan->orphans.push_back(&service);
+  for (ServiceStep& step : plan->services) {
+    if (step.action != Action::kNone && WriteSameData(step.spec, service.spec()))
+      step.predecessors.insert(&service);
+  }
+}
+
+}  // namespace
+
+std::string DigestIn(const std::string& image) {
+  const std::size_t at = image.find('@');
+  return at == std::string::npos ? "" : image.substr(at + 1);
+}
+
+void KeepLogin(const pb::ServiceSpec& stored, pb::ServiceSpec* spec) {
+  const pb::ContainerSpec& old = stored.task().container();
+  pb::ContainerSpec* container = spec->mutable_task()->mutable_container();
+  if (old.has_pull_options() &&
+      services::RegistryOf(old.image()) == services::RegistryOf(container->image())) {
+    *container->mutable_pull_options() = old.pull_options();
+  }
+}
+
+pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored) {
+  if (kept.task().has_container()) kept.mutable_task()->mutable_container()->clear_pull_options();
+  if (stored == nullptr) return kept;
+  const pb::ServiceSpec& now = stored->spec();
+  KeepLogin(now, &kept);
+  kept.mutable_task()->set_force_update(now.task().force_update());
+  auto& labels = *kept.mutable_annotations()->mutable_labels();
+  if (labels.contains("swarm.autoscale.max") && kept.has_replicated() &&
+      now.annotations().labels().contains("swarm.autoscale.max") && now.has_replicated()) {
+    *kept.mutable_replicated() = now.replicated();
+  }
+  // The plugin image-updates would otherwise roll out the same image again.
+  const std::string digest = DigestIn(now.task().container().image());
+  if (labels.contains("swarm.image-updates") && !digest.empty() &&
+      digest != DigestIn(kept.task().container().image())) {
+    labels["swarm.image-updates.tried"] = digest;
+  }
+  return kept;
+}
+
+std::string LoginWarning(const pb::ServiceSpec& kept, const pb::ServiceSpec& spec) {
+  if (!kept.task().container().has_pull_options() ||
+      !spec.task().container().pull_options().registry_auth().empty())
+    return "";
+  const std::string& name = kept.annotations().name();
+  return absl::StrCat(
+      "service ", name,
+      " had a registry login then, which is not kept; if nodes cannot pull its image, run "
+      "`swarmctl service update --with-registry-auth ",
+      name, "`");
+}
+
+TagDigests DigestsOfTags(const api::ListImagesResponse& images) {
+  std::vector<const api::Image*> tagged;
+  for (const api::Image& image : images.images()) {
+    if (!image.name().empty() && DigestIn(image.name()).empty()) tagged.push_back(&image);
+  }
+  std::ranges::sort(tagged, {}, [](const api::Image* image) {
+    return std::pair(image->loaded(), ToWallTime(image->named_at()));
+  });
+  TagDigests out;
+  for (const api::Image* image : tagged) out[FamiliarImage(image->name())] = image->digest();
+  return out;
+}
+
+Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& facts) {
+  const std::string title = absl::StrCat("release ", target.number());
+  if (target.too_large())
+    return Status(Code::kFailedPrecondition,
+                  title + " was larger than 1 MiB, and so was not kept; deploy its files again");
+  ServicePlan plan;
+  plan.prune = true;
+  plan.spared = facts.spared;
+  // Managers compare names without regard to case.
+  std::map<std::string, const pb::Service*> stored;
+  for (const pb::Service& service : facts.services)
+    stored[base::ToLower(NameOf(service))] = &service;
+  const std::string prefix = target.stack() + "_";
+  for (const auto& [name, service] : ServicesIn(target)) {
+    const auto found = stored.extract(base::ToLower(name));
+    if (RanOnce(*service)) {
+      plan.spared[name] = kRunsOnce;
+      continue;
+    }
+    ServiceStep& step = plan.services.emplace_back();
+    step.key = name.substr(name.starts_with(prefix) ? prefix.size() : 0);
+    step.where = absl::StrCat(title, ": services.", step.key);
+    if (found) step.stored = found.mapped();
+    step.spec = EarlierSpec(WithSameContent(*service, facts.tags), step.stored);
+    if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));
+    if (std::string text = LoginWarning(service->spec(), step.spec); !text.empty())
+      plan.warnings.push_back(std::move(text));
+    ChooseAction(target.stack(), facts.networks, &step, &plan);
+  }
+  for (const auto& [name, service] : stored) {
+    if (IsServiceOf(target.stack(), *service)) PlanLaterService(*service, facts, &plan);
+  }
+  PlanPorts(facts.services, &plan);
+  return plan;
+}
+
+std::string RollbackSummary(const Release& target, const Release* undone, bool waited) {
+  std::string migrations;
+  for (const auto& [name, service] :
+       ServicesIn(undone != nullptr ? *undone : Release::default_instance())) {
+    if (!service->changed() || !RanOnce(*service)) continue;
+    absl::StrAppend(&migrations, "; ", name, " of release ", undone->number(),
+                    service->completed() ? " has run, and is not undone"
+                                         : " was started, and is neither stopped nor undone");
+  }
+  return absl::StrCat(
+      "stack ", target.stack(), waited ? " runs" : " returns to", " release ", target.number(),
+      migrations.empty() ? "; no volume was changed, and no migration was run or undone"
+                         : migrations);
+}
+
+}  // namespace swarm::rollout

@@ -1,0 +1,152 @@
+// What a rollout waits for.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <utility>
+
+#include "constraint/readiness.h"
+#include "rollout/rollout.h"
+
+namespace swarm::rollout {
+namespace {
+
+// With a health check, a task runs only once it is healthy. Any other has to keep running a while.
+Stage UsableStage(const pb::ServiceSpec& spec) {
+  if (IsJob(spec) || !constraint::HasHealthCheck(spec.task())) return Stage::kSettled;
+  return spec.update().has_monitor() ? Stage::kReached : Stage::kMonitored;
+}
+
+bool IsAtWork(const Observation& job) {
+  return std::ranges::any_of(job.tasks, [&job](const pb::Task& task) {
+    const pb::TaskState state = task.status().state();
+    return task.desired_state() == pb::COMPLETE && state >= pb::READY && state <= pb::RUNNING &&
+           !job.down_nodes.contains(task.node_id());
+  });
+}
+
+Status JobFailure(const Observation& seen, const std::string& why) {
+  const pb::Task* last = nullptr;
+  for (const pb::Task& task : seen.tasks) {
+    const bool current =
+        task.job_iteration().index() == seen.service.job_status().job_iteration().index();
+    if (!current || !task_counts::HasFailed(task)) continue;
+    if (last == nullptr || task.meta().version().index() > last->meta().version().index()) {
+      last = &task;
+    }
+  }
+  const std::string& name = seen.service.spec().annotations().name();
+  const int code = last == nullptr ? 0 : last->status().container().exit_code();
+  if (code == 0) return {Code::kAborted, absl::StrCat("job ", name, " failed: ", why)};
+  return {Code::kAborted, absl::StrCat("job ", name, " failed with exit code ", code, ": ", why)};
+}
+
+}  // namespace
+
+void Rollout::Watch(int index, const std::string& id) {
+  const Step& step = plan_.steps(index);
+  const bool unchanged = step.action() == api::ReleasePlan::NONE;
+  // Each update of a job begins a new iteration, and only the tasks of that one are judged.
+  const bool fresh =
+      !unchanged && (step.action() != api::ReleasePlan::UPDATE || IsJob(step.spec()));
+  Judge judge(Aim::kSpec, plan_.max_failures(), fresh);
+  if (unchanged) judge.Inherit(step.stored().spec_version());
+  waits_.emplace(id, Wait{index, Tracker(std::move(judge))});
+}
+
+std::vector<std::string> Rollout::Watched() const {
+  std::vector<std::string> ids;
+  ids.reserve(waits_.size() + earlier_runs_.size());
+  for (const auto& [id, wait] : waits_) ids.push_back(id);
+  std::ranges::sort(ids, {}, [this](const std::string& id) { return waits_.at(id).step; });
+  for (const auto& [id, run] : earlier_runs_) ids.push_back(id);
+  return ids;
+}
+
+std::optional<SteadyTime> Rollout::ObservationDue(const std::string& id) const {
+  if (const auto wait = waits_.find(id); wait != waits_.end()) return wait->second.due;
+  const auto run = earlier_runs_.find(id);
+  return run == earlier_runs_.end() || run->second.seen ? std::nullopt
+                                                        : std::optional(SteadyTime());
+}
+
+void Rollout::Observe(const std::string& id, const Observation* seen, SteadyTime now) {
+  if (const auto run = earlier_runs_.find(id); run != earlier_runs_.end()) {
+    run->second.seen = true;
+    if (seen == nullptr || !IsAtWork(*seen)) earlier_runs_.erase(run);
+  }
+  const auto found = waits_.find(id);
+  if (found == waits_.end()) return;
+  const int step = found->second.step;
+  const Result<bool> over = seen != nullptr
+                                ? Assess(*seen, now, &found->second)
+                                : Result<bool>(RemovedMeanwhile(NameOf(plan_.steps(step))));
+  if (!over.ok()) Fail(step, id, over.status());
+  if (!over.ok() || *over) waits_.erase(found);
+}
+
+Result<bool> Rollout::Assess(const Observation& seen, SteadyTime now, Wait* wait) {
+  const std::string& name = NameOf(seen.service);
+  const Progress& progress = wait->progress.emplace(wait->tracker.Advance(seen, now));
+  wait->due = wait->tracker.Due(now);
+  const Stage stage = wait->tracker.stage();
+  const Stage usable = UsableStage(plan_.steps(wait->step).spec());
+  const bool over = !progress.failed.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);
+  if (over) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
+  if (!progress.failed.empty())
+    return IsJob(seen.service.spec()) ? JobFailure(seen, progress.failed)
+                                      : NotConverged(name, progress.failed);
+  if (stage == Stage::kSettled) {
+    SWARM_ASSIGN_OR_RETURN(
+        const std::string problem,
+        ConfirmSettled(seen.service,
+                       HasFailedTask(seen) ? verdict_of_(seen.service) : task_counts::Verdict()));
+    for (const std::string& text : {progress.note, problem, std::string("converged")}) {
+      if (!text.empty()) Emit(api::RolloutEvent::PROGRESS, text, name);
+    }
+  }
+  if (stage >= usable) Unblock(&nodes_[wait->step].waiting);
+  return over;
+}
+
+google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Rollout::Waiting() const {
+  google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> out;
+  for (const auto& [id, run] : earlier_runs_) {
+    if (!run.seen) continue;
+    api::RolloutProgress::Waiting& line = *out.Add();
+    line.set_service(run.name);
+    line.set_advice(absl::StrCat(
+        "its earlier run has to end first; if that hangs, run `swarmctl service remove ", run.name,
+        "` and deploy again"));
+    line.set_log_line(line.advice());
+    line.set_status_line(line.advice());
+  }
+  std::vector<const Wait*> observed;
+  for (const auto& [id, wait] : waits_) {
+    if (wait.progress) observed.push_back(&wait);
+  }
+  std::ranges::sort(observed, {}, [](const Wait* wait) {
+    return std::pair(wait->progress->reached, wait->step);
+  });
+  for (const Wait* wait : observed) {
+    const Progress& progress = *wait->progress;
+    api::RolloutProgress::Waiting& line = *out.Add();
+    line.set_service(NameOf(plan_.steps(wait->step)));
+    line.set_log_line(LogLine(progress));
+    line.set_status_line(StatusLine(progress));
+    if (!progress.troubles.empty() && WaitsForVolume(progress.troubles[0]))
+      line.set_advice(progress.troubles[0]);
+  }
+  return out;
+}
+
+void Rollout::TimeOut() {
+  const auto waiting = Waiting();
+  if (waiting.empty()) return Abort({Code::kDeadlineExceeded, "the release is not there yet"});
+  Abort({Code::kDeadlineExceeded,
+         absl::StrCat(
+             "service ", waiting[0].service(), " is not there yet: ", waiting[0].status_line(),
+             waiting.size() > 1 ? absl::StrCat(" (and ", waiting.size() - 1, " more services)")
+                                : "")});
+}
+
+}  // namespace swarm::rollout

@@ -1,0 +1,148 @@
+// The calls of the control API that a rollout makes.
+#include <chrono>
+#include <utility>
+
+#include "access/left_out_aliases.h"
+#include "admission/warnings.h"
+#include "rollout/equivalence.h"
+#include "rollout/rollout.h"
+#include "swarmkit/v1/control.pb.h"
+
+namespace swarm::rollout {
+namespace {
+
+constexpr int kMostConflicts = 10;
+constexpr int kMostBusyAttempts = 150;
+constexpr Duration kBusyPause = std::chrono::milliseconds(200);
+
+template <class Request>
+Rollout::Call ControlCall(const char* method, Request request) {
+  return {std::string("/docker.swarmkit.v1.Control/") + method, Payload::Of(std::move(request))};
+}
+
+bool IsWrittenAs(const api::ReleasePlan::Step& step, const pb::Service& service) {
+  if (service.id() != step.stored().id()) return true;
+  if (service.spec_version().index() == step.stored().spec_version()) return false;
+  // The autoscaler writes too. In doubt a service is written twice, but no job is run twice.
+  return IsJob(service.spec()) || SameMeaning(service.spec(), step.spec());
+}
+
+}  // namespace
+
+void Rollout::Adopt(const pb::Service& service) {
+  for (int i = 0; i < plan_.steps_size(); ++i) {
+    const Step& step = plan_.steps(i);
+    if (step.action() == api::ReleasePlan::NONE || NameOf(step) != NameOf(service) ||
+        !IsWrittenAs(step, service))
+      continue;
+    nodes_[i].adopted_id = service.id();
+    touched_.insert(NameOf(step));
+    earlier_runs_.clear();
+  }
+}
+
+std::optional<Rollout::Call> Rollout::NextCall(SteadyTime now) {
+  Advance();
+  if (writes_.empty() || now < retry_at_) return std::nullopt;
+  retry_at_.reset();
+  return CallFor(writes_.front());
+}
+
+Rollout::Call Rollout::CallFor(const Write& write) const {
+  if (write.reads) {
+    pb::GetServiceRequest request;
+    request.set_service_id(write.stored.id());
+    return ControlCall("GetService", std::move(request));
+  }
+  if (write.kind == Write::Kind::kRemove) {
+    pb::RemoveServiceRequest request;
+    request.set_service_id(write.stored.id());
+    return ControlCall("RemoveService", std::move(request));
+  }
+  if (write.stored.id().empty()) {
+    pb::CreateServiceRequest request;
+    *request.mutable_spec() = write.spec;
+    return ControlCall("CreateService", std::move(request));
+  }
+  pb::UpdateServiceRequest request;
+  request.set_service_id(write.stored.id());
+  request.mutable_service_version()->set_index(write.stored.version());
+  *request.mutable_spec() = write.spec;
+  return ControlCall("UpdateService", std::move(request));
+}
+
+Status Rollout::OnRead(const Payload& answer) {
+  SWARM_ASSIGN_OR_RETURN(const auto got, answer.As<pb::GetServiceResponse>());
+  const pb::ServiceSpec& present = got->service().spec();
+  Write& write = writes_.front();
+  write.reads = false;
+  write.stored.set_version(got->service().meta().version().index());
+  if (write.kind == Write::Kind::kStep) {
+    // Somebody else may have forced an update meanwhile, and undoing that would force another.
+    const std::uint64_t raised =
+        plan_.steps(write.step).spec().task().force_update() - write.stored.force_update();
+    write.spec.mutable_task()->set_force_update(present.task().force_update() + raised);
+  } else if (present.has_replicated()) {
+    write.spec = present;
+    write.spec.mutable_replicated()->set_replicas(0);
+  } else {
+    write.kind = Write::Kind::kRemove;
+    removed_.insert(write.stored.id());
+  }
+  return Status::Ok();
+}
+
+template <class Response>
+Status Rollout::OnWritten(const Payload& answer) {
+  SWARM_ASSIGN_OR_RETURN(const auto response, answer.As<Response>());
+  const Write write = std::move(writes_.front());
+  writes_.pop_front();
+  for (const std::string& text : admission::WarningsIn(*response))
+    Emit(api::RolloutEvent::WARNING, text);
+  if (write.kind == Write::Kind::kStop) {
+    Emit(api::RolloutEvent::CHANGE, "service " + write.stored.name() + " stopped");
+    return Status::Ok();
+  }
+  for (const std::string& text : access::LeftOutAliases(write.spec, response->service().spec()))
+    Emit(api::RolloutEvent::WARNING, text);
+  OnStored(write.step, response->service().id());
+  return Status::Ok();
+}
+
+Status Rollout::OnRefused(const Status& error, SteadyTime now) {
+  Write& write = writes_.front();
+  // The manager itself changes a service's version, for example when an update makes progress.
+  write.reads = IsVersionConflict(error) && ++write.attempts < kMostConflicts;
+  if (write.reads) return Status::Ok();
+  // Errors of the connection keep their text, from which the hint for the user is chosen.
+  if (write.kind != Write::Kind::kStep || IsUnanswered(error)) return error;
+  const Step& step = plan_.steps(write.step);
+  // A port is free only after the allocator has seen that its service gave it up.
+  if (!step.takes_port() || error.cause() != Cause::kInUse || ++write.attempts >= kMostBusyAttempts)
+    return error.WithContext(step.where());
+  retry_at_ = now + kBusyPause;
+  return Status::Ok();
+}
+
+void Rollout::OnAnswer(const Result<Payload>& answer, SteadyTime now) {
+  if (done_) return;
+  const Write& write = writes_.front();
+  const bool is_gone =
+      answer.ok() ? write.kind == Write::Kind::kRemove && !write.reads
+                  : write.kind != Write::Kind::kStep && answer.status().code() == Code::kNotFound;
+  Status status;
+  if (is_gone) {
+    Emit(api::RolloutEvent::CHANGE, "service " + write.stored.name() + " removed");
+    writes_.pop_front();
+  } else if (!answer.ok()) {
+    status = OnRefused(answer.status(), now);
+  } else if (write.reads) {
+    status = OnRead(*answer);
+  } else {
+    status = write.stored.id().empty() ? OnWritten<pb::CreateServiceResponse>(*answer)
+                                       : OnWritten<pb::UpdateServiceResponse>(*answer);
+  }
+  if (!status.ok()) Abort(status);
+}
+
+}  // namespace swarm::rollout

@@ -1,0 +1,137 @@
+#include "port_check.h"
+
+#include <arpa/inet.h>
+
+#include <algorithm>
+#include <array>
+#include <charconv>
+#include <chrono>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "base/strings.h"
+#include "constraint/readiness.h"
+#include "domains/mesh.h"
+
+namespace swarm::agent {
+namespace {
+
+constexpr Duration kShortestPortPause = std::chrono::milliseconds(100);
+constexpr Duration kLongestPortPause = std::chrono::seconds(5);
+constexpr Duration kClosedTimeout = std::chrono::seconds(10);
+constexpr Duration kStartTimeout = std::chrono::minutes(2);
+
+struct TcpListener {
+  std::uint16_t port;
+  std::string address;
+
+  bool is_loopback() const { return address.starts_with("127.") || address == "[::1]"; }
+  friend auto operator<=>(const TcpListener&, const TcpListener&) = default;
+};
+
+std::uint32_t HexNumber(std::string_view digits) {
+  std::uint32_t value = 0;
+  std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
+  return value;
+}
+
+// The kernel prints an address as words of 32 bits in the machine's byte order: "0100007F:1F90".
+TcpListener ListenerAt(std::string_view text) {
+  const std::string_view address = text.substr(0, text.find(':'));
+  std::array<std::uint32_t, 4> words{};
+  for (std::size_t i = 0; i < words.size() && 8 * i < address.size(); ++i)
+    words.at(i) = HexNumber(address.substr(8 * i, 8));
+  const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
+  const bool is_ipv4 = is_mapped || address.size() == 8;
+  std::array<char, INET6_ADDRSTRLEN> shown{};
+  inet_ntop(is_ipv4 ? AF_INET : AF_INET6, &words.at(is_mapped ? 3 : 0), shown.data(), shown.size());
+  return {static_cast<std::uint16_t>(HexNumber(text.substr(text.find(':') + 1))),
+          is_ipv4 ? shown.data() : "[" + std::string(shown.data()) + "]"};
+}
+
+// Listeners come first in the table, so the connections of a busy server are not read.
+bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListener>* out) {
+  constexpr std::size_t kPiece = 4096;
+  constexpr std::size_t kMaxTableBytes = std::size_t{1} << 20;
+  const auto file = files.Open(path, {});
+  std::string text;
+  for (std::size_t line = 0; file.ok() && text.size() < kMaxTableBytes;) {
+    const std::size_t end = text.find('\n', line);
+    if (end == std::string::npos) {
+      const auto piece = (*file)->Read(text.size(), kPiece);
+      if (!piece.ok() || piece->empty()) return piece.ok();
+      text += *piece;
+      continue;
+    }
+    const auto columns = base::SplitNonEmpty(std::string_view(text).substr(line, end - line), " ");
+    if (std::exchange(line, end + 1) == 0) continue;
+    if (columns.size() < 4 || columns[3] != "0A") return true;
+    // That is the name server of a Docker Engine.
+    if (TcpListener listener = ListenerAt(columns[1]); listener.address != "127.0.0.11")
+      out->insert(std::move(listener));
+  }
+  return false;
+}
+
+std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& listeners,
+                           bool is_local) {
+  constexpr std::size_t kMostListeners = 4;
+  std::string text = constraint::kClosedPortPrefix + std::to_string(port) + " of its domain";
+  if (listeners.empty()) return text + ", and listens on no other";
+  std::size_t count = 0;
+  for (const TcpListener& listener : listeners) {
+    if (count == kMostListeners || (is_local && listener.port != port)) continue;
+    text.append(count++ == 0 ? ", but listens at " : ", ")
+        .append(listener.address)
+        .append(":")
+        .append(std::to_string(listener.port));
+  }
+  return text +
+         (is_local ? "; let it listen at 0.0.0.0" : "; check the port in the label swarm.domain");
+}
+
+}  // namespace
+
+std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& files) {
+  std::set<std::uint16_t> ports;
+  for (const auto& [target, of_mesh] : domains::MeshPortsOf(task.endpoint())) ports.insert(target);
+  if (ports.empty()) return nullptr;
+  const auto& labels = task.service_annotations().labels();
+  const auto label = labels.find(constraint::kCheckPortsLabel);
+  if (label != labels.end() && label->second == "false") return nullptr;
+  return std::make_unique<PortCheck>(files, std::move(ports),
+                                     constraint::HasHealthCheck(task.spec()));
+}
+
+PortCheck::PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started)
+    : files_(files), ports_(std::move(ports)), is_started_(is_started) {}
+
+Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
+  const std::string table = "/proc/" + std::to_string(status->container().pid()) + "/net/tcp";
+  std::set<TcpListener> listeners;
+  if (!ReadListeners(files_, table, &listeners)) return kLongestPortPause;
+  // A kernel without IPv6 lacks the file.
+  (void)ReadListeners(files_, table + "6", &listeners);
+  std::set<std::uint16_t> closed = ports_;
+  for (const TcpListener& listener : listeners) {
+    if (!listener.is_loopback()) closed.erase(listener.port);
+  }
+  const bool has_failed = constraint::IsUnready(status->state(), status->err());
+  if (closed.empty()) {
+    if (constraint::AwaitsPort(status->state(), status->message())) status->set_message("started");
+    if (has_failed) status->clear_err();
+    is_started_ = true;
+    closed_since_.reset();
+    return kLongestPortPause;
+  }
+  if (!closed_since_) closed_since_ = now;
+  const Duration lasted = now - *closed_since_;
+  const bool is_local = std::ranges::count(listeners, *closed.begin(), &TcpListener::port) > 0;
+  status->set_message(ClosedPortText(*closed.begin(), listeners, is_local));
+  if (has_failed || lasted >= (is_started_ || is_local ? kClosedTimeout : kStartTimeout))
+    status->set_err(status->message());
+  return std::clamp(lasted / 8, kShortestPortPause, kLongestPortPause);
+}
+
+}  // namespace swarm::agent

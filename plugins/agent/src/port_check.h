@@ -1,0 +1,37 @@
+// Finds out whether a task listens on the ports of its domains. It reads the kernel's tables, so
+// the application sees no connection, and the message can say where it does listen.
+// Threading: one user at a time.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <optional>
+#include <set>
+
+#include "swarm/files.h"
+#include "swarm/runtime.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::agent {
+
+namespace pb = ::docker::swarmkit::v1;
+
+class PortCheck {
+ public:
+  // Null if the task has nothing to check.
+  static std::unique_ptr<PortCheck> For(const pb::Task& task, FileSystem& files);
+  // `is_started`: a running task has finished its start, because it has a health check.
+  PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
+
+  // Sets the texts of constraint/readiness.h in the status of a running task. Returns the time
+  // until the next look.
+  Duration Look(SteadyTime now, pb::TaskStatus* status);
+
+ private:
+  FileSystem& files_;
+  const std::set<std::uint16_t> ports_;
+  bool is_started_;
+  std::optional<SteadyTime> closed_since_;
+};
+
+}  // namespace swarm::agent

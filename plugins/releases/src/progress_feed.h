@@ -1,0 +1,47 @@
+// The progress of one rollout, for the clients that watch it.
+// Threading: [loop].
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "specs.h"
+#include "swarm/component.h"
+#include "swarm/rpc.h"
+
+namespace swarm::releases {
+
+class ProgressFeed {
+ public:
+  ProgressFeed(ComponentContext& context, const std::string& rollout_id);
+
+  // Appends the events, and replaces the services that are waited for.
+  void Add(api::RolloutProgress news, std::uint64_t release);
+  void Add(api::RolloutEvent event, std::uint64_t release);
+  void End(const api::StoredRollout& record);
+
+  void Watch(const api::RolloutCursor& cursor, UnaryReply reply);
+  // Whether a client watches, and has yet to show some events.
+  bool HasReaderBehind() const { return has_reader_ && shown_ < events_.size(); }
+
+ private:
+  struct Watcher {
+    std::size_t events;
+    UnaryReply reply;
+  };
+
+  void Publish();
+  void AnswerAll();
+  void Answer(Watcher watcher) const;
+
+  ComponentContext& context_;
+  api::RolloutProgress state_;  // without events
+  std::deque<api::RolloutEvent> events_;
+  std::deque<Watcher> watchers_;
+  std::unique_ptr<Timer> timeout_;
+  std::size_t shown_ = 0;
+  bool has_reader_ = false;
+};
+
+}  // namespace swarm::releases

@@ -1,0 +1,268 @@
+// How a rollout is accepted, and how it ends: by itself, by a later one, or with a rollback.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "constraint/scheduled.h"
+#include "kit/caller.h"
+#include "rollouts.h"
+#include "stack_state.h"
+#include "swarm/times.h"
+
+namespace swarm::releases {
+namespace {
+
+constexpr std::size_t kMaxNameBytes = 255;
+constexpr std::size_t kMaxSubmissions = 16;
+constexpr std::size_t kMaxFailureBytes = 4096;
+constexpr Duration kMaxTimeout = std::chrono::days(365);
+
+Status CheckRequest(const api::ApplyReleaseRequest& request) {
+  if (request.stack().empty() || request.id().empty() ||
+      std::max({request.stack().size(), request.id().size(), request.client().size()}) >
+          kMaxNameBytes)
+    return {Code::kInvalidArgument, "the stack, the ID and the client have 1 to 255 bytes"};
+  if (request.ByteSizeLong() > rollout::kMaxPlanBytes + 4 * kMaxNameBytes)
+    return {Code::kResourceExhausted, "the plan is larger than 900 KiB"};
+  for (const api::ReleasePlan::Step& step : request.plan().steps()) {
+    const auto is_known = [&request](const api::ReleasePlan::Need& need) {
+      return std::cmp_less(need.step(), request.plan().steps_size());
+    };
+    if (StackOf(step.spec()) != request.stack() || !std::ranges::all_of(step.needs(), is_known))
+      return {Code::kInvalidArgument, "service " + rollout::NameOf(step) +
+                                          " is not of the stack, or needs one that the plan lacks"};
+  }
+  return Status::Ok();
+}
+
+Status Superseded(const std::string& stack) {
+  return {Code::kAborted, absl::StrCat("a later change of stack ", stack,
+                                       " has ended this release; `swarmctl stack history ", stack,
+                                       "` shows whose")};
+}
+
+// The planner knows only the migrations that its own services wait for.
+void AwaitJobsOf(const api::ReleasePlan& earlier, api::ReleasePlan* plan) {
+  std::set<std::string> jobs;
+  for (const api::ReleasePlan::Stored& job : earlier.migrations()) jobs.insert(job.name());
+  for (const api::ReleasePlan::Step& step : earlier.steps()) {
+    if (constraint::RunsOnce(step.spec())) jobs.insert(rollout::NameOf(step));
+  }
+  for (const api::ReleasePlan::Step& step : plan->steps()) {
+    if (step.action() != api::ReleasePlan::NONE && jobs.contains(step.stored().name()))
+      *plan->add_migrations() = step.stored();
+  }
+  for (const api::ReleasePlan::Stored& orphan : plan->orphans()) {
+    if (plan->prune() && jobs.contains(orphan.name())) *plan->add_migrations() = orphan;
+  }
+}
+
+// Viewers read it, so it does not quote the error.
+const char* ReasonFor(const Status& failure) {
+  if (failure.code() == Code::kDeadlineExceeded) return "its timeout has ended";
+  return failure.code() == Code::kAborted ? "a service has not converged" : "a write was refused";
+}
+
+}  // namespace
+
+Status Rollouts::Apply(const CallContext& call, const api::ApplyReleaseRequest& request,
+                       UnaryReply& reply) {
+  if (!own_) return {Code::kUnimplemented, "there is no node around this plugin"};
+  SWARM_RETURN_IF_ERROR(CheckRequest(request));
+  auto& submissions = entries_[request.stack()].submissions;
+  if (submissions.size() == kMaxSubmissions)
+    return {Code::kResourceExhausted, "16 releases of this stack wait to begin; try again"};
+  api::StoredRollout record;
+  *record.mutable_request() = request;
+  const access::Caller caller = access::CallerOf(call);
+  record.mutable_caller()->set_kind(static_cast<std::uint32_t>(caller.kind));
+  record.mutable_caller()->set_name(caller.name);
+  record.mutable_caller()->set_address(caller.address);
+  record.mutable_caller()->set_serial(caller.serial);
+  submissions.push_back({std::move(record), std::move(reply)});
+  reconciler_.Enqueue(request.stack());
+  return Status::Ok();
+}
+
+Status Rollouts::Watch(const CallContext&, const api::WatchReleaseRequest& request,
+                       UnaryReply& reply) {
+  const auto found = entries_.find(request.stack());
+  if (found == entries_.end() || !found->second.feed)
+    return {Code::kNotFound, "no release of stack " + request.stack() + " is under way"};
+  Entry& entry = found->second;
+  if (!request.id().empty() && request.id() != entry.record.request().id()) {
+    api::RolloutProgress ended;
+    *ended.add_events() = rollout::FailureEvent(Superseded(request.stack()));
+    ended.set_done(true);
+    ended.set_failed(true);
+    ended.set_superseded(true);
+    reply(Payload::Of(std::move(ended)));
+    return Status::Ok();
+  }
+  entry.feed->Watch(request.cursor(), std::move(reply));
+  if (entry.undo_at) reconciler_.Enqueue(request.stack());
+  return Status::Ok();
+}
+
+Status Rollouts::Admit(Entry& entry, Submission& submission) {
+  api::ApplyReleaseRequest& request = *submission.record.mutable_request();
+  const Recorder& recorder = parts_.recorder_of(request.stack());
+  const bool repeated = request.id() == entry.record.request().id();
+  const bool current = request.has_plan() ? IsCurrent(request.plan(), recorder)
+                                          : request.base() == recorder.newest().number();
+  if (repeated || !current) {
+    api::ApplyReleaseResponse response;
+    response.set_stale(!repeated);
+    if (repeated) *response.mutable_release() = entry.record.release();
+    submission.reply(Payload::Of(std::move(response)));
+    return Status::Ok();
+  }
+  if (!request.has_plan()) {
+    const ViewPtr view = context_.Read();
+    const rollout::Releases releases = ReleasesOf(recorder, *view);
+    const api::Release* target = rollout::NumberedRelease(releases, request.target());
+    if (target == nullptr || request.target() == 0)
+      return {Code::kNotFound,
+              absl::StrCat("stack ", request.stack(), " keeps no release ", request.target())};
+    SWARM_ASSIGN_OR_RETURN(*request.mutable_plan(),
+                           PlanStackRollback(*target, recorder, *entry.tags, *view));
+  }
+  if (entry.runs()) {
+    AwaitJobsOf(entry.record.request().plan(), request.mutable_plan());
+    Supersede(request.stack());
+    entry.feed->End(entry.record);
+  }
+  entry.feed = std::make_unique<ProgressFeed>(context_, request.id());
+  entry.accept = std::move(submission.reply);
+  Start(entry, std::move(submission.record));
+  return Status::Ok();
+}
+
+void Rollouts::Start(Entry& entry, api::StoredRollout record) {
+  const api::ApplyReleaseRequest& request = record.request();
+  api::BeginReleaseRequest begin;
+  begin.set_client(request.client());
+  begin.set_target(request.target());
+  rollout::AnnounceWrites(request.plan(), &begin);
+  const access::Caller caller{static_cast<access::Caller::Kind>(record.caller().kind()),
+                              record.caller().name()};
+  Recorder& recorder = parts_.recorder_of(request.stack());
+  *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now());
+  recorder.LeaveToRollout();
+  if (request.has_timeout()) {
+    SetTimestamp(
+        context_.Now() + std::clamp(ToDuration(request.timeout()), Duration::zero(), kMaxTimeout),
+        record.mutable_deadline());
+  }
+  entry.record = std::move(record);
+  entry.unsaved = true;
+  entry.undo_at.reset();
+  entry.unanswered_since.reset();
+  MakeSteps(entry, false);
+}
+
+bool Rollouts::WillWrite(const std::string& stack, const std::string& name) {
+  const auto found = entries_.find(stack);
+  return found != entries_.end() && found->second.steps && !found->second.steps->HasTouched(name) &&
+         std::ranges::count(parts_.recorder_of(stack).newest().to_write(), name) > 0;
+}
+
+void Rollouts::Supersede(const std::string& stack) {
+  const auto found = entries_.find(stack);
+  if (found == entries_.end() || !found->second.runs()) return;
+  Entry& entry = found->second;
+  if (entry.steps) Publish(entry);
+  EndRelease(entry, api::Release::INTERRUPTED);
+  AddFailure(entry, Superseded(stack));
+  entry.record.set_superseded(true);
+  End(entry);
+}
+
+void Rollouts::Conclude(Entry& entry) {
+  const Status result = entry.steps->result();
+  const api::ReleasePlan& plan = entry.record.request().plan();
+  const bool undoes = plan.atomic() && !result.ok();
+  const std::string subject = "stack " + entry.stack();
+  EndRelease(entry, undoes ? api::Release::FAILED : rollout::OutcomeOf(result, plan.wait()));
+  if (!result.ok()) AddFailure(entry, result);
+  if (undoes) {
+    const Status started = StartUndo(entry);
+    if (started.ok()) return;
+    AddFailure(entry, started);
+  } else if (const std::uint64_t target = entry.record.request().target();
+             entry.record.undoes() != 0) {
+    if (result.ok())
+      entry.feed->Add(rollout::EventOf(api::RolloutEvent::CHANGE, entry.record.summary()),
+                      entry.number());
+    AddFailure(
+        entry,
+        {Code::kAborted,
+         result.ok() ? absl::StrCat(subject, " was rolled back to release ", target)
+                     : absl::StrCat(
+                           "the rollback of ", subject,
+                           " has failed too\nto finish the rollback, run: swarmctl stack rollback ",
+                           entry.stack(), " ", target, " --wait")});
+  }
+  End(entry);
+}
+
+Status Rollouts::StartUndo(Entry& entry) {
+  const ViewPtr view = context_.Read();
+  const Recorder& recorder = parts_.recorder_of(entry.stack());
+  const rollout::Releases releases = ReleasesOf(recorder, *view);
+  SWARM_ASSIGN_OR_RETURN(const api::Release* target,
+                         rollout::UndoTarget(entry.stack(), releases, entry.number()));
+  auto plan = PlanStackRollback(*target, recorder, *entry.tags, *view);
+  if (!plan.ok())
+    return plan.status().WithContext("stack " + entry.stack() + " was not rolled back");
+  plan->set_wait(true);
+  plan->set_max_failures(entry.record.request().plan().max_failures());
+  entry.feed->Add(
+      rollout::EventOf(api::RolloutEvent::PROGRESS,
+                       absl::StrCat("release ", entry.number(),
+                                    " has failed; rolling back to release ", target->number())),
+      entry.number());
+  api::StoredRollout next = entry.record;
+  next.set_undoes(entry.number());
+  next.set_summary(rollout::RollbackSummary(*target, &recorder.newest(), true));
+  next.clear_deadline();
+  api::ApplyReleaseRequest& request = *next.mutable_request();
+  request.set_target(target->number());
+  *request.mutable_plan() = *std::move(plan);
+  request.clear_timeout();
+  if (request.has_rollback_timeout()) *request.mutable_timeout() = request.rollback_timeout();
+  Start(entry, std::move(next));
+  return Status::Ok();
+}
+
+void Rollouts::EndRelease(const Entry& entry, api::Release::State state) {
+  api::EndReleaseRequest end;
+  end.set_number(entry.number());
+  Recorder& recorder = parts_.recorder_of(entry.stack());
+  // A command that has changed nothing cannot make a release fail that has converged.
+  if (recorder.newest().state() != api::Release::CONVERGED) end.set_state(state);
+  recorder.Assess(parts_.verdicts, context_.Now());
+  recorder.End(end, entry.steps ? ReasonFor(entry.steps->result()) : "");
+  RecordDigests(recorder);
+}
+
+// Clients show equal events once.
+void Rollouts::AddFailure(Entry& entry, const Status& failure) {
+  api::RolloutEvent& stored = *entry.record.add_failures() = rollout::FailureEvent(failure);
+  entry.feed->Add(stored, entry.number());
+  stored.set_release(entry.number());
+  stored.set_text(stored.text().substr(0, kMaxFailureBytes));
+}
+
+void Rollouts::End(Entry& entry) {
+  entry.steps.reset();
+  entry.undo_at.reset();
+  entry.record.mutable_request()->clear_plan();
+  SetTimestamp(context_.Now(), entry.record.mutable_ended_at());
+  entry.unsaved = true;
+  reconciler_.Enqueue(entry.stack());
+}
+
+}  // namespace swarm::releases

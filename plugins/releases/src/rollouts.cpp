@@ -1,0 +1,283 @@
+// Drives the step function of each rollout with the store's events and the control API.
+#include "rollouts.h"
+
+#include <algorithm>
+#include <chrono>
+#include <utility>
+
+#include "kit/caller.h"
+#include "records.h"
+#include "stack_state.h"
+#include "swarm/gateway.h"
+#include "swarm/rpc_typed.h"
+#include "swarm/times.h"
+
+namespace swarm::releases {
+namespace {
+
+using namespace std::chrono_literals;
+using kit::Reconciled;
+
+// An admission server may take 30 seconds.
+constexpr Duration kWriteTimeout = 60s;
+// A new leader's control API may start later than this component.
+constexpr Duration kUnansweredTimeout = 15s;
+// A new leader hears from the nodes before it takes a release for late.
+constexpr Duration kTimeAfterElection = 10s;
+// A rollback removes tasks, so a client first gets this time to read the output of those that
+// failed.
+constexpr Duration kTimeToReadOutput = 6s;
+// A client that has lost its manager tries again for a minute.
+constexpr Duration kOutcomeTtl = 2min;
+constexpr Duration kPausePerObservedTask = 200us;
+
+Reconciled AgainAtOnce() { return Reconciled::AgainAfter(Duration::zero()); }
+
+}  // namespace
+
+Rollouts::Rollouts(ComponentContext& context, Parts parts)
+    : context_(context), parts_(std::move(parts)) {
+  if (Gateway* gateway = FindGateway(context.host())) own_ = gateway->OpenChannel();
+}
+
+void Rollouts::Begin(const View& view) {
+  for (auto& [key, id, record] : kRollouts.List(view)) {
+    Entry& entry = entries_[record.request().stack()];
+    entry.record = std::move(record);
+    entry.feed = std::make_unique<ProgressFeed>(context_, entry.record.request().id());
+    for (const api::RolloutEvent& failure : entry.record.failures())
+      entry.feed->Add(failure, failure.release());
+    reconciler_.Enqueue(entry.stack());
+    if (!entry.runs()) {
+      entry.feed->End(entry.record);
+      continue;
+    }
+    Recorder& recorder = parts_.recorder_of(entry.stack());
+    // A leader that cannot run the plan has given it up.
+    if (recorder.newest().number() != entry.number() ||
+        recorder.newest().state() == api::Release::INTERRUPTED) {
+      Supersede(entry.stack());
+      continue;
+    }
+    recorder.LeaveToRollout();
+    if (entry.record.has_deadline()) {
+      SetTimestamp(std::max<WallTime>(ToWallTime(entry.record.deadline()),
+                                      context_.Now() + kTimeAfterElection),
+                   entry.record.mutable_deadline());
+    }
+  }
+}
+
+void Rollouts::OnCommit(const Commit& commit) {
+  if (entries_.empty()) return;
+  const auto note = [this](const pb::Annotations& service, const std::string& id) {
+    const auto stack = service.labels().find(access::kStackLabel);
+    const auto found =
+        stack == service.labels().end() ? entries_.end() : entries_.find(stack->second);
+    if (found == entries_.end() || !found->second.runs()) return;
+    found->second.changed.insert(id);
+    reconciler_.Enqueue(found->first);
+  };
+  bool has_node = false;
+  for (const Event& event : commit.events) {
+    has_node = has_node || event.table == Table::kNode;
+    if (event.table == Table::kTask) note(*event.task->service_annotations, event.task->service_id);
+    if (event.table != Table::kService) continue;
+    const auto& service = static_cast<const pb::Service&>(*event.object);
+    note(service.spec().annotations(), service.id());
+  }
+  if (!has_node) return;
+  for (auto& [stack, entry] : entries_) {
+    if (!entry.steps) continue;
+    for (std::string& id : entry.steps->Watched()) entry.changed.insert(std::move(id));
+    reconciler_.Enqueue(stack);
+  }
+}
+
+void Rollouts::Reconcile(const std::string& stack, Done done) {
+  Entry& entry = entries_[stack];
+  if (entry.unsaved) return Save(entry, std::move(done));
+  const bool admits = !entry.submissions.empty();
+  if (!admits && !entry.runs()) return Expire(stack, std::move(done));
+  const bool concludes = entry.steps && entry.steps->done();
+  if (!admits && !concludes) return Drive(entry, std::move(done));
+  // Otherwise the last write of this release would count for the next one.
+  if (!HasSeenAllWrites(parts_.recorder_of(stack), *context_.Read()))
+    return done(Reconciled::AgainAfter(10ms));
+  const bool undoes =
+      concludes && !entry.steps->result().ok() && entry.record.request().plan().atomic();
+  if (undoes && entry.feed->HasReaderBehind()) {
+    const SteadyTime now = context_.SteadyNow();
+    if (!entry.undo_at) entry.undo_at = now + kTimeToReadOutput;
+    if (now < *entry.undo_at) return done(Reconciled::AgainAfter(*entry.undo_at - now));
+  }
+  if ((concludes ? undoes : !entry.submissions.front().record.request().has_plan()) &&
+      !entry.tags) {
+    return AskForTags([&entry, done = std::move(done)](rollout::TagDigests tags) mutable {
+      entry.tags = std::move(tags);
+      done(AgainAtOnce());
+    });
+  }
+  if (concludes) {
+    Conclude(entry);
+  } else {
+    Submission& next = entry.submissions.front();
+    if (const Status refused = Admit(entry, next); !refused.ok()) next.reply(refused);
+    entry.submissions.pop_front();
+  }
+  entry.tags.reset();
+  done(AgainAtOnce());
+}
+
+void Rollouts::Drive(Entry& entry, Done done) {
+  if (!entry.steps) MakeSteps(entry, true);
+  const Duration left = entry.record.has_deadline()
+                            ? ToWallTime(entry.record.deadline()) - context_.Now()
+                            : Duration(1h);
+  const SteadyTime now = context_.SteadyNow();
+  const SteadyTime next_look = Look(entry);
+  const std::size_t watched = entry.steps->Watched().size();
+  auto call = entry.steps->NextCall(now);
+  if (left <= Duration::zero()) entry.steps->TimeOut();
+  Publish(entry);
+  if (entry.steps->done()) return done(AgainAtOnce());
+  if (call) return Send(entry, *std::move(call), std::move(done));
+  // An unchanged service is watched without a write.
+  if (entry.steps->Watched().size() != watched) return done(AgainAtOnce());
+  const SteadyTime due = std::min(next_look, entry.steps->CallDue().value_or(next_look));
+  done(Reconciled::AgainAfter(std::min<Duration>(left, due - now)));
+}
+
+void Rollouts::MakeSteps(Entry& entry, bool resumes) {
+  entry.steps.emplace(entry.record.request().plan(), [this](const pb::Service& service) {
+    const auto found = parts_.verdicts.find(service.id());
+    return found == parts_.verdicts.end() ? task_counts::Verdict() : found->second;
+  });
+  if (!resumes) return;
+  (void)context_.Read()->FindMessages(
+      Table::kService, By::All(), [&entry](const MessagePtr& message) {
+        const auto& service = static_cast<const pb::Service&>(*message);
+        if (StackOf(service.spec()) == entry.stack()) entry.steps->Adopt(service);
+        return true;
+      });
+}
+
+SteadyTime Rollouts::Look(Entry& entry) {
+  const SteadyTime now = context_.SteadyNow();
+  if (now < entry.next_look) return entry.next_look;
+  entry.next_look = now;
+  const ViewPtr view = context_.Read();
+  SteadyTime due = now + 1h;
+  for (const std::string& id : entry.steps->Watched()) {
+    if (entry.changed.contains(id) ||
+        entry.steps->ObservationDue(id).value_or(SteadyTime::max()) <= now) {
+      const auto seen = ObserveService(*view, entry.stack(), id);
+      entry.steps->Observe(id, seen ? &*seen : nullptr, now);
+      if (seen) entry.next_look += std::ssize(seen->tasks) * kPausePerObservedTask;
+    }
+    due = std::min(due, entry.steps->ObservationDue(id).value_or(due));
+  }
+  entry.changed.clear();
+  return due;
+}
+
+void Rollouts::Send(Entry& entry, rollout::Rollout::Call call, Done done) {
+  const api::StoredRollout::Caller& caller = entry.record.caller();
+  CallOptions options;
+  options.timeout = kWriteTimeout;
+  // The plugin access looks the grant up at each call, so a revocation counts at once.
+  access::NameCaller({static_cast<access::Caller::Kind>(caller.kind()), caller.name(),
+                      caller.address(), caller.serial()},
+                     &options.metadata);
+  auto on_answer = [this, &entry, done = std::move(done)](const Result<Payload>& answer) mutable {
+    if (!entry.steps) return done(AgainAtOnce());
+    const SteadyTime now = context_.SteadyNow();
+    if (rollout::IsUnanswered(answer.status())) {
+      if (!entry.unanswered_since) entry.unanswered_since = now;
+      if (now - *entry.unanswered_since < kUnansweredTimeout) {
+        // Only the store tells whether the write was made.
+        entry.steps.reset();
+        return done(answer.status());
+      }
+    }
+    entry.unanswered_since.reset();
+    entry.steps->OnAnswer(answer, now);
+    if (entry.steps->done()) Publish(entry);
+    done(AgainAtOnce());
+  };
+  own_->Call(call.method, std::move(options), std::move(call.request),
+             context_.Bind(std::move(on_answer)));
+}
+
+void Rollouts::Publish(Entry& entry) {
+  entry.feed->Add(entry.steps->TakeProgress(), entry.number());
+}
+
+void Rollouts::Save(Entry& entry, Done done) {
+  entry.unsaved = false;
+  // A new leader compares the record with the newest release, so both are written at once.
+  auto write = [record = entry.record, releases = parts_.recorder_of(entry.stack()).Unsaved(),
+                keep = parts_.keep](Transaction& tx) {
+    const std::string key = kit::DerivedId(record.request().stack());
+    for (api::Release release : releases) {
+      // A transaction has a limit of size. The release is then written alone, just afterwards.
+      if (release.ByteSizeLong() + record.ByteSizeLong() > rollout::kMaxPlanBytes) continue;
+      SWARM_RETURN_IF_ERROR(SaveRelease(tx, std::move(release), keep));
+    }
+    return kRollouts.Put(tx, key, record);
+  };
+  context_.Update(
+      std::move(write), [this, &entry, done = std::move(done)](const Status& status) mutable {
+        // The next leader may have the record, and may come to another end.
+        const bool is_decided = !rollout::IsUnanswered(status);
+        if (entry.accept) {
+          api::ApplyReleaseResponse response;
+          *response.mutable_release() = entry.record.release();
+          std::exchange(entry.accept, {})(status.ok()
+                                              ? Result<Payload>(Payload::Of(std::move(response)))
+                                              : Result<Payload>(status));
+          if (!status.ok() && is_decided && entry.runs()) {
+            EndRelease(entry, api::Release::INTERRUPTED);
+            AddFailure(entry, status);
+            End(entry);
+          }
+        }
+        if (!entry.runs() && is_decided) entry.feed->End(entry.record);
+        if (status.ok()) return done(AgainAtOnce());
+        entry.unsaved = true;
+        for (Submission& waiting : std::exchange(entry.submissions, {})) waiting.reply(status);
+        done(status);
+      });
+}
+
+void Rollouts::Expire(const std::string& stack, Done done) {
+  const Duration left =
+      ToWallTime(entries_.at(stack).record.ended_at()) + kOutcomeTtl - context_.Now();
+  if (left > Duration::zero()) return done(Reconciled::AgainAfter(left));
+  entries_.erase(stack);
+  context_.Update(
+      [key = kit::DerivedId(stack)](Transaction& tx) { return kRollouts.Remove(tx, key); },
+      std::move(done));
+}
+
+void Rollouts::AskForTags(Function<void(rollout::TagDigests)> done) {
+  using Answer = Result<std::shared_ptr<const api::ListImagesResponse>>;
+  if (!own_) return;
+  CallOptions options;
+  options.timeout = 5s;
+  CallUnary<api::ListImagesResponse>(
+      *own_, "/swarmd.v1.Images/ListImages", std::move(options), api::ListImagesRequest(),
+      context_.Bind([done = std::move(done)](const Answer& listed) mutable {
+        done(listed.ok() ? rollout::DigestsOfTags(**listed) : rollout::TagDigests());
+      }));
+}
+
+void Rollouts::RecordDigests(Recorder& recorder) {
+  if (!recorder.TakeConverged()) return;
+  AskForTags([this, stack = recorder.newest().stack(),
+              number = recorder.newest().number()](const rollout::TagDigests& tags) {
+    parts_.recorder_of(stack).AddDigests(number, tags);
+  });
+}
+
+}  // namespace swarm::releases

@@ -1,0 +1,99 @@
+// Runs the releases that clients submit, one for each stack. The reconciler gives each stack one
+// call or one write at a time, so a release that has ended has no write under way.
+// Threading: [loop].
+#pragma once
+
+#include <deque>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+
+#include "kit/reconciler.h"
+#include "progress_feed.h"
+#include "recorder.h"
+#include "rollout/rollout.h"
+
+namespace swarm::releases {
+
+class Rollouts {
+ public:
+  struct Parts {
+    // The recorder is saved soon afterwards.
+    std::function<Recorder&(const std::string& stack)> recorder_of;
+    const Verdicts& verdicts;
+    std::size_t keep;
+  };
+
+  Rollouts(ComponentContext& context, Parts parts);
+
+  // Goes on with the stored rollouts.
+  void Begin(const View& view);
+  void OnCommit(const Commit& commit);
+  // Whether the stack's rollout has yet to begin with the service of this name.
+  bool WillWrite(const std::string& stack, const std::string& name);
+  // Ends the stack's rollout, if it has one, because another client changes the stack.
+  void Supersede(const std::string& stack);
+  // Has the recorder note what the images of a release mean that has just converged.
+  void RecordDigests(Recorder& recorder);
+
+  Status Apply(const CallContext& call, const api::ApplyReleaseRequest& request, UnaryReply& reply);
+  Status Watch(const CallContext& call, const api::WatchReleaseRequest& request, UnaryReply& reply);
+
+ private:
+  using Done = kit::Reconciler::Done;
+
+  struct Submission {
+    api::StoredRollout record;
+    UnaryReply reply;
+  };
+  struct Entry {
+    const std::string& stack() const { return record.request().stack(); }
+    std::uint64_t number() const { return record.release().number(); }
+    bool runs() const { return feed && !record.has_ended_at(); }
+
+    std::deque<Submission> submissions;
+    api::StoredRollout record;
+    bool unsaved = false;
+    UnaryReply accept;                   // answers the submission once it is saved
+    std::unique_ptr<ProgressFeed> feed;  // null: there is no record
+    std::optional<rollout::Rollout> steps;
+    std::optional<rollout::TagDigests> tags;  // asked for just before a rollback is planned
+    std::set<std::string> changed;            // IDs of services to observe
+    SteadyTime next_look = {};
+    std::optional<SteadyTime> unanswered_since;
+    std::optional<SteadyTime> undo_at;
+  };
+
+  // In rollout_requests.cpp: how a rollout begins and ends.
+  Status Admit(Entry& entry, Submission& submission);
+  void Start(Entry& entry, api::StoredRollout record);
+  void Conclude(Entry& entry);
+  Status StartUndo(Entry& entry);
+  void EndRelease(const Entry& entry, api::Release::State state);
+  void AddFailure(Entry& entry, const Status& failure);
+  void End(Entry& entry);
+
+  // In rollouts.cpp: how it is driven.
+  void Reconcile(const std::string& stack, Done done);
+  void Drive(Entry& entry, Done done);
+  void MakeSteps(Entry& entry, bool resumes);
+  // Returns when to look again.
+  SteadyTime Look(Entry& entry);
+  void Send(Entry& entry, rollout::Rollout::Call call, Done done);
+  void Publish(Entry& entry);
+  void Save(Entry& entry, Done done);
+  void Expire(const std::string& stack, Done done);
+  void AskForTags(Function<void(rollout::TagDigests)> done);
+
+  ComponentContext& context_;
+  const Parts parts_;
+  std::shared_ptr<Channel> own_;          // null without a node
+  std::map<std::string, Entry> entries_;  // by stack
+  kit::Reconciler reconciler_{
+      context_, {.name = "rollouts"}, std::bind_front(&Rollouts::Reconcile, this)};
+};
+
+}  // namespace swarm::releases

@@ -1,0 +1,113 @@
+#include "stack_state.h"
+
+#include <algorithm>
+#include <set>
+#include <utility>
+
+#include "records.h"
+#include "rollout/rollout.h"
+#include "service/up_to_date.h"
+
+namespace swarm::releases {
+namespace {
+
+bool HasService(const Recorder& recorder, const std::string& name, const std::string& id,
+                std::uint64_t spec_version) {
+  const auto found = recorder.services().find(name);
+  return found != recorder.services().end() && found->second->id() == id &&
+         found->second->spec_version().index() == spec_version;
+}
+
+// Returns "" if all exist.
+std::string FirstRemovedObject(const pb::ServiceSpec& spec, const Reader& store) {
+  for (const auto& use : spec.task().networks()) {
+    if (!store.Get<pb::Network>(use.target())) return "network " + use.target();
+  }
+  for (const auto& use : spec.task().container().secrets()) {
+    if (!store.Get<pb::Secret>(use.secret_id())) return "secret " + use.secret_name();
+  }
+  for (const auto& use : spec.task().container().configs()) {
+    if (!store.Get<pb::Config>(use.config_id())) return "config " + use.config_name();
+  }
+  return "";
+}
+
+}  // namespace
+
+std::optional<rollout::Observation> ObserveService(const Reader& store, const std::string& stack,
+                                                   const std::string& id) {
+  const auto service = store.Get<pb::Service>(id);
+  if (!service || StackOf(service->spec()) != stack) return std::nullopt;
+  rollout::Observation seen;
+  seen.service = *service;
+  (void)store.FindTasks(By::Service(id), [&](const TaskPtr& task) {
+    const auto node = store.Get<pb::Node>(task->node_id);
+    TaskToProto(*task, &seen.tasks.emplace_back());
+    if (services::IsUpToDate(*service, *task, node.get())) seen.up_to_date.insert(task->id);
+    if (node && node->status().state() == pb::NodeStatus::DOWN) seen.down_nodes.insert(node->id());
+    return true;
+  });
+  return seen;
+}
+
+bool HasSeenAllWrites(const Recorder& recorder, const Reader& store) {
+  std::size_t count = 0;
+  bool same = true;
+  (void)store.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    if (StackOf(service.spec()) != recorder.newest().stack()) return true;
+    ++count;
+    same = HasService(recorder, rollout::NameOf(service), service.id(),
+                      service.spec_version().index());
+    return same;
+  });
+  return same && count == recorder.services().size();
+}
+
+bool IsCurrent(const api::ReleasePlan& plan, const Recorder& recorder) {
+  std::set<std::string> known(plan.spared().begin(), plan.spared().end());
+  const auto is_current = [&](const api::ReleasePlan::Stored& stored) {
+    known.insert(stored.name());
+    return stored.id().empty() ||
+           HasService(recorder, stored.name(), stored.id(), stored.spec_version());
+  };
+  return std::ranges::all_of(plan.steps(), is_current, &api::ReleasePlan::Step::stored) &&
+         std::ranges::all_of(plan.orphans(), is_current) &&
+         std::ranges::all_of(recorder.services(), [&known](const auto& service) {
+           return known.contains(service.first);
+         });
+}
+
+rollout::Releases ReleasesOf(const Recorder& recorder, const Reader& store) {
+  rollout::Releases out;
+  for (api::Release& release : ReadReleases(store, recorder.newest().stack())) {
+    if (release.number() < recorder.newest().number()) out.Add(std::move(release));
+  }
+  *out.Add() = recorder.newest();
+  return out;
+}
+
+Result<api::ReleasePlan> PlanStackRollback(const api::Release& target, const Recorder& recorder,
+                                           const rollout::TagDigests& tags, const Reader& store) {
+  // The caller may not know other stacks. The control API finds conflicts with them.
+  rollout::Services own;
+  for (const auto& [name, service] : recorder.services()) *own.Add() = *service;
+  rollout::RollbackFacts facts{.services = own, .tags = tags};
+  for (const auto& [name, service] : recorder.newest().services()) {
+    if (service.completed() && rollout::RanOnce(service)) facts.completed.insert(service.id());
+  }
+  SWARM_ASSIGN_OR_RETURN(const rollout::ServicePlan plan, rollout::PlanRollback(target, facts));
+  if (!plan.errors.empty()) return Status(Code::kFailedPrecondition, plan.errors.front());
+  for (const rollout::ServiceStep& step : plan.services) {
+    if (const std::string removed = FirstRemovedObject(step.spec, store); !removed.empty())
+      return Status(Code::kFailedPrecondition,
+                    removed + " has been removed since; deploy that version anew")
+          .WithContext(step.where);
+  }
+  api::ReleasePlan out = rollout::MessageOf(plan);
+  if (out.ByteSizeLong() <= rollout::kMaxPlanBytes) return out;
+  return Status(Code::kResourceExhausted,
+                "the release is too large for the leader; run `swarmctl stack rollback`");
+}
+
+}  // namespace swarm::releases

@@ -1,0 +1,27 @@
+// What a rollout reads of a stack in the leader's store.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "recorder.h"
+#include "rollout/convergence.h"
+
+namespace swarm::releases {
+
+// Nothing if the stack has no such service.
+std::optional<rollout::Observation> ObserveService(const Reader& store, const std::string& stack,
+                                                   const std::string& id);
+
+// Events come later than the answers to their writes.
+bool HasSeenAllWrites(const Recorder& recorder, const Reader& store);
+// Whether the stack's services are those that the planner has seen.
+bool IsCurrent(const api::ReleasePlan& plan, const Recorder& recorder);
+
+// The stored releases, with the recorder's newest.
+rollout::Releases ReleasesOf(const Recorder& recorder, const Reader& store);
+Result<api::ReleasePlan> PlanStackRollback(const api::Release& target, const Recorder& recorder,
+                                           const rollout::TagDigests& tags, const Reader& store);
+
+}  // namespace swarm::releases

@@ -1,0 +1,54 @@
+#include "hung_runs.h"
+
+#include <chrono>
+#include <utility>
+
+#include "kit/caller.h"
+#include "record.h"
+#include "run.h"
+#include "schedule.h"
+#include "swarm/times.h"
+
+namespace swarm::schedules {
+namespace {
+
+// A frequent job may well overlap its next time now and then.
+bool HoldsUpLaterRuns(const Schedule& schedule, WallTime begun, WallTime now) {
+  const int limit = now - begun >= std::chrono::minutes(10) ? 1 : 3;
+  std::optional<cron::Time> time = std::chrono::floor<std::chrono::seconds>(begun);
+  for (int i = 0; time && i < limit; ++i) time = schedule.times.Next(*time, schedule.zone);
+  return schedule.overlap != Overlap::kReplace && time && *time <= now;
+}
+
+Problem ProblemOf(const pb::Service& job, WallTime begun) {
+  const pb::Annotations& annotations = job.spec().annotations();
+  const auto stack = annotations.labels().find(access::kStackLabel);
+  return {.key = "job/" + job.id() + "/hung",
+          .subject = "Job",
+          .name = annotations.name(),
+          .summary = "misses its scheduled runs",
+          .detail = "the run of " + cron::Format(std::chrono::floor<std::chrono::seconds>(begun)) +
+                    " has not ended; `swarmctl service restart " + annotations.name() +
+                    "` replaces it",
+          .recovery = "follows its schedule again",
+          .stack = stack == annotations.labels().end() ? "" : stack->second};
+}
+
+}  // namespace
+
+CheckFn HungRuns(std::string default_zone) {
+  return
+      [zone = std::move(default_zone)](const View& view, WallTime now, std::vector<Problem>* out) {
+        for (const std::string& id : RecordedServices(view)) {
+          const auto job = view.Get<pb::Service>(id);
+          if (!job || !job->job_status().has_last_execution()) continue;
+          const WallTime begun = ToWallTime(job->job_status().last_execution());
+          const auto schedule = ReadSchedule(job->spec(), zone);
+          if (schedule.ok() && *schedule && HoldsUpLaterRuns(**schedule, begun, now) &&
+              ActivityOf(view, *job, now) == Activity::kBusy)
+            out->push_back(ProblemOf(*job, begun));
+        }
+      };
+}
+
+}  // namespace swarm::schedules

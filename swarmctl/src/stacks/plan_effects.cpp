@@ -1,0 +1,101 @@
+// What the visitors of a stack's sites, and the owners of its jobs, will notice of a plan.
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <set>
+#include <string>
+
+#include "constraint/scheduled.h"
+#include "domains/label.h"
+#include "stacks/plan.h"
+
+namespace swarm::ctl {
+namespace {
+
+// Such as "https://shop.test" and "port 53/udp".
+std::set<std::string> PublicAddressesOf(const pb::ServiceSpec& spec) {
+  std::set<std::string> out;
+  for (const domains::Route& route : domains::RoutesOf(spec)) out.insert(domains::UrlOf(route));
+  for (const pb::PortConfig& port : spec.endpoint().ports()) {
+    if (port.published_port() == 0) continue;
+    out.insert(absl::StrCat("port ", port.published_port(),
+                            port.protocol() == pb::PortConfig::UDP ? "/udp" : ""));
+  }
+  return out;
+}
+
+std::string FirstAddresses(const std::set<std::string>& addresses) {
+  constexpr std::size_t kMostAddresses = 5;
+  std::string out;
+  std::size_t count = 0;
+  for (const std::string& address : addresses) {
+    if (count == kMostAddresses)
+      return absl::StrCat(out, " and ", addresses.size() - count, " more");
+    absl::StrAppend(&out, count++ == 0 ? "" : ", ", address);
+  }
+  return out;
+}
+
+void WarnOfEndingAddresses(Plan* plan) {
+  std::set<std::string> kept;
+  std::vector<const pb::Service*> before;
+  if (plan->prune) before = plan->orphans;
+  for (const ServiceStep& step : plan->services) {
+    kept.merge(PublicAddressesOf(step.spec));
+    if (step.stored != nullptr) before.push_back(step.stored);
+  }
+  for (const pb::Service* service : before) {
+    std::set<std::string> ending = PublicAddressesOf(service->spec());
+    std::erase_if(ending, [&kept](const std::string& address) { return kept.contains(address); });
+    if (ending.empty()) continue;
+    plan->warnings.push_back(absl::StrCat(
+        "service ", NameOf(*service), ": it will no longer answer at ", FirstAddresses(ending)));
+  }
+}
+
+bool CanRunBesideItself(const pb::ServiceSpec& spec) {
+  const auto is_data = [](const pb::Mount& mount) {
+    return !mount.readonly() && mount.type() != pb::Mount::TMPFS;
+  };
+  const auto is_of_host = [](const pb::PortConfig& port) {
+    return port.publish_mode() == pb::PortConfig::HOST;
+  };
+  return std::ranges::none_of(spec.task().container().mounts(), is_data) &&
+         std::ranges::none_of(spec.endpoint().ports(), is_of_host);
+}
+
+void NoteDowntime(const ServiceStep& step, Plan* plan) {
+  if (!step.replaces_tasks || step.spec.update().order() == pb::UpdateConfig::START_FIRST) return;
+  const std::uint64_t replicas =
+      std::min(step.stored->spec().replicated().replicas(), step.spec.replicated().replicas());
+  const std::uint64_t at_once = step.spec.has_update() ? step.spec.update().parallelism() : 1;
+  if (replicas == 0 || (at_once != 0 && at_once < replicas)) return;
+  std::set<std::string> addresses = PublicAddressesOf(step.stored->spec());
+  const std::set<std::string> after = PublicAddressesOf(step.spec);
+  std::erase_if(addresses,
+                [&after](const std::string& address) { return !after.contains(address); });
+  if (addresses.empty()) return;
+  plan->notes.push_back(
+      absl::StrCat("service ", step.name(), ": ", FirstAddresses(addresses),
+                   " will not answer until a new task is ready",
+                   CanRunBesideItself(step.spec)
+                       ? "; to avoid that, set `deploy: {update_config: {order: start-first}}`"
+                       : ""));
+}
+
+}  // namespace
+
+void DescribeEffects(Plan* plan) {
+  WarnOfEndingAddresses(plan);
+  for (const ServiceStep& step : plan->services) {
+    NoteDowntime(step, plan);
+    if (step.action == Action::kNone || !constraint::IsScheduledJob(step.spec) ||
+        step.spec.annotations().labels().contains(constraint::kOnDeployLabel))
+      continue;
+    plan->notes.push_back(
+        absl::StrCat("service ", step.name(), ": this release runs the job once; with the label ",
+                     constraint::kOnDeployLabel, "=false it runs only at its times"));
+  }
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,207 @@
+#include "wait/rollout.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+#include <vector>
+
+#include "manager/releases.h"
+#include "output/display.h"
+#include "rollout/rollout.h"
+#include "wait/failure_cause.h"
+#include "wait/observer.h"
+#include "wait/pacer.h"
+
+namespace swarm::ctl {
+namespace {
+
+using ::swarmd::v1::RolloutEvent;
+using ::swarmd::v1::RolloutProgress;
+
+// The leader keeps the timeout. This leaves it the time to tell, also after an election.
+constexpr Duration kTimeForOutcome = std::chrono::seconds(20);
+
+class RolloutDisplay {
+ public:
+  explicit RolloutDisplay(Invocation& run)
+      : run_(run),
+        columns_(run.environment.columns ? run.environment.columns() : 0),
+        block_("stack", columns_) {}
+
+  void Show(const RolloutProgress& progress) {
+    for (const RolloutEvent& event : progress.events()) {
+      // A new leader repeats what its predecessor has said.
+      const std::uint64_t release = event.kind() == RolloutEvent::FAILURE ? 0 : event.release();
+      if (shown_.insert(absl::StrCat(release, " ", event.service(), " ", event.text())).second)
+        Show(event);
+    }
+    constexpr int kMostLines = 10;
+    std::vector<std::string> lines;
+    for (const RolloutProgress::Waiting& waiting : progress.waiting()) {
+      // The block has only one line for each service.
+      Log(waiting.service(), columns_ == 0 ? waiting.log_line() : waiting.advice());
+      if (lines.size() < kMostLines)
+        lines.push_back(absl::StrCat(waiting.service(), ": ", waiting.status_line()));
+    }
+    if (progress.waiting_size() > kMostLines)
+      lines.push_back(absl::StrCat("and ", progress.waiting_size() - kMostLines, " more services"));
+    if (columns_ != 0) run_.err.AppendRaw(block_.Draw(lines));
+    run_.Flush();
+  }
+
+  void ShowNoManager() {
+    run_.err.AppendRaw(block_.Note(kNoManagerNote));
+    run_.Flush();
+  }
+
+  // Returns the last failure. The others become complaints.
+  Status TakeFailures() {
+    if (failures_.empty()) return {Code::kAborted, "the release has failed"};
+    for (std::size_t i = 0; i + 1 < failures_.size(); ++i) run_.Complain(failures_[i]);
+    return std::exchange(failures_, {}).back();
+  }
+
+ private:
+  void Show(const RolloutEvent& event) {
+    EraseBlock();
+    if (event.kind() == RolloutEvent::FAILURE) {
+      failures_.push_back(WithCause(event));
+    } else if (event.kind() == RolloutEvent::WARNING) {
+      run_.Warn(event.text());
+    } else if (!event.service().empty()) {
+      Log(event.service(), event.text());
+    } else {
+      (event.kind() == RolloutEvent::CHANGE ? run_.out : run_.err) += Escaped(event.text()) + "\n";
+    }
+    run_.Flush();
+  }
+
+  Status WithCause(const RolloutEvent& event) {
+    const Status failure(event.code() == 0 ? Code::kUnknown : static_cast<Code>(event.code()),
+                         event.text());
+    if (event.service_id().empty()) return failure;
+    const auto all = ObserveAll(run_.client, {event.service_id()});
+    return all.ok() && !all->empty() ? WithFailureCause(failure, run_, all->begin()->second)
+                                     : failure;
+  }
+
+  void Log(const std::string& service, const std::string& text) {
+    if (text.empty() || std::exchange(last_lines_[service], text) == text) return;
+    EraseBlock();
+    run_.err += Escaped(absl::StrCat(service, ": ", text)) + "\n";
+  }
+
+  void EraseBlock() {
+    if (columns_ == 0) return;
+    run_.err.AppendRaw(block_.Draw({}));
+    run_.Flush();
+  }
+
+  Invocation& run_;
+  const int columns_;
+  Display block_;  // on a terminal, the services that are still waited for
+  std::map<std::string, std::string> last_lines_;  // by service
+  std::set<std::string> shown_;
+  std::vector<Status> failures_;
+};
+
+Status ObserveWatched(Invocation& run, rollout::Rollout& steps) {
+  const std::vector<std::string> ids = steps.Watched();
+  SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(run.client, ids));
+  for (const std::string& id : ids) {
+    const auto seen = all.find(id);
+    steps.Observe(id, seen == all.end() ? nullptr : &seen->second, run.environment.steady());
+  }
+  return Status::Ok();
+}
+
+Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
+                                     const swarmd::v1::WatchReleaseRequest& request) {
+  // The leader answers within ten seconds, so a manager that takes longer is gone.
+  constexpr Duration kAnswerTimeout = std::chrono::seconds(30);
+  const SteadyTime end = run.environment.steady() + kAnswerTimeout;
+  SWARM_ASSIGN_OR_RETURN(const auto answer,
+                         run.client.Begin(ReleasesMethod("WatchRelease"),
+                                          Payload::Of(swarmd::v1::WatchReleaseRequest(request))));
+  do {
+    SWARM_RETURN_IF_ERROR(pacer.Begin());
+    if (run.environment.steady() > end)
+      return Status(Code::kUnavailable, "the manager does not answer");
+  } while (!answer->Wait(kPollInterval));
+  const Result<Payload> reply = answer->Take();
+  if (rollout::IsUnanswered(reply.status()))
+    return Status(Code::kUnavailable, reply.status().message());
+  SWARM_RETURN_IF_ERROR(reply.status());
+  SWARM_ASSIGN_OR_RETURN(const auto progress, reply->As<RolloutProgress>());
+  return *progress;
+}
+
+}  // namespace
+
+Status DriveRollout(Invocation& run, const swarmd::v1::ReleasePlan& plan) {
+  rollout::Rollout steps(
+      plan, [&run](const pb::Service& service) { return AskForVerdict(run, service); });
+  RolloutDisplay display(run);
+  Pacer pacer(run);
+  for (std::optional<Duration> look_took;;) {
+    auto call = steps.NextCall(run.environment.steady());
+    const RolloutProgress progress = steps.TakeProgress();
+    display.Show(progress);
+    if (steps.done()) return steps.result().ok() ? Status::Ok() : display.TakeFailures();
+    if (call) {
+      const Result<Payload> answer = run.client.Wait(call->method, std::move(call->request));
+      steps.OnAnswer(answer, run.environment.steady());
+      continue;
+    }
+    if (!progress.waiting().empty())
+      pacer.Describe(progress.waiting(0).service(), progress.waiting(0).status_line());
+    Status status = look_took ? pacer.Rest(kPollInterval, *look_took) : pacer.Begin();
+    if (status.ok()) {
+      const SteadyTime began = run.environment.steady();
+      const Status looked = ObserveWatched(run, steps);
+      look_took = run.environment.steady() - began;
+      status = looked.ok() ? looked : pacer.Tolerate(looked);
+      if (status.ok()) looked.ok() ? pacer.Answered() : display.ShowNoManager();
+    }
+    if (!status.ok())
+      status.code() == Code::kDeadlineExceeded ? steps.TimeOut() : steps.Abort(status);
+  }
+}
+
+Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const std::string& id) {
+  swarmd::v1::WatchReleaseRequest request;
+  request.set_stack(stack);
+  request.set_id(id);
+  RolloutDisplay display(run);
+  Pacer pacer(run, "the release of stack");
+  pacer.Describe(stack, "the leader runs it");
+  const bool is_own = !id.empty();
+  if (is_own) run.client.ExtendTimeout(kTimeForOutcome);
+  for (std::uint64_t release = 0;;) {
+    const auto progress = NextProgress(run, pacer, request);
+    if (!progress.ok()) {
+      SWARM_RETURN_IF_ERROR(pacer.Tolerate(progress.status()));
+      display.ShowNoManager();
+      SWARM_RETURN_IF_ERROR(pacer.Rest(kPollInterval, {}));
+      continue;
+    }
+    pacer.Answered();
+    // The rollback of --atomic has a timeout of its own.
+    if (progress->release() > release && std::exchange(release, progress->release()) != 0 &&
+        is_own) {
+      run.client.RestartTimeout();
+      run.client.ExtendTimeout(kTimeForOutcome);
+    }
+    display.Show(*progress);
+    if (progress->done())
+      return RolloutEnd{progress->failed() ? display.TakeFailures() : Status::Ok(),
+                        progress->superseded()};
+    request.set_id(progress->id());
+    *request.mutable_cursor() = progress->cursor();
+  }
+}
+
+}  // namespace swarm::ctl
