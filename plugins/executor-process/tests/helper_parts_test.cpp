@@ -68,6 +68,21 @@ TEST_F(HealthRulesTest, OnceHealthyTheStartPeriodIsOver) {
   EXPECT_EQ(health.state(), Health::State::kUnhealthy);
 }
 
+TEST_F(HealthRulesTest, ExtraProbesUseNoRetryAndEndWithTheFirstSuccess) {
+  rules_.interval = 30'000'000'000;
+  Health health(rules_, 0);
+  EXPECT_EQ(health.next(), 200'000'000);
+  std::int64_t now = 0;
+  while (health.state() == Health::State::kStarting) {
+    now = health.next();
+    health.OnResult(false, now, now);
+  }
+  EXPECT_EQ(now, 3 * rules_.interval);
+  EXPECT_EQ(health.next(), now + 5'000'000'000);
+  EXPECT_TRUE(health.OnResult(true, now + 1, now + 1));
+  EXPECT_EQ(health.next(), now + 1 + rules_.interval);
+}
+
 // --- output ---
 
 std::int64_t test_time = 0;

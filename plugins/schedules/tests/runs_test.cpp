@@ -7,6 +7,7 @@
 #include "audit/recorder.h"
 #include "constraint/defaults.h"
 #include "cron/next_run.h"
+#include "hung_runs.h"
 #include "schedules_world.h"
 #include "swarm/admission.h"
 #include "swarmd/v1/audit.pb.h"
@@ -65,6 +66,19 @@ TEST_F(RunsTest, AJobBeginsANewIteration) {
   const Duration age =
       world_.Now() - ToWallTime(world_.Service("backup")->job_status().last_execution());
   EXPECT_LT(age, 2h);
+}
+
+TEST_F(RunsTest, ARunThatHoldsUpTheNextOneIsAProblem) {
+  world_.Lead();
+  world_.AddJob("backup", {{"", world_.DailyIn(1h)}});
+  world_.sim().RunFor(2h);
+  world_.AddJobTask("hung", "backup", pb::RUNNING);
+  for (const std::size_t expected : {0, 1}) {
+    world_.sim().RunFor(12h);
+    std::vector<Problem> problems;
+    HungRuns("UTC")(*world_.view(), world_.Now(), &problems);
+    EXPECT_EQ(problems.size(), expected);
+  }
 }
 
 TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {

@@ -337,5 +337,30 @@ TEST_F(PlanTest, AFailedJobRunsAgainUnlessItHasASchedule) {
             "service s_b unchanged\nservice s_c unchanged\n");
 }
 
+TEST_F(PlanTest, ItSaysWhichAddressesEndOrPause) {
+  Store(Web("ports: ['81:80', '82:80']"));
+  const Plan plan = PlanFor(Web("ports: ['81:80']"));
+  EXPECT_THAT(plan.warnings, testing::Contains(HasSubstr("no longer answer at port 82")));
+  EXPECT_THAT(plan.notes,
+              ElementsAre(AllOf(HasSubstr("port 81 will not answer"), HasSubstr("start-first"))));
+  EXPECT_THAT(PlanFor(Web("ports: ['81:80'], volumes: ['/d:/d']")).notes,
+              ElementsAre(Not(HasSubstr("start-first"))));
+  EXPECT_THAT(PlanFor(Web("ports: ['81:80'], deploy: {update_config: {order: start-first}}")).notes,
+              IsEmpty());
+}
+
+TEST_F(PlanTest, AMigrationWithFilesRunsAgainForANewDependant) {
+  const auto file = [](const std::string& mounts, const std::string& image) {
+    return "services: {migrate: {image: i, volumes: [" + mounts + "]}, web: {image: " + image +
+           ", depends_on: {migrate: {condition: service_completed_successfully}}}}";
+  };
+  for (const std::string mounts : {"", "'/sql:/sql'"}) {
+    Store(file(mounts, "a"));
+    EXPECT_EQ(PlanFor(file(mounts, "a")).services.at(0).action, Action::kNone);
+    EXPECT_EQ(PlanFor(file(mounts, "b")).services.at(0).action,
+              mounts.empty() ? Action::kNone : Action::kRepeat);
+  }
+}
+
 }  // namespace
 }  // namespace swarm::ctl
