@@ -244,10 +244,10 @@ TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
       "AuditPeers",   "Dispatcher",  "EngineHosts",       "ImageCache", "LogBroker",
       "Managers",     "Raft",        "ResourceAllocator", "SharedLog",  "TaskStreamBroker",
       "UsageReports", "NodeVolumes", "GatewayNodes"};
-  // The two about releases change no object, and their writes of services have records.
-  const std::set<std::string> reads = {
-      "BeginRelease", "EndRelease",    "Check", "NodeCertificateStatus",
-      "StatPath",     "SubscribeLogs", "Watch"};
+  // The writes of a release have records of their own.
+  const std::set<std::string> reads = {"ApplyRelease", "WatchRelease",  "BeginRelease",
+                                       "EndRelease",   "Check",         "NodeCertificateStatus",
+                                       "StatPath",     "SubscribeLogs", "Watch"};
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     const std::string& name = method.short_name;
     EXPECT_TRUE(FindRule(method.name) != nullptr || name.starts_with("Get") ||

@@ -83,21 +83,13 @@ std::int64_t Nanoseconds(const google::protobuf::Duration& duration) {
   return ToDuration(duration).count();
 }
 
-json HealthCheck(const pb::HealthConfig& health, const engine::ApiVersion& api) {
+json HealthCheck(const pb::HealthConfig& health) {
   json out = {{"Test", List(health.test())}};
   if (health.has_interval()) out["Interval"] = Nanoseconds(health.interval());
   if (health.has_timeout()) out["Timeout"] = Nanoseconds(health.timeout());
   if (health.retries() != 0) out["Retries"] = health.retries();
   if (health.has_start_period()) out["StartPeriod"] = Nanoseconds(health.start_period());
   if (health.has_start_interval()) out["StartInterval"] = Nanoseconds(health.start_interval());
-  constexpr std::int64_t kEarlyInterval = 1'000'000'000;
-  const std::int64_t interval =
-      health.has_interval() ? Nanoseconds(health.interval()) : 30 * kEarlyInterval;
-  if (api < engine::ApiVersion{1, 44} || health.test_size() < 2 || interval <= kEarlyInterval)
-    return out;
-  // An engine makes extra checks only in a start period. This one ends when the first check is due.
-  out.emplace("StartPeriod", interval);
-  out.emplace("StartInterval", kEarlyInterval);
   return out;
 }
 
@@ -160,7 +152,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.open_stdin()) body["OpenStdin"] = true;
   // The end of the client's input is that of the command's.
   if (spec.open_stdin() && constraint::IsOneOff(task)) body["StdinOnce"] = true;
-  if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck(), context.api);
+  if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
   if (context.gate) AddGate(spec, *context.gate, &body);
   const auto networks = context.gate ? context.gate->engine_networks : NetworksOf(task);

@@ -8,6 +8,7 @@
 #include "json_read.h"
 #include "names.h"
 #include "registry/reference.h"
+#include "swarm/times.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -41,6 +42,23 @@ Status CheckNotBelowTmpfs(const pb::Task& task, const std::string& file) {
     }
   }
   return Status::Ok();
+}
+
+// An engine makes extra checks only in a start period. This one ends when the first check is due.
+void AddEarlyChecks(const nlohmann::json& of_image, pb::Task* task) {
+  const pb::HealthConfig& own = task->spec().container().healthcheck();
+  if (own.test().empty() ? Texts(At(of_image, "Test")).size() < 2 : own.test_size() < 2) return;
+  const auto merged = [&of_image](const google::protobuf::Duration& given, const char* key) {
+    return ToDuration(given).count() != 0 ? ToDuration(given) : Duration(Number(At(of_image, key)));
+  };
+  const Duration given = merged(own.interval(), "Interval");
+  const std::int64_t interval = given.count() == 0 ? 30 : given / std::chrono::seconds(1);
+  if (interval <= 1) return;
+  pb::HealthConfig& out = *task->mutable_spec()->mutable_container()->mutable_healthcheck();
+  if (merged(out.start_period(), "StartPeriod").count() == 0)
+    out.mutable_start_period()->set_seconds(interval);
+  if (merged(out.start_interval(), "StartInterval").count() == 0)
+    out.mutable_start_interval()->set_seconds(1);
 }
 
 }  // namespace
@@ -224,6 +242,7 @@ Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pull
     const auto described = found.Json();
     if (!described.ok()) co_return StepResult::Failed(described.status());
     const nlohmann::json& config = At(*described, "Config");
+    if (context->api >= engine::ApiVersion{1, 44}) AddEarlyChecks(At(config, "Healthcheck"), &task);
     NameSlotVolumes(config, context->files, &task);
     if (Connects(task)) {
       context->gate = {parts_.machine.gate, Texts(At(config, "Entrypoint")),

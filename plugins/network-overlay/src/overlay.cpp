@@ -220,8 +220,8 @@ void Overlay::Restore() {
     if (!joined.ok()) {
       parts_.log.Error("A running task is not on its networks any more",
                        {{"task.id", id}, {"error", joined.message()}});
-    } else if (task.saved.announced()) {
-      SetReady(task, true);
+    } else {
+      PublishEndpoints(task);
     }
   }
   Reconcile();

@@ -176,6 +176,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RenewTaskRules(const Task& task);
   Status PublishHostPorts(Task& task);
   void SetReady(Task& task, bool ready, bool starting = false);
+  // As the task stands now, if others are to know of it.
+  void PublishEndpoints(Task& task);
   void TakeOut(const std::string& task_id, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
   void LeaveNetwork(Task& task, const std::string& id);

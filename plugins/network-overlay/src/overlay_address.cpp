@@ -135,7 +135,7 @@ void Overlay::FollowAddress() {
   for (auto& [id, task] : tasks_) {
     if (moved) task.saved.clear_record_ids();
     PutPeers(task);
-    if (task.saved.announced()) SetReady(task, true);
+    PublishEndpoints(task);
   }
   catching_up_ = exchange_ != nullptr;
   caught_up_.reset();

@@ -160,8 +160,8 @@ void Overlay::Complete(const std::string& task_id, Function<void(Result<Connecte
     SetReady(found->second, true);
   } else if (announced_early_.erase(task_id) > 0) {
     Announce(task_id);
-  } else if (plan.reachable_while_starting && !found->second.saved.announced()) {
-    SetReady(found->second, false, true);
+  } else if (!found->second.saved.announced()) {
+    PublishEndpoints(found->second);
   }
   if (connected.ok() && !host_rules) return done(std::move(connected));
   batch_.answers.emplace_back([done = std::move(done), connected = std::move(connected)]() mutable {
@@ -356,6 +356,11 @@ void Overlay::SetReady(Task& task, bool ready, bool starting) {
   (void)Save(task);
 }
 
+void Overlay::PublishEndpoints(Task& task) {
+  const bool ready = task.saved.announced();
+  if (ready || task.plan.reachable_while_starting) SetReady(task, ready, !ready);
+}
+
 void Overlay::Announce(const std::string& task_id) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end() || found->second.gateway_address.empty()) {
@@ -451,7 +456,7 @@ void Overlay::RemoveTask(const std::string& task_id) {
   }
   for (const PlannedNetwork& planned : task.plan.networks) LeaveNetwork(task, planned.network.id);
   // It has ended without a withdrawal, so other nodes still send connections to it.
-  if (exchange_ && task.saved.announced()) {
+  if (exchange_ && (task.saved.announced() || task.plan.reachable_while_starting)) {
     exchange_->Spread(NetworksOfTask(task), kSpreadLimit, [] {});
   }
   batch_.unplugged.push_back(task_id);

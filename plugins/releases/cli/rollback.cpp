@@ -74,9 +74,7 @@ class StackRollback {
       for (const std::string& warning : plan.warnings) run_.Warn(warning);
       if (!plan.unchecked.empty()) run_.Warn(plan.unchecked);
       PrintNotices(run_, plan);
-      for (const auto& [name, why] : plan.spared)
-        run_.out +=
-            Escaped(absl::StrCat("service ", name, " stays as it is, because ", why)) + "\n";
+      for (const std::string& line : SparedLines(plan)) run_.out += Escaped(line) + "\n";
     }
     if (!run_.flags.Bool("dry-run")) return release_.Apply(plan);
     run_.out += PlanText(plan, {});

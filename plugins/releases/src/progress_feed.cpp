@@ -9,7 +9,8 @@
 namespace swarm::releases {
 namespace {
 
-constexpr Duration kWatchTimeout = std::chrono::seconds(10);
+// A leader that hands over waits for its open calls.
+constexpr Duration kWatchTimeout = std::chrono::seconds(1);
 constexpr std::size_t kMaxWatchers = 100;
 
 }  // namespace

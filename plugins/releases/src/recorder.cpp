@@ -109,8 +109,10 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
     known->set_version(service->spec_version().index());
     return;
   }
-  // An image update must not end a deployment halfway.
-  if (automatic && has_rollout_) return Record(name, service, now);
+  // An image update or a scaling must not end a deployment halfway.
+  const bool scales =
+      service && known != nullptr && DiffersOnlyInReplicas(known->spec(), service->spec());
+  if (has_rollout_ && (automatic || scales)) return Record(name, service, now);
   if (!Joins(known, user, now)) StartRelease(Release::UPDATE, user, now);
   if (!user.empty()) newest_.set_user(user);
   SetState(Release::DEPLOYING, "");

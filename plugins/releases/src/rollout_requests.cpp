@@ -2,13 +2,13 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
-#include <chrono>
 #include <utility>
 
 #include "constraint/scheduled.h"
 #include "kit/caller.h"
 #include "rollouts.h"
 #include "stack_state.h"
+#include "swarm/rpc_typed.h"
 #include "swarm/times.h"
 
 namespace swarm::releases {
@@ -17,13 +17,13 @@ namespace {
 constexpr std::size_t kMaxNameBytes = 255;
 constexpr std::size_t kMaxSubmissions = 16;
 constexpr std::size_t kMaxFailureBytes = 4096;
-constexpr Duration kMaxTimeout = std::chrono::days(365);
+constexpr int kEarlierIds = 8;
 
 Status CheckRequest(const api::ApplyReleaseRequest& request) {
-  if (request.stack().empty() || request.id().empty() ||
-      std::max({request.stack().size(), request.id().size(), request.client().size()}) >
-          kMaxNameBytes)
-    return {Code::kInvalidArgument, "the stack, the ID and the client have 1 to 255 bytes"};
+  if (request.stack().empty() || std::max({request.stack().size(), request.id().size(),
+                                           request.client().size()}) > kMaxNameBytes)
+    return {Code::kInvalidArgument,
+            "the stack needs a name; it, the ID and the client have at most 255 bytes"};
   if (request.ByteSizeLong() > rollout::kMaxPlanBytes + 4 * kMaxNameBytes)
     return {Code::kResourceExhausted, "the plan is larger than 900 KiB"};
   for (const api::ReleasePlan::Step& step : request.plan().steps()) {
@@ -76,6 +76,7 @@ Status Rollouts::Apply(const CallContext& call, const api::ApplyReleaseRequest& 
     return {Code::kResourceExhausted, "16 releases of this stack wait to begin; try again"};
   api::StoredRollout record;
   *record.mutable_request() = request;
+  if (request.id().empty()) record.mutable_request()->set_id(context_.NewId());
   const access::Caller caller = access::CallerOf(call);
   record.mutable_caller()->set_kind(static_cast<std::uint32_t>(caller.kind));
   record.mutable_caller()->set_name(caller.name);
@@ -106,28 +107,50 @@ Status Rollouts::Watch(const CallContext&, const api::WatchReleaseRequest& reque
   return Status::Ok();
 }
 
-Status Rollouts::Admit(Entry& entry, Submission& submission) {
-  api::ApplyReleaseRequest& request = *submission.record.mutable_request();
+void Rollouts::PlanSubmission(Entry& entry, const rollout::TagDigests& tags, Done done) {
+  auto finish = [&entry, done = std::move(done)](const Status& status) mutable {
+    if (!status.ok()) {
+      entry.submissions.front().reply(status);
+      entry.submissions.pop_front();
+    }
+    done(kit::Reconciled::AgainAfter(Duration::zero()));
+  };
+  api::StoredRollout& record = entry.submissions.front().record;
+  api::ApplyReleaseRequest& request = *record.mutable_request();
   const Recorder& recorder = parts_.recorder_of(request.stack());
-  const bool repeated = request.id() == entry.record.request().id();
-  const bool current = request.has_plan() ? IsCurrent(request.plan(), recorder)
-                                          : request.base() == recorder.newest().number();
-  if (repeated || !current) {
+  if (request.base() != recorder.newest().number())
+    return finish({Code::kAborted, "somebody has changed the stack meanwhile: look at it again"});
+  const ViewPtr view = context_.Read();
+  const rollout::Releases releases = ReleasesOf(recorder, *view);
+  const api::Release* target = rollout::NumberedRelease(releases, request.target());
+  if (target == nullptr || request.target() == 0)
+    return finish({Code::kNotFound, absl::StrCat("stack ", request.stack(), " keeps no release ",
+                                                 request.target())});
+  auto planned = PlanStackRollback(*target, recorder, tags, *view);
+  if (!planned.ok()) return finish(planned.status());
+  *request.mutable_plan() = std::move(planned->plan);
+  if (planned->writes.writes().empty()) return finish(Status::Ok());
+  auto on_answer = [finish = std::move(finish)](
+                       const Result<std::shared_ptr<const validation::Response>>& answer) mutable {
+    if (!answer.ok() || (*answer)->refusals().empty()) return finish(answer.status());
+    finish({Code::kFailedPrecondition, (*answer)->refusals(0).message()});
+  };
+  CallUnary<validation::Response>(*own_, validation::kValidateDeployment, AsCallerOf(record),
+                                  std::move(planned->writes), context_.Bind(std::move(on_answer)));
+}
+
+void Rollouts::Admit(Entry& entry, Submission submission) {
+  api::ApplyReleaseRequest& request = *submission.record.mutable_request();
+  auto& ids = *submission.record.mutable_earlier_ids() = entry.record.earlier_ids();
+  *ids.Add() = entry.record.request().id();
+  if (ids.size() > kEarlierIds) ids.erase(ids.begin());
+  const bool repeated = std::ranges::count(ids, request.id()) > 0;
+  if (repeated || !IsCurrent(request.plan(), parts_.recorder_of(request.stack()))) {
     api::ApplyReleaseResponse response;
     response.set_stale(!repeated);
-    if (repeated) *response.mutable_release() = entry.record.release();
-    submission.reply(Payload::Of(std::move(response)));
-    return Status::Ok();
-  }
-  if (!request.has_plan()) {
-    const ViewPtr view = context_.Read();
-    const rollout::Releases releases = ReleasesOf(recorder, *view);
-    const api::Release* target = rollout::NumberedRelease(releases, request.target());
-    if (target == nullptr || request.target() == 0)
-      return {Code::kNotFound,
-              absl::StrCat("stack ", request.stack(), " keeps no release ", request.target())};
-    SWARM_ASSIGN_OR_RETURN(*request.mutable_plan(),
-                           PlanStackRollback(*target, recorder, *entry.tags, *view));
+    if (request.id() == entry.record.request().id())
+      *response.mutable_release() = entry.record.release();
+    return submission.reply(Payload::Of(std::move(response)));
   }
   if (entry.runs()) {
     AwaitJobsOf(entry.record.request().plan(), request.mutable_plan());
@@ -137,7 +160,6 @@ Status Rollouts::Admit(Entry& entry, Submission& submission) {
   entry.feed = std::make_unique<ProgressFeed>(context_, request.id());
   entry.accept = std::move(submission.reply);
   Start(entry, std::move(submission.record));
-  return Status::Ok();
 }
 
 void Rollouts::Start(Entry& entry, api::StoredRollout record) {
@@ -151,15 +173,10 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   Recorder& recorder = parts_.recorder_of(request.stack());
   *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now());
   recorder.LeaveToRollout();
-  if (request.has_timeout()) {
-    SetTimestamp(
-        context_.Now() + std::clamp(ToDuration(request.timeout()), Duration::zero(), kMaxTimeout),
-        record.mutable_deadline());
-  }
   entry.record = std::move(record);
   entry.unsaved = true;
   entry.undo_at.reset();
-  entry.unanswered_since.reset();
+  entry.retries = 0;
   MakeSteps(entry, false);
 }
 
@@ -180,7 +197,7 @@ void Rollouts::Supersede(const std::string& stack) {
   End(entry);
 }
 
-void Rollouts::Conclude(Entry& entry) {
+void Rollouts::Conclude(Entry& entry, const rollout::TagDigests& tags) {
   const Status result = entry.steps->result();
   const api::ReleasePlan& plan = entry.record.request().plan();
   const bool undoes = plan.atomic() && !result.ok();
@@ -188,7 +205,7 @@ void Rollouts::Conclude(Entry& entry) {
   EndRelease(entry, undoes ? api::Release::FAILED : rollout::OutcomeOf(result, plan.wait()));
   if (!result.ok()) AddFailure(entry, result);
   if (undoes) {
-    const Status started = StartUndo(entry);
+    const Status started = StartUndo(entry, tags);
     if (started.ok()) return;
     AddFailure(entry, started);
   } else if (const std::uint64_t target = entry.record.request().target();
@@ -208,29 +225,30 @@ void Rollouts::Conclude(Entry& entry) {
   End(entry);
 }
 
-Status Rollouts::StartUndo(Entry& entry) {
+Status Rollouts::StartUndo(Entry& entry, const rollout::TagDigests& tags) {
   const ViewPtr view = context_.Read();
   const Recorder& recorder = parts_.recorder_of(entry.stack());
   const rollout::Releases releases = ReleasesOf(recorder, *view);
   SWARM_ASSIGN_OR_RETURN(const api::Release* target,
                          rollout::UndoTarget(entry.stack(), releases, entry.number()));
-  auto plan = PlanStackRollback(*target, recorder, *entry.tags, *view);
-  if (!plan.ok())
-    return plan.status().WithContext("stack " + entry.stack() + " was not rolled back");
-  plan->set_wait(true);
-  plan->set_max_failures(entry.record.request().plan().max_failures());
+  auto planned = PlanStackRollback(*target, recorder, tags, *view);
+  if (!planned.ok())
+    return planned.status().WithContext("stack " + entry.stack() + " was not rolled back");
+  planned->plan.set_wait(true);
+  planned->plan.set_max_failures(entry.record.request().plan().max_failures());
   entry.feed->Add(
       rollout::EventOf(api::RolloutEvent::PROGRESS,
                        absl::StrCat("release ", entry.number(),
                                     " has failed; rolling back to release ", target->number())),
       entry.number());
+  entry.feed->Add(std::move(planned->remarks), entry.number());
   api::StoredRollout next = entry.record;
   next.set_undoes(entry.number());
   next.set_summary(rollout::RollbackSummary(*target, &recorder.newest(), true));
   next.clear_deadline();
   api::ApplyReleaseRequest& request = *next.mutable_request();
   request.set_target(target->number());
-  *request.mutable_plan() = *std::move(plan);
+  *request.mutable_plan() = std::move(planned->plan);
   request.clear_timeout();
   if (request.has_rollback_timeout()) *request.mutable_timeout() = request.rollback_timeout();
   Start(entry, std::move(next));

@@ -21,7 +21,8 @@ using kit::Reconciled;
 // An admission server may take 30 seconds.
 constexpr Duration kWriteTimeout = 60s;
 // A new leader's control API may start later than this component.
-constexpr Duration kUnansweredTimeout = 15s;
+constexpr int kMaxRetries = 6;
+constexpr Duration kMaxTimeout = std::chrono::days(365);
 // A new leader hears from the nodes before it takes a release for late.
 constexpr Duration kTimeAfterElection = 10s;
 // A rollback removes tasks, so a client first gets this time to read the output of those that
@@ -111,21 +112,20 @@ void Rollouts::Reconcile(const std::string& stack, Done done) {
     if (!entry.undo_at) entry.undo_at = now + kTimeToReadOutput;
     if (now < *entry.undo_at) return done(Reconciled::AgainAfter(*entry.undo_at - now));
   }
-  if ((concludes ? undoes : !entry.submissions.front().record.request().has_plan()) &&
-      !entry.tags) {
-    return AskForTags([&entry, done = std::move(done)](rollout::TagDigests tags) mutable {
-      entry.tags = std::move(tags);
-      done(AgainAtOnce());
-    });
+  if (concludes ? undoes : !entry.submissions.front().record.request().has_plan()) {
+    return AskForTags(
+        [this, &entry, undoes, done = std::move(done)](const rollout::TagDigests& tags) mutable {
+          if (!undoes) return PlanSubmission(entry, tags, std::move(done));
+          if (entry.runs()) Conclude(entry, tags);
+          done(AgainAtOnce());
+        });
   }
   if (concludes) {
-    Conclude(entry);
+    Conclude(entry, {});
   } else {
-    Submission& next = entry.submissions.front();
-    if (const Status refused = Admit(entry, next); !refused.ok()) next.reply(refused);
+    Admit(entry, std::move(entry.submissions.front()));
     entry.submissions.pop_front();
   }
-  entry.tags.reset();
   done(AgainAtOnce());
 }
 
@@ -154,12 +154,14 @@ void Rollouts::MakeSteps(Entry& entry, bool resumes) {
     return found == parts_.verdicts.end() ? task_counts::Verdict() : found->second;
   });
   if (!resumes) return;
-  (void)context_.Read()->FindMessages(
-      Table::kService, By::All(), [&entry](const MessagePtr& message) {
-        const auto& service = static_cast<const pb::Service&>(*message);
-        if (StackOf(service.spec()) == entry.stack()) entry.steps->Adopt(service);
-        return true;
-      });
+  const auto& recorded = parts_.recorder_of(entry.stack()).newest().services();
+  (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    const auto known = recorded.find(rollout::NameOf(service));
+    if (StackOf(service.spec()) == entry.stack())
+      entry.steps->Adopt(service, known != recorded.end() && known->second.rolled_back());
+    return true;
+  });
 }
 
 SteadyTime Rollouts::Look(Entry& entry) {
@@ -181,31 +183,32 @@ SteadyTime Rollouts::Look(Entry& entry) {
   return due;
 }
 
-void Rollouts::Send(Entry& entry, rollout::Rollout::Call call, Done done) {
-  const api::StoredRollout::Caller& caller = entry.record.caller();
+CallOptions Rollouts::AsCallerOf(const api::StoredRollout& record) {
+  const api::StoredRollout::Caller& caller = record.caller();
   CallOptions options;
   options.timeout = kWriteTimeout;
   // The plugin access looks the grant up at each call, so a revocation counts at once.
   access::NameCaller({static_cast<access::Caller::Kind>(caller.kind()), caller.name(),
                       caller.address(), caller.serial()},
                      &options.metadata);
+  return options;
+}
+
+void Rollouts::Send(Entry& entry, rollout::Rollout::Call call, Done done) {
   auto on_answer = [this, &entry, done = std::move(done)](const Result<Payload>& answer) mutable {
     if (!entry.steps) return done(AgainAtOnce());
-    const SteadyTime now = context_.SteadyNow();
-    if (rollout::IsUnanswered(answer.status())) {
-      if (!entry.unanswered_since) entry.unanswered_since = now;
-      if (now - *entry.unanswered_since < kUnansweredTimeout) {
-        // Only the store tells whether the write was made.
-        entry.steps.reset();
-        return done(answer.status());
-      }
+    const bool is_in_doubt = rollout::IsUnanswered(answer.status()) ||
+                             (answer.status().code() == Code::kAlreadyExists && entry.retries == 0);
+    if (is_in_doubt && ++entry.retries <= kMaxRetries) {
+      // Only the store tells whether this call, or one of an earlier leader, has made the write.
+      entry.steps.reset();
+      return done(answer.status());
     }
-    entry.unanswered_since.reset();
-    entry.steps->OnAnswer(answer, now);
+    entry.steps->OnAnswer(answer, context_.SteadyNow());
     if (entry.steps->done()) Publish(entry);
     done(AgainAtOnce());
   };
-  own_->Call(call.method, std::move(options), std::move(call.request),
+  own_->Call(call.method, AsCallerOf(entry.record), std::move(call.request),
              context_.Bind(std::move(on_answer)));
 }
 
@@ -215,6 +218,12 @@ void Rollouts::Publish(Entry& entry) {
 
 void Rollouts::Save(Entry& entry, Done done) {
   entry.unsaved = false;
+  // A rollout that runs is saved only at its start.
+  if (entry.runs() && entry.record.request().has_timeout()) {
+    const Duration timeout = ToDuration(entry.record.request().timeout());
+    SetTimestamp(context_.Now() + std::clamp(timeout, Duration::zero(), kMaxTimeout),
+                 entry.record.mutable_deadline());
+  }
   // A new leader compares the record with the newest release, so both are written at once.
   auto write = [record = entry.record, releases = parts_.recorder_of(entry.stack()).Unsaved(),
                 keep = parts_.keep](Transaction& tx) {
@@ -244,6 +253,14 @@ void Rollouts::Save(Entry& entry, Done done) {
         }
         if (!entry.runs() && is_decided) entry.feed->End(entry.record);
         if (status.ok()) return done(AgainAtOnce());
+        if (entry.runs()) {
+          api::RolloutProgress stalled;
+          api::RolloutProgress::Waiting& line = *stalled.add_waiting();
+          line.set_service(entry.stack());
+          line.set_log_line("the leader cannot store the release: " + status.message());
+          line.set_status_line(line.log_line());
+          entry.feed->Add(std::move(stalled), entry.number());
+        }
         entry.unsaved = true;
         for (Submission& waiting : std::exchange(entry.submissions, {})) waiting.reply(status);
         done(status);

@@ -60,18 +60,19 @@ class Rollouts {
     UnaryReply accept;                   // answers the submission once it is saved
     std::unique_ptr<ProgressFeed> feed;  // null: there is no record
     std::optional<rollout::Rollout> steps;
-    std::optional<rollout::TagDigests> tags;  // asked for just before a rollback is planned
-    std::set<std::string> changed;            // IDs of services to observe
+    std::set<std::string> changed;  // IDs of services to observe
     SteadyTime next_look = {};
-    std::optional<SteadyTime> unanswered_since;
+    int retries = 0;
     std::optional<SteadyTime> undo_at;
   };
 
   // In rollout_requests.cpp: how a rollout begins and ends.
-  Status Admit(Entry& entry, Submission& submission);
+  // For a request without a plan. It gets one that the caller may apply, or is refused.
+  void PlanSubmission(Entry& entry, const rollout::TagDigests& tags, Done done);
+  void Admit(Entry& entry, Submission submission);
   void Start(Entry& entry, api::StoredRollout record);
-  void Conclude(Entry& entry);
-  Status StartUndo(Entry& entry);
+  void Conclude(Entry& entry, const rollout::TagDigests& tags);
+  Status StartUndo(Entry& entry, const rollout::TagDigests& tags);
   void EndRelease(const Entry& entry, api::Release::State state);
   void AddFailure(Entry& entry, const Status& failure);
   void End(Entry& entry);
@@ -83,6 +84,7 @@ class Rollouts {
   // Returns when to look again.
   SteadyTime Look(Entry& entry);
   void Send(Entry& entry, rollout::Rollout::Call call, Done done);
+  static CallOptions AsCallerOf(const api::StoredRollout& record);
   void Publish(Entry& entry);
   void Save(Entry& entry, Done done);
   void Expire(const std::string& stack, Done done);

@@ -44,6 +44,11 @@ bool SameVersion(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   return ComparedBytes(a) == ComparedBytes(b);
 }
 
+bool DiffersOnlyInReplicas(const pb::ServiceSpec& a, pb::ServiceSpec b) {
+  if (b.has_replicated()) *b.mutable_replicated() = a.replicated();
+  return SameVersion(a, b);
+}
+
 bool IsAutomatic(const pb::Service& before, const pb::Service& after) {
   if (before.id() != after.id()) return false;
   // An image update leaves the new digest in this label of the previous specification.

@@ -18,6 +18,7 @@ std::string StackOf(const pb::ServiceSpec& spec);
 pb::ServiceSpec WithoutLogin(pb::ServiceSpec spec);
 // Restarts, logins and the writes of the autoscaler make no difference.
 bool SameVersion(const pb::ServiceSpec& a, const pb::ServiceSpec& b);
+bool DiffersOnlyInReplicas(const pb::ServiceSpec& a, pb::ServiceSpec b);
 // Whether the write looks like one of a schedule, the autoscaler or image updates.
 bool IsAutomatic(const pb::Service& before, const pb::Service& after);
 

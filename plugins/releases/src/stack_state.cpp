@@ -32,6 +32,29 @@ std::string FirstRemovedObject(const pb::ServiceSpec& spec, const Reader& store)
   return "";
 }
 
+validation::Request WritesOf(const rollout::ServicePlan& plan) {
+  validation::Request out;
+  const auto remove = [&out](const pb::Service* service) {
+    out.add_writes()->mutable_remove_service()->set_service_id(service->id());
+  };
+  std::ranges::for_each(plan.orphans, remove);
+  for (const rollout::ServiceStep* step : rollout::InOrderOfNeeds(plan.services)) {
+    if (step->action == rollout::Action::kNone) continue;
+    if (step->action == rollout::Action::kReplace) remove(step->stored);
+    validation::Write& write = *out.add_writes();
+    if (step->action != rollout::Action::kUpdate) {
+      write.set_id(std::string(validation::kPlannedIdPrefix) + step->name());
+      *write.mutable_create_service()->mutable_spec() = step->spec;
+      continue;
+    }
+    pb::UpdateServiceRequest& update = *write.mutable_update_service();
+    update.set_service_id(step->stored->id());
+    *update.mutable_service_version() = step->stored->meta().version();
+    *update.mutable_spec() = step->spec;
+  }
+  return out;
+}
+
 }  // namespace
 
 std::optional<rollout::Observation> ObserveService(const Reader& store, const std::string& stack,
@@ -87,8 +110,8 @@ rollout::Releases ReleasesOf(const Recorder& recorder, const Reader& store) {
   return out;
 }
 
-Result<api::ReleasePlan> PlanStackRollback(const api::Release& target, const Recorder& recorder,
-                                           const rollout::TagDigests& tags, const Reader& store) {
+Result<PlannedRollback> PlanStackRollback(const api::Release& target, const Recorder& recorder,
+                                          const rollout::TagDigests& tags, const Reader& store) {
   // The caller may not know other stacks. The control API finds conflicts with them.
   rollout::Services own;
   for (const auto& [name, service] : recorder.services()) *own.Add() = *service;
@@ -104,8 +127,12 @@ Result<api::ReleasePlan> PlanStackRollback(const api::Release& target, const Rec
                     removed + " has been removed since; deploy that version anew")
           .WithContext(step.where);
   }
-  api::ReleasePlan out = rollout::MessageOf(plan);
-  if (out.ByteSizeLong() <= rollout::kMaxPlanBytes) return out;
+  PlannedRollback out{rollout::MessageOf(plan), {}, WritesOf(plan)};
+  for (const std::string& text : plan.warnings)
+    *out.remarks.add_events() = rollout::EventOf(api::RolloutEvent::WARNING, text);
+  for (const std::string& text : rollout::SparedLines(plan))
+    *out.remarks.add_events() = rollout::EventOf(api::RolloutEvent::CHANGE, text);
+  if (out.plan.ByteSizeLong() <= rollout::kMaxPlanBytes) return out;
   return Status(Code::kResourceExhausted,
                 "the release is too large for the leader; run `swarmctl stack rollback`");
 }

@@ -7,6 +7,7 @@
 
 #include "recorder.h"
 #include "rollout/convergence.h"
+#include "validation/writes.h"
 
 namespace swarm::releases {
 
@@ -21,7 +22,13 @@ bool IsCurrent(const api::ReleasePlan& plan, const Recorder& recorder);
 
 // The stored releases, with the recorder's newest.
 rollout::Releases ReleasesOf(const Recorder& recorder, const Reader& store);
-Result<api::ReleasePlan> PlanStackRollback(const api::Release& target, const Recorder& recorder,
-                                           const rollout::TagDigests& tags, const Reader& store);
+
+struct PlannedRollback {
+  api::ReleasePlan plan;
+  api::RolloutProgress remarks;  // what swarmctl would print before the first write
+  validation::Request writes;
+};
+Result<PlannedRollback> PlanStackRollback(const api::Release& target, const Recorder& recorder,
+                                          const rollout::TagDigests& tags, const Reader& store);
 
 }  // namespace swarm::releases

@@ -98,8 +98,6 @@ void RollBackStack(const Actor& actor, const std::string& stack, const Json& jso
   request.set_client("web view");
   request.set_target(target.get<std::uint64_t>());
   request.set_base(newest.get<std::uint64_t>());
-  // A second click repeats the request.
-  request.set_id("from " + newest.dump() + " to " + target.dump());
   Call<swarmd::v1::ApplyReleaseResponse>(
       actor, "ApplyRelease", std::move(request),
       [done = std::move(done)](const auto& applied) mutable {

@@ -5,6 +5,7 @@
 #include <set>
 #include <string>
 
+#include "constraint/readiness.h"
 #include "constraint/scheduled.h"
 #include "domains/label.h"
 #include "stacks/plan.h"
@@ -75,12 +76,12 @@ void NoteDowntime(const ServiceStep& step, Plan* plan) {
   std::erase_if(addresses,
                 [&after](const std::string& address) { return !after.contains(address); });
   if (addresses.empty()) return;
-  plan->notes.push_back(
+  std::string& note = plan->notes.emplace_back(
       absl::StrCat("service ", step.name(), ": ", FirstAddresses(addresses),
-                   " will not answer until a new task is ready",
-                   CanRunBesideItself(step.spec)
-                       ? "; to avoid that, set `deploy: {update_config: {order: start-first}}`"
-                       : ""));
+                   " will not answer until a new task is ready"));
+  if (!CanRunBesideItself(step.spec)) return;
+  note += "; to avoid that, set `deploy: {update_config: {order: start-first}}`";
+  if (!constraint::HasHealthCheck(step.spec.task())) note += " and a `healthcheck`";
 }
 
 }  // namespace

@@ -10,9 +10,9 @@
 #include <random>
 #include <set>
 
+#include "output/words.h"
 #include "rollout/rollout.h"
 #include "storage/volume_notices.h"
-#include "swarm/times.h"
 #include "wait/failure_cause.h"
 #include "wait/pacer.h"
 #include "wait/rollout.h"
@@ -111,8 +111,13 @@ Result<swarmd::v1::ApplyReleaseResponse> ReleaseRun::Submit(const swarmd::v1::Re
 
 Result<bool> ReleaseRun::Watch(const std::string& id) {
   const auto end = WatchRollout(run_, stack_, id);
-  // The new leader is of an earlier release.
+  // The manager or the leader that answers now is of an earlier release.
   if (end.status().code() == Code::kUnimplemented) {
+    const auto releases = ListReleases(run_.client, stack_);
+    if (releases.ok() && (releases->empty() || releases->rbegin()->number() != begun_->number()))
+      return Status(Code::kAborted,
+                    "a later release has followed this one; see `swarmctl stack history " +
+                        Escaped(stack_) + "`");
     begun_.reset();
     return false;
   }

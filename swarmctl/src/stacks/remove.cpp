@@ -161,6 +161,12 @@ Status RemoveStack(Invocation& run, const std::string& name) {
   for (const pb::Service& service : own.services()) {
     SWARM_RETURN_IF_ERROR(RemoveService(run, service));
   }
+  // A release that was under way has created services until the first removal.
+  SWARM_ASSIGN_OR_RETURN(const auto later, ServicesOf(run.client, name));
+  for (const pb::Service& service : later.services()) {
+    if (std::ranges::count(own.services(), service.id(), &pb::Service::id) == 0)
+      SWARM_RETURN_IF_ERROR(RemoveService(run, service));
+  }
   SWARM_ASSIGN_OR_RETURN(const int secrets, RemovePayloads<Secrets>(run, name));
   SWARM_ASSIGN_OR_RETURN(const int configs, RemovePayloads<Configs>(run, name));
   SWARM_ASSIGN_OR_RETURN(const auto networks, run.client.Call<pb::ListNetworksResponse>(

@@ -40,7 +40,7 @@ class WriteList {
     for (const auto& write : plan.secrets.writes) AddSecret(write);
     for (const auto& write : plan.configs.writes) AddConfig(write);
     has_more_than_services_ = !origins_.empty();
-    AddServices(plan.services);
+    for (const ServiceStep* step : InOrderOfNeeds(plan.services)) AddService(*step);
     if (!plan.prune) return;
     for (const pb::Service* orphan : plan.orphans) AddRemoval(orphan);
   }
@@ -99,22 +99,6 @@ class WriteList {
     Add("the removal of service " + NameOf(*service))
         .mutable_remove_service()
         ->set_service_id(service->id());
-  }
-
-  // A service may need one that comes later in the list, for its port. The plan has no cycles.
-  void AddServices(const std::vector<ServiceStep>& steps) {
-    std::vector<bool> added(steps.size());
-    const auto is_met = [&added](const ServiceStep::Need& need) -> bool {
-      return added[need.step];
-    };
-    for (bool more = true; std::exchange(more, false);) {
-      for (std::size_t i = 0; i < steps.size(); ++i) {
-        if (added[i] || !std::ranges::all_of(steps[i].needs, is_met)) continue;
-        AddService(steps[i]);
-        added[i] = true;
-        more = true;
-      }
-    }
   }
 
   void AddService(const ServiceStep& step) {

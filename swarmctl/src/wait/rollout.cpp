@@ -30,6 +30,9 @@ class RolloutDisplay {
       : run_(run),
         columns_(run.environment.columns ? run.environment.columns() : 0),
         block_("stack", columns_) {}
+  ~RolloutDisplay() {
+    for (Status& failure : failures_) run_.Complain(std::move(failure));
+  }
 
   void Show(const RolloutProgress& progress) {
     for (const RolloutEvent& event : progress.events()) {
@@ -57,12 +60,15 @@ class RolloutDisplay {
     run_.Flush();
   }
 
-  // Returns the last failure. The others become complaints.
-  Status TakeFailures() {
+  // The others become complaints when the display ends.
+  Status TakeLastFailure() {
     if (failures_.empty()) return {Code::kAborted, "the release has failed"};
-    for (std::size_t i = 0; i + 1 < failures_.size(); ++i) run_.Complain(failures_[i]);
-    return std::exchange(failures_, {}).back();
+    Status last = std::move(failures_.back());
+    failures_.pop_back();
+    return last;
   }
+  // A new leader may find well what its predecessor took for failed.
+  void DropFailures() { failures_.clear(); }
 
  private:
   void Show(const RolloutEvent& event) {
@@ -120,7 +126,7 @@ Status ObserveWatched(Invocation& run, rollout::Rollout& steps) {
 
 Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
                                      const swarmd::v1::WatchReleaseRequest& request) {
-  // The leader answers within ten seconds, so a manager that takes longer is gone.
+  // The leader answers within a second. The rest is for an election.
   constexpr Duration kAnswerTimeout = std::chrono::seconds(30);
   const SteadyTime end = run.environment.steady() + kAnswerTimeout;
   SWARM_ASSIGN_OR_RETURN(const auto answer,
@@ -150,7 +156,7 @@ Status DriveRollout(Invocation& run, const swarmd::v1::ReleasePlan& plan) {
     auto call = steps.NextCall(run.environment.steady());
     const RolloutProgress progress = steps.TakeProgress();
     display.Show(progress);
-    if (steps.done()) return steps.result().ok() ? Status::Ok() : display.TakeFailures();
+    if (steps.done()) return steps.result().ok() ? Status::Ok() : display.TakeLastFailure();
     if (call) {
       const Result<Payload> answer = run.client.Wait(call->method, std::move(call->request));
       steps.OnAnswer(answer, run.environment.steady());
@@ -196,8 +202,9 @@ Result<RolloutEnd> WatchRollout(Invocation& run, const std::string& stack, const
       run.client.ExtendTimeout(kTimeForOutcome);
     }
     display.Show(*progress);
+    if (progress->done() && !progress->failed()) display.DropFailures();
     if (progress->done())
-      return RolloutEnd{progress->failed() ? display.TakeFailures() : Status::Ok(),
+      return RolloutEnd{progress->failed() ? display.TakeLastFailure() : Status::Ok(),
                         progress->superseded()};
     request.set_id(progress->id());
     *request.mutable_cursor() = progress->cursor();

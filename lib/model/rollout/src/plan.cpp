@@ -68,6 +68,29 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
                          domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
 }
 
+std::vector<const ServiceStep*> InOrderOfNeeds(const std::vector<ServiceStep>& steps) {
+  std::vector<const ServiceStep*> out;
+  std::vector<bool> added(steps.size());
+  const auto is_met = [&added](const ServiceStep::Need& need) -> bool { return added[need.step]; };
+  for (bool more = true; std::exchange(more, false);) {
+    for (std::size_t i = 0; i < steps.size(); ++i) {
+      if (added[i] || !std::ranges::all_of(steps[i].needs, is_met)) continue;
+      out.push_back(&steps[i]);
+      added[i] = true;
+      more = true;
+    }
+  }
+  return out;
+}
+
+std::vector<std::string> SparedLines(const ServicePlan& plan) {
+  std::vector<std::string> out;
+  out.reserve(plan.spared.size());
+  for (const auto& [name, why] : plan.spared)
+    out.push_back(absl::StrCat("service ", name, " stays as it is, because ", why));
+  return out;
+}
+
 api::ReleasePlan MessageOf(const ServicePlan& plan) {
   api::ReleasePlan out;
   out.set_prune(plan.prune);

@@ -23,12 +23,17 @@ std::map<std::string, const api::ReleasedService*> ServicesIn(const Release& rel
   return out;
 }
 
-pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const TagDigests& tags) {
+pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::Service* stored,
+                                const TagDigests& tags) {
   pb::ServiceSpec spec = service.spec();
-  const auto tag = tags.find(FamiliarImage(spec.task().container().image()));
-  if (service.image_digest().empty() || tag == tags.end() || tag->second == service.image_digest())
+  const std::string image = FamiliarImage(spec.task().container().image());
+  const auto tag = tags.find(image);
+  const bool is_untouched = stored != nullptr && stored->id() == service.id() &&
+                            stored->spec_version().index() == service.version();
+  if (is_untouched || service.image_digest().empty() ||
+      (tag != tags.end() && tag->second == service.image_digest()))
     return spec;
-  const std::string pinned = tag->first + "@" + service.image_digest();
+  const std::string pinned = image + "@" + service.image_digest();
   spec.mutable_task()->mutable_container()->set_image(pinned);
   // With this label, the next deployment by any client follows the tag again.
   (*spec.mutable_annotations()->mutable_labels())[kImageLabel] = pinned;
@@ -140,7 +145,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     step.key = name.substr(name.starts_with(prefix) ? prefix.size() : 0);
     step.where = absl::StrCat(title, ": services.", step.key);
     if (found) step.stored = found.mapped();
-    step.spec = EarlierSpec(WithSameContent(*service, facts.tags), step.stored);
+    step.spec = EarlierSpec(WithSameContent(*service, step.stored, facts.tags), step.stored);
     if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));
     if (std::string text = LoginWarning(service->spec(), step.spec); !text.empty())
       plan.warnings.push_back(std::move(text));

@@ -89,7 +89,9 @@ Result<bool> Rollout::Assess(const Observation& seen, SteadyTime now, Wait* wait
   const Progress& progress = wait->progress.emplace(wait->tracker.Advance(seen, now));
   wait->due = wait->tracker.Due(now);
   const Stage stage = wait->tracker.stage();
-  const Stage usable = UsableStage(plan_.steps(wait->step).spec());
+  // A global service wants no task until the orchestrator has seen it.
+  const Stage usable =
+      progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait->step).spec());
   const bool over = !progress.failed.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);
   if (over) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
   if (!progress.failed.empty())

@@ -29,11 +29,11 @@ bool IsWrittenAs(const api::ReleasePlan::Step& step, const pb::Service& service)
 
 }  // namespace
 
-void Rollout::Adopt(const pb::Service& service) {
+void Rollout::Adopt(const pb::Service& service, bool rolled_back) {
   for (int i = 0; i < plan_.steps_size(); ++i) {
     const Step& step = plan_.steps(i);
     if (step.action() == api::ReleasePlan::NONE || NameOf(step) != NameOf(service) ||
-        !IsWrittenAs(step, service))
+        !(rolled_back || IsWrittenAs(step, service)))
       continue;
     nodes_[i].adopted_id = service.id();
     touched_.insert(NameOf(step));
@@ -77,7 +77,12 @@ Status Rollout::OnRead(const Payload& answer) {
   Write& write = writes_.front();
   write.reads = false;
   write.stored.set_version(got->service().meta().version().index());
-  if (write.kind == Write::Kind::kStep) {
+  const bool is_new = got->service().spec_version().index() != write.stored.spec_version();
+  if (write.kind == Write::Kind::kStep && is_new && SameMeaning(present, write.spec)) {
+    // The call of an earlier leader has arrived late.
+    OnStored(write.step, write.stored.id());
+    writes_.pop_front();
+  } else if (write.kind == Write::Kind::kStep) {
     // Somebody else may have forced an update meanwhile, and undoing that would force another.
     const std::uint64_t raised =
         plan_.steps(write.step).spec().task().force_update() - write.stored.force_update();

@@ -9,6 +9,8 @@ import re
 from namespace_cluster import main, until
 from release_rig import ReleaseRig
 
+ROLLBACK = ["stack", "rollback", "shop", "--wait"]
+
 
 class RacesTest(ReleaseRig):
     def play(self, seed):
@@ -17,7 +19,7 @@ class RacesTest(ReleaseRig):
         for turn in range(dice.randint(1, 3)):
             kind = dice.choice(["", "", "", "crash", "loopback", "rollback"])
             version = None if kind == "rollback" else 10 * seed + turn
-            words = [*self.site(version, kind), "--atomic"] if version else ["stack", "rollback", "shop", "--wait"]
+            words = [*self.site(version, kind), "--atomic"] if version else ROLLBACK
             client, printed = self.begin(*words, at=dice.randint(1, 3))
             commands.append((version, client, printed))
             if kind and version:
@@ -66,7 +68,8 @@ class RacesTest(ReleaseRig):
             print("seed", seed, flush=True)
             self.check(self.play(seed))
         print("counters:", dict(self.counters))
-        self.assertTrue(one or all(self.counters[name] for name in ("killed leader", "killed client", "succeeded")))
+        for name in [] if one else ["killed leader", "killed client", "succeeded"]:
+            self.assertTrue(self.counters[name], name)
 
 
 main("crun", "busybox", "haproxy", "curl")

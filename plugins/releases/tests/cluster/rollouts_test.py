@@ -69,14 +69,16 @@ class ApplicationTest(ReleaseRig):
         self.ctl(*self.write("etcd", {name: {
             "image": "box:1", "volumes": ["/usr:/usr:ro"],
             "command": f"/usr/bin/etcd --name {name} --data-dir /data --initial-cluster {members} "
-                       f"--listen-peer-urls http://0.0.0.0:2380 --initial-advertise-peer-urls http://{name}:2380",
+                       "--listen-peer-urls http://0.0.0.0:2380 "
+                       f"--initial-advertise-peer-urls http://{name}:2380",
             "healthcheck": {"test": ["CMD", "/usr/bin/etcdctl", "endpoint", "health"]},
         } for name in names}), "etcd", "--wait")
         self.ctl("stack", "rm", "etcd")
 
     def try_never_healthy(self):
         check = {"test": ["CMD", "/busybox", "cat", "/ready"], "interval": "1s", "retries": 1}
-        deploy = [*self.write("slow", {"app": shell_service(SERVER % 80, healthcheck=check)}), "slow", "--wait"]
+        app = shell_service(SERVER % 80, healthcheck=check)
+        deploy = [*self.write("slow", {"app": app}), "slow", "--wait"]
         self.assertIn("unhealthy since its start", self.ctl(*deploy, code=255))
         self.assertIn("failing", self.ctl("service", "ls", "--format", "{{.State}}"))
         self.ctl("exec", "slow_app", "--", "/busybox", "touch", "/ready")
@@ -87,7 +89,7 @@ class ApplicationTest(ReleaseRig):
         self.ctl(*self.site(1), "--wait")
         self.load_image("2")
         self.ctl("image", "prune", "--all")
-        self.assertIn("but listens at 127.0.0.1:80", self.ctl(*self.site(2, "loopback"), "--atomic", code=255))
+        self.assertIn("listens at 127.0.0.1:80", self.ctl(*self.site(2, "loopback"), "--atomic", code=255))
         self.assertEqual(self.answer(), "1")
         self.assertIn("CONTENT=1", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
         self.ctl(*self.site(3), "--wait")

@@ -198,7 +198,7 @@ TEST_F(PlanTest, LoginsAndOptionsOfDriversAreHidden) {
   pb::ServiceSpec after;
   after.mutable_task()->mutable_container()->mutable_pull_options()->set_registry_auth("LOGIN");
   (*after.mutable_task()->mutable_log_driver()->mutable_options())["token"] = "LOGIN";
-  EXPECT_THAT(ChangesText(DiffServices({}, after, {})),
+  EXPECT_THAT(ChangesText(rollout::DiffServices({}, after, {})),
               AllOf(HasSubstr("registry_auth: (none) -> (hidden)"),
                     HasSubstr("options.token: (none) -> (hidden)"), Not(HasSubstr("LOGIN"))));
 }

@@ -71,6 +71,10 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
 // a port or domain before another takes it.
 void PlanPorts(const Services& all, ServicePlan* plan);
 
+// A service may need one that comes later in the list, for its port. The plan has no cycles.
+std::vector<const ServiceStep*> InOrderOfNeeds(const std::vector<ServiceStep>& steps);
+std::vector<std::string> SparedLines(const ServicePlan& plan);
+
 // The caller adds how long and for what it waits.
 api::ReleasePlan MessageOf(const ServicePlan& plan);
 // Sets the names of the services that the plan writes, removes and ignores.

@@ -37,7 +37,8 @@ class Rollout {
   Rollout(api::ReleasePlan plan, VerdictOf verdict_of);
 
   // For a plan that an earlier leader has begun: call it first, with each service of the stack.
-  void Adopt(const pb::Service& service);
+  // `rolled_back`: its failure_action has undone the plan's write.
+  void Adopt(const pb::Service& service, bool rolled_back);
 
   // Call it after each change. If it returns a call, OnAnswer comes next.
   std::optional<Call> NextCall(SteadyTime now);
