@@ -18,7 +18,7 @@
 
 namespace swarm::images {
 
-// Threading: [any]. What it has fetched is safe from collection while it exists.
+// Threading: [any]. What it has fetched is safe from collection until Unpin, or its end.
 class Pull : public std::enable_shared_from_this<Pull> {
  public:
   struct Request {
@@ -41,6 +41,9 @@ class Pull : public std::enable_shared_from_this<Pull> {
   // Other nodes give an image only for a task that needs it.
   void AskPeersFor(Peers::Request task);
   std::string Progress() const;
+  // After Run has succeeded. A thread that has downloaded for it may hold it a little longer, and
+  // the image's blobs would then survive a removal.
+  void Unpin() { pins_.clear(); }
   // After Run: who let the question about the name time out.
   bool peers_timed_out() const { return peers_timed_out_; }
   bool registry_timed_out() const { return registry_timed_out_; }

@@ -289,7 +289,7 @@ class DiskStore final : public Store {
   }
 
   // `answered` is the name that the pull has resolved, if any.
-  void OnPulled(const std::string& key, const Pull& pull, const std::string& answered,
+  void OnPulled(const std::string& key, Pull& pull, const std::string& answered,
                 const Result<ImagePtr>& image) {
     const auto found = jobs_.find(key);
     if (found == jobs_.end() || found->second.pull.get() != &pull) return;
@@ -307,17 +307,18 @@ class DiskStore final : public Store {
     }
     for (const WaiterPtr& waiter : waiters) {
       if (image.ok())
-        Deliver(waiter, *image);
+        Deliver(waiter, *image, &pull);
       else
         Fail(*waiter, image.status());
     }
   }
 
-  void Deliver(const WaiterPtr& waiter, ImagePtr image) {
+  void Deliver(const WaiterPtr& waiter, ImagePtr image, Pull* pull = nullptr) {
     if (waiter->cancelled) return;
     const std::string& task = waiter->request.task_id;
     if (ImagePtr leased = parts_.catalog.LeasedBy(task)) image = std::move(leased);
     Status result = parts_.catalog.Lease(task, image->manifest);
+    if (pull != nullptr) pull->Unpin();
     // The lease only marks the image as used now, which keeps it from being collected soon.
     if (waiter->prefetch) parts_.catalog.StoreRelease(task, parts_.catalog.Release(task));
     const auto layers =
