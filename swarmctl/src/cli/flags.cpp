@@ -170,26 +170,30 @@ Status Flags::Set(const FlagSpec& spec, const std::string& text) {
 }
 
 Status Flags::Parse(std::vector<std::string>& arguments, std::size_t words) {
-  for (std::size_t at = 0; at < arguments.size();) {
+  // The words gather at the front, so that thousands of flags need one erasure.
+  std::size_t kept = 0;
+  std::size_t at = 0;
+  Status status;
+  for (bool ended = false; !ended && at < arguments.size(); ++at) {
     const std::string& argument = arguments[at];
     if (argument.size() < 2 || argument[0] != '-') {
-      if (at++ == words) return Status::Ok();
-      continue;
+      ended = kept == words;
+      arguments[kept++] = argument;
+    } else if (argument == "--") {
+      ended = true;
+    } else {
+      status = argument[1] == '-' ? ParseLong(arguments, at) : ParseShort(arguments, at);
+      if (!status.ok()) break;
     }
-    if (argument == "--") {
-      arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(at));
-      return Status::Ok();
-    }
-    SWARM_RETURN_IF_ERROR(argument[1] == '-' ? ParseLong(arguments, at)
-                                             : ParseShort(arguments, at));
-    arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(at));
   }
-  return Status::Ok();
+  arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(kept),
+                  arguments.begin() + static_cast<std::ptrdiff_t>(at));
+  return status;
 }
 
-// Leaves the flag's own argument for the caller to erase, but takes the value after it.
-Status Flags::ParseLong(std::vector<std::string>& arguments, std::size_t at) {
-  const std::string argument = arguments[at];
+// Both move `at` to the last argument that belongs to the flag.
+Status Flags::ParseLong(const std::vector<std::string>& arguments, std::size_t& at) {
+  const std::string& argument = arguments[at];
   const auto equal = argument.find('=');
   const std::string name = argument.substr(2, equal == std::string::npos ? equal : equal - 2);
   if (name.empty() || name[0] == '-') return Bad("bad flag syntax: " + argument);
@@ -198,13 +202,11 @@ Status Flags::ParseLong(std::vector<std::string>& arguments, std::size_t at) {
   if (equal != std::string::npos) return Set(*spec, argument.substr(equal + 1));
   if (spec->kind == FlagKind::kBool) return Set(*spec, "true");
   if (at + 1 >= arguments.size()) return Bad("flag needs an argument: --" + name);
-  const std::string value = arguments[at + 1];
-  arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(at) + 1);
-  return Set(*spec, value);
+  return Set(*spec, arguments[++at]);
 }
 
-Status Flags::ParseShort(std::vector<std::string>& arguments, std::size_t at) {
-  const std::string argument = arguments[at];
+Status Flags::ParseShort(const std::vector<std::string>& arguments, std::size_t& at) {
+  const std::string& argument = arguments[at];
   const std::string letters = argument.substr(1);
   for (std::size_t i = 0; i < letters.size(); ++i) {
     const FlagSpec* spec = Find(letters[i]);
@@ -217,9 +219,7 @@ Status Flags::ParseShort(std::vector<std::string>& arguments, std::size_t at) {
     }
     if (i + 1 < letters.size()) return Set(*spec, letters.substr(i + 1));
     if (at + 1 >= arguments.size()) return Bad("flag needs an argument: " + quoted);
-    const std::string value = arguments[at + 1];
-    arguments.erase(arguments.begin() + static_cast<std::ptrdiff_t>(at) + 1);
-    return Set(*spec, value);
+    return Set(*spec, arguments[++at]);
   }
   return Status::Ok();
 }

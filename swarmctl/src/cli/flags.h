@@ -94,8 +94,8 @@ class Flags {
   Status Set(const FlagSpec& spec, const std::string& text);
   // "did you mean --x?" on a line of its own, or nothing.
   std::string Nearest(std::string_view name) const;
-  Status ParseLong(std::vector<std::string>& arguments, std::size_t at);
-  Status ParseShort(std::vector<std::string>& arguments, std::size_t at);
+  Status ParseLong(const std::vector<std::string>& arguments, std::size_t& at);
+  Status ParseShort(const std::vector<std::string>& arguments, std::size_t& at);
 
   std::vector<FlagSpec> specs_;
   std::map<std::string, Value, std::less<>> given_;

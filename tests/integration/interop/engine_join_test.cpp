@@ -178,8 +178,10 @@ TEST_F(EngineJoinTest, ARemovedEngineIsShutOutAtOnceAndARotatedTokenLetsNobodyIn
            engine_->log().find("node not registered") != std::string::npos;
   })) << engine_->log();
   EXPECT_TRUE(Runs("web", 0)) << "they run elsewhere by now";
+  // Between two of its attempts, the engine has no connection that could be closed.
   EXPECT_TRUE(Eventually([&] {
-    return manager_->log().find("its connections are closed") != std::string::npos;
+    return manager_->log().find("its connections are closed") != std::string::npos ||
+           manager_->log().find("caller=" + id + " error=\"Permission denied") != std::string::npos;
   })) << manager_->log();
   ASSERT_EQ(engine_->Docker({"swarm", "leave", "--force"}).code, 0);
 
