@@ -7,6 +7,7 @@
 #include "constraint/completion.h"
 #include "constraint/defaults.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/readiness.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
@@ -18,10 +19,23 @@ using UpdateState = pb::UpdateStatus;
 
 constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
 
+// A task is still starting while the port of its domain is closed.
+pb::TaskState ServingState(const Task& task) {
+  return constraint::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
+                                                                        : task.status.state;
+}
+
+// Its node has waited long enough for that port. The task runs on, but the update has failed.
+bool StaysClosed(const Task& task) {
+  return constraint::AwaitsPort(task.status.state, task.status.err);
+}
+
+bool HasOutcome(const Task& task) { return ServingState(task) >= pb::RUNNING || StaysClosed(task); }
+
 // How far a task has got, and before that how far it is to get. What has ended got nowhere.
 int Readiness(const Task& task) {
   if (IsTerminal(task.status.state)) return -1;
-  return (task.desired_state == pb::RUNNING ? 1000 : 0) + static_cast<int>(task.status.state);
+  return (task.desired_state == pb::RUNNING ? 1000 : 0) + static_cast<int>(ServingState(task));
 }
 
 void Prefer(TaskPtr& best, const TaskPtr& other) {
@@ -172,7 +186,7 @@ Slot Updater::WithoutSurplus(const View& view, const Slot& slot,
     if (task != next) Prefer(old, task);
   }
   const bool old_serves = old && old->status.state >= pb::ASSIGNED;
-  if (next && (next->status.state == pb::RUNNING || !old_serves)) old = nullptr;
+  if (next && (ServingState(*next) == pb::RUNNING || !old_serves)) old = nullptr;
   Slot kept;
   if (next) kept.push_back(next);
   if (old) kept.push_back(old);
@@ -288,7 +302,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
     return active;
   }
   // Left by an updater of an earlier leader that was waiting for it.
-  const bool on_its_way = old_stays && existing && existing->status.state < pb::RUNNING;
+  const bool on_its_way = old_stays && existing && ServingState(*existing) < pb::RUNNING;
   active->create = !existing;
   active->await = active->create || on_its_way;
   active->start_first = start_first && active->await;
@@ -374,7 +388,7 @@ void Updater::Started(const std::vector<ActivePtr>& slots) {
     }
     if (over()) {
       if (active->old_stays) handing_over_.insert(active->key);
-      if (task && task->status.state == pb::RUNNING) HandOver(*task);
+      if (task && ServingState(*task) == pb::RUNNING) HandOver(*task);
       continue;
     }
     if (!task || !active->await) {
@@ -391,7 +405,8 @@ void Updater::Await(const Task& task, const ActivePtr& active) {
   last_awaited_[active->key] = task.id;
   if (!IsWanted(task)) return GivenUp(task.id);
   FollowPlacement(task);
-  if (task.status.state >= pb::RUNNING) NewTaskRuns(task.id);
+  if (StaysClosed(task)) TaskEnded(task);
+  if (!over() && HasOutcome(task)) NewTaskRuns(task.id);
 }
 
 void Updater::FollowPlacement(const Task& task) {
@@ -451,7 +466,7 @@ void Updater::SkipSlotsWithoutNode() {
 void Updater::OnTask(const Event& event) {
   if (stage_ == Stage::kOver) return;
   const Task& task = *event.task;
-  if (event.change != Change::kRemove && task.status.state == pb::RUNNING) HandOver(task);
+  if (event.change != Change::kRemove && ServingState(task) == pb::RUNNING) HandOver(task);
   if (over()) return;
   // Only the first task of a new slot is not held.
   if (event.change == Change::kCreate && task.desired_state == pb::RUNNING) {
@@ -467,9 +482,9 @@ void Updater::OnTask(const Event& event) {
   if (FindsNoNode(task)) LookForWaitingLater();
   // Its node was removed or shut down: it will be given up, which is no failure either.
   if (task.status.state == pb::ORPHANED || constraint::EndedWithNode(task)) return;
-  if (task.status.state == pb::RUNNING) Monitor(task.id);
-  if (IsTerminal(task.status.state)) TaskEnded(task);
-  if (!over() && task.status.state >= pb::RUNNING && waiting_.contains(task.id)) {
+  if (ServingState(task) == pb::RUNNING) Monitor(task.id);
+  if (IsTerminal(task.status.state) || StaysClosed(task)) TaskEnded(task);
+  if (!over() && HasOutcome(task) && waiting_.contains(task.id)) {
     NewTaskRuns(task.id);
   }
 }
@@ -529,7 +544,7 @@ void Updater::NewTaskRuns(const std::string& task_id) {
   if (!active->old_stays) return SlotDone();
   const ViewPtr view = tools_.context.Read();
   const TaskPtr task = view->GetTask(active->new_id);
-  if (task && task->status.state == pb::RUNNING) {
+  if (task && ServingState(*task) == pb::RUNNING) {
     ShutDown(OthersIn(*view, active->key, active->new_id));
   } else {
     handing_over_.insert(active->key);
@@ -600,7 +615,9 @@ void Updater::TaskEnded(const Task& task) {
   failed_.insert(task.id);
   const float ratio = static_cast<float>(failed_.size()) / static_cast<float>(dirty_count_);
   if (ratio <= config_.max_failure_ratio()) return;
-  const std::string reason = " due to failure or early termination of task " + task.id;
+  const std::string reason = StaysClosed(task)
+                                 ? " due to task " + task.id + ": " + task.status.err
+                                 : " due to failure or early termination of task " + task.id;
   if (config_.failure_action() == pb::UpdateConfig::ROLLBACK && !rolling_back_) {
     WriteRollback(reason);
     Finish();

@@ -6,6 +6,7 @@
 
 #include "output/listing.h"
 #include "rollout/history.h"
+#include "wait/pacer.h"
 #include "wait/rollout.h"
 
 namespace swarm::ctl {
@@ -74,15 +75,24 @@ Status WatchStack(Invocation& run) {
                          run.OneArgument("stack name missing", "watch takes exactly 1 argument"));
   SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
   const auto end = WatchRollout(run, stack, "");
-  if (end.ok()) return end->status;
-  if (end.status().code() != Code::kNotFound && end.status().code() != Code::kUnimplemented)
+  if (end.ok() && !end->status.ok()) return end->status;
+  if (const Code code = end.status().code(); !end.ok() && code != Code::kNotFound &&
+                                             code != Code::kUnimplemented &&
+                                             code != Code::kPermissionDenied)
     return end.status();
-  SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
+  // Only the history has the outcome of a release that nobody waits for, or that a client runs.
+  SWARM_ASSIGN_OR_RETURN(Releases releases, HistoryOf(run.client, stack));
+  Pacer pacer(run, "the release of stack");
+  pacer.Describe(stack, "it is being deployed");
+  while (releases.rbegin()->state() == Release::DEPLOYING) {
+    SWARM_RETURN_IF_ERROR(pacer.Rest(std::chrono::seconds(1), {}));
+    SWARM_ASSIGN_OR_RETURN(releases, HistoryOf(run.client, stack));
+  }
   const Release& newest = *releases.rbegin();
-  const std::string text = OneLine(absl::StrCat(
-      "the leader runs no release of stack ", stack, "; the last one is ", newest.number(), " (",
-      rollout::OriginText(newest), ", ", rollout::OutcomeText(newest), ")",
-      newest.reason().empty() ? "" : ": ", newest.reason()));
+  const std::string text =
+      OneLine(absl::StrCat("the last release of stack ", stack, " is ", newest.number(), " (",
+                           rollout::OriginText(newest), ", ", rollout::OutcomeText(newest), ")",
+                           newest.reason().empty() ? "" : ": ", newest.reason()));
   if (newest.state() != Release::CONVERGED) return {Code::kAborted, text};
   run.out += text + "\n";
   return Status::Ok();

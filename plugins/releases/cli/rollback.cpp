@@ -34,7 +34,7 @@ class StackRollback {
         logins_(run),
         release_(run, target.stack(), target.number(), wait, false) {}
 
-  // `undone`: the failed release of this command, or null.
+  // `undone`: the release that it ends, or null.
   Status Run(const Release* undone) {
     Status status;
     (void)AcrossElections(run_, [&] {
@@ -147,7 +147,8 @@ Status RollBackStack(Invocation& run) {
     run.Warn(absl::StrCat("release ", target->number(), " has not converged; its outcome is ",
                           rollout::OutcomeText(*target)));
   }
-  return StackRollback(run, *target, ShallWait(run)).Run(nullptr);
+  return StackRollback(run, *target, ShallWait(run))
+      .Run(target == &*releases.rbegin() ? nullptr : &*releases.rbegin());
 }
 
 Command StackRollbackCommand() {

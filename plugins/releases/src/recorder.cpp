@@ -79,6 +79,9 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   const auto before = services_.find(name);
   const bool automatic = user.empty() && service && before != services_.end() &&
                          before->second != service && IsAutomatic(*before->second, *service);
+  const bool restarts =
+      service && before != services_.end() &&
+      before->second->spec().task().force_update() != service->spec().task().force_update();
   if (service) {
     services_[name] = service;
   } else {
@@ -105,6 +108,10 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   if (TakeAnnounced(name, !service, user)) return Record(name, service, now);
   if (service && known != nullptr && !known->rolled_back() &&
       SameVersion(service->spec(), known->spec())) {
+    if (restarts && !known->image_digest().empty() && !task_counts::IsJob(service->spec())) {
+      restarted_by_[name] = user;
+      needs_digests_ = true;
+    }
     known->set_id(service->id());
     known->set_version(service->spec_version().index());
     return;
@@ -145,6 +152,8 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
     recorded = Released(*service, newest_);
     recorded.set_changed(true);
+    // Any write runs a job, with what its tag means by then.
+    if (task_counts::IsJob(service->spec())) recorded.clear_image_digest();
   } else {
     newest_.mutable_services()->erase(name);
   }
@@ -173,7 +182,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     if (unsaved_) superseded_.push_back(std::move(newest_));
   }
   newest_ = std::move(next);
-  has_rollout_ = converged_ = false;
+  has_rollout_ = needs_digests_ = false;
   unsaved_ = true;
   written_at_.reset();
   health_ = Health::kUnderWay;
@@ -209,14 +218,26 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
   return out;
 }
 
-void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags) {
-  if (number != newest_.number()) return;
+void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
+  const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
+  std::map<std::string, std::string> renewed;
   for (auto& [name, service] : *newest_.mutable_services()) {
     const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
-    if (tag == tags.end() || !service.image_digest().empty()) continue;
-    service.set_image_digest(tag->second);
-    unsaved_ = true;
+    if (tag == tags.end() || tag->second == service.image_digest()) continue;
+    if (service.image_digest().empty()) {
+      if (has_converged) service.set_image_digest(tag->second);
+      unsaved_ = unsaved_ || has_converged;
+    } else if (restarted_by_.contains(name)) {
+      renewed.insert(restarted_by_.extract(name));
+      // The service no longer runs this release, although its specification is the same.
+      service.clear_version();
+      unsaved_ = true;
+    }
   }
+  restarted_by_.clear();
+  if (!renewed.empty() && !has_rollout_)
+    StartRelease(Release::UPDATE, renewed.begin()->second, now);
+  for (const auto& [name, user] : renewed) Record(name, services_.at(name), now);
 }
 
 void Recorder::End(const api::EndReleaseRequest& request, const std::string& reason) {
@@ -251,7 +272,7 @@ void Recorder::GiveUpWrites() {
 void Recorder::SetState(Release::State state, const std::string& reason) {
   if (state == newest_.state() && reason == newest_.reason()) return;
   newest_.set_state(state);
-  converged_ = state == Release::CONVERGED;
+  needs_digests_ = needs_digests_ || state == Release::CONVERGED;
   newest_.set_reason(reason);
   unsaved_ = true;
 }

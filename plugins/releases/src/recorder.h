@@ -32,9 +32,10 @@ class Recorder {
            const std::string& reason = "the client has given up waiting");
   // Until End or the next release, the leader's rollout decides the outcome.
   void LeaveToRollout() { has_rollout_ = true; }
-  // Whether the newest release has converged since the last call.
-  bool TakeConverged() { return std::exchange(converged_, false); }
-  void AddDigests(std::uint64_t number, const rollout::TagDigests& tags);
+  // Whether, since the last call, the newest release has converged or a service was restarted.
+  bool TakeNeedOfDigests() { return std::exchange(needs_digests_, false); }
+  // A restart that has given a service other content under its tag becomes a release.
+  void AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now);
   // Call it after each change of the above or of a verdict. Returns whether to call it again soon.
   bool Assess(const Verdicts& verdicts, WallTime now);
 
@@ -65,7 +66,8 @@ class Recorder {
   std::vector<api::Release> superseded_;
   bool unsaved_ = false;
   bool has_rollout_ = false;
-  bool converged_ = false;
+  bool needs_digests_ = false;
+  std::map<std::string, std::string> restarted_by_;  // by the names of services
   std::optional<WallTime> written_at_;  // of the newest release's last write, if it was seen
   Health health_ = Health::kUnderWay;
   WallTime health_since_;

@@ -90,7 +90,9 @@ Status Rollouts::Apply(const CallContext& call, const api::ApplyReleaseRequest& 
 Status Rollouts::Watch(const CallContext&, const api::WatchReleaseRequest& request,
                        UnaryReply& reply) {
   const auto found = entries_.find(request.stack());
-  if (found == entries_.end() || !found->second.feed)
+  if (found == entries_.end() || !found->second.feed ||
+      (request.id().empty() &&
+       found->second.number() != parts_.recorder_of(request.stack()).newest().number()))
     return {Code::kNotFound, "no release of stack " + request.stack() + " is under way"};
   Entry& entry = found->second;
   if (!request.id().empty() && request.id() != entry.record.request().id()) {
@@ -239,7 +241,10 @@ Status Rollouts::StartUndo(Entry& entry, const rollout::TagDigests& tags) {
   entry.feed->Add(
       rollout::EventOf(api::RolloutEvent::PROGRESS,
                        absl::StrCat("release ", entry.number(),
-                                    " has failed; rolling back to release ", target->number())),
+                                    " has failed; rolling back to release ", target->number(),
+                                    entry.steps->result().code() == Code::kDeadlineExceeded
+                                        ? ", because the timeout has ended"
+                                        : "")),
       entry.number());
   entry.feed->Add(std::move(planned->remarks), entry.number());
   api::StoredRollout next = entry.record;

@@ -290,10 +290,10 @@ void Rollouts::AskForTags(Function<void(rollout::TagDigests)> done) {
 }
 
 void Rollouts::RecordDigests(Recorder& recorder) {
-  if (!recorder.TakeConverged()) return;
+  if (!recorder.TakeNeedOfDigests()) return;
   AskForTags([this, stack = recorder.newest().stack(),
               number = recorder.newest().number()](const rollout::TagDigests& tags) {
-    parts_.recorder_of(stack).AddDigests(number, tags);
+    parts_.recorder_of(stack).AddDigests(number, tags, context_.Now());
   });
 }
 

@@ -36,7 +36,7 @@ class Rollouts {
   bool WillWrite(const std::string& stack, const std::string& name);
   // Ends the stack's rollout, if it has one, because another client changes the stack.
   void Supersede(const std::string& stack);
-  // Has the recorder note what the images of a release mean that has just converged.
+  // Has the recorder note what the tags of its release mean, if it needs that.
   void RecordDigests(Recorder& recorder);
 
   Status Apply(const CallContext& call, const api::ApplyReleaseRequest& request, UnaryReply& reply);

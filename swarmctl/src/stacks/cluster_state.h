@@ -31,6 +31,8 @@ struct ClusterState {
   std::set<std::string> given_up;
   // The IDs of its other services that have a slot which is done.
   std::set<std::string> completed;
+  // The IDs of its services whose tags mean other images than the last release has noted.
+  std::set<std::string> moved_tags;
   services::ClusterFacts facts;
 };
 

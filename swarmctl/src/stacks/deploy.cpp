@@ -8,8 +8,11 @@
 
 #include "builder/stack_images.h"
 #include "constraint/readiness.h"
+#include "image/calls.h"
 #include "manager/label_check.h"
+#include "rollout/equivalence.h"
 #include "rollout/history.h"
+#include "rollout/rollback.h"
 #include "rollout/rollout.h"
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
@@ -57,6 +60,22 @@ void LabelComposeServices(convert::Stack* stack) {
     (*service.spec.mutable_annotations()->mutable_labels())[constraint::kMayStartUnhealthyLabel] =
         "true";
   }
+}
+
+std::set<std::string> ServicesWithMovedTags(Invocation& run, const std::string& stack) {
+  const auto releases = ListReleases(run.client, stack);
+  if (!releases.ok() || releases->empty()) return {};
+  const auto images = ListImages(run);
+  const rollout::TagDigests tags =
+      images.ok() ? rollout::DigestsOfTags(*images) : rollout::TagDigests();
+  std::set<std::string> out;
+  for (const auto& [name, service] : releases->rbegin()->services()) {
+    const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
+    if (tag != tags.end() && !service.image_digest().empty() &&
+        tag->second != service.image_digest())
+      out.insert(service.id());
+  }
+  return out;
 }
 
 // Rolls back for a leader that does not, or says how to.
@@ -112,6 +131,8 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   for (const auto& [key, build] : builds) to_build.insert(key);
   SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
   const auto make_plan = [&](WallTime now) {
+    if (facts.has_rules && !stored.services().empty())
+      state.moved_tags = ServicesWithMovedTags(run, stack.name);
     Plan made = MakePlan(stack, state, prune, now);
     if (facts.keeps_data && !facts.has_rules) OrderVolumeUsers(state, &made);
     return made;

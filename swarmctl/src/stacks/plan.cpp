@@ -265,13 +265,18 @@ class Planner {
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
         if (need.waits && job.action == Action::kNone && constraint::RunsOnce(job.spec) &&
-            std::ranges::any_of(job.spec.task().container().mounts(), is_bind))
+            (state_.moved_tags.contains(job.stored->id()) ||
+             std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
           job.action = Action::kRepeat;
       }
     }
   }
 
   void JudgeUnchanged(ServiceStep* step) {
+    if (state_.moved_tags.contains(step->stored->id()) && !IsJob(step->spec))
+      Warn("service " + step->name(),
+           "its tag means another image by now, but its tasks stay; `swarmctl service restart " +
+               step->name() + "` replaces them");
     const bool failed = state_.given_up.contains(step->stored->id());
     if (failed && !constraint::HasSchedule(step->spec)) {
       step->action = Action::kRerun;

@@ -16,6 +16,7 @@ namespace {
 // Such as "https://shop.test" and "port 53/udp".
 std::set<std::string> PublicAddressesOf(const pb::ServiceSpec& spec) {
   std::set<std::string> out;
+  if (spec.has_replicated() && spec.replicated().replicas() == 0) return out;
   for (const domains::Route& route : domains::RoutesOf(spec)) out.insert(domains::UrlOf(route));
   for (const pb::PortConfig& port : spec.endpoint().ports()) {
     if (port.published_port() == 0) continue;

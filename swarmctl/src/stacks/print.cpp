@@ -51,7 +51,8 @@ std::string FateOf(const ServiceStep& step, bool built) {
       return task_counts::IsJob(step.spec) ? "would run again, because its last run failed"
                                            : "would start the tasks again that were given up";
     case Action::kRepeat:
-      return "would run again, because it mounts files and a service that waits for it changes";
+      return "would run again, because its files may be new and a service that waits for it "
+             "changes";
     case Action::kUpdate:
       break;
   }

@@ -11,6 +11,7 @@
 #include <set>
 
 #include "output/words.h"
+#include "rollout/history.h"
 #include "rollout/rollout.h"
 #include "storage/volume_notices.h"
 #include "wait/failure_cause.h"
@@ -43,6 +44,25 @@ void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& 
     if (found != stored->services().end()) services.push_back(*found);
   }
   PrintVolumeNotices(run, services, waited, &plan.data);
+}
+
+// It has the number, because the leader may have rolled back before the user follows it.
+std::string UndoHint(Invocation& run, const std::string& stack, std::uint64_t number) {
+  swarmd::v1::ListReleasesRequest request;
+  request.set_stack(stack);
+  const auto answer =
+      run.client.Begin(ReleasesMethod("ListReleases"), Payload::Of(std::move(request)));
+  // Whoever has pressed Ctrl-C does not wait for a silent manager.
+  if (!answer.ok() || !(*answer)->Wait(std::chrono::seconds(2))) return "";
+  const Result<Payload> reply = (*answer)->Take();
+  const auto listed = (reply.ok() ? *reply : Payload()).As<swarmd::v1::ListReleasesResponse>();
+  if (!listed.ok() || (*listed)->releases().empty() ||
+      (*listed)->releases().rbegin()->number() != number)
+    return "";
+  const Release* target = rollout::DefaultTarget((*listed)->releases());
+  if (target == nullptr) return "";
+  return absl::StrCat("\nend and undo it with: swarmctl stack rollback ", Escaped(stack), " ",
+                      target->number(), ConnectionFlags(run.flags));
 }
 
 }  // namespace
@@ -122,13 +142,13 @@ Result<bool> ReleaseRun::Watch(const std::string& id) {
     return false;
   }
   if (!end.ok() && IsUnanswered(end.status())) {
-    const std::string words = Escaped(stack_) + ConnectionFlags(run_.flags);
-    return Status(end.status().code(),
-                  absl::StrCat(end.status().message(),
-                               "\nfollow the release with: swarmctl stack watch ", words,
-                               target_ == 0 && begun_->number() > 1 && begun_->created()
-                                   ? "\nend and undo it with: swarmctl stack rollback " + words
-                                   : ""));
+    const bool may_undo =
+        end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();
+    return Status(
+        end.status().code(),
+        absl::StrCat(end.status().message(), "\nfollow the release with: swarmctl stack watch ",
+                     Escaped(stack_), ConnectionFlags(run_.flags),
+                     may_undo ? UndoHint(run_, stack_, begun_->number()) : ""));
   }
   SWARM_RETURN_IF_ERROR(end.status());
   has_ended_ = !end->superseded;

@@ -43,8 +43,9 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
     const swarmd::v1::ReleasedService& earlier = before.services().at(name);
     const std::string& image = spec.task().container().image();
     const std::string& digest = after.services().at(name).image_digest();
-    if (earlier.spec().task().container().image() == image && !digest.empty() &&
-        !earlier.image_digest().empty() && digest != earlier.image_digest())
+    if (earlier.spec().task().container().image() == image && !earlier.image_digest().empty() &&
+        // Such a restart has its digest only once it has converged.
+        (digest.empty() ? earlier.version() == 0 : digest != earlier.image_digest()))
       out.push_back(absl::StrCat(name, ": the image ", image, " has other content"));
     for (const FieldChange& change :
          DiffServices(ComparedPart(earlier.spec()), ComparedPart(spec), network_names)) {
@@ -73,6 +74,14 @@ Release WithoutReplicas(Release release) {
       service.mutable_spec()->mutable_replicated()->clear_replicas();
   }
   return release;
+}
+
+// A scaling, or the removal of a migration, does not complete a release that has ended halfway.
+bool IsHalfDeployed(const Releases& releases, int index) {
+  if (index == 0 || releases.Get(index).origin() != Release::UPDATE) return false;
+  const Release& before = releases.Get(index - 1);
+  return (before.incomplete() || IsHalfDeployed(releases, index - 1)) &&
+         RunTheSame(WithoutReplicas(before), WithoutReplicas(releases.Get(index)));
 }
 
 }  // namespace
@@ -128,7 +137,7 @@ const Release* DefaultTarget(const Releases& releases) {
   const Release* other_scale = nullptr;
   for (int i = releases.size() - 2; i >= 0; --i) {
     const Release& release = releases.Get(i);
-    if (release.state() != Release::CONVERGED) continue;
+    if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
     if (!runs || !RunTheSame(WithoutReplicas(release), WithoutReplicas(newest))) return &release;
     // Clients spell a service in different ways, which gives a release without a difference.
     if (other_scale == nullptr && !RunTheSame(release, newest)) other_scale = &release;

@@ -163,9 +163,9 @@ std::string RollbackSummary(const Release& target, const Release* undone, bool w
   for (const auto& [name, service] :
        ServicesIn(undone != nullptr ? *undone : Release::default_instance())) {
     if (!service->changed() || !RanOnce(*service)) continue;
-    absl::StrAppend(&migrations, "; ", name, " of release ", undone->number(),
-                    service->completed() ? " has run, and is not undone"
-                                         : " was started, and is neither stopped nor undone");
+    absl::StrAppend(
+        &migrations, "; ", name, " of release ", undone->number(),
+        service->completed() ? " has run, and is not undone" : " was started, and is not undone");
   }
   return absl::StrCat(
       "stack ", target.stack(), waited ? " runs" : " returns to", " release ", target.number(),

@@ -23,7 +23,7 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
       return IsJob(step.spec()) ? "runs again, because its last run failed"
                                 : "starts the tasks again that were given up";
     case api::ReleasePlan::REPEAT:
-      return "runs again, because it mounts files and a service that waits for it changes";
+      return "runs again, because its files may be new and a service that waits for it changes";
     default:
       return "created";
   }
@@ -181,7 +181,7 @@ void Rollout::Finish() {
   Emit(api::RolloutEvent::WARNING,
        absl::StrCat("not deployed: ", absl::StrJoin(names, ", "),
                     count > kMostNames ? absl::StrCat(" and ", count - kMostNames, " more") : "",
-                    "; the same command continues from here"));
+                    plan_.atomic() ? "" : "; the same command continues from here"));
 }
 
 void Rollout::Emit(api::RolloutEvent::Kind kind, const std::string& text,

@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """What the leader does with a release whose client, grant or application fails."""
+import re
 import signal
 
 from namespace_cluster import main, until
@@ -95,6 +96,30 @@ class ApplicationTest(ReleaseRig):
         self.ctl(*self.site(3), "--wait")
         self.assertIn("CONTENT=2", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
 
+    def try_restart_with_other_content(self):
+        self.load_image("3")
+        self.assertIn(b"its tag means another image", self.attempt(*self.site(3)).stderr)
+        self.ctl("service", "restart", "shop_web", "--wait")
+        self.assertIn("(update, converged)", self.ctl("stack", "watch", "shop"))
+        self.ctl("stack", "rollback", "shop", "--wait")
+        self.assertIn("CONTENT=2", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
+
+    def try_update_to_a_closed_port(self):
+        def deploy(address):
+            update = {"order": "start-first", "failure_action": "rollback"}
+            web = shell_service(SERVER % address, deploy={
+                "replicas": 2, "update_config": update, "labels": {"swarm.domain": "blog.test:80"}})
+            return [*self.write("blog", {"web": web}), "blog", "--wait"]
+
+        def tasks():
+            return set(re.findall(r"(\w+) +\S+ +RUNNING +RUNNING", self.ctl("service", "ps", "blog_web")))
+
+        self.ctl(*deploy(80))
+        before = tasks()
+        self.assertIn("listens at 127.0.0.1:80", self.ctl(*deploy("127.0.0.1:80"), code=255))
+        until(lambda: len(tasks()) == 2)
+        self.assertEqual(tasks(), before)
+
     def try_job_that_keeps_its_times(self):
         labels = {"swarm.schedule": "0 3 29 2 *", "swarm.schedule.on-deploy": "false"}
         for version in 1, 2:
@@ -107,6 +132,8 @@ class ApplicationTest(ReleaseRig):
         self.try_quorum()
         self.try_never_healthy()
         self.try_closed_port_and_reused_tag()
+        self.try_restart_with_other_content()
+        self.try_update_to_a_closed_port()
         self.try_job_that_keeps_its_times()
 
 

@@ -285,6 +285,11 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   EXPECT_EQ(target({{"a", good}, {"b", good}, {"b", good}}), 1);
   EXPECT_EQ(target({{"a", good}, {"b", good}, {"b", "state: INTERRUPTED"}}), 2);
   EXPECT_EQ(target({{"a", good}, {"b", good}, {"b", "origin: ROLLBACK target: 1"}}), 1);
+  EXPECT_EQ(target({{"a", good},
+                    {"b", "state: INTERRUPTED incomplete: true"},
+                    {"b", good + " origin: UPDATE"},
+                    {"c", "state: FAILED"}}),
+            1);
   const auto scaled = [&good](const std::string& replicas) {
     return good + " services {key: 'a' value {spec {replicated {replicas: " + replicas + "}}}}";
   };
