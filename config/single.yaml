@@ -709,7 +709,7 @@ plugins:
       interval: 5m
     # Posts to webhooks when services, jobs or nodes fail.
     - use: notify
-    # Keeps the releases of stacks, for their history and for rollbacks.
+    # Runs the releases of stacks, and keeps them for their history and for rollbacks.
     - use: releases
       # How many releases of each stack are kept. Allowed: 3 to 50.
       keep: 10
