@@ -129,7 +129,7 @@ Command StackWatchCommand() {
           {},
           WatchStack,
           Completes::kNothing,
-          "It ends as the command that has begun the release does. Ctrl-C ends only this command."};
+          "It succeeds if the release converges. Ctrl-C ends only this command."};
 }
 
 }  // namespace swarm::ctl

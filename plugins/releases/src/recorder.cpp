@@ -220,7 +220,7 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
   const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
-  std::map<std::string, std::string> renewed;
+  std::map<std::string, std::string> renewed;  // digests by name
   for (auto& [name, service] : *newest_.mutable_services()) {
     const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
     if (tag == tags.end() || tag->second == service.image_digest()) continue;
@@ -228,16 +228,19 @@ void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags,
       if (has_converged) service.set_image_digest(tag->second);
       unsaved_ = unsaved_ || has_converged;
     } else if (restarted_by_.contains(name)) {
-      renewed.insert(restarted_by_.extract(name));
+      renewed[name] = tag->second;
       // The service no longer runs this release, although its specification is the same.
       service.clear_version();
       unsaved_ = true;
     }
   }
-  restarted_by_.clear();
   if (!renewed.empty() && !has_rollout_)
-    StartRelease(Release::UPDATE, renewed.begin()->second, now);
-  for (const auto& [name, user] : renewed) Record(name, services_.at(name), now);
+    StartRelease(Release::UPDATE, restarted_by_.at(renewed.begin()->first), now);
+  restarted_by_.clear();
+  for (const auto& [name, digest] : renewed) {
+    Record(name, services_.at(name), now);
+    newest_.mutable_services()->at(name).set_image_digest(digest);
+  }
 }
 
 void Recorder::End(const api::EndReleaseRequest& request, const std::string& reason) {

@@ -6,6 +6,7 @@
 
 #include "constraint/scheduled.h"
 #include "kit/caller.h"
+#include "kit/text.h"
 #include "rollouts.h"
 #include "stack_state.h"
 #include "swarm/rpc_typed.h"
@@ -59,10 +60,12 @@ void AwaitJobsOf(const api::ReleasePlan& earlier, api::ReleasePlan* plan) {
   }
 }
 
-// Viewers read it, so it does not quote the error.
-const char* ReasonFor(const Status& failure) {
+// Viewers read it. They see the errors of tasks anyway, but the refusal of a write may quote
+// values.
+std::string ReasonFor(const Status& failure) {
   if (failure.code() == Code::kDeadlineExceeded) return "its timeout has ended";
-  return failure.code() == Code::kAborted ? "a service has not converged" : "a write was refused";
+  return failure.code() == Code::kAborted ? kit::PrintableLine(failure.message(), 300)
+                                          : "a write was refused";
 }
 
 }  // namespace

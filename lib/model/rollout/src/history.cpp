@@ -44,8 +44,7 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
     const std::string& image = spec.task().container().image();
     const std::string& digest = after.services().at(name).image_digest();
     if (earlier.spec().task().container().image() == image && !earlier.image_digest().empty() &&
-        // Such a restart has its digest only once it has converged.
-        (digest.empty() ? earlier.version() == 0 : digest != earlier.image_digest()))
+        !digest.empty() && digest != earlier.image_digest())
       out.push_back(absl::StrCat(name, ": the image ", image, " has other content"));
     for (const FieldChange& change :
          DiffServices(ComparedPart(earlier.spec()), ComparedPart(spec), network_names)) {
