@@ -84,6 +84,7 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
 
   const ViewPtr view = tools_.context.Read();
   std::vector<std::string> surplus;
+  bool awaits_port = false;
   for (const Slot& slot : slots) {
     Slot kept = slot.size() == 1 ? slot : WithoutSurplus(*view, slot, surplus);
     if (kept.size() == 1 && !up_to_date_(*kept[0], *view) && HasUsedItsAttempts(*view, *kept[0]))
@@ -93,6 +94,11 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
     const bool is_through =
         state == UpdateState::COMPLETED || state == UpdateState::ROLLBACK_COMPLETED;
     if (is_through && kept.size() == 2 && WaitsForSilentNode(*view, *kept[0])) continue;
+    // The update has tolerated this failure, and must not count it again.
+    if (is_through && kept.size() == 2 && StaysClosed(*kept[0])) {
+      awaits_port = true;
+      continue;
+    }
     if (kept.size() > 1 || !up_to_date_(*kept[0], *view)) {
       pending_.push_back(std::move(kept));
     } else if (kept[0]->status.state < pb::ASSIGNED) {
@@ -106,7 +112,8 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
     return slot.size() == 1 && slot[0]->status.state < pb::ASSIGNED;
   });
   ShutDown(std::move(surplus));
-  if (state == UpdateState::PAUSED || state == UpdateState::ROLLBACK_PAUSED) {
+  if (state == UpdateState::PAUSED || state == UpdateState::ROLLBACK_PAUSED ||
+      (awaits_port && pending_.empty())) {
     stage_ = Stage::kPaused;
     pending_.clear();
     return !handing_over_.empty();

@@ -6,6 +6,7 @@
 #include <string>
 #include <tuple>
 
+#include "constraint/readiness.h"
 #include "orchestrator_world.h"
 
 namespace swarm::orchestrator {
@@ -118,6 +119,37 @@ TEST_F(UpdaterTest, StartFirstStopsTheOldTaskOnceTheNewOneRuns) {
     }
   }
   EXPECT_EQ(world_.GetTask(old)->desired_state, pb::SHUTDOWN);
+}
+
+TEST_F(UpdaterTest, StartFirstKeepsTheOldTaskUntilTheNewOneListensHoweverLate) {
+  Make(0);
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_replicated()->set_replicas(1);
+    spec.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
+    spec.mutable_update()->set_failure_action(pb::UpdateConfig::CONTINUE);
+  });
+  const std::string old = world_.Wanted("web").at(0)->id;
+  world_.SetState(old, pb::RUNNING);
+  SetImage("new");
+  ASSERT_TRUE(world_.Until([&] { return world_.Wanted("web").size() == 2; }));
+  world_.sim().RunFor(5s);
+  const std::string next = world_.Wanted("web").at(world_.Wanted("web")[0]->id == old ? 1 : 0)->id;
+  const auto report = [&](const std::string& message, const std::string& error) {
+    world_.EditTask(next, [&](Task& task) {
+      task.status.state = pb::RUNNING;
+      task.status.message = message;
+      task.status.err = error;
+    });
+    world_.sim().RunFor(60s);
+    return std::pair(State(), world_.GetTask(old)->desired_state);
+  };
+  const std::string closed = constraint::kClosedPortPrefix;
+  EXPECT_EQ(report(closed, ""), std::pair(pb::UpdateStatus::UPDATING, pb::RUNNING));
+  EXPECT_EQ(report(closed, closed), std::pair(pb::UpdateStatus::COMPLETED, pb::RUNNING));
+  const auto index = world_.view()->index();
+  world_.sim().RunFor(60s);
+  EXPECT_EQ(world_.view()->index(), index);
+  EXPECT_EQ(report("started", ""), std::pair(pb::UpdateStatus::COMPLETED, pb::SHUTDOWN));
 }
 
 // Pinned by SwarmKit: old tasks are asked to stop only once the new ones run, and may take their

@@ -81,16 +81,23 @@ Status WatchStack(Invocation& run) {
                                              code != Code::kPermissionDenied)
     return end.status();
   // Only the history has the outcome of a release that nobody waits for, or that a client runs.
-  SWARM_ASSIGN_OR_RETURN(Releases releases, HistoryOf(run.client, stack));
+  SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
+  Release newest = *releases.rbegin();
   Pacer pacer(run, "the release of stack");
   pacer.Describe(stack, "it is being deployed");
-  while (releases.rbegin()->state() == Release::DEPLOYING) {
+  while (newest.state() == Release::DEPLOYING) {
     SWARM_RETURN_IF_ERROR(pacer.Rest(std::chrono::seconds(1), {}));
-    SWARM_ASSIGN_OR_RETURN(releases, HistoryOf(run.client, stack));
+    const auto later = HistoryOf(run.client, stack);
+    if (!later.ok()) {
+      SWARM_RETURN_IF_ERROR(pacer.Tolerate(later.status()));
+      continue;
+    }
+    pacer.Answered();
+    newest.set_state(Release::SUPERSEDED);
+    if (const Release* same = rollout::NumberedRelease(*later, newest.number())) newest = *same;
   }
-  const Release& newest = *releases.rbegin();
   const std::string text =
-      OneLine(absl::StrCat("the last release of stack ", stack, " is ", newest.number(), " (",
+      OneLine(absl::StrCat("release ", newest.number(), " of stack ", stack, " has ended (",
                            rollout::OriginText(newest), ", ", rollout::OutcomeText(newest), ")",
                            newest.reason().empty() ? "" : ": ", newest.reason()));
   if (newest.state() != Release::CONVERGED) return {Code::kAborted, text};

@@ -219,6 +219,8 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
 }
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
+  // The list of images may have failed, so the restarts stay noted.
+  if (tags.empty()) return;
   const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
   std::map<std::string, std::string> renewed;  // digests by name
   for (auto& [name, service] : *newest_.mutable_services()) {
@@ -234,7 +236,7 @@ void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags,
       unsaved_ = true;
     }
   }
-  if (!renewed.empty() && !has_rollout_)
+  if (!renewed.empty() && !has_rollout_ && !awaits_writes())
     StartRelease(Release::UPDATE, restarted_by_.at(renewed.begin()->first), now);
   restarted_by_.clear();
   for (const auto& [name, digest] : renewed) {

@@ -100,7 +100,7 @@ class ApplicationTest(ReleaseRig):
         self.load_image("3")
         self.assertIn(b"its tag means another image", self.attempt(*self.site(3)).stderr)
         self.ctl("service", "restart", "shop_web", "--wait")
-        self.assertIn("(update, converged)", self.ctl("stack", "watch", "shop"))
+        until(lambda: "(update, converged)" in self.ctl("stack", "watch", "shop"))
         self.ctl("stack", "rollback", "shop", "--wait")
         self.assertIn("CONTENT=2", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
 
