@@ -1,5 +1,5 @@
 # Overlay networks, published ports and names, between real nodes and engines.
-swarm_add_test(networks_test LABEL integration WAITS TIMEOUT 600 SOURCES networks_test.cpp
+swarm_add_test(networks_test LABEL integration WAITS TIMEOUT 900 SOURCES networks_test.cpp
   LINK swarm_test_cluster)
 swarm_with_other_builds(networks_test release)
 swarm_with_debians_kernel(networks_test "*.Sctp*")

@@ -273,6 +273,9 @@ TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   Node(0).GoodCtl(
       Words{"service", "create", "--name", "many", "--image", "none", "--args", probe_ + ",serve"} +
       service);
+  // So many ports take seconds of processor time, which are minutes beside other suites.
+  EXPECT_TRUE(Eventually(
+      [&] { return Ask(On(kClient), {"tcp4", Ip(0), "23999"}).starts_with("many "); }, 240s));
   for (const char* way : {"tcp4", "udp4"}) {
     for (const char* port : {"20000", "23999"}) {
       EXPECT_TRUE(Hears(On(kClient), {way, Ip(0), port}, "many " + Ip(kClient) + "\n"));

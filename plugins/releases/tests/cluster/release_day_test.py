@@ -50,7 +50,7 @@ services:
         self.assertIn("would be removed", self.ctl("stack", "rollback", "shop", "--dry-run"))
         done = self.ctl(*re.search("undo the whole release with: swarmctl (.*)", error)[1].split(), "--wait")
         self.assertIn("service shop_migrate stays as it is", done)
-        self.assertIn("runs release 1; no volume was changed", done)
+        self.assertIn("runs release 1; shop_migrate of release 3 has run, and is not undone", done)
         self.assert_runs(1)
         self.assertNotIn("shop_extra", self.ctl("service", "ls"))
         self.assertEqual((self.home / "migrations").read_text(), "1\n2\n3\n")
