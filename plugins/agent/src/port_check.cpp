@@ -4,12 +4,12 @@
 
 #include <algorithm>
 #include <array>
-#include <charconv>
 #include <chrono>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/encoding.h"
 #include "base/strings.h"
 #include "constraint/readiness.h"
 #include "domains/mesh.h"
@@ -30,23 +30,17 @@ struct TcpListener {
   friend auto operator<=>(const TcpListener&, const TcpListener&) = default;
 };
 
-std::uint32_t HexNumber(std::string_view digits) {
-  std::uint32_t value = 0;
-  std::from_chars(digits.data(), digits.data() + digits.size(), value, 16);
-  return value;
-}
-
 // The kernel prints an address as words of 32 bits in the machine's byte order: "0100007F:1F90".
 TcpListener ListenerAt(std::string_view text) {
   const std::string_view address = text.substr(0, text.find(':'));
   std::array<std::uint32_t, 4> words{};
   for (std::size_t i = 0; i < words.size() && 8 * i < address.size(); ++i)
-    words.at(i) = HexNumber(address.substr(8 * i, 8));
+    words.at(i) = base::ParseHex(address.substr(8 * i, 8)).value_or(0);
   const bool is_mapped = words[0] == 0 && words[1] == 0 && words[2] == htonl(0xffff);
   const bool is_ipv4 = is_mapped || address.size() == 8;
   std::array<char, INET6_ADDRSTRLEN> shown{};
   inet_ntop(is_ipv4 ? AF_INET : AF_INET6, &words.at(is_mapped ? 3 : 0), shown.data(), shown.size());
-  return {static_cast<std::uint16_t>(HexNumber(text.substr(text.find(':') + 1))),
+  return {static_cast<std::uint16_t>(base::ParseHex(text.substr(text.find(':') + 1)).value_or(0)),
           is_ipv4 ? shown.data() : "[" + std::string(shown.data()) + "]"};
 }
 
