@@ -1,5 +1,11 @@
 swarm_add_plugin(backup
+  PROTOCOL swarmd/v1/backup_repository.proto
   SOURCES src/backups.cpp src/restore.cpp src/restored_store.cpp src/store_pieces.cpp
-  LINK swarm_audit_roles swarm_backup_file swarm_cluster_defaults swarm_consensus swarm_task_wire)
-target_link_libraries(backup_lib PRIVATE swarm_basics)
+          src/administration.cpp src/coverage.cpp src/history.cpp src/images.cpp src/job.cpp src/node_calls.cpp
+          src/policy.cpp src/problems.cpp src/recovery.cpp src/repository.cpp src/repository_service.cpp
+          src/restic.cpp src/restore_volumes.cpp src/save.cpp src/verify.cpp
+  LINK swarm::kit swarm_access_roles swarm_audit_roles swarm_automation swarm_backup_file swarm_base
+       swarm_cluster_defaults swarm_consensus swarm_cron swarm_images_role swarm_registry swarm_spec
+       swarm_task_wire swarm_volume_mounts)
 swarm_add_test(backup_pieces_test LABEL unit SOURCES tests/store_pieces_test.cpp LINK backup_lib)
+swarm_add_test(backup_rules_test LABEL unit SOURCES tests/rules_test.cpp LINK backup_lib)

@@ -1,17 +1,55 @@
-#include <iterator>
-
+// The descriptor of `backup`.
+#include "automation/label_admission.h"
 #include "backups.h"
+#include "problems.h"
+#include "repository_service.h"
 #include "restore.h"
 #include "swarm/fingerprint.h"
+#include "swarm/gateway.h"
+#include "swarm/known_labels.h"
 
+namespace swarm::backup {
 namespace {
 
-constexpr swarm::UnitDescriptor kUnits[] = {
-    swarm::UnitOf<swarm::backup::Backups>(swarm::Scope::kManager, "store/1,consensus/1"),
-    swarm::UnitOf<swarm::backup::Restoring>(swarm::Scope::kNode),
+Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
+  Gateway* gateway = FindGateway(host);
+  auto own = gateway != nullptr ? gateway->OpenChannel() : nullptr;
+  if (!own) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
+  return MakeComponent(host, {"backup", {Table::kSecret}},
+                       [own, images = host.Find<images::LocalImages>()](ComponentContext& context) {
+                         return std::make_unique<RepositoryService>(context, own, images);
+                       });
+}
+
+Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& /*host*/) {
+  return std::unique_ptr<Instance>(std::make_unique<automation::LabelAdmission>(
+      [](const pb::ServiceSpec& spec) { return PolicyOf(spec).error; }, 3));
+}
+
+Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext& /*host*/) {
+  std::vector<KnownLabel> labels;
+  for (const char* name :
+       {"", ".schedule", ".keep", ".max-pause", ".dump", ".check", ".check-timeout"})
+    labels.push_back({kLabelPrefix + std::string(name)});
+  return DeclareLabels(std::move(labels));
+}
+
+Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
+  return DeclareProblems(FindProblems, kSettings.Unreadable(), kStatuses.Unreadable(),
+                         kRecovery.Unreadable());
+}
+
+constexpr UnitDescriptor kUnits[] = {
+    UnitOf<Backups>(Scope::kManager, "store/1,consensus/1"),
+    UnitOf<Restoring>(Scope::kNode),
+    {"component/1", Scope::kLeader, "store/1", "", &CreateService},
+    {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
+    {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
+    {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
 };
 
 }  // namespace
+}  // namespace swarm::backup
 
 SWARM_PLUGIN(backup) = {SWARM_PLUGIN_HEADER,
                         "backup",
@@ -20,5 +58,5 @@ SWARM_PLUGIN(backup) = {SWARM_PLUGIN_HEADER,
                         swarm::Maturity::kStable,
                         nullptr,
                         0,
-                        kUnits,
-                        std::size(kUnits)};
+                        swarm::backup::kUnits,
+                        std::size(swarm::backup::kUnits)};

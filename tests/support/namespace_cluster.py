@@ -55,7 +55,8 @@ class NamespaceCluster(unittest.TestCase):
             "--listen-control-api", f"/run/{name}.sock", *flags)
         until(lambda: os.path.exists(f"/run/{name}.sock") or self.nodes[number].poll() is not None)
 
-    def add_node(self, number):
+    def add_host(self, number):
+        """Its swarmd is in no cluster."""
         shell(f"""ip netns add h{number}; ip link add v{number} type veth peer name eth0 netns h{number}
                   ip link set v{number} master hub up; ip="ip -n h{number}"; $ip link set lo up
                   $ip addr add 10.77.0.{number}/24 dev eth0; $ip link set eth0 up
@@ -63,6 +64,9 @@ class NamespaceCluster(unittest.TestCase):
         Path(f"n{number}.yaml").write_text(
             f"{{version: 3, plugins: {{executor: [{{{self.executor_of(number)}, default: true}}]}}}}")
         self.start_node(number)
+
+    def add_node(self, number):
+        self.add_host(number)
         if number == 1:
             return self.ctl("init", at=1)
         command = self.ctl("node", "join-command", "manager" if number <= 3 else "worker", at=1)

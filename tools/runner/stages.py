@@ -129,6 +129,9 @@ ALL = (
           (RELEASE, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
           with_release("upgrade")),
     Stage("faults", "the default product under each kind of fault", (PROGRAMS,), of_dev("faults")),
+    Stage("backups", "backups of real databases, in real servers, and under faults",
+          (NODE, Step("fetch-servers", (("tools/seaweedfs",), ("tools/unpacked", "backups")))),
+          of_dev("backups")),
     Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
           (Selection("fuzz", frozenset(["fuzzer"])),)),
 )

@@ -1,4 +1,5 @@
-// What `swarmd --restore` asks of plugins. It happens before the node loads its certificate.
+// What `swarmd --restore` and `swarmctl init --from` ask of plugins. It happens before the node
+// loads its certificate.
 #pragma once
 
 #include <string>
@@ -6,7 +7,9 @@
 
 #include "swarm/ca.h"
 #include "swarm/export.h"
+#include "swarm/function.h"
 #include "swarm/status.h"
+#include "swarmd/v1/backup.pb.h"
 
 namespace swarm {
 
@@ -25,6 +28,18 @@ class SWARM_EXPORT Restorer {
   // Makes the state folder that of the only manager of the backup's cluster. After an error the
   // folder is as it was. Called at every start.
   virtual Status Restore(const RestoreRequest& request) noexcept = 0;
+};
+
+// Optional: a Restorer that also derives from it serves `swarmctl init --from`. Threading: [any].
+class SWARM_EXPORT RemoteRestorer {
+ public:
+  // [blocking] Makes the state folder, which has no cluster, that of the backup's only manager.
+  using WriteState = Function<Status(const IdentityRequest& request)>;
+
+  virtual ~RemoteRestorer() = default;
+  // Reads the backup, and changes nothing. `done` runs on any thread.
+  virtual void Fetch(const swarmd::v1::RecoverySource& source,
+                     Function<void(Result<WriteState>)> done) noexcept = 0;
 };
 
 // Optional: an IdentityProvider that also derives from it can take part. Threading: [blocking].

@@ -11,6 +11,11 @@
 namespace swarm::node {
 namespace {
 
+Status NoRestorer() {
+  return {Code::kFailedPrecondition,
+          "no plugin restores backups; add `{use: backup}` to plugins.components"};
+}
+
 constexpr std::string_view kPeersFile = "/state.json";
 // So many sessions in a row that fail with an unknown authority are no accident.
 constexpr int kUntrustedSessions = 5;
@@ -64,18 +69,27 @@ Status Node::Life::Restore() {
   }
   auto* restorer = host_->node().FindAs<Restorer>(Restorer::kRole);
   if (restorer == nullptr && file.empty()) return {};
-  if (restorer == nullptr) {
-    return {Code::kFailedPrecondition,
-            "no plugin restores backups; add `{use: backup}` to plugins.components"};
-  }
+  if (restorer == nullptr) return NoRestorer();
   const Status status = restorer->Restore({file, config_.node.restore_key_file, Request()});
   if (file.empty()) return status;
   SWARM_RETURN_IF_ERROR(status.WithContext(file + " was not restored"));
   return departure_.Forget().WithContext("node.state_dir");
 }
 
+void Node::Life::Recover(const swarmd::v1::RecoverySource& source) {
+  const auto fetched = [this](Result<RemoteRestorer::WriteState> write) {
+    const Status status = write.ok() ? (*write)(Request()) : write.status();
+    status.ok() ? Identify(nullptr) : OnMembership({MembershipEvent::kNoCertificate, status});
+  };
+  auto* restorer = dynamic_cast<RemoteRestorer*>(host_->node().FindAs<Restorer>(Restorer::kRole));
+  if (restorer != nullptr) return restorer->Fetch(source, Then(fetched));
+  fetched(NoRestorer());
+}
+
 void Node::Life::Identify(const MembershipRequest* request) {
   Status status = request != nullptr ? UseRequest(*request) : Status::Ok();
+  if (status.ok() && request != nullptr && request->options.has_from())
+    return Recover(request->options.from());
   if (status.ok()) status = LoadIdentity();
   if (status.ok()) return;
   const bool locked = status.code() == Code::kUnauthenticated && config_.node.unlock_key.empty();

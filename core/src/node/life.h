@@ -117,6 +117,8 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   // identity.cpp keeps the node's certificate and its list of managers.
   Status Restore();
+  // Ends as Identify does.
+  void Recover(const swarmd::v1::RecoverySource& source);
   void Identify(const MembershipRequest* request);
   Status UseRequest(const MembershipRequest& request);
   Status LoadIdentity();

@@ -86,11 +86,15 @@ Status MembershipService::Serve(std::string_view method, const Payload& request,
     return Leave(leave->force(), reply);
   }
   MembershipRequest change{MembershipRequest::kStepDown};
-  if (method == "InitCluster") {
+  if (method == "InitCluster" || method == "RecoverCluster") {
     SWARM_ASSIGN_OR_RETURN(const auto init, request.As<swarmd::v1::InitClusterRequest>());
     change.kind =
         init->force_new_cluster() ? MembershipRequest::kForceNewCluster : MembershipRequest::kInit;
     change.options = *init;
+    if (init->has_from() != (method == "RecoverCluster") ||
+        (init->has_from() && init->force_new_cluster()))
+      return {Code::kInvalidArgument,
+              "only RecoverCluster has a repository, and it forces no cluster"};
   } else if (method == "JoinCluster") {
     SWARM_ASSIGN_OR_RETURN(const auto join, request.As<swarmd::v1::JoinClusterRequest>());
     if (join->address().empty())

@@ -10,7 +10,7 @@ target_link_libraries(swarm_supervisor_plan PUBLIC swarm_basics PRIVATE swarm_wa
 add_library(swarm_supervisor_program STATIC program/mount_calls.cpp
   program/network_gate.cpp program/output.cpp program/supervise.cpp program/supervisor.cpp
   program/access_server.cpp program/log_shipping.cpp)
-target_link_libraries(swarm_supervisor_program PUBLIC swarm_supervisor_plan PRIVATE swarm_warnings)
+target_link_libraries(swarm_supervisor_program PUBLIC swarm_supervisor_plan PRIVATE swarm_pause_record swarm_warnings)
 
 # The executor's side.
 swarm_add_library(swarm_supervisor

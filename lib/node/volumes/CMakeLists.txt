@@ -3,6 +3,10 @@ add_library(swarm_volume_roles INTERFACE)
 target_include_directories(swarm_volume_roles INTERFACE include)
 target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api)
 
+# pause_record.h alone, for programs without the core.
+add_library(swarm_pause_record INTERFACE)
+target_include_directories(swarm_pause_record INTERFACE include)
+
 # Which volumes a task has on its node: for the agent and the executors.
 swarm_add_library(swarm_volume_mounts SOURCES src/task_mounts.cpp src/writers.cpp
   LINK swarm_volume_roles swarm_basics)
@@ -13,7 +17,8 @@ swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp
 
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-volume
-  program/import.cpp program/measure.cpp program/probe.cpp program/swarm_volume.cpp program/unpack.cpp)
+  program/checksum.cpp program/exchange.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
+  program/snapshot.cpp program/swarm_volume.cpp program/tree_copy.cpp program/tree_writer.cpp program/unpack.cpp)
 target_include_directories(swarm-volume PRIVATE include ${PROJECT_SOURCE_DIR}/core/include)
 target_link_libraries(swarm-volume PRIVATE swarm_basics PkgConfig::archive swarm_warnings)
 install(TARGETS swarm-volume RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
@@ -30,4 +35,7 @@ if(SWARM_TESTS)
   add_test(NAME volume_alarm_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tests/volume_alarm_test.py
     $<TARGET_FILE:swarm-volume> $<TARGET_FILE:short_alarm>)
   set_tests_properties(volume_alarm_test PROPERTIES LABELS "integration;waits" TIMEOUT 180)
+  add_test(NAME volume_snapshot_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/tests/volume_snapshot_test.py
+    $<TARGET_FILE:swarm-volume>)
+  set_tests_properties(volume_snapshot_test PROPERTIES LABELS "integration;waits" TIMEOUT 300 SKIP_RETURN_CODE 77)
 endif()

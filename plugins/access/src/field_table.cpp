@@ -48,11 +48,12 @@ constexpr std::string_view kServiceLabels =
     "swarm.autoscale.min swarm.autoscale.max swarm.autoscale.cpu swarm.autoscale.memory "
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of "
-    "com.docker.swarm.constraints "
+    "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
+    "swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
     // CheckReach, CheckNearLabel and Domains decide about these.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
-    "swarm.volumes.near swarm.domain";
+    "swarm.volumes.near swarm.domain swarm.backup.dump swarm.backup.check";
 // The autoscaler would read for a deployer what it cannot read itself.
 constexpr std::string_view kAdminLabels = "swarm.autoscale.query";
 // CheckVersionLabels decides about the last two.

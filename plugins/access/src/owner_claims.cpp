@@ -22,7 +22,12 @@ class NewOwners {
  public:
   void Add(const pb::CreateServiceRequest& request) { Add(request.spec()); }
   void Add(const pb::UpdateServiceRequest& request) { Add(request.spec()); }
-  void Add(const api::ImportLocalVolumeRequest& request) { AddVolume(request.name(), ""); }
+  void Add(const api::ImportLocalVolumeRequest& request) {
+    if (request.restored().empty() || !request.name().empty()) AddVolume(request.name(), "");
+    for (const api::LocalVolume& copy : request.restored()) {
+      if (!copy.volume().name().starts_with('/')) AddVolume(copy.volume().name(), copy.stack());
+    }
+  }
   void Add(const api::CopyLocalVolumeRequest& request) { AddVolume(request.target_name(), ""); }
   void Add(const api::CreateLocalVolumeRequest& request) {
     const auto label = request.labels().find(kStackLabel);
@@ -70,6 +75,7 @@ ReadRequest ReaderOf(std::string_view method) {
       {"/docker.swarmkit.v1.Control/CreateService", Read<pb::CreateServiceRequest>},
       {"/docker.swarmkit.v1.Control/UpdateService", Read<pb::UpdateServiceRequest>},
       {"/swarmd.v1.LocalVolumes/CreateLocalVolume", Read<api::CreateLocalVolumeRequest>},
+      {"/swarmd.v1.LocalVolumes/RestoreLocalVolumes", Read<api::ImportLocalVolumeRequest>},
       {"/swarmd.v1.LocalVolumes/CopyLocalVolume", Read<api::CopyLocalVolumeRequest>},
       {"/swarmd.v1.LocalVolumes/ImportLocalVolume", Read<api::ImportLocalVolumeRequest>},
       {"/swarmd.v1.Images/LoadImages", Read<api::LoadImagesRequest>}};

@@ -377,6 +377,11 @@ Status Check(Lookups& lookups, const swarmd::v1::ExportLocalVolumeRequest& reque
 
 Status Check(Lookups& lookups, const swarmd::v1::ImportLocalVolumeRequest& request,
              Payload* /*payload*/) {
+  for (const swarmd::v1::LocalVolume& copy : request.restored()) {
+    SWARM_RETURN_IF_ERROR(CheckOwnVolume(lookups, copy.volume().name()));
+    SWARM_RETURN_IF_ERROR(CheckOwnStack(lookups, copy.stack()));
+  }
+  if (request.name().empty() && !request.restored().empty()) return Status::Ok();
   return CheckOwnVolume(lookups, request.name());
 }
 

@@ -128,7 +128,7 @@ Status CheckNearLabel(const Lookups& lookups, const pb::ServiceSpec& spec,
 
 Status CheckLaterImport(Payload* request) {
   SWARM_ASSIGN_OR_RETURN(const auto parsed, request->As<swarmd::v1::ImportLocalVolumeRequest>());
-  if (!parsed->name().empty()) {
+  if (!parsed->name().empty() || !parsed->restored().empty()) {
     return {Code::kPermissionDenied, "only the first request of an import may name its volume"};
   }
   *request = Payload::FromMessage(parsed);

@@ -65,8 +65,9 @@ void Core::Start(Function<void(Status)> done) {
   MakeVolumes();
   const auto volume_users =
       std::make_shared<VolumeUsers>([this](const std::string& id) { worker_->Continue(id); });
-  volume_calls_ =
-      std::make_unique<VolumeCalls>(parts_.weak_loop, VolumeStoresOf(p.executors), volume_users);
+  volume_calls_ = std::make_unique<VolumeCalls>(
+      parts_.weak_loop, VolumeStoresOf(p.executors), volume_users,
+      [this](const std::string& id) { return worker_->StatusOf(id); });
   worker_ = std::make_shared<Worker>(
       Worker::Parts{parts_.loop,
                     parts_.weak_loop,

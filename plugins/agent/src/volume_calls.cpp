@@ -4,7 +4,10 @@
 #include <map>
 #include <string>
 
+#include "base/strings.h"
 #include "swarm/bind.h"
+#include "volumes/helper_protocol.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::agent {
 namespace {
@@ -18,8 +21,19 @@ bool ChangesVolume(const NodeVolumeRequest& request) {
          request.action() == NodeVolumeRequest::IMPORT;
 }
 
+bool ChangesFiles(const NodeVolumeRequest& request) {
+  return request.action() == NodeVolumeRequest::PATCH ||
+         request.action() == NodeVolumeRequest::EXCHANGE;
+}
+
+// The operation of swarm-volume has the name of the action.
+std::string OperationOf(const NodeVolumeRequest& request) {
+  return base::ToLower(NodeVolumeRequest::Action_Name(request.action()));
+}
+
 // Empty for an action that may run beside any other.
 std::string ParticipleOf(const NodeVolumeRequest& request) {
+  if (!request.snapshot_id().empty()) return "";
   if (request.action() == NodeVolumeRequest::CREATE) return "created";
   if (request.action() == NodeVolumeRequest::REMOVE) return "removed";
   if (request.action() == NodeVolumeRequest::IMPORT) return "imported";
@@ -38,14 +52,21 @@ std::string TwoVolumes(const NodeVolume& first, const NodeVolume& second) {
 }  // namespace
 
 struct VolumeCalls::Call : std::enable_shared_from_this<Call> {
+  // The name of the volume that is being looked for.
+  const std::string& wanted() const {
+    return (found.empty() ? request.volume() : request.others(static_cast<int>(found.size()) - 1))
+        .name();
+  }
+
   NodeVolumeRequest request;
   Answered done;
+  std::vector<NodeVolume> found;
   std::size_t store = 0;     // that is being asked, or has the volume
   std::size_t compared = 0;  // how many of the later stores were asked for a second volume
   bool created = false;
   std::unique_ptr<TaskStream> stream;
   bool reading = false;
-  bool committing = false;  // an import has all of its input
+  bool committing = false;  // it changes the volume even if the leader goes
 };
 
 template <class Method>
@@ -80,6 +101,8 @@ class VolumeCalls::Transfer final : public TaskStream {
                             [calls = &calls_, own = call.get(),
                              done = std::move(done)](Result<StreamChunk> chunk) mutable {
                               own->reading = false;
+                              if (own->request.action() == NodeVolumeRequest::SNAPSHOT)
+                                calls->AfterPause(*own, chunk.status());
                               if (!chunk.ok() || chunk->end) calls->End(*own);
                               done(std::move(chunk));
                             }));
@@ -93,7 +116,7 @@ class VolumeCalls::Transfer final : public TaskStream {
 
   void CloseWrite() noexcept override {
     const auto call = call_.lock();
-    if (!call || call->request.action() != NodeVolumeRequest::IMPORT) return;
+    if (!call || !(ChangesVolume(call->request) || ChangesFiles(call->request))) return;
     call->committing = true;
     call->stream->CloseWrite();
   }
@@ -108,13 +131,16 @@ class VolumeCalls::Transfer final : public TaskStream {
 void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
   if (stores_.empty())
     return done(Status(Code::kUnimplemented, "no executor of the node has local volumes"));
-  if (request.action() < NodeVolumeRequest::LIST || request.action() > NodeVolumeRequest::PROBE) {
+  if (request.action() < NodeVolumeRequest::LIST ||
+      request.action() > NodeVolumeRequest::Action_MAX) {
     return done(Status(Code::kUnimplemented, "the node is too old for this: upgrade swarmd there"));
   }
   if (const Status busy = CheckOtherCalls(request); !busy.ok()) return done(busy);
   const auto call = calls_.emplace_back(std::make_shared<Call>());
   call->request = request;
   call->done = std::move(done);
+  if (request.action() < NodeVolumeRequest::SNAPSHOT && !request.snapshot_id().empty())
+    return ReadSnapshot(*call);
   if (request.action() == NodeVolumeRequest::PROBE) return AnswerList(*call, {}, {});
   if (request.action() != NodeVolumeRequest::LIST) {
     HoldTasks(*call, request.volume());
@@ -191,7 +217,7 @@ void VolumeCalls::HoldTasks(Call& call, const NodeVolume& volume) {
 }
 
 void VolumeCalls::Inspect(Call& call) {
-  stores_[call.store].store->InspectVolume(call.request.volume().name(),
+  stores_[call.store].store->InspectVolume(call.wanted(),
                                            call.request.action() == NodeVolumeRequest::MEASURE,
                                            Then(call, &VolumeCalls::OnInspected));
 }
@@ -215,7 +241,8 @@ Status VolumeCalls::CheckUnused(const NodeVolume& volume) const {
 
 // A copy of the wrong one of two volumes would pass for the data.
 bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
-  const bool copies = call.request.action() == NodeVolumeRequest::EXPORT ||
+  const bool copies = call.request.action() >= NodeVolumeRequest::SNAPSHOT ||
+                      call.request.action() == NodeVolumeRequest::EXPORT ||
                       call.request.action() == NodeVolumeRequest::IMPORT;
   const std::size_t next = call.store + ++call.compared;
   if (!copies || next >= stores_.size()) return true;
@@ -234,11 +261,15 @@ void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
   volume.set_executor(stores_[call.store].executor);
   if (!HasAskedAll(call, volume)) return;
   const NodeVolumeRequest& request = call.request;
+  if (request.action() >= NodeVolumeRequest::SNAPSHOT) return AddFound(call, std::move(volume));
   const Status unused = CheckUnused(volume);
   if (request.action() == NodeVolumeRequest::MEASURE || call.created) {
     volume.set_in_use(!unused.ok());
     return Finish(call, VolumeAnswer{.volumes = {ForManagers(std::move(volume))}});
   }
+  if (request.action() == NodeVolumeRequest::CREATE &&
+      request.volume().kind() == NodeVolume::FOLDER)
+    return OnAbsent(call);
   const bool imports = request.action() == NodeVolumeRequest::IMPORT;
   if (request.action() == NodeVolumeRequest::CREATE || (imports && !request.replace())) {
     return Finish(call,
@@ -255,11 +286,82 @@ void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
   store.RemoveVolume(volume.name(), Then(call, &VolumeCalls::OnChanged));
 }
 
+void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
+  const NodeVolumeRequest& request = call.request;
+  if (volume.path().empty() || !volume.warning().empty()) {
+    return Finish(
+        call, Status(Code::kFailedPrecondition,
+                     "volume " + volume.name() + ": " +
+                         (volume.path().empty() ? "only tasks see its files" : volume.warning())));
+  }
+  if (ChangesFiles(request) || request.action() == NodeVolumeRequest::CHANGES) {
+    if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
+    users_->Lock(&call, volume, "waiting for volume " + volume.name() + ", which is being copied");
+  }
+  if (request.action() != NodeVolumeRequest::SNAPSHOT && !request.snapshot_id().empty())
+    return ReadSnapshot(call);
+  call.found.push_back(std::move(volume));
+  if (std::ssize(call.found) <= request.others_size()) {
+    call.store = call.compared = 0;
+    return Inspect(call);
+  }
+  volumes::FileOperation operation{
+      OperationOf(request), {}, request.action() == NodeVolumeRequest::PATCH};
+  if (request.action() == NodeVolumeRequest::SNAPSHOT) {
+    if (const Status bad = volumes::CheckVolumeName(request.snapshot_id()); !bad.ok())
+      return Finish(call, bad);
+    operation.arguments = {request.snapshot_id(), std::to_string(request.max_pause_ms())};
+    operation.on_staged = Then(call, &VolumeCalls::AnswerWithWriters);
+  }
+  for (const NodeVolume& found : call.found) operation.arguments.push_back(found.path());
+  call.committing = request.action() == NodeVolumeRequest::EXCHANGE;
+  stores_[call.store].store->OpenFileOperation(std::move(operation),
+                                               Then(call, &VolumeCalls::OnOpened));
+}
+
+// No further writer starts until the snapshot's first output.
+void VolumeCalls::AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer) {
+  std::set<std::string> writers;
+  for (const NodeVolume& volume : call.found) {
+    users_->Lock(&call, volume, "waiting for a snapshot of volume " + volume.name());
+    for (const std::string& id : users_->WritersOf(volume)) {
+      const pb::TaskStatus status = status_of_(id);
+      // An engine names the control group after the container. Other executors may report any ID.
+      const std::string& container = status.container().container_id();
+      const std::string& name = container.size() > id.size() ? container : id;
+      writers.insert(status.state() == pb::RUNNING ? name : volumes::kMayNotRun + name);
+    }
+  }
+  const std::string all = base::Join(writers, " ");
+  if (all.size() < volumes::kLongestAnswer) return answer(all);
+  answer(Status(Code::kFailedPrecondition, "too many tasks write to it"));
+}
+
+void VolumeCalls::AfterPause(Call& call, const Status& status) {
+  users_->Unlock(&call);
+  // All processes of the snapshot may have been killed.
+  if (!status.ok())
+    stores_[call.store].store->OpenFileOperation({"sweep"}, [](const auto& /*stream*/) {});
+}
+
+void VolumeCalls::ReadSnapshot(Call& call) {
+  const std::string& id = call.request.snapshot_id();
+  for (const auto& snapshot : calls_) {
+    const auto volume = std::ranges::find(snapshot->found, call.wanted(), &NodeVolume::name);
+    if (snapshot->request.snapshot_id() != id || volume == snapshot->found.end()) continue;
+    return stores_[snapshot->store].store->OpenFileOperation(
+        {"snapshot-" + OperationOf(call.request),
+         {id, std::to_string(volume - snapshot->found.begin()), volume->path()}},
+        Then(call, &VolumeCalls::OnOpened));
+  }
+  Finish(call, Status(Code::kAborted, "the snapshot has ended"));
+}
+
 void VolumeCalls::OnAbsent(Call& call) {
   NodeVolume& volume = *call.request.mutable_volume();
   if (call.request.action() == NodeVolumeRequest::REMOVE) return Finish(call, VolumeAnswer());
   if (!ChangesVolume(call.request)) {
-    return Finish(call, Status(Code::kNotFound, "volume " + volume.name() + " not found"));
+    return Finish(call, Status(Code::kNotFound, "volume " + call.wanted() + " not found"));
   }
   // A task that is being prepared is about to create it.
   volume.clear_in_use();

@@ -24,8 +24,14 @@ class VolumeCalls {
  public:
   using Answered = Function<void(Result<VolumeAnswer>)>;
 
-  VolumeCalls(std::weak_ptr<Loop> loop, VolumeStores stores, std::shared_ptr<VolumeUsers> users)
-      : loop_(std::move(loop)), stores_(std::move(stores)), users_(std::move(users)) {}
+  using StatusOf = Function<pb::TaskStatus(const std::string& task_id)>;
+
+  VolumeCalls(std::weak_ptr<Loop> loop, VolumeStores stores, std::shared_ptr<VolumeUsers> users,
+              StatusOf status_of)
+      : loop_(std::move(loop)),
+        stores_(std::move(stores)),
+        users_(std::move(users)),
+        status_of_(std::move(status_of)) {}
 
   void Serve(const NodeVolumeRequest& request, Answered done);
   // Aborts all calls. The agent is stopping, so their volumes stay locked.
@@ -47,6 +53,11 @@ class VolumeCalls {
   // Returns false while further executors are asked for a volume of the same name.
   bool HasAskedAll(Call& call, const NodeVolume& volume);
   void OnFound(Call& call, NodeVolume volume);
+  // For the actions from SNAPSHOT on, which begin once all their volumes are found.
+  void AddFound(Call& call, NodeVolume volume);
+  void AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer);
+  void AfterPause(Call& call, const Status& status);
+  void ReadSnapshot(Call& call);
   void OnAbsent(Call& call);
   Status CheckUnused(const NodeVolume& volume) const;
   void OnChanged(Call& call, const Status& status);
@@ -57,6 +68,7 @@ class VolumeCalls {
   const std::weak_ptr<Loop> loop_;
   const VolumeStores stores_;
   const std::shared_ptr<VolumeUsers> users_;
+  StatusOf status_of_;
   std::list<std::shared_ptr<Call>> calls_;
 };
 

@@ -1,5 +1,6 @@
 #include "volume_users.h"
 
+#include <algorithm>
 #include "volumes/task_mounts.h"
 
 namespace swarm::agent {
@@ -32,6 +33,7 @@ void VolumeUsers::Add(const pb::Task& task) {
     std::string path = mount.type() == pb::Mount::BIND
                            ? mount.source()
                            : volumes::BoundFolder(volumes::VolumeOf(mount));
+    if (!mount.readonly()) user.written.insert({mount.source(), volumes::CleanPath(path)});
     for (path = volumes::CleanPath(path); path.size() > 1; path.resize(path.rfind('/'))) {
       user.keys.push_back(path);
     }
@@ -41,7 +43,7 @@ void VolumeUsers::Add(const pb::Task& task) {
 
 Status VolumeUsers::Acquire(const std::string& task_id) {
   const auto found = tasks_.find(task_id);
-  if (found == tasks_.end() || found->second.acquired) return Status::Ok();
+  if (found == tasks_.end()) return Status::Ok();
   for (const std::string& key : found->second.keys) {
     const auto lock = locks_.find(key);
     if (lock == locks_.end()) continue;
@@ -70,6 +72,23 @@ std::string VolumeUsers::UserOf(const NodeVolume& volume) const {
     }
   }
   return "";
+}
+
+std::set<std::string> VolumeUsers::WritersOf(const NodeVolume& volume) const {
+  const std::string folder = volume.path() + "/";
+  const auto reaches = [&](const std::string& written) {
+    // A task that mounts the node's state folder does not mean the volumes of others.
+    return written == volume.name() || (written + "/").starts_with(folder) ||
+           (volume.kind() == NodeVolume::FOLDER && written.size() > 1 &&
+            folder.starts_with(written + "/"));
+  };
+  const std::string slot = SlotVolumesKey(volume.slot().service_id(), volume.slot().number());
+  std::set<std::string> ids;
+  for (const auto& [id, user] : tasks_) {
+    if (uses_.contains({slot, id}) || (user.acquired && std::ranges::any_of(user.written, reaches)))
+      ids.insert(id);
+  }
+  return ids;
 }
 
 void VolumeUsers::Lock(const void* owner, const NodeVolume& volume, const std::string& reason) {

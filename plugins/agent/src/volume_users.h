@@ -31,6 +31,9 @@ class VolumeUsers {
 
   // The id of a task that uses the volume, or "".
   std::string UserOf(const NodeVolume& volume) const;
+  // The ids of the tasks that may write to it, also by a folder around it.
+  std::set<std::string> WritersOf(const NodeVolume& volume) const;
+
   // Tasks wait with `reason` until Unlock is called with the same `owner`.
   void Lock(const void* owner, const NodeVolume& volume, const std::string& reason);
   void Unlock(const void* owner);
@@ -39,6 +42,7 @@ class VolumeUsers {
   struct User {
     std::vector<std::string> keys;  // names, sources of bind mounts, and a SlotVolumesKey
     std::set<std::string> covered;  // targets at which it has no volume of its slot
+    std::set<std::string> written;  // names and paths that it mounts to write
     bool acquired = false;
   };
   struct HeldLock {

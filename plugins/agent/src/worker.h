@@ -91,6 +91,9 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   // Lets go of every task.
   void Close(Function<void()> done);
 
+  pb::TaskStatus StatusOf(const std::string& id) const {
+    return tasks_.contains(id) ? tasks_.at(id).status : pb::TaskStatus();
+  }
   std::size_t task_count() const { return tasks_.size(); }
 
   // Of a task that is starting or running; else the error says why there is none. Do not keep it.

@@ -103,6 +103,31 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
   return {};
 }
 
+void Restoring::Stop(Function<void()> done) noexcept {
+  stopping_ = true;
+  if (fetching_) fetching_->Stop();
+  done();
+}
+
+void Restoring::Fetch(const api::RecoverySource& source,
+                      Function<void(Result<WriteState>)> done) noexcept {
+  if (!fetching_) fetching_ = context_.runtime().NewLoop("recovery", LoopKind::kBlocking);
+  const Restic restic{
+      source.repository(), context_.node().state_dir + kCacheFolder,
+      [this] { return stopping_ ? Status(Code::kCancelled, "the node is stopping") : Status(); }};
+  fetching_->Post([this, restic, source, done = std::move(done)]() mutable {
+    auto fetched = FetchState({restic, context_.runtime().clock()}, source);
+    if (!fetched.ok()) return done(Status(Code::kFailedPrecondition, fetched.status().message()));
+    done(WriteState([this, state = *std::move(fetched)](const IdentityRequest& request) mutable {
+      const api::AuditRecord record =
+          AuditRecordOf(state.contents.header, WithoutPassword(state.access.address()));
+      SWARM_RETURN_IF_ERROR(WriteManager(request, std::move(state.contents), "", &state));
+      if (auto* recorder = context_.Find<audit::Recorder>()) recorder->Record(record);
+      return Status::Ok();
+    }));
+  });
+}
+
 // A node that runs holds locks on files of its log and of its tasks.
 Status Restoring::CheckNotInUse(const std::string& folder) {
   const auto names = files_.List(folder);
@@ -152,7 +177,7 @@ void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
 }
 
 Status Restoring::WriteManager(const IdentityRequest& request, Contents contents,
-                               const std::string& former) {
+                               const std::string& former, const FetchedState* fetched) {
   auto* log = context_.Find<SavedLog>();
   auto* identities = context_.Find<IdentityProvider>();
   auto* restorer = dynamic_cast<IdentityRestorer*>(identities);
@@ -165,7 +190,7 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   });
   if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
   pb::Node* namesake = FindManagerNamed(&objects, context_.node().hostname);
-  const bool empty_disk = !files_.Exists(request.state_dir + "/worker");
+  const bool empty_disk = fetched != nullptr || !files_.Exists(request.state_dir + "/worker");
   // Labels and volumes belong to the disk that was lost, and that may come back with its ID.
   const bool is_new = empty_disk && constraint::KeepsData(constraint::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
@@ -192,6 +217,8 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
     ReviewLabels(*cluster, own);
   }
   RecordRestore(contents.header, now, &objects);
+  if (fetched != nullptr)
+    RecordRecovery(*fetched, identity.node_id, contents.header, now, &objects);
   objects.AppendToString(&contents.store);
 
   NodeInfo node = context_.node();
@@ -204,7 +231,8 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   members.reserve(static_cast<std::size_t>(contents.header.members_size()));
   for (const auto& member : contents.header.members()) {
     members.emplace_back(member.raft_id());
-    if (same_host && member.node_id() == same_host->id()) node.advertise_address = member.address();
+    if (fetched == nullptr && same_host && member.node_id() == same_host->id())
+      node.advertise_address = member.address();
   }
   const StoreImage image{Index(contents.header.index()), std::move(contents.store)};
   return log->Create(node, image, members);

@@ -1,18 +1,21 @@
-// Turns a backup into the state folder of a manager, for `swarmd --restore`.
+// Turns a backup into the state folder of a manager, for `swarmd --restore` and `swarmctl init
+// --from`.
 #pragma once
 
 #include <memory>
 #include <string>
 #include <vector>
 
+#include <atomic>
 #include "backup/backup_file.h"
+#include "recovery.h"
 #include "swarm/provides.h"
 #include "swarm/restore.h"
 #include "swarmkit/v1/snapshot.pb.h"
 
 namespace swarm::backup {
 
-class Restoring final : public Provides<Restorer> {
+class Restoring final : public Provides<Restorer>, public RemoteRestorer {
  public:
   static Result<std::unique_ptr<Restoring>> Create(InstanceContext& context) {
     return std::make_unique<Restoring>(context);
@@ -21,12 +24,15 @@ class Restoring final : public Provides<Restorer> {
       : context_(context), files_(context.runtime().files()) {}
 
   void Start(Function<void(Status)> done) noexcept override { done({}); }
-  void Stop(Function<void()> done) noexcept override { done(); }
+  void Stop(Function<void()> done) noexcept override;
   Status Restore(const RestoreRequest& request) noexcept override;
+  void Fetch(const api::RecoverySource& source,
+             Function<void(Result<WriteState>)> done) noexcept override;
 
  private:
   Status CheckNotInUse(const std::string& folder);
-  Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former);
+  Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former,
+                      const FetchedState* fetched = nullptr);
   std::vector<std::string> Candidates(const pb::StoreSnapshot& objects, const pb::Node* former,
                                       const std::string& state_dir);
   void ReviewLabels(const pb::Cluster& cluster, pb::Node* node);
@@ -34,6 +40,8 @@ class Restoring final : public Provides<Restorer> {
 
   InstanceContext& context_;
   FileSystem& files_;
+  std::unique_ptr<Loop> fetching_;  // null until it is needed
+  std::atomic<bool> stopping_ = false;
 };
 
 }  // namespace swarm::backup

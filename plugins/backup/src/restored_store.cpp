@@ -35,7 +35,8 @@ Result<pb::StoreSnapshot> TakeEditable(std::string* store) {
     const int field = static_cast<int>(reader.field());
     const bool editable =
         field == Snapshot::kNodesFieldNumber || field == Snapshot::kClustersFieldNumber ||
-        field == Snapshot::kResourcesFieldNumber || field == Snapshot::kExtensionsFieldNumber;
+        field == Snapshot::kResourcesFieldNumber || field == Snapshot::kExtensionsFieldNumber ||
+        field == Snapshot::kSecretsFieldNumber;
     wal::PutBytes(editable ? taken : rest, field, reader.bytes());
   }
   Snapshot objects;
@@ -93,6 +94,37 @@ void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
   pb::Resource& record = PutObject(kRestoreId, header, now, objects->mutable_resources());
   record.mutable_annotations()->set_name(kRestoreKind);
   record.set_kind(kRestoreKind);
+}
+
+void RecordRecovery(const FetchedState& fetched, const std::string& own,
+                    const swarmd::v1::BackupHeader& header, WallTime now,
+                    pb::StoreSnapshot* objects) {
+  api::Recovery recovery = fetched.recovery;
+  recovery.set_paused_node(own);
+  for (pb::Node& node : *objects->mutable_nodes()) {
+    if (node.id() == own) {
+      node.mutable_spec()->set_availability(pb::NodeSpec::PAUSE);
+      continue;
+    }
+    recovery.add_former_nodes(node.id());
+    node.mutable_status()->set_state(pb::NodeStatus::DOWN);
+    node.mutable_status()->set_message("its cluster was recovered on another machine");
+    if (!node.description().hostname().ends_with("-lost"))
+      node.mutable_description()->mutable_hostname()->append("-lost");
+  }
+  for (pb::Secret& secret : *objects->mutable_secrets()) {
+    auto settings = kSettings.In(secret);
+    if (!settings) continue;
+    *settings->mutable_repository() = fetched.access;
+    secret.mutable_spec()->set_data(settings->SerializeAsString());
+  }
+  PutObject(kRecoveryId, header, now, objects->mutable_extensions())
+      .mutable_annotations()
+      ->set_name(kRecoveryKind.kind);
+  pb::Resource& record = PutObject(kRecoveryId, header, now, objects->mutable_resources());
+  record.mutable_annotations()->set_name(std::string(kRecoveryKind.prefix) + kOnlyKey);
+  record.set_kind(kRecoveryKind.kind);
+  record.mutable_payload()->PackFrom(recovery);
 }
 
 }  // namespace swarm::backup

@@ -5,14 +5,15 @@
 #include <string_view>
 
 #include "backup/backup_file.h"
+#include "recovery.h"
 #include "swarm/runtime.h"
 #include "swarm/store.h"
 #include "swarmkit/v1/snapshot.pb.h"
 
 namespace swarm::backup {
 
-// Takes the nodes, clusters, resources and extensions out of a serialised StoreSnapshot. The other
-// objects, which may be many, stay there unread.
+// Takes the nodes, clusters, secrets, resources and extensions out of a serialised StoreSnapshot.
+// The other objects, which may be many, stay there unread.
 Result<pb::StoreSnapshot> TakeEditable(std::string* store);
 
 bool IsManager(const pb::Node& node);
@@ -27,5 +28,11 @@ void AddManager(const std::string& id, pb::Node* namesake, const swarmd::v1::Bac
 // Adds or replaces the object that LastRestore reads.
 void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
                    pb::StoreSnapshot* objects);
+
+// Makes all nodes but `own` lost ones, and the cluster one on standby that reaches its repository
+// as `fetched` did.
+void RecordRecovery(const FetchedState& fetched, const std::string& own,
+                    const swarmd::v1::BackupHeader& header, WallTime now,
+                    pb::StoreSnapshot* objects);
 
 }  // namespace swarm::backup

@@ -49,6 +49,9 @@ struct Handle {
   pb::PortStatus published;
   // The task's error, if it is or was stopped because it was unhealthy.
   std::string unhealthy;
+  // The engine also counts the checks that fail because a snapshot pauses the container.
+  std::int64_t excused_checks = 0;
+  std::int64_t seen_failed_checks = 0;
   // The agent has been told that the engine is away.
   bool told = false;
   // The engine has sent the container a signal, as for `docker stop`.

@@ -24,16 +24,19 @@ RunState StateOf(std::string_view word) {
   return RunState::kRunning;
 }
 
+std::int64_t RetriesOf(const json& check) {
+  constexpr std::int64_t kDefaultRetries = 3;
+  const std::int64_t given = Number(At(check, "Retries"));
+  return given > 0 ? given : kDefaultRetries;
+}
+
 // Absent without a health check. An engine that ends the checks, since the container is stopped or
 // paused, also says "unhealthy"; then it has counted fewer failures than that takes.
 Health HealthOf(const json& state, const json& check) {
-  constexpr std::int64_t kDefaultRetries = 3;
   const json& health = At(state, "Health");
   const std::string word = Text(At(health, "Status"));
   if (word == "healthy") return Health::kHealthy;
-  const std::int64_t given = Number(At(check, "Retries"));
-  const std::int64_t retries = given > 0 ? given : kDefaultRetries;
-  if (word == "unhealthy" && Number(At(health, "FailingStreak")) >= retries) {
+  if (word == "unhealthy" && Number(At(health, "FailingStreak")) >= RetriesOf(check)) {
     return Health::kUnhealthy;
   }
   return word == "starting" || word == "unhealthy" ? Health::kStarting : Health::kNone;
@@ -127,6 +130,8 @@ Result<ContainerView> ParseContainer(const json& body) {
   const json& config = At(body, "Config");
   out.health = HealthOf(state, At(config, "Healthcheck"));
   out.health_output = HealthOutputOf(state);
+  out.failed_checks = Number(At(At(state, "Health"), "FailingStreak"));
+  out.check_retries = RetriesOf(At(config, "Healthcheck"));
   out.terminal = Flag(At(config, "Tty"));
   if (const json& labels = At(config, "Labels"); labels.is_object()) {
     for (const auto& [key, value] : labels.items()) out.labels[key] = Text(value);

@@ -37,6 +37,8 @@ struct ContainerView {
   bool out_of_memory = false;
   std::string error;  // the engine's word on a start or an end that went wrong
   Health health = Health::kNone;
+  std::int64_t failed_checks = 0;  // in a row
+  std::int64_t check_retries = 0;
   std::string health_output;  // what the last check that failed has said
   bool terminal = false;
   std::set<std::string> networks;  // names

@@ -7,6 +7,7 @@
 #include "constraint/readiness.h"
 #include "core.h"
 #include "task_io/messages.h"
+#include "volumes/pause_record.h"
 
 namespace swarm::executor_docker {
 namespace {
@@ -65,6 +66,23 @@ bool Ended(const ContainerView& view) {
 
 bool LacksClient(const Handle& handle) {
   return constraint::IsOneOff(*handle.task) && !(handle.client && handle.client->connected);
+}
+
+// The engine tells of no further checks of an unhealthy container.
+constexpr auto kExcusedPoll = std::chrono::seconds(1);
+
+// Whether the container may be unhealthy only because it was paused.
+bool IsExcused(Handle& handle, const ContainerView& view) {
+  if (view.health != Health::kUnhealthy) {
+    handle.excused_checks = handle.seen_failed_checks = 0;
+    return false;
+  }
+  const std::int64_t before = std::exchange(handle.seen_failed_checks, view.failed_checks);
+  // At the first look, it is not known when the failures began.
+  const Duration age = before == 0 ? Duration(std::chrono::minutes(5)) : 2 * kExcusedPoll;
+  if (volumes::WasPausedSince(view.pid, volumes::PauseTime::clock::now() - age))
+    handle.excused_checks += view.failed_checks - before;
+  return view.failed_checks - handle.excused_checks < view.check_retries;
 }
 
 }  // namespace
@@ -152,6 +170,10 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
     if (look.view->health == Health::kNone || look.view->health == Health::kHealthy) {
       co_return StepResult::Ok();
     }
+    if (IsExcused(handle, *look.view)) {
+      co_await link_->Sleep(kExcusedPoll);
+      continue;
+    }
     if (look.view->health == Health::kUnhealthy) {
       if (!constraint::MayStartUnhealthy(handle.task->service_annotations()))
         co_return co_await Unhealthy(handle, *look.view);
@@ -190,6 +212,10 @@ Flow<StepResult> Core::Wait(Handle& handle) {
     if (NeedsConnection(handle, *look.view)) {
       StepResult connected = co_await ConnectContainer(handle, *look.view);
       if (!connected.status.ok()) co_return connected;
+      continue;
+    }
+    if (IsExcused(handle, *look.view)) {
+      co_await link_->Sleep(kExcusedPoll);
       continue;
     }
     if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);

@@ -45,6 +45,15 @@ void ClientImages::Remove(std::string image, bool force,
   node_.store().Remove(std::move(image), force, std::move(done));
 }
 
+Result<std::vector<std::string>> ClientImages::BlobsOf(std::string_view image) const noexcept {
+  return node_.store().BlobsOf(image);
+}
+
+Result<std::string> ClientImages::ReadBlob(std::string_view digest,
+                                           std::uint64_t offset) const noexcept {
+  return node_.store().ReadBlob(digest, offset, kChunkBytes);
+}
+
 void ClientImages::ReadDocument(std::string digest,
                                 Function<void(Result<std::string>)> done) noexcept {
   node_.node_context().disk->Post(

@@ -25,6 +25,9 @@ class ClientImages final : public Provides<images::LocalImages> {
   std::vector<images::ImageInfo> List() const noexcept override;
   void Remove(std::string image, bool force,
               Function<void(Result<images::Removed>)> done) noexcept override;
+  Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept override;
+  Result<std::string> ReadBlob(std::string_view digest,
+                               std::uint64_t offset) const noexcept override;
   void ReadDocument(std::string digest, Function<void(Result<std::string>)> done) noexcept override;
   std::shared_ptr<void> Pull(std::string image, std::string registry_auth,
                              Function<void(std::string)> progress,

@@ -89,6 +89,7 @@ std::string SummaryOfCopy(const LocalVolume& copy) {
   line("Path", volume.path());
   if (volume.has_created_at()) line("Created", AbsoluteTime(volume.created_at()));
   if (copy.has_expires_at()) line("Kept until", AbsoluteTime(copy.expires_at()));
+  if (copy.has_backed_up_at()) line("Last backup", AbsoluteTime(copy.backed_up_at()));
   if (volume.has_size()) line("Size", SizeOfCopy(copy));
   if (volume.size().entries() > 0) line("Files", std::to_string(volume.size().entries()));
   line("Services", Join(copy.services(), ", "));
@@ -248,6 +249,7 @@ void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copie
     }
     return;
   }
+  const bool has_backups = std::ranges::any_of(copies, &LocalVolume::has_backed_up_at);
   ShowRows(run, form, copies, ListTable(),
            {"Name",
             "Node",
@@ -255,6 +257,7 @@ void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copie
             "State",
             {"Stack", Use::kExpendable},
             "Services",
+            {"Backup", has_backups ? Use::kShown : Use::kField},
             {"Kind", Use::kField},
             {"Driver", Use::kField},
             {"Path", Use::kField},
@@ -267,6 +270,7 @@ void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copie
                  StateOfCopy(copy),
                  copy.stack(),
                  Join(copy.services(), ","),
+                 copy.has_backed_up_at() ? RelativeTime(copy.backed_up_at(), run.now) : "-",
                  ToLower(NodeVolume::Kind_Name(copy.volume().kind())),
                  DriverOfCopy(copy),
                  copy.volume().path(),

@@ -13,13 +13,13 @@
 #include <string>
 #include <utility>
 
-#include "archive_output.h"
 #include "base/fd.h"
 #include "cli/errors.h"
 #include "image/calls.h"
 #include "manager/resolve.h"
 #include "output/display.h"
 #include "output/words.h"
+#include "storage/archive_output.h"
 
 namespace swarm::ctl {
 namespace {
@@ -305,10 +305,11 @@ Command ExportVolumeCommand() {
           ExportVolume,
           Completes::kLocalVolumes,
           "For example:\n"
-          "  swarmctl volume export shop_data shop.tar --stop\n"
+          "  swarmctl volume export shop_data shop.tar\n"
           "  swarmctl volume export shop_data - | gzip > shop.tar.gz\n"
-          "The file appears only when it is complete, and only its owner can read it. The archive\n"
-          "of a running database may be inconsistent unless you add --stop.",
+          "The file appears only when it is complete, and only its owner can read it. Tasks that\n"
+          "write to the volume are paused briefly, so the archive is of one instant. If that\n"
+          "fails, it warns; --stop always works.",
           kAnyNumber,
           Completes::kFiles};
 }
@@ -350,20 +351,19 @@ Command CopyVolumeCommand() {
 }
 
 Command MoveVolumeCommand() {
-  return {
-      "move",
-      {},
-      "<volume name> <node>",
-      "Move a local volume and its tasks to another node",
-      {SourceNodeFlag()},
-      {},
-      MoveVolume,
-      Completes::kLocalVolumes,
-      "Stops the tasks that use the volume, copies and verifies it, deletes the old copy, and\n"
-      "starts the tasks on the new node. Their other volumes go along. If the move fails or is\n"
-      "interrupted, exactly one whole copy counts.",
-      kAnyNumber,
-      Completes::kNodes};
+  return {"move",
+          {},
+          "<volume name> <node>",
+          "Move a local volume and its tasks to another node",
+          {SourceNodeFlag()},
+          {},
+          MoveVolume,
+          Completes::kLocalVolumes,
+          "Copies the volume, stops its tasks, copies the last changes, verifies, deletes the old\n"
+          "copy, and starts the tasks on the new node. Their other volumes go along. If the move\n"
+          "fails or is interrupted, exactly one whole copy counts.",
+          kAnyNumber,
+          Completes::kNodes};
 }
 
 }  // namespace swarm::ctl

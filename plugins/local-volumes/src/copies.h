@@ -24,6 +24,8 @@ using Copies = std::vector<Copy>;
 using NodePtr = std::shared_ptr<const pb::Node>;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
+inline constexpr Duration kSetAsideTtl = std::chrono::days(7);
+
 // Selectors for FindCopies.
 By AllCopies();
 By Named(const std::string& name);

@@ -60,8 +60,9 @@ void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> 
   if (request.folders_size() > 1 && request.ByteSizeLong() > kMaxRequestBytes)
     return AskInHalves(request, std::move(done));
   CallOptions options;
-  // A measurement takes as long as the volume is large.
-  if (request.action() != NodeRequest::MEASURE) options.timeout = kNodeTimeout;
+  // These can take as long as the volume is large.
+  if (request.action() != NodeRequest::MEASURE && request.action() != NodeRequest::EXCHANGE)
+    options.timeout = kNodeTimeout;
   if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;
   calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});
   Read(next_id_);

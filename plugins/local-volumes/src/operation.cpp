@@ -2,7 +2,10 @@
 
 #include <chrono>
 
+#include <set>
+#include "restore_plan.h"
 #include "users.h"
+#include "volumes/max_pause.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -59,7 +62,12 @@ void Operation::Export(const api::ExportLocalVolumeRequest& request) {
   Begin([request, now = context_.Now()](Transaction& tx) { return BeginExport(tx, request, now); },
         [this] {
           if (plan_.locked) Add([this] { WaitForUsers(plan_.sources.front()); });
-          Add([this] { Stream(&plan_.sources.front(), nullptr, false); });
+          if (!plan_.locked)
+            Add([this] {
+              TakeSnapshot(
+                  true, plan_.in_use + ", so the archive may be inconsistent; --stop avoids that");
+            });
+          Add([this] { Stream(&plan_.sources.front(), nullptr, false, snapshot_id_); });
         });
 }
 
@@ -77,14 +85,54 @@ void Operation::Import(const api::ImportLocalVolumeRequest& request) {
         });
 }
 
+void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
+  const auto add_steps = [this, request] {
+    std::set<std::string> nodes;
+    for (const Copy& staged : plan_.staged) {
+      Add([this, &staged] { Stream(nullptr, &staged, false); });
+      nodes.insert(staged.node_id());
+    }
+    unfinished_ = plan_.staged;
+    for (const Copy& target : plan_.targets) Add([this, &target] { StopUsersOf(target); });
+    for (const Copy& target : plan_.targets) {
+      Add([this, &target] { WaitForUsers(target); });
+      if (!target.volume().preexisting()) Add([this, &target] { Provide(target); });
+    }
+    for (const std::string& node : nodes) Add([this, node] { Exchange(node, false); });
+    for (Copy& target : plan_.targets) Add([this, &target] { Measure(target); });
+    Add([this, request] {
+      exchanged_.clear();
+      context_.Update(
+          [request, plan = plan_](Transaction& tx) { return SwitchRestored(tx, request, plan); },
+          InStep([this](const Status& status) { Next(status); }));
+    });
+    for (std::size_t i = 0; i < plan_.staged.size(); ++i)
+      Add([this, i] { KeepReplaced(plan_.staged[i], plan_.targets[i]); });
+  };
+  Begin([request, now = context_.Now()](Transaction& tx) { return BeginRestore(tx, request, now); },
+        add_steps);
+}
+
 void Operation::Move(const api::MoveLocalVolumeRequest& request) {
-  Begin([request, now = context_.Now()](Transaction& tx) { return BeginMove(tx, request, now); },
+  Begin([request](Transaction& tx) { return BeginMove(tx, request); },
         [this] {
+          Add([this] { TakeSnapshot(false, "its tasks stop for the whole copy"); });
+          for (std::size_t i = 0; i < plan_.sources.size(); ++i) {
+            Add([this, i] {
+              snapshot_ ? Stream(&plan_.sources[i], &plan_.targets[i], false, snapshot_id_)
+                        : Next();
+            });
+            Add([this, i] {
+              if (snapshot_) unfinished_.push_back(plan_.targets[i]);
+              Next();
+            });
+          }
+          for (const Copy& source : plan_.sources) Add([this, &source] { StopUsersOf(source); });
           for (std::size_t i = 0; i < plan_.sources.size(); ++i) {
             Add([this, i] { WaitForUsers(plan_.sources[i]); });
-            Add([this, i] { Stream(&plan_.sources[i], &plan_.targets[i], false); });
+            Add([this, i] { SendChanges(plan_.sources[i], plan_.targets[i]); });
             Add([this, i] {
-              unfinished_.push_back(plan_.targets[i]);
+              if (!snapshot_) unfinished_.push_back(plan_.targets[i]);
               Measure(plan_.targets[i]);
             });
             Add([this, i] { Measure(plan_.sources[i]); });
@@ -148,6 +196,7 @@ void Operation::Next(const Status& status) {
     outcome_ = status;
     cancellable_ = false;
     steps_.clear();
+    for (const std::string& node : exchanged_) Add([this, node] { Exchange(node, true); });
     for (const Copy& copy : unfinished_) Add([this, &copy] { Delete(copy, true); });
   }
   // Through the loop, because the caller may be a callback of the transfer or the timer.
@@ -172,6 +221,12 @@ void Operation::Report(Step step, const std::string& warning) {
   if (client_) client_->Send(Payload::Of(std::move(message)), [](bool) {});
 }
 
+void Operation::StopUsersOf(const Copy& copy) {
+  context_.Update(
+      [copy, now = context_.Now()](Transaction& tx) { return StopUsers(tx, copy, now); },
+      InStep([this](const Status& status) { Next(status); }));
+}
+
 void Operation::WaitForUsers(const Copy& copy) {
   const ViewPtr view = context_.Read();
   if (NodeUsers(*view, copy.node_id()).Of(copy.volume()).empty()) return Next();
@@ -183,13 +238,122 @@ void Operation::WaitForUsers(const Copy& copy) {
   timer_ = context_.loop().After(kStopPoll, InStep([this, &copy] { WaitForUsers(copy); }));
 }
 
-void Operation::Stream(const Copy* source, const Copy* target, bool replace) {
+void Operation::TakeSnapshot(bool pauses, const std::string& consequence) {
+  NodeRequest request = RequestAbout(plan_.sources.front(), NodeRequest::SNAPSHOT);
+  const NodeUsers users(*context_.Read(), request.node_id());
+  std::set<std::chrono::milliseconds> limits;
+  for (const Copy& source : plan_.sources) {
+    if (&source != &plan_.sources.front()) *request.add_others() = source.volume();
+    for (const TaskPtr& task : users.Of(source.volume())) {
+      const ServicePtr service = context_.Read()->Get<pb::Service>(task->service_id);
+      limits.insert(volumes::MaxPauseOf(service ? service->spec().annotations()
+                                                : *task->service_annotations));
+    }
+  }
+  if (limits.empty() && plan_.locked) return Next();
+  if (limits.empty()) limits.insert(volumes::MaxPauseOf({}));
+  if (pauses) request.set_max_pause_ms(static_cast<std::uint32_t>(limits.begin()->count()));
+  request.set_snapshot_id(snapshot_id_ = context_.NewId());
+  snapshot_ = calls_.Open(request);
+  AwaitSnapshot(consequence);
+}
+
+void Operation::AwaitSnapshot(const std::string& consequence) {
+  snapshot_->Read(context_.Bind(InStep([this, consequence](const StreamRead& read) {
+    const auto response = ResponseIn(read);
+    if (response.ok() && *response)
+      return (*response)->data().empty() ? AwaitSnapshot(consequence) : Next();
+    snapshot_.reset();
+    snapshot_id_.clear();
+    Report(VolumeTransfer::COPYING,
+           consequence + ". No snapshot was taken: " + response.status().message());
+    Next();
+  })));
+}
+
+void Operation::SendChanges(const Copy& source, const Copy& target) {
+  if (!snapshot_) return Stream(&source, &target, false);
+  NodeRequest changes = RequestAbout(source, NodeRequest::CHANGES);
+  changes.set_snapshot_id(snapshot_id_);
+  const auto sent = [this, &source, &target](const Status& status) {
+    if (!status.ok()) {
+      Report(VolumeTransfer::COPYING,
+             Describe(source) + " is copied once more: " + status.message());
+      steps_.emplace_front([this, &source, &target] { Stream(&source, &target, true); });
+    }
+    Next();
+  };
+  transfer_ = std::make_shared<Transfer>(
+      context_,
+      Transfer::Ends{calls_.Open(changes), calls_.Open(RequestAbout(target, NodeRequest::PATCH)),
+                     client_},
+      progress_, InStep(sent));
+  transfer_->Start();
+}
+
+void Operation::Provide(const Copy& target) {
+  calls_.Ask(RequestAbout(target, NodeRequest::CREATE), InStep([this](const Result<Listing>& made) {
+               Next(made.status().code() == Code::kAlreadyExists ? Status::Ok() : made.status());
+             }));
+}
+
+void Operation::Exchange(const std::string& node_id, bool undoes) {
+  // From here on, a staged copy may have the only files of its target.
+  cancellable_ = false;
+  if (!undoes) unfinished_.clear();
+  NodeRequest request;
+  request.set_node_id(node_id);
+  request.set_action(NodeRequest::EXCHANGE);
+  for (std::size_t i = 0; i < plan_.targets.size(); ++i) {
+    if (plan_.targets[i].node_id() != node_id) continue;
+    (request.has_volume() ? request.add_others() : request.mutable_volume())
+        ->set_name(NameOf(plan_.staged[i]));
+    request.add_others()->set_name(NameOf(plan_.targets[i]));
+  }
+  calls_.Ask(request, InStep([this, node_id, undoes](const Result<Listing>& done) {
+               if (done.ok() && !undoes) exchanged_.push_back(node_id);
+               const Code code = done.status().code();
+               const bool refused = code == Code::kFailedPrecondition ||
+                                    code == Code::kResourceExhausted ||
+                                    code == Code::kUnimplemented;
+               if (!done.ok() && (undoes || !refused))
+                 Report(progress_.step(),
+                        "one node may have the restored files already; repeat the restore");
+               // The node's staged copies have the archives' files again, or still.
+               for (const Copy& staged : plan_.staged) {
+                 if (undoes && done.ok() && staged.node_id() == node_id)
+                   Add([this, &staged] { Delete(staged, true); });
+                 if (!undoes && refused && std::ranges::count(exchanged_, staged.node_id()) == 0)
+                   unfinished_.push_back(staged);
+               }
+               Next(undoes ? Status::Ok() : done.status());
+             }));
+}
+
+void Operation::KeepReplaced(const Copy& staged, const Copy& target) {
+  calls_.Ask(RequestAbout(staged, NodeRequest::MEASURE),
+             InStep([this, &staged, &target](const Result<Listing>& found) {
+               if (found.ok() && found->size() == 1 && found->front().has_size() &&
+                   found->front().size().entries() == 0)
+                 return Delete(staged, true);
+               Report(progress_.step(),
+                      "the former files of " + NameOf(target) +
+                          (staged.has_expires_at() ? " are set aside for seven days, as "
+                                                   : " are set aside as ") +
+                          Describe(staged));
+               Next();
+             }));
+}
+
+void Operation::Stream(const Copy* source, const Copy* target, bool replace,
+                       const std::string& snapshot_id) {
   Report(VolumeTransfer::COPYING);
   Transfer::Ends ends{nullptr, nullptr, client_};
   std::string what = "cannot copy volume " + NameOf(source ? *source : *target);
   if (source) {
     NodeRequest request = RequestAbout(*source, NodeRequest::EXPORT);
     request.set_unused(plan_.locked);
+    request.set_snapshot_id(snapshot_id);
     ends.source = calls_.Open(request);
     what += " from node " + source->hostname();
   }
@@ -213,7 +377,9 @@ void Operation::Measure(Copy& copy) {
                if (found->size() != 1 || found->front().name() != NameOf(copy)) {
                  return Next({Code::kInternal, Describe(copy) + " was not measured"});
                }
+               const bool preexisting = copy.volume().preexisting();
                *copy.mutable_volume() = found->front();
+               copy.mutable_volume()->set_preexisting(preexisting);
                Next();
              }));
 }
@@ -246,6 +412,7 @@ void Operation::End() {
     for (const Copy& copy : deleted) SWARM_RETURN_IF_ERROR(DeleteCopy(tx, copy));
     for (const Copy& copy : plan.sources) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
     for (const Copy& copy : plan.targets) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
+    for (const Copy& copy : plan.staged) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
     return Status::Ok();
   };
   context_.Update(std::move(unlock), InStep([this](const Status& status) {

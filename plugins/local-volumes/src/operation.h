@@ -33,6 +33,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void Forget(const api::LocalVolumeRequest& request);
   void Export(const api::ExportLocalVolumeRequest& request);
   void Import(const api::ImportLocalVolumeRequest& request);
+  void Restore(const api::ImportLocalVolumeRequest& request);
   void Move(const api::MoveLocalVolumeRequest& request);
   void CopyFiles(const api::CopyLocalVolumeRequest& request);
 
@@ -54,8 +55,17 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void Report(Step step, const std::string& warning = "");
 
   // The steps. Each calls Next when it has ended.
+  void StopUsersOf(const Copy& copy);
   void WaitForUsers(const Copy& copy);
-  void Stream(const Copy* source, const Copy* target, bool replace);
+  // If the node cannot take one, the operation goes on without, and warns with `consequence`.
+  void TakeSnapshot(bool pauses, const std::string& consequence);
+  void AwaitSnapshot(const std::string& consequence);
+  void SendChanges(const Copy& source, const Copy& target);
+  void Provide(const Copy& target);
+  void Exchange(const std::string& node_id, bool undoes);
+  void KeepReplaced(const Copy& staged, const Copy& target);
+  void Stream(const Copy* source, const Copy* target, bool replace,
+              const std::string& snapshot_id = "");
   void Measure(Copy& copy);
   void SwitchToTargets();
   void Delete(const Copy& copy, bool may_fail);
@@ -74,8 +84,11 @@ class Operation : public std::enable_shared_from_this<Operation> {
   std::uint64_t step_ = 0;
   Status outcome_;
   bool cancellable_ = false;  // from the first transaction until the switch
-  Copies unfinished_;         // what a move has written, until the switch
+  Copies unfinished_;         // what a move or a restore has written, until the switch
   Copies deleted_;
+  std::vector<std::string> exchanged_;  // the nodes of a restore, until the switch
+  std::string snapshot_id_;             // empty: there is none
+  std::shared_ptr<ClientStream> snapshot_;
   api::VolumeTransfer progress_;
   std::shared_ptr<Transfer> transfer_;
   std::unique_ptr<Timer> timer_;

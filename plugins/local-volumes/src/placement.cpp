@@ -5,8 +5,10 @@
 #include <set>
 #include <utility>
 
+#include "backup/records.h"
 #include "base/strings.h"
 #include "claims.h"
+#include "kit/text.h"
 #include "plans.h"
 #include "second_writers.h"
 #include "swarm/times.h"
@@ -356,7 +358,13 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
   if (WhyImmovable(store, copy).empty())
     text += ", move the data (" + MoveCommand(store, copy, "NODE") + ")";
   if (IsFolder(copy) && !lost && state < Copy::DOWN) text += ", " + FolderToVolumeHint(copy);
-  if (!IsFolder(copy) && (lost || state >= Copy::DRAINED)) {
+  const auto saved = backup::StatusOf(store, NameOf(copy), copy.node_id()).saved();
+  if (saved.has_good_at() && (lost || state >= Copy::DOWN)) {
+    const bool several = RankedCopies(store, NameOf(copy)).size() > 1;
+    text += ", restore its backup of " + kit::DateText(ToWallTime(saved.good_at())) +
+            " (`swarmctl backup restore " + NameOf(copy) +
+            (several ? " --node " + copy.hostname() : "") + "`)";
+  } else if (!IsFolder(copy) && (lost || state >= Copy::DRAINED)) {
     text += ", import a copy (`swarmctl volume import " + NameOf(copy) +
             (lost ? " FILE --replace`)" : " FILE`)");
   }

@@ -21,14 +21,7 @@ constexpr std::size_t kMaxMovedTogether = 64;
 constexpr std::size_t kMaxNameBytes = 200;
 constexpr std::size_t kMaxCreateBytes = 4096;
 
-using Services = std::map<std::string, ServicePtr>;
-
 Status Refused(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
-
-Status CheckName(const std::string& name) {
-  if (name.size() <= kMaxNameBytes) return volumes::CheckVolumeName(name);
-  return {Code::kInvalidArgument, "a volume's name has up to 200 characters"};
-}
 
 Status Ambiguous(const Copies& copies, const std::string& flag) {
   std::set<std::string> nodes;
@@ -118,18 +111,6 @@ Status CheckUnlocked(const Reader& store, const std::string& name) {
                  "\nhint: try again when that has ended");
 }
 
-Result<Plan> Lock(Transaction& tx, Plan plan, const std::string& operation) {
-  Copies all = plan.sources;
-  all.insert(all.end(), plan.targets.begin(), plan.targets.end());
-  for (const Copy& copy : all) SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, NameOf(copy)));
-  for (const Copy& copy : all) {
-    Copy stored = GetCopy(tx, NameOf(copy), copy.node_id()).value_or(copy);
-    stored.set_operation(operation);
-    SWARM_RETURN_IF_ERROR(PutCopy(tx, stored));
-  }
-  return plan;
-}
-
 // The node that the client names, or else the one with the fewest tasks that suits all `services`
 // and has none of `volumes`.
 Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const Services& services,
@@ -164,34 +145,6 @@ Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const
     return std::pair(node->status().state() != pb::NodeStatus::READY,
                      std::ranges::count_if(tasks, [](const auto& t) { return IsOnNode(*t); }));
   });
-}
-
-// The node to which another volume of the copy's waiting tasks has gone already, or "".
-std::string NodeOfOtherVolumes(const Reader& store, const Copy& copy) {
-  for (const TaskPtr& task : WaitingUsers(store, copy)) {
-    for (const Copy& other : OwnCopies(store, *task)) {
-      if (other.node_id() != copy.node_id() && StateOfNode(store, other.node_id()) == Copy::READY)
-        return other.node_id();
-    }
-  }
-  return "";
-}
-
-// What `node` is to create in the likeness of `model`.
-Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,
-                        const Services& services) {
-  Copy target = NewCopy(NameOf(model), node, Copy::SET_ASIDE);
-  target.set_stack(model.stack());
-  NodeVolume& volume = *target.mutable_volume();
-  volume.set_kind(model.volume().kind());
-  *volume.mutable_labels() = model.volume().labels();
-  if (model.volume().has_slot()) *volume.mutable_slot() = model.volume().slot();
-  if (!services.empty()) {
-    const pb::ServiceSpec& spec = services.begin()->second->spec();
-    volume.set_executor(constraint::ExecutorNeed(spec.task(), &spec.annotations(), false).name());
-  }
-  SWARM_RETURN_IF_ERROR(Cannot("write", target, WhyUnreachable(store, target)));
-  return target;
 }
 
 // The record of an operation that failed before the node had anything is no obstacle.
@@ -254,6 +207,50 @@ Result<Plan> TakeBack(Transaction& tx, Copy copy) {
 }
 
 }  // namespace
+
+Status CheckName(const std::string& name) {
+  if (name.size() <= kMaxNameBytes) return volumes::CheckVolumeName(name);
+  return {Code::kInvalidArgument, "a volume's name has up to 200 characters"};
+}
+
+Result<Plan> Lock(Transaction& tx, Plan plan, const std::string& operation) {
+  Copies all = plan.sources;
+  all.insert(all.end(), plan.targets.begin(), plan.targets.end());
+  all.insert(all.end(), plan.staged.begin(), plan.staged.end());
+  for (const Copy& copy : all) SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, NameOf(copy)));
+  for (const Copy& copy : all) {
+    Copy stored = GetCopy(tx, NameOf(copy), copy.node_id()).value_or(copy);
+    stored.set_operation(operation);
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, stored));
+  }
+  return plan;
+}
+
+std::string NodeOfOtherVolumes(const Reader& store, const Copy& copy) {
+  for (const TaskPtr& task : WaitingUsers(store, copy)) {
+    for (const Copy& other : OwnCopies(store, *task)) {
+      if (other.node_id() != copy.node_id() && StateOfNode(store, other.node_id()) == Copy::READY)
+        return other.node_id();
+    }
+  }
+  return "";
+}
+
+Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,
+                        const Services& services) {
+  Copy target = NewCopy(NameOf(model), node, Copy::SET_ASIDE);
+  target.set_stack(model.stack());
+  NodeVolume& volume = *target.mutable_volume();
+  volume.set_kind(model.volume().kind());
+  *volume.mutable_labels() = model.volume().labels();
+  if (model.volume().has_slot()) *volume.mutable_slot() = model.volume().slot();
+  if (!services.empty()) {
+    const pb::ServiceSpec& spec = services.begin()->second->spec();
+    volume.set_executor(constraint::ExecutorNeed(spec.task(), &spec.annotations(), false).name());
+  }
+  SWARM_RETURN_IF_ERROR(Cannot("write", target, WhyUnreachable(store, target)));
+  return target;
+}
 
 std::string WhyImmovable(const Reader& store, const Copy& copy) {
   if (!Counts(copy)) return "it is set aside";
@@ -354,9 +351,7 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
     return Lock(tx, {.sources = {copy}}, "exported");
   }
   SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, request.name()));
-  return Plan{.sources = {copy},
-              .warnings = {in_use + ", so the archive may be inconsistent; --stop avoids that"},
-              .locked = false};
+  return Plan{.sources = {copy}, .locked = false, .in_use = in_use};
 }
 
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
@@ -412,7 +407,7 @@ Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& r
   return Lock(tx, std::move(plan), "imported");
 }
 
-Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request, WallTime now) {
+Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const Copy first,
                          ChooseCopy(tx, request.name(), request.node_id(), true, "--from"));
   SWARM_RETURN_IF_ERROR(Cannot("move", first, WhyImmovable(tx, first)));
@@ -449,7 +444,6 @@ Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& reque
   for (const Copy& source : plan.sources) {
     SWARM_ASSIGN_OR_RETURN(Copy target, TargetLike(tx, source, *node, users.Of(source)));
     SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, CommandFor("rm", target) + " deletes that one"));
-    SWARM_RETURN_IF_ERROR(StopUsers(tx, source, now));
     plan.targets.push_back(std::move(target));
   }
   return Lock(tx, std::move(plan), "moved");

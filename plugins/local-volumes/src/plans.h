@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include <map>
 #include "copies.h"
 
 namespace swarm::local_volumes {
@@ -18,6 +19,9 @@ struct Plan {
   std::vector<std::string> warnings{};
   bool locked = true;
   bool keeps_sources = false;  // they are not superseded
+  // Of a restore: each gets the archive for the target at its index, and later that target's files.
+  Copies staged{};
+  std::string in_use{};  // of an export that stops nothing: who uses the source
 };
 
 Result<Plan> BeginCreate(Transaction& tx, const api::CreateLocalVolumeRequest& request);
@@ -26,7 +30,8 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
                          WallTime now);
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now);
-Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request, WallTime now);
+// It stops no task.
+Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request);
 // The plan has no target if a copy that was set aside just counts again.
 Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& request, WallTime now);
 // The whole operation.
@@ -34,7 +39,16 @@ Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, Wal
 
 // From now on the targets count, with the claims of the sources, and the sources do not.
 Status Switch(Transaction& tx, const Plan& plan);
+Result<Plan> Lock(Transaction& tx, Plan plan, const std::string& operation);
 Status Unlock(Transaction& tx, const Copy& locked);
+
+using Services = std::map<std::string, ServicePtr>;
+Status CheckName(const std::string& name);
+// The node to which another volume of the copy's waiting tasks has gone already, or "".
+std::string NodeOfOtherVolumes(const Reader& store, const Copy& copy);
+// What `node` is to create in the likeness of `model`.
+Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& node,
+                        const Services& services);
 
 // Why the copy cannot be moved to any node, or "".
 std::string WhyImmovable(const Reader& store, const Copy& copy);

@@ -9,7 +9,6 @@
 #include "volumes/ties.h"
 
 namespace swarm::local_volumes {
-namespace {
 
 pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
                          const std::string& present) {
@@ -23,8 +22,6 @@ pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
   return spec;
 }
 
-}  // namespace
-
 std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
                                                     const pb::Service& service) {
   for (const auto& [key, value] : service.spec().annotations().labels()) {
@@ -33,10 +30,15 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
     const std::string former = value.substr(0, colon);
     const std::string folder = volumes::CleanPath(value.substr(colon + 1));
     // The record goes to the new node once that has listed the folder.
-    if (StateOfNode(store, former) < Copy::DOWN || GetCopy(store, folder, former)) continue;
+    const auto old = GetCopy(store, folder, former);
+    if (StateOfNode(store, former) < Copy::DOWN || (old && Counts(*old))) continue;
     const NodePtr node = store.Get<pb::Node>(former);
     for (const Copy& copy : RankedCopies(store, folder)) {
-      if (node && HostnameOf(*node) != copy.hostname()) continue;
+      // A restore passes the claims on. A rollback then names the lost node once more.
+      const bool is_heir = old ? IsClaimedBy(copy, ServiceName(service))
+                               : !node || HostnameOf(*node) == copy.hostname() ||
+                                     HostnameOf(*node).ends_with("-lost");
+      if (!is_heir) continue;
       if (copy.stack() == StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
         return WithNode(service.spec(), former, copy.node_id());
     }

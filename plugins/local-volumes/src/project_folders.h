@@ -13,4 +13,8 @@ namespace swarm::local_volumes {
 std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
                                                     const pb::Service& service);
 
+// Puts the node `present` in the place of `former`, in the labels of folders and the constraints.
+pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
+                         const std::string& present);
+
 }  // namespace swarm::local_volumes

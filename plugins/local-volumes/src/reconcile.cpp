@@ -15,8 +15,6 @@
 namespace swarm::local_volumes {
 namespace {
 
-constexpr Duration kSetAsideTtl = std::chrono::days(7);
-
 bool IsLossOf(const Copy& stored, const NodeVolume& found) {
   return volumes::IsLoss(volumes::ExpectationOf(stored.volume()), found.probe());
 }
@@ -90,6 +88,7 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
   SetReported(volume, &copy);
   copy.set_hostname(HostnameOf(node));
   if (Counts(copy)) copy.set_state(Copy::PRESENT);
+  if (Counts(copy) && !volume.has_slot()) copy.clear_expires_at();
   if (stored && WasReported(*stored) && !HasSameOrigin(*stored, copy))
     copy.set_recreated_index(before->index().value());
   const bool is_new = !stored;
@@ -213,12 +212,12 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
 
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
                 WallTime now) {
-  if (listed.kind() != NodeVolume::SLOT || listed.in_use() ||
-      store.Get<pb::Service>(listed.slot().service_id()))
-    return false;
+  if (listed.in_use() || store.Get<pb::Service>(listed.slot().service_id())) return false;
   const Copy copy = GetCopy(store, listed.name(), node_id).value_or(Copy());
+  // What a restore has replaced counts again once a task mounts it.
+  if (listed.kind() != NodeVolume::SLOT && (Counts(copy) || !copy.has_expires_at())) return false;
   return copy.operation().empty() && !HasDependents(store, copy) &&
-         (IsEmptyFolder(listed.probe()) ||
+         ((listed.kind() == NodeVolume::SLOT && IsEmptyFolder(listed.probe())) ||
           (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now));
 }
 

@@ -3,7 +3,8 @@
 #include <tuple>
 #include <utility>
 
-#include "access/owner_records.h"
+#include "access/volume_owner.h"
+#include "backup/records.h"
 #include "claims.h"
 #include "plans.h"
 #include "reports.h"
@@ -41,15 +42,6 @@ void AddLastReport(const NodeReports& reports, Copy* copy) {
   if (found == report->second.volumes->end()) return;
   if (found->second.has_size()) *copy->mutable_volume()->mutable_size() = found->second.size();
   copy->mutable_volume()->set_in_use(found->second.in_use());
-}
-
-// An administrator may have given the volume to another stack than that of its first user.
-void AddOwner(const Reader& store, Copy* copy) {
-  const auto records = store.Find<pb::Resource>(
-      By::Name(access::OwnerRecordName(access::kOwnedVolume, NameOf(*copy))));
-  const auto owner =
-      records.ok() && !records->empty() ? access::OwnerIn(*records->front()) : std::nullopt;
-  if (owner && !owner->stack.empty()) copy->set_stack(owner->stack);
 }
 
 }  // namespace
@@ -90,7 +82,9 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
     for (const std::string& name : tasks) {
       if (copy.tasks_size() < kMaxListedUsers) copy.add_tasks(name);
     }
-    AddOwner(store, &copy);
+    copy.set_stack(access::OwningStack(store, NameOf(copy), copy.stack()));
+    const auto saved = backup::StatusOf(store, NameOf(copy), copy.node_id()).saved();
+    if (saved.has_good_at() && Counts(copy)) *copy.mutable_backed_up_at() = saved.good_at();
     if (bytes > kPartBytes) {
       parts.emplace_back();
       bytes = 0;

@@ -73,6 +73,7 @@ void VolumeService::Begin(const ViewPtr& view) {
   ServeUnary("ForgetLocalVolume", &Operation::Forget);
   ServeStream("ExportLocalVolume", &Operation::Export);
   ServeStream("ImportLocalVolume", &Operation::Import);
+  ServeStream("RestoreLocalVolumes", &Operation::Restore);
   ServeStream("MoveLocalVolume", &Operation::Move);
   ServeStream("CopyLocalVolume", &Operation::CopyFiles);
   const auto plan = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
@@ -203,7 +204,7 @@ Status VolumeService::Admit(const CallContext& call,
 Operation& VolumeService::NewOperation(ServerStreamPtr client, UnaryReply reply) {
   const auto done = [this, id = ++next_id_](const Plan& plan) {
     if (!plan.sources.empty()) inventory_.Invalidate(plan.sources.front().node_id());
-    if (!plan.targets.empty()) inventory_.Invalidate(plan.targets.front().node_id());
+    for (const Copy& target : plan.targets) inventory_.Invalidate(target.node_id());
     operations_.erase(id);
   };
   auto& operation = operations_[next_id_];

@@ -142,7 +142,11 @@ class LocalVolumesTest : public testing::Test {
     api::MoveLocalVolumeRequest request;
     request.set_name(name);
     request.set_target_node_id(to);
-    return Operate([&](Transaction& tx) { return BeginMove(tx, request, {}); });
+    return Operate([&](Transaction& tx) -> Result<Plan> {
+      SWARM_ASSIGN_OR_RETURN(Plan plan, BeginMove(tx, request));
+      for (const Copy& source : plan.sources) SWARM_RETURN_IF_ERROR(StopUsers(tx, source, {}));
+      return plan;
+    });
   }
   std::string Import(const std::string& name) {
     api::ImportLocalVolumeRequest request;

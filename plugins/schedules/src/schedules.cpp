@@ -38,6 +38,9 @@ std::string_view TextOf(Action action) {
              "smaller";
     case Action::kSkippedRefused:
       return "scheduled run skipped because admission has refused it";
+    case Action::kSkippedStandby:
+      return "scheduled run skipped because the recovered cluster waits for `swarmctl backup "
+             "resume`";
     case Action::kNone:
       break;
   }

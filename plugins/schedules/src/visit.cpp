@@ -4,6 +4,7 @@
 #include <memory>
 #include <utility>
 
+#include "backup/records.h"
 #include "record.h"
 #include "run.h"
 #include "schedule.h"
@@ -57,7 +58,9 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   const auto first = wanted.times.Next(record.settled, wanted.zone);
   const bool due = first && *first <= second;
   if (due) record.settled = second;
-  if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, second, options)) {
+  if ((due || record.queued) && backup::IsOnStandby(tx)) {
+    out.action = Action::kSkippedStandby;
+  } else if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, second, options)) {
     out.action = Action::kSkippedMissed;
   } else if (due || record.queued) {
     out.action = Decide(wanted, ActivityOf(tx, *service, now), record.queued);

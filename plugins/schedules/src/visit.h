@@ -27,6 +27,7 @@ enum class Action : unsigned char {
   kSkippedMissed,    // nobody led at its time
   kSkippedBlocked,   // the service's update is paused
   kSkippedTooLarge,  // the store does not take the changed service
+  kSkippedStandby,   // the cluster was recovered, and the former one may run the job
   kSkippedRefused,   // admission does not allow the run
 };
 

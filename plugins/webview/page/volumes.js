@@ -1,6 +1,6 @@
 // The local volumes of the nodes, and the notices about those of a service.
 
-import {badge, bytes, callout, link, make, number, quiet, replace, withNote} from './elements.js';
+import {ago, badge, bytes, callout, link, make, number, quiet, replace, withNote} from './elements.js';
 import {listView} from './layout.js';
 import {get} from './server.js';
 import {Table} from './table.js';
@@ -47,6 +47,7 @@ export function volumePanel(selector) {
       ['Stack', (volume) => link('stacks', volume.stack)],
       ['Used by', ({users, moreUsers}) =>
           users.join(', ') + (moreUsers > 0 ? ' and ' + number(moreUsers) + ' more' : '')],
+      ['Last backup', ({backup}) => backup ? ago(backup) : quiet('none'), 'tight'],
     ].filter(Boolean),
     load: (query) => get('/volumes', {...query, ...selector}).then((answer) => {
       replace(notes, ...answer.warnings.map(note));

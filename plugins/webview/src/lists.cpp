@@ -258,6 +258,7 @@ Json DescribeCopy(const LocalVolume& copy) {
               {"warning", volume.warning()},
               {"users", std::vector<std::string>(users.begin(), users.begin() + shown)},
               {"moreUsers", users.size() - shown}};
+  if (copy.has_backed_up_at()) out["backup"] = copy.backed_up_at().seconds();
   if (volume.has_size()) out["size"] = volume.size().disk_bytes();
   return out;
 }

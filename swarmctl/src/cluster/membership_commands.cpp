@@ -13,6 +13,7 @@
 #include "cli/errors.h"
 #include "cluster/cluster_settings.h"
 #include "cluster/join_command.h"
+#include "cluster/recovery.h"
 #include "nodes/node_data.h"
 #include "pki/text_keys.h"
 #include "swarmd/v1/membership.pb.h"
@@ -130,8 +131,42 @@ Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
                                   "cluster update`")};
 }
 
+Status PrintUnlockKey(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
+                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
+  if (lock.unlock_key().empty()) return Status::Ok();
+  run.out +=
+      "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
+      pki::FormatUnlockKey(lock.unlock_key()) + "\n";
+  return Status::Ok();
+}
+
+std::vector<FlagSpec> InitFlags();
+
+Status InitFromBackup(Invocation& run) {
+  for (const FlagSpec& flag : InitFlags()) {
+    const bool applies = flag.name.ends_with("-addr") ||
+                         std::ranges::count(RecoveryFlags(), flag.name, &FlagSpec::name) > 0;
+    if (!applies && run.flags.Given(flag.name))
+      return run.Misused("a cluster from a backup keeps its settings; leave out --" + flag.name);
+  }
+  swarmd::v1::InitClusterRequest request;
+  request.set_advertise_address(run.flags.String("advertise-addr"));
+  *request.mutable_node() = NodeOptionsOf(run.flags);
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_from(), RecoverySourceOf(run));
+  SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "RecoverCluster", std::move(request)));
+  run.out +=
+      "This node (" + state.node_id() + ") is now the only manager of the backup's cluster.\n";
+  SWARM_RETURN_IF_ERROR(PrintUnlockKey(run));
+  return AwaitRecovery(run);
+}
+
 Status Init(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("init"));
+  if (run.flags.Given("from")) return InitFromBackup(run);
+  for (const FlagSpec& flag : RecoveryFlags()) {
+    if (run.flags.Given(flag.name)) return run.Misused("--" + flag.name + " needs --from");
+  }
   pb::ClusterSpec settings;
   SWARM_RETURN_IF_ERROR(SetClusterSettings(run, &settings));
   swarmd::v1::InitClusterRequest request;
@@ -158,13 +193,7 @@ Status Init(Invocation& run) {
   SWARM_RETURN_IF_ERROR(PrintWorkerJoinLine(run));
   run.out += "\nTo add a manager, run `swarmctl node join-command manager` here.\n";
   run.out += "To see the cluster in a browser, run `swarmctl web` here.\n";
-  SWARM_ASSIGN_OR_RETURN(const auto lock, run.client.CallService<pb::GetUnlockKeyResponse>(
-                                              "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
-  if (lock.unlock_key().empty()) return Status::Ok();
-  run.out +=
-      "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
-      pki::FormatUnlockKey(lock.unlock_key()) + "\n";
-  return Status::Ok();
+  return PrintUnlockKey(run);
 }
 
 Status JoinCluster(Invocation& run) {
@@ -278,6 +307,7 @@ std::vector<FlagSpec> InitFlags() {
        "Prefix length of each network's subnet (default: 24)"},
       {"force-new-cluster", 0, FlagKind::kBool, "",
        "Make this manager the only one of its cluster, which keeps all its data"}};
+  for (FlagSpec& flag : RecoveryFlags()) flags.push_back(std::move(flag));
   for (FlagSpec& flag : EntryFlags()) flags.push_back(std::move(flag));
   for (FlagSpec& flag : ClusterSettingFlags()) flags.push_back(std::move(flag));
   return flags;

@@ -19,6 +19,7 @@
 #include "supervisor/groups.h"
 #include "supervisor/network_gate.h"
 #include "supervisor/proc_stat.h"
+#include "volumes/pause_record.h"
 
 namespace swarm::supervisor {
 
@@ -329,6 +330,8 @@ void Supervisor::EndProbe(int status) {
     if (size > 0) probe.text.append(buffer, static_cast<std::size_t>(size));
   }
   const bool good = !probe.timed_out && WIFEXITED(status) && WEXITSTATUS(status) == 0;
+  const volumes::PauseTime begun{std::chrono::nanoseconds(probe.begun)};
+  if (!good && volumes::WasPausedSince(command_, begun)) return health_->Skip(SteadyNanos());
   const bool changed = health_->OnResult(good, probe.begun, SteadyNanos());
   if (!changed) return;
   std::string text =

@@ -16,7 +16,8 @@
 namespace swarm::supervisor {
 namespace {
 
-constexpr const char* kControllers[] = {"memory", "cpu", "pids"};
+// Snapshots need the freezer, which every group of version 2 has.
+constexpr const char* kControllers[] = {"memory", "cpu", "pids", "freezer"};
 constexpr std::int64_t kCpuPeriod = 100'000;  // microseconds, as engines have it
 
 bool HasWord(std::string_view list, std::string_view word, char separator) {

@@ -65,7 +65,8 @@ Result<std::shared_ptr<const Request>> ParseRequest(const Payload& payload) {
 
 bool TakesInput(const Request& first) {
   return first.exec().standard_input() || first.has_copy_in() || first.has_forward() ||
-         first.volume().action() == ::swarmd::v1::NodeVolumeRequest::IMPORT;
+         first.volume().action() == ::swarmd::v1::NodeVolumeRequest::IMPORT ||
+         first.volume().action() == ::swarmd::v1::NodeVolumeRequest::PATCH;
 }
 
 Status CheckFirstRequest(const Request& request, Request::StartCase kind) {

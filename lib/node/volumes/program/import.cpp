@@ -20,39 +20,13 @@
 namespace swarm::volumes::program {
 namespace {
 
-bool HasMountBelow(const std::filesystem::path& path) {
-  std::error_code error;
-  const std::string real = std::filesystem::canonical(path.parent_path(), error) / path.filename();
-  const base::Fd mounts(open("/proc/self/mounts", O_RDONLY));
-  return base::ReadAll(mounts.get())
-             .find(" " + base::Join(base::Split(real, ' '), "\\040") + "/") != std::string::npos;
-}
-
-// rm copes with any depth, but would empty a bind mount of the same disk. Such a tree stays until
-// a sweep finds it unmounted.
-void DeleteTree(const std::string& path) {
-  if (HasMountBelow(path)) return;
-  const pid_t rm =
-      base::Spawn({.command = {"rm", "-rf", "--one-file-system", "--", path}, .search_path = true});
-  if (rm > 0) base::WaitForChild(rm);
-}
-
 // Returns the outcome of a child, which alone reads the archive and cannot leave `folder`.
 std::string UnpackInChild(const std::string& folder, const std::string& target) {
-  int ends[2];
   if (mkdir(folder.c_str(), 0755) != 0) return ErrorPacket(errno, "create " + folder);
-  const pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0 ? fork() : -1;
-  if (child < 0) return ErrorPacket(errno, "start a process");
-  if (child == 0) {
-    dup2(ends[1], kControlSocket);
+  return RunInChild([&] {
     closefrom(kControlSocket + 1);
     Unpack(folder, target);
-    Exit(Code::kOk);
-  }
-  close(ends[1]);
-  base::WaitForChild(child);
-  const std::string outcome = ReceivePacket(ends[0]);
-  return outcome.empty() ? OutcomePacket(Code::kAborted, "unpacking was killed") : outcome;
+  });
 }
 
 std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std::string& target) {
@@ -74,6 +48,23 @@ std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std:
 }
 
 }  // namespace
+
+bool HasMountBelow(const std::filesystem::path& path) {
+  std::error_code error;
+  const std::string real = std::filesystem::canonical(path.parent_path(), error) / path.filename();
+  const base::Fd mounts(open("/proc/self/mounts", O_RDONLY));
+  return base::ReadAll(mounts.get())
+             .find(" " + base::Join(base::Split(real, ' '), "\\040") + "/") != std::string::npos;
+}
+
+// rm copes with any depth, but would empty a bind mount of the same disk. Such a tree stays until
+// a sweep finds it unmounted.
+void DeleteTree(const std::string& path) {
+  if (HasMountBelow(path)) return;
+  const pid_t rm =
+      base::Spawn({.command = {"rm", "-rf", "--one-file-system", "--", path}, .search_path = true});
+  if (rm > 0) base::WaitForChild(rm);
+}
 
 void Import(const std::string& parent, const std::string& target) {
   umask(022);

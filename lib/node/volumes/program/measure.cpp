@@ -9,6 +9,7 @@
 #include <memory>
 #include <string_view>
 
+#include <sys/statvfs.h>
 #include "base/fd.h"
 #include "base/strings.h"
 #include "operations.h"
@@ -16,7 +17,6 @@
 namespace swarm::volumes::program {
 namespace {
 
-constexpr int kDeepestFolder = 1000;
 constexpr std::uint64_t kEntriesPerAlarm = 64;
 
 struct Totals {
@@ -68,6 +68,32 @@ void MeasureFolders() {
                                 " ");
     if (!base::WriteAll(1, line + "\n")) return;
   }
+}
+
+std::uint64_t DiskBytesOf(std::span<const std::string> folders) {
+  Totals totals;
+  for (const std::string& path : folders) {
+    if (const int error = AddFolder(AT_FDCWD, path.c_str(), 0, &totals))
+      Fail(error, "read " + path);
+  }
+  alarm(0);
+  return totals.disk_bytes;
+}
+
+void RequireRoom(int folder, std::uint64_t bytes) {
+  struct statvfs disk{};
+  if (fstatvfs(folder, &disk) != 0) return;
+  // Below this, the agent says by default that the disk is low.
+  const std::uint64_t reserve =
+      std::min(disk.f_blocks * disk.f_frsize / 20, std::uint64_t{2} << 30);
+  const std::uint64_t free = disk.f_bavail * disk.f_frsize;
+  if (disk.f_favail < disk.f_files / 100)
+    Exit(Code::kResourceExhausted, "the node's disk has too few inodes for a copy");
+  if (free >= reserve + bytes) return;
+  const auto text = [](std::uint64_t size) { return std::to_string(size >> 20) + " MiB"; };
+  Exit(Code::kResourceExhausted,
+       "the node's disk has no room for a copy" + (bytes >> 20 > 0 ? " of " + text(bytes) : "") +
+           ": " + text(free) + " are free, and " + text(reserve) + " must stay so");
 }
 
 }  // namespace swarm::volumes::program

@@ -3,6 +3,11 @@
 
 #include <string>
 
+#include <chrono>
+#include <cstdint>
+#include <filesystem>
+#include <functional>
+#include <span>
 #include "swarm/status.h"
 
 namespace swarm::volumes::program {
@@ -11,12 +16,36 @@ namespace swarm::volumes::program {
 // gets a new process. Exports and imports have the timeouts of their streams.
 inline constexpr unsigned kIdleSeconds = 120;
 
+inline constexpr int kDeepestFolder = 1000;
+
 // Sends the outcome to swarmd and exits.
 [[noreturn]] void Exit(Code code, const std::string& why = "");
+[[noreturn]] void ExitWith(const std::string& outcome);
+inline bool IsOk(const std::string& outcome) {
+  return outcome.starts_with(static_cast<char>(Code::kOk));
+}
 // The outcome of an action, such as "read /x", that has failed with the number `error`.
 std::string ErrorPacket(int error, const std::string& action);
 [[noreturn]] void Fail(int error, const std::string& action);
 
+using Deadline = std::chrono::steady_clock::time_point;
+// For poll.
+int MillisecondsUntil(Deadline deadline);
+// Returns the outcome with which `work` ends its process. It is killed at the deadline, or when
+// swarmd gives up.
+std::string RunInChild(const std::function<void()>& work, Deadline deadline = Deadline::max());
+// Exits unless the disk has room for so many bytes, besides what its tasks need.
+void RequireRoom(int folder, std::uint64_t bytes);
+std::uint64_t DiskBytesOf(std::span<const std::string> folders);
+bool HasMountBelow(const std::filesystem::path& path);
+void DeleteTree(const std::string& path);
+
+void HoldSnapshot(const std::string& parent, const std::string& id,
+                  std::chrono::milliseconds max_pause, std::span<const std::string> sources);
+// Returns its folder, which stays for as long as this process.
+std::string OpenSnapshot(const std::string& parent, const std::string& id);
+void PrintChecksum(const std::string& folder);
+void Exchange(const std::string& parent, std::span<const std::string> pairs);
 void MeasureFolders();
 void ProbeFolders();
 void Import(const std::string& parent, const std::string& target);

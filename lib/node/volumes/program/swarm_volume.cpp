@@ -3,13 +3,20 @@
 //   measure               reads paths that each end with NUL. Prints a line for each: "DISK_BYTES
 //                         ENTRIES FILE_BYTES", or "!ERRNO"
 //   probe                 reads the same. Prints a line for each: "FLAGS IDENTITY INODE BOOT_ID",
-//   or
-//                         less if it is no folder or cannot be reached
+//                         or less if it is no folder or cannot be reached
 //   export FOLDER         prints a tar archive
-//   import PARENT FOLDER  unpacks its input below PARENT, and then gives it the place of FOLDER
-//   sweep PARENT          deletes the temporary folders in PARENT
+//   import PARENT FOLDER [BYTES]
+//                         unpacks its input below PARENT, and then gives it the place of FOLDER
+//   sweep PARENT          deletes the temporary folders in PARENT, and ends abandoned pauses
 //   note LIST CHANGE...   appends records to the file LIST, and prints them. "+PATH" adds a folder,
 //                         "?PATH" adds it if it does not exist, and "-PATH" removes it
+//
+// These carry out the actions of node_volumes.proto. N is the position of a snapshot's folder.
+//
+//   snapshot PARENT ID MAX_PAUSE_MS FOLDER...
+//   snapshot-export, snapshot-checksum or snapshot-changes PARENT ID N FOLDER
+//   checksum or patch PARENT FOLDER
+//   exchange PARENT FOLDER FOLDER...
 //
 // It goes to the background at once, so swarmd never waits for it. volumes/helper_protocol.h says
 // how it reports its outcome.
@@ -24,8 +31,16 @@
 #include <span>
 #include <vector>
 
+#include <poll.h>
+#include <sys/prctl.h>
+#include <sys/resource.h>
+#include <climits>
+#include <csignal>
 #include "base/child_process.h"
+#include "freezer.h"
 #include "operations.h"
+#include "tree_copy.h"
+#include "tree_writer.h"
 #include "volumes/helper_protocol.h"
 
 namespace swarm::volumes::program {
@@ -37,7 +52,7 @@ void Export(const std::string& folder) {
   const pid_t tar = base::Spawn(
       {.command = {"tar", "--create", "--file=-", "--format=posix", "--numeric-owner", "--sparse",
                    "--xattrs", "--xattrs-include=*", "--pax-option=delete=atime,delete=ctime",
-                   "--blocking-factor=128", "--warning=none", "."},
+                   "--blocking-factor=128", "--warning=none", "--sort=name", "."},
        .descriptors = {base::kDevNull, 1, errors.get()},
        .search_path = true});
   if (tar < 0) Exit(Code::kFailedPrecondition, "cannot run GNU tar; install it on the node");
@@ -71,19 +86,52 @@ void AppendRecords(const std::filesystem::path& list, std::span<const std::strin
   (void)base::WriteAll(1, records);
 }
 
+void Patch(const std::string& folder) {
+  TreeWriter writer(folder, false);
+  writer.ApplyInput();
+  if (ReceivePacket(kControlSocket) != kInputComplete) Exit(Code::kCancelled);
+  if (syncfs(writer.folder()) != 0) Fail(errno, "write the files to the disk");
+}
+
 [[noreturn]] void Run(const std::string& operation, std::span<const std::string> arguments) {
   const pid_t background = fork();
   if (background < 0) Fail(errno, "start a process");
   if (background > 0) _exit(0);
+  // A copy keeps two descriptors open for each level of folders.
+  if (rlimit files{}; getrlimit(RLIMIT_NOFILE, &files) == 0) {
+    files.rlim_cur = files.rlim_max;
+    setrlimit(RLIMIT_NOFILE, &files);
+  }
+  const auto number = [&](std::size_t at) {
+    return at < arguments.size() ? std::strtoull(arguments[at].c_str(), nullptr, 10) : 0;
+  };
+  const auto copy = [&] { return OpenSnapshot(arguments[0], arguments[1]) + "/" + arguments[2]; };
   if (operation == "measure") {
     MeasureFolders();
   } else if (operation == "probe") {
     ProbeFolders();
   } else if (operation == "export" && arguments.size() == 1) {
     Export(arguments[0]);
-  } else if (operation == "import" && arguments.size() == 2) {
+  } else if (operation == "snapshot" && arguments.size() > 3) {
+    HoldSnapshot(arguments[0], arguments[1], std::chrono::milliseconds(number(2)),
+                 arguments.subspan(3));
+  } else if (operation == "snapshot-export" && arguments.size() == 4) {
+    Export(copy() + "/data");
+  } else if (operation == "snapshot-checksum" && arguments.size() == 4) {
+    PrintChecksum(copy() + "/data");
+  } else if (operation == "snapshot-changes" && arguments.size() == 4) {
+    CopyTree(arguments[3], copy(), Pass::kPrinted);
+  } else if (operation == "checksum" && arguments.size() == 2) {
+    PrintChecksum(arguments[1]);
+  } else if (operation == "patch" && arguments.size() == 2) {
+    Patch(arguments[1]);
+  } else if (operation == "exchange" && arguments.size() % 2 == 1) {
+    Exchange(arguments[0], arguments.subspan(1));
+  } else if (operation == "import" && arguments.size() >= 2) {
+    if (number(2) > 0) RequireRoom(base::Fd(open(arguments[0].c_str(), O_RDONLY)).get(), number(2));
     Import(arguments[0], arguments[1]);
   } else if (operation == "sweep" && arguments.size() == 1) {
+    EndAbandonedPauses();
     Sweep(arguments[0]);
   } else if (operation == "note" && !arguments.empty()) {
     alarm(kIdleSeconds);
@@ -96,9 +144,38 @@ void AppendRecords(const std::filesystem::path& list, std::span<const std::strin
 
 }  // namespace
 
-void Exit(Code code, const std::string& why) {
-  SendPacket(kControlSocket, OutcomePacket(code, why));
+void ExitWith(const std::string& outcome) {
+  SendPacket(kControlSocket, outcome);
   _exit(0);
+}
+
+void Exit(Code code, const std::string& why) { ExitWith(OutcomePacket(code, why)); }
+
+int MillisecondsUntil(Deadline deadline) {
+  const auto left = std::chrono::ceil<std::chrono::milliseconds>(deadline - Deadline::clock::now());
+  return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, INT_MAX));
+}
+
+std::string RunInChild(const std::function<void()>& work, Deadline deadline) {
+  int ends[2];
+  const pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0 ? fork() : -1;
+  if (child < 0) return ErrorPacket(errno, "start a process");
+  if (child == 0) {
+    prctl(PR_SET_PDEATHSIG, SIGKILL);
+    dup2(ends[1], kControlSocket);
+    work();
+    Exit(Code::kOk);
+  }
+  close(ends[1]);
+  const base::Fd from_child(ends[0]);
+  pollfd events[] = {{ends[0], POLLIN, 0}, {kControlSocket, 0, 0}};
+  while (poll(events, 2, MillisecondsUntil(deadline)) < 0 && errno == EINTR) {
+  }
+  kill(child, SIGKILL);
+  base::WaitForChild(child);
+  const std::string outcome = ReceivePacket(ends[0]);
+  return outcome.empty() ? OutcomePacket(Code::kAborted, "the copying process was killed")
+                         : outcome;
 }
 
 std::string ErrorPacket(int error, const std::string& action) {
@@ -111,10 +188,7 @@ std::string ErrorPacket(int error, const std::string& action) {
                        lacks_rights ? text + "; run swarmd as root on the node" : text);
 }
 
-void Fail(int error, const std::string& action) {
-  SendPacket(kControlSocket, ErrorPacket(error, action));
-  _exit(0);
-}
+void Fail(int error, const std::string& action) { ExitWith(ErrorPacket(error, action)); }
 
 }  // namespace swarm::volumes::program
 

@@ -102,6 +102,8 @@ void DiskVolumes::Probe(const std::vector<std::string>& paths, Probed done) {
 }
 
 void DiskVolumes::CreateIfAbsent(const NodeVolume& volume, Done done) {
+  if (volume.kind() == NodeVolume::FOLDER)
+    return NoteFolders({{volume.name(), true}}, std::move(done));
   if (const Status valid = CheckVolumeName(volume.name()); !valid.ok()) return done(valid);
   Find(volume.name(),
        [this, volume = volume, done = std::move(done)](const Result<NodeVolume>& old) mutable {
@@ -129,7 +131,7 @@ void DiskVolumes::Export(const std::string& name, StreamOpened opened) {
         const Status usable = volume.ok() ? CheckNotShadowed(*volume) : volume.status();
         if (!usable.ok()) return opened(usable);
         if (!volume->path().empty()) {
-          return helper_->Open({"export", volume->path()}, nullptr, std::move(opened));
+          return helper_->Open({"export", {volume->path()}}, std::move(opened));
         }
         if (!HasDriverConfig(*volume)) return opened(OnAnotherMachine(volume->name()));
         opened(Status(Code::kFailedPrecondition,
@@ -156,12 +158,27 @@ void DiskVolumes::Import(const NodeVolume& volume, StreamOpened opened) {
 
 void DiskVolumes::ImportAt(const ImportPlace& place, const NodeVolume& volume,
                            StreamOpened opened) {
-  const auto staged = [this, path = place.path, volume](Done answer) {
+  const auto staged = [this, path = place.path,
+                       volume](Function<void(Result<std::string>)> answer) {
     sizes_->Forget(path);
-    RegisterImport(volume, std::move(answer));
+    RegisterImport(volume, [answer = std::move(answer)](const Status& status) mutable {
+      status.ok() ? answer(std::string()) : answer(status);
+    });
   };
-  helper_->Open({"import", place.parent, place.path}, Bind(loop_, std::weak_ptr(helper_), staged),
+  helper_->Open({"import",
+                 {place.parent, place.path, std::to_string(volume.size().disk_bytes())},
+                 true,
+                 Bind(loop_, std::weak_ptr(helper_), staged)},
                 std::move(opened));
+}
+
+void DiskVolumes::Operate(FileOperation operation, StreamOpened opened) {
+  PlaceImport("any", [this, operation = std::move(operation),
+                      opened = std::move(opened)](const Result<ImportPlace>& place) mutable {
+    if (!place.ok()) return opened(place.status());
+    operation.arguments.insert(operation.arguments.begin(), place->parent);
+    helper_->Open(std::move(operation), std::move(opened));
+  });
 }
 
 void DiskVolumes::Sweep(const std::string& parent) {
@@ -239,6 +256,10 @@ void DiskVolumeStore::ExportVolume(std::string name, StreamOpened opened) noexce
 
 void DiskVolumeStore::ImportVolume(NodeVolume volume, StreamOpened opened) noexcept {
   PostCall(&DiskVolumes::Import, std::move(volume), std::move(opened));
+}
+
+void DiskVolumeStore::OpenFileOperation(FileOperation&& operation, StreamOpened opened) noexcept {
+  PostCall(&DiskVolumes::Operate, std::move(operation), std::move(opened));
 }
 
 void DiskVolumeStore::ProbeFolders(const std::vector<std::string>& paths,

@@ -20,10 +20,12 @@ constexpr int kPipeBytes = 1 << 20;
 // Closing its descriptors makes the program give up.
 class HelperChannel final : public task_io::Channel {
  public:
-  HelperChannel(std::vector<std::string> command, std::string input, Helper::Approve approve)
-      : command_(std::move(command)),
-        whole_input_(std::move(input)),
-        approve_(std::move(approve)) {}
+  HelperChannel(std::string program, FileOperation operation, std::string input)
+      : command_{std::move(program), operation.name},
+        operation_(std::move(operation)),
+        whole_input_(std::move(input)) {
+    command_.insert(command_.end(), operation_.arguments.begin(), operation_.arguments.end());
+  }
 
   std::optional<Status> Open(task_io::Waits& /*waits*/) override {
     int ends[2];
@@ -31,10 +33,11 @@ class HelperChannel final : public task_io::Channel {
     control_->Reset(ends[0]);
     const base::Fd its_control(ends[1]);
     if (pipe2(ends, O_CLOEXEC) != 0) return CannotRun();
-    base::Fd& own = approve_ ? input_ : output_;
-    own.Reset(ends[approve_ ? 1 : 0]);
-    const base::Fd its_output(approve_ ? base::kDevNull : ends[1]);
-    const base::Fd its_input = approve_ ? base::Fd(ends[0]) : base::MemoryFile(whole_input_);
+    const bool writes = operation_.takes_input;
+    base::Fd& own = writes ? input_ : output_;
+    own.Reset(ends[writes ? 1 : 0]);
+    const base::Fd its_output(writes ? base::kDevNull : ends[1]);
+    const base::Fd its_input = writes ? base::Fd(ends[0]) : base::MemoryFile(whole_input_);
     if (!its_input) return CannotRun();
     fcntl(own.get(), F_SETFL, O_NONBLOCK);
     fcntl(own.get(), F_SETPIPE_SZ, kPipeBytes);
@@ -55,16 +58,20 @@ class HelperChannel final : public task_io::Channel {
       if (size > 0) return Data({buffer, static_cast<std::size_t>(size)});
       if (size < 0 && errno == EAGAIN) {
         waits.For(output_.get(), POLLIN);
-        return std::nullopt;
+        // A snapshot asks its question before it writes anything.
+        if (!operation_.on_staged) return std::nullopt;
+      } else {
+        output_.Reset();
       }
-      output_.Reset();
     }
     const std::string packet = ReceivePacket(control_->get(), MSG_DONTWAIT);
     if (packet == OutcomePacket(Code::kOk)) return End();
-    if (packet == kStaged) {
-      approve_([weak = std::weak_ptr(control_)](const Status& answer) {
+    if (packet == kStaged && operation_.on_staged) {
+      std::exchange(operation_.on_staged,
+                    nullptr)([weak = std::weak_ptr(control_)](const Result<std::string>& answer) {
         const auto control = weak.lock();
-        if (control) SendPacket(control->get(), OutcomePacket(answer.code(), answer.message()));
+        const std::string packed = OutcomePacket(answer.status().code(), answer.status().message());
+        if (control) SendPacket(control->get(), answer.ok() ? packed + *answer : packed);
       });
     } else if (!packet.empty()) {
       return Status(static_cast<Code>(packet[0]), text::Repaired(packet.substr(1)));
@@ -93,9 +100,9 @@ class HelperChannel final : public task_io::Channel {
     return {Code::kResourceExhausted, "cannot run " + command_[0] + ": " + std::strerror(errno)};
   }
 
-  const std::vector<std::string> command_;
+  std::vector<std::string> command_;
+  FileOperation operation_;
   const std::string whole_input_;
-  Helper::Approve approve_;
   const std::shared_ptr<base::Fd> control_ = std::make_shared<base::Fd>();
   base::Fd input_;
   base::Fd output_;
@@ -103,17 +110,14 @@ class HelperChannel final : public task_io::Channel {
 
 }  // namespace
 
-void Helper::Open(std::vector<std::string> arguments, Approve approve, StreamOpened opened,
-                  std::string input) {
+void Helper::Open(FileOperation operation, StreamOpened opened, std::string input) {
   if (!installed()) {
     return opened(Status(Code::kFailedPrecondition,
                          "the node lacks the program swarm-volume; install it beside swarmd, and "
                          "restart swarmd"));
   }
-  arguments.insert(arguments.begin(), *program_);
-  pump_.Open(
-      std::make_unique<HelperChannel>(std::move(arguments), std::move(input), std::move(approve)),
-      std::move(opened));
+  pump_.Open(std::make_unique<HelperChannel>(*program_, std::move(operation), std::move(input)),
+             std::move(opened));
 }
 
 void Helper::Run(std::vector<std::string> arguments, std::string input,
@@ -125,7 +129,8 @@ void Helper::Run(std::vector<std::string> arguments, std::string input,
     running_.at(key).stream = *std::move(stream);
     Read(key);
   };
-  Open(std::move(arguments), nullptr, Bind(loop_, weak_from_this(), opened), std::move(input));
+  Open({arguments.front(), {arguments.begin() + 1, arguments.end()}},
+       Bind(loop_, weak_from_this(), opened), std::move(input));
 }
 
 void Helper::RunOnPaths(const std::string& operation, const std::vector<std::string>& paths,

@@ -9,21 +9,18 @@
 #include <vector>
 
 #include "task_io/pump.h"
+#include "volumes/store.h"
 
 namespace swarm::volumes {
 
 class Helper : public std::enable_shared_from_this<Helper> {
  public:
-  // [any] Answers whether the staged files of an import are to count.
-  using Approve = Function<void(Function<void(Status)> answer)>;
-
   Helper(std::weak_ptr<Loop> loop, task_io::Pump& pump, Result<std::string> program)
       : loop_(std::move(loop)), pump_(pump), program_(std::move(program)) {}
 
   bool installed() const { return program_.ok(); }
-  // With `approve`, the stream is the program's input; otherwise its output.
-  void Open(std::vector<std::string> arguments, Approve approve, StreamOpened opened,
-            std::string input = "");
+  // The stream is the program's input if the operation takes any, and otherwise its output.
+  void Open(FileOperation operation, StreamOpened opened, std::string input = "");
   // `output` gets the output in pieces as it comes. Neither callback runs inside this call.
   void Run(std::vector<std::string> arguments, std::string input,
            Function<void(const std::string&)> output, Function<void(Status)> done);

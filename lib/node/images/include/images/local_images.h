@@ -23,6 +23,10 @@ class LocalImages {
   virtual std::vector<ImageInfo> List() const noexcept = 0;
   virtual void Remove(std::string image, bool force,
                       Function<void(Result<Removed>)> done) noexcept = 0;
+  // [blocking] As those of Store.
+  virtual Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept = 0;
+  virtual Result<std::string> ReadBlob(std::string_view digest,
+                                       std::uint64_t offset) const noexcept = 0;
   // Returns the text of a manifest or a configuration.
   virtual void ReadDocument(std::string digest,
                             Function<void(Result<std::string>)> done) noexcept = 0;

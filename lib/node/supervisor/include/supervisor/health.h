@@ -23,6 +23,11 @@ class Health {
   std::int64_t next() const;
   // A probe that was begun at `begun` has ended; whether the state changed.
   bool OnResult(bool good, std::int64_t begun, std::int64_t now);
+  // A probe has ended that says nothing about the task.
+  void Skip(std::int64_t now) {
+    last_ = now;
+    next_ = now + Interval(now);
+  }
 
  private:
   // Probes are more frequent while the task starts.

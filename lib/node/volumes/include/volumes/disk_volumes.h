@@ -73,6 +73,7 @@ class DiskVolumes {
   void Export(const std::string& name, StreamOpened opened);
   void Import(const NodeVolume& volume, StreamOpened opened);
   void ImportAt(const ImportPlace& place, const NodeVolume& volume, StreamOpened opened);
+  void Operate(FileOperation operation, StreamOpened opened);
   void ChangeFolders(std::vector<std::string> changes, Done done);
   void ApplyFolderRecords(const std::string& records, bool are_new);
 
@@ -93,6 +94,7 @@ class DiskVolumeStore : public VolumeStore {
   void RemoveVolume(std::string name, DiskVolumes::Done done) noexcept final;
   void ExportVolume(std::string name, StreamOpened opened) noexcept final;
   void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept final;
+  void OpenFileOperation(FileOperation&& operation, StreamOpened opened) noexcept final;
   void ProbeFolders(const std::vector<std::string>& paths, DiskVolumes::Probed done) noexcept final;
 
  private:

@@ -19,7 +19,11 @@ inline constexpr std::size_t kLongestPacket = 2048;
 // From swarmd: the input has ended because it is complete.
 inline constexpr std::string_view kInputComplete = "complete";
 // From the program: the new files are on the disk. An outcome answers whether they are to count.
+// Or: a snapshot is ready for the pause. The outcome OK is followed by the writers, with spaces
+// between them. Each is a part of its control group's name, after kMayNotRun if it may have none.
 inline constexpr std::string_view kStaged = "staged";
+inline constexpr char kMayNotRun = '?';
+inline constexpr std::size_t kLongestAnswer = 65'536;
 // Folders with such a name are deleted unless a running import has locked them.
 inline constexpr std::string_view kTemporaryPrefix = ".swarm-tmp-";
 
@@ -43,7 +47,7 @@ inline bool SendPacket(int socket, std::string_view packet) {
 
 // Returns "" if there is none. errno is then 0 if the other side has gone.
 inline std::string ReceivePacket(int socket, int flags = 0) {
-  char packet[kLongestPacket];
+  char packet[kLongestAnswer];
   for (;;) {
     errno = 0;
     const ssize_t size = recv(socket, packet, sizeof packet, flags);

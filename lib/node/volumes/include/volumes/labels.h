@@ -16,6 +16,8 @@ inline constexpr std::string_view kShared = "shared";
 // The label of a service that means "this machine" by a port at 127.0.0.1 or by Docker's socket.
 // Its value is the hostname of the node on which it was first deployed, or empty.
 inline constexpr std::string_view kMachineLabel = "swarm.machine";
+// A service's label: for how long a snapshot may pause its tasks.
+inline constexpr std::string_view kMaxPauseLabel = "swarm.backup.max-pause";
 // The name of a volume or a folder follows this prefix in the label of a task that must find it on
 // its node. volumes/expectation.h explains the value.
 inline constexpr std::string_view kExpectedPrefix = "swarm.expects:";

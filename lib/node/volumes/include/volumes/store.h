@@ -13,6 +13,15 @@ namespace swarm::volumes {
 using ::swarmd::v1::FolderProbe;
 using ::swarmd::v1::NodeVolume;
 
+// An operation of the program swarm-volume that gets the store's folder for temporary files.
+struct FileOperation {
+  std::string name;
+  std::vector<std::string> arguments{};
+  bool takes_input = false;
+  // [any] Answers the program's packet kStaged: see helper_protocol.h.
+  Function<void(Function<void(Result<std::string>)> answer)> on_staged = nullptr;
+};
+
 // NodeVolumeRequest in node_volumes.proto says what each action promises. Threading: [any].
 class SWARM_EXPORT VolumeStore {
  public:
@@ -27,6 +36,9 @@ class SWARM_EXPORT VolumeStore {
   virtual void ExportVolume(std::string name, StreamOpened opened) noexcept = 0;
   // Creates the volume, or replaces its contents. Nothing changes before CloseWrite.
   virtual void ImportVolume(NodeVolume volume, StreamOpened opened) noexcept = 0;
+  virtual void OpenFileOperation(FileOperation&& /*operation*/, StreamOpened opened) noexcept {
+    opened(Status(Code::kUnimplemented, "the volume's executor gives no access to its files"));
+  }
   // Answers for each path of this machine, within a few seconds.
   virtual void ProbeFolders(const std::vector<std::string>& paths,
                             Function<void(std::vector<FolderProbe>)> done) noexcept {

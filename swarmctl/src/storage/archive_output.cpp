@@ -1,4 +1,4 @@
-#include "archive_output.h"
+#include "storage/archive_output.h"
 
 #include <fcntl.h>
 #include <unistd.h>

@@ -1,0 +1,37 @@
+// What other plugins read of the records of the plugin backup. Threading: [any].
+#pragma once
+
+#include <string>
+
+#include "kit/records.h"
+#include "swarmd/v1/backup_repository.pb.h"
+
+namespace swarm::backup {
+
+inline constexpr kit::Records<swarmd::v1::BackupStatus> kStatuses(
+    {.kind = "swarmd.backup-status",
+     .prefix = "swarm-backup-",
+     .description = "See `swarmctl backup ls`.",
+     .max_count = kit::kNoLimit});
+
+inline std::string StatusKey(const std::string& name, const std::string& node_id) {
+  return kit::DerivedId(name) + "-" + node_id;
+}
+
+// Of one copy of a volume. The only copy of a name keeps its status when it moves.
+inline swarmd::v1::BackupStatus StatusOf(const Reader& store, const std::string& name,
+                                         const std::string& node_id) {
+  auto status = kStatuses.Get(store, StatusKey(name, node_id));
+  if (!status) status = kStatuses.Get(store, StatusKey(name, ""));
+  return status.value_or(swarmd::v1::BackupStatus());
+}
+
+// The ID of the resource that `swarmctl init --from` adds, and of its extension.
+inline constexpr const char* kRecoveryId = "recovery00000000000000000";
+
+// Whether the cluster was recovered from a repository, and the former one may still run.
+inline bool IsOnStandby(const Reader& store) {
+  return store.Get<pb::Resource>(kRecoveryId) != nullptr;
+}
+
+}  // namespace swarm::backup

@@ -1,0 +1,129 @@
+// A snapshot is a temporary folder with a copy of each volume. This process owns it and the pause,
+// and leaves all reading to children, which it can kill.
+#include <linux/fs.h>
+#include <sys/ioctl.h>
+
+#include <algorithm>
+#include <csignal>
+
+#include "base/strings.h"
+#include "freezer.h"
+#include "operations.h"
+#include "tree_copy.h"
+#include "volumes/temporary_folder.h"
+
+namespace swarm::volumes::program {
+namespace {
+
+using std::chrono::milliseconds;
+
+std::string SnapshotPath(const std::string& parent, const std::string& id) {
+  return parent + "/" + std::string(kTemporaryPrefix) + id;
+}
+
+bool HasReflinks(const std::string& folder) {
+  const base::Fd first(open(folder.c_str(), O_TMPFILE | O_RDWR, 0600));
+  const base::Fd second(open(folder.c_str(), O_TMPFILE | O_RDWR, 0600));
+  return ioctl(second.get(), FICLONE, first.get()) == 0;
+}
+
+class Snapshot {
+ public:
+  Snapshot(std::string path, std::span<const std::string> sources)
+      : path_(std::move(path)), sources_(sources) {}
+
+  // Returns an outcome.
+  std::string Take(int folder, milliseconds max_pause) {
+    const PauseTime began = PauseTime::clock::now();
+    std::string outcome = RunInChild([&] {
+      if (!HasReflinks(path_)) RequireRoom(folder, DiskBytesOf(sources_));
+      Copy(Pass::kLive);
+    });
+    if (!IsOk(outcome) || max_pause == milliseconds(0)) return outcome;
+    // What has changed during a long pass need not wait for the pause.
+    if (PauseTime::clock::now() - began > milliseconds(1000))
+      outcome = RunInChild([this] { Copy(Pass::kLive); });
+    if (!IsOk(outcome)) return outcome;
+    const std::string answer =
+        SendPacket(kControlSocket, kStaged) ? ReceivePacket(kControlSocket) : "";
+    if (!IsOk(answer)) return answer.empty() ? OutcomePacket(Code::kCancelled) : answer;
+    return CopyWhilePaused(base::SplitNonEmpty(answer.substr(1), " "), max_pause);
+  }
+
+  milliseconds paused() const { return paused_; }
+
+ private:
+  void Copy(Pass pass) const {
+    for (std::size_t i = 0; i < sources_.size(); ++i)
+      CopyTree(sources_[i], path_ + "/" + std::to_string(i), pass);
+  }
+
+  std::string CopyWhilePaused(const std::vector<std::string>& writers, milliseconds max_pause) {
+    if (writers.empty()) return RunInChild([this] { Copy(Pass::kLast); });
+    std::vector<std::string> names = writers;
+    for (std::string& name : names) std::erase(name, kMayNotRun);
+    const std::vector<std::string> groups = FindControlGroups(names);
+    const std::string found = base::Join(groups, " ");
+    for (const std::string& writer : writers) {
+      if (writer.starts_with(kMayNotRun) || found.find(writer) != std::string::npos) continue;
+      return OutcomePacket(Code::kAborted, "cannot pause " + writer +
+                                               ", which has no control group in " + FreezerRoot());
+    }
+    Pause pause(groups);
+    const PauseTime began = PauseTime::clock::now();
+    const int error = pause.Begin(began + max_pause);
+    if (error == EBUSY) return OutcomePacket(Code::kAborted, "another snapshot pauses its tasks");
+    std::string outcome = error != 0 ? ErrorPacket(error, "pause its tasks")
+                                     : RunInChild([this] { Copy(Pass::kLast); }, began + max_pause);
+    paused_ = std::chrono::ceil<milliseconds>(PauseTime::clock::now() - began);
+    if (paused_ >= max_pause) {
+      return OutcomePacket(Code::kOutOfRange,
+                           "its last changes were not copied within a pause of " +
+                               std::to_string(max_pause.count()) + " ms");
+    }
+    if (!std::ranges::includes(groups, FindControlGroups(names)))
+      return OutcomePacket(Code::kAborted, "a task has started during the pause");
+    return outcome;
+  }
+
+  const std::string path_;
+  const std::span<const std::string> sources_;
+  milliseconds paused_{0};
+};
+
+}  // namespace
+
+void HoldSnapshot(const std::string& parent, const std::string& id, milliseconds max_pause,
+                  std::span<const std::string> sources) {
+  (void)signal(SIGPIPE, SIG_IGN);
+  // A snapshot that was killed has left its copies.
+  Sweep(parent);
+  const std::string path = SnapshotPath(parent, id);
+  base::Fd creating = LockFolder(parent);
+  const base::Fd folder(mkdir(path.c_str(), 0700) == 0 ? open(path.c_str(), O_RDONLY | O_CLOEXEC)
+                                                       : -1);
+  if (!folder || flock(folder.get(), LOCK_SH) != 0) Fail(errno, "write to " + parent);
+  creating.Reset();
+  Snapshot snapshot(path, sources);
+  std::string outcome = snapshot.Take(folder.get(), max_pause);
+  if (IsOk(outcome) && mkdirat(folder.get(), "whole", 0700) != 0)
+    outcome = ErrorPacket(errno, "write to " + path);
+  if (IsOk(outcome) && base::WriteAll(1, std::to_string(snapshot.paused().count()) + "\n"))
+    (void)ReceivePacket(kControlSocket);
+  // A reader would take what is left for the whole.
+  unlinkat(folder.get(), "whole", AT_REMOVEDIR);
+  flock(folder.get(), LOCK_EX);
+  DeleteTree(path);
+  ExitWith(outcome);
+}
+
+std::string OpenSnapshot(const std::string& parent, const std::string& id) {
+  std::string path = SnapshotPath(parent, id);
+  const int folder = open(path.c_str(), O_RDONLY | O_CLOEXEC);
+  if (folder < 0 || flock(folder, LOCK_SH | LOCK_NB) != 0 ||
+      faccessat(folder, "whole", F_OK, 0) != 0)
+    Exit(Code::kAborted, "the snapshot has ended");
+  return path;
+}
+
+}  // namespace swarm::volumes::program

@@ -1,0 +1,112 @@
+#include "backup_calls.h"
+
+#include "cli/errors.h"
+#include "output/words.h"
+#include "tasks/logs.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr const char* kBackupService = "/swarmd.v1.BackupRepository/";
+
+Status ExplainedBackupError(const Status& error) {
+  if (error.code() != Code::kUnimplemented) return error;
+  return {Code::kFailedPrecondition,
+          "backups need swarmd 0.4.0 or later with {use: backup} on all managers\nhint: `swarmctl "
+          "cluster backup` copies the cluster's state alone"};
+}
+
+std::string BackupResultText(const BackupProgress& progress) {
+  const swarmd::v1::Backup& backup = progress.backup();
+  std::vector<std::string> figures;
+  if (backup.kind() == swarmd::v1::Backup::VOLUME || backup.file_bytes() > 0)
+    figures.push_back(IecBytes(backup.file_bytes()));
+  if (backup.added_bytes() > 0) figures.push_back(IecBytes(backup.added_bytes()) + " added");
+  if (backup.added_bytes() > 0 && backup.pause_ms() > 0)
+    figures.push_back("paused for " + std::to_string(backup.pause_ms()) + " ms");
+  return Escaped(progress.result()) + (figures.empty() ? "" : " (" + Join(figures, ", ") + ")") +
+         ".\n";
+}
+
+}  // namespace
+
+std::string ActivityText(const BackupProgress& progress) {
+  if (progress.done_bytes() == 0) return progress.activity();
+  const bool has_total = progress.expected_bytes() >= progress.done_bytes();
+  return progress.activity() + ": " + IecBytes(progress.done_bytes()) +
+         (has_total ? " of about " + IecBytes(progress.expected_bytes()) : "");
+}
+
+BackupDisplay::BackupDisplay(Invocation& run)
+    : run_(run),
+      columns_(run.environment.columns ? run.environment.columns() : 0),
+      display_("backup", columns_),
+      shown_at_(run.environment.steady()) {}
+
+void BackupDisplay::Show(const BackupProgress& progress) {
+  const SteadyTime now = run_.environment.steady();
+  const bool is_too_soon =
+      columns_ == 0 && progress.done_bytes() > 0 && now - shown_at_ < std::chrono::seconds(5);
+  if (progress.activity().empty() || is_too_soon) return;
+  shown_at_ = now;
+  run_.err.AppendRaw(display_.Note(Escaped(ActivityText(progress))));
+  run_.Flush();
+}
+
+void BackupDisplay::Erase() {
+  run_.err.AppendRaw(display_.Draw({}));
+  run_.Flush();
+}
+
+Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
+  auto coverage = run.client.CallService<BackupCoverage>(
+      kBackupService + std::string("GetCoverage"), swarmd::v1::GetCoverageRequest());
+  if (!coverage.ok()) return ExplainedBackupError(coverage.status());
+  return coverage;
+}
+
+Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
+                        const std::function<Status(const BackupProgress&)>& each) {
+  SWARM_ASSIGN_OR_RETURN(Answers answers,
+                         run.client.Open(kBackupService + method, std::move(request)));
+  for (BackupDisplay display(run);;) {
+    const Answers::Message message = answers.Next();
+    const std::optional<Payload> payload = message.ok() ? *message : std::nullopt;
+    if (!payload) {
+      display.Erase();
+      return ExplainedBackupError(message.status());
+    }
+    SWARM_ASSIGN_OR_RETURN(const auto progress, payload->As<BackupProgress>());
+    display.Show(*progress);
+    if (each) SWARM_RETURN_IF_ERROR(each(*progress));
+    if (progress->warning().empty() && progress->result().empty()) continue;
+    display.Erase();
+    if (!progress->warning().empty()) run.Warn(Join(Split(progress->warning(), '\n'), "; "));
+    if (!progress->result().empty()) (each ? run.err : run.out) += BackupResultText(*progress);
+    run.Flush();
+  }
+}
+
+FlagSpec BackupTimeFlag() {
+  return {
+      "at", 0, FlagKind::kString, "",
+      "Take the newest backup until a time in UTC (2030-01-31 12:00), or until so long ago (36h)"};
+}
+
+Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
+  std::string text = Trim(run.flags.String("at"));
+  if (text.ends_with(" UTC")) text.resize(text.size() - 4);
+  // A day or a minute lasts until its end.
+  constexpr std::string_view kEnd = "0000-00-00T23:59:59Z";
+  if (text.size() >= 10 && text[4] == '-') {
+    text += kEnd.substr(std::min(text.size(), kEnd.size()));
+    text[10] = 'T';
+  }
+  auto time = ParseSince(text, run.now, "--at");
+  if (time.ok() && time->seconds() > 0) return time;
+  return Bad(
+      "--at must be a day (2030-01-31), a time in UTC (2030-01-31 12:00), or how long ago (36h): " +
+      run.flags.String("at"));
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,43 @@
+// What the commands about backups share.
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "cli/command.h"
+#include "output/display.h"
+#include "swarmd/v1/backup_repository.pb.h"
+
+namespace swarm::ctl {
+
+using ::swarmd::v1::BackupCoverage;
+using ::swarmd::v1::BackupProgress;
+
+// "saving volume data: 3 MiB of about 9 MiB".
+std::string ActivityText(const BackupProgress& progress);
+
+// Shows on standard error what the leader does.
+class BackupDisplay {
+ public:
+  explicit BackupDisplay(Invocation& run);
+  void Show(const BackupProgress& progress);
+  void Erase();
+
+ private:
+  Invocation& run_;
+  const int columns_;
+  Display display_;
+  SteadyTime shown_at_;
+};
+
+Result<BackupCoverage> GetBackupCoverage(Invocation& run);
+// Calls a method of BackupRepository, and prints what it reports. With `each`, which gets every
+// response, standard output is left to that.
+Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
+                        const std::function<Status(const BackupProgress&)>& each = nullptr);
+
+FlagSpec BackupTimeFlag();
+Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run);
+Command EnableBackupsCommand();
+
+}  // namespace swarm::ctl

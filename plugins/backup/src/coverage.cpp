@@ -1,0 +1,265 @@
+#include "coverage.h"
+
+#include <algorithm>
+#include <numeric>
+#include "access/volume_owner.h"
+#include "swarm/times.h"
+#include "volumes/stored_copies.h"
+#include "volumes/task_mounts.h"
+#include "volumes/ties.h"
+#include "volumes/writers.h"
+
+namespace swarm::backup {
+namespace {
+
+using api::LocalVolume;
+using ItemsByName = std::map<std::string, std::map<std::string, Item>>;  // and by node
+
+constexpr Duration kFirstRetry = std::chrono::minutes(5);
+// For how long a backup may be late: as long as its schedule's period, but no longer than this.
+constexpr Duration kLongestDelay = std::chrono::hours(3);
+
+std::string StackOf(const pb::Service& service) {
+  const auto& labels = service.spec().annotations().labels();
+  return labels.contains(access::kStackLabel) ? labels.at(access::kStackLabel) : "";
+}
+
+bool HasBind(const pb::Service& service, const std::string& path) {
+  return std::ranges::any_of(
+      service.spec().task().container().mounts(), [&](const pb::Mount& mount) {
+        return mount.type() == pb::Mount::BIND && volumes::CleanPath(mount.source()) == path;
+      });
+}
+
+// Those that tasks only read have no record.
+void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName* items) {
+  for (const auto& [key, value] : service->spec().annotations().labels()) {
+    const std::size_t colon = value.find(":/");
+    if (!key.starts_with(volumes::kMountLabelPrefix) || colon == std::string::npos) continue;
+    const std::string path = volumes::CleanPath(value.substr(colon + 1));
+    const std::string node_id = value.substr(0, colon);
+    // Any deployer can write the label, but not the mount.
+    if (!HasBind(*service, path) || !volumes::MayHoldData(path)) continue;
+    const bool has_record =
+        std::ranges::count(volumes::StoredCopies(store, path), node_id, &LocalVolume::node_id) > 0;
+    if (has_record) continue;
+    const auto node = store.Get<pb::Node>(node_id);
+    Item& item = (*items)[path][node_id];
+    item.copy.mutable_volume()->set_name(path);
+    item.copy.mutable_volume()->set_kind(api::NodeVolume::FOLDER);
+    item.copy.set_node_id(node_id);
+    item.copy.set_hostname(node ? node->description().hostname() : node_id);
+    item.copy.set_stack(StackOf(*service));
+    item.created_at = ToWallTime(service->meta().created_at());
+  }
+}
+
+void AddUser(const ServicePtr& service, bool writes, Item* item) {
+  const std::string& name = service->spec().annotations().name();
+  item->users[name] = service;
+  if (writes) item->writers[name] = service;
+}
+
+ItemsByName StoredItems(const Reader& store) {
+  ItemsByName items;
+  const auto records = store.Find<pb::Resource>(By::OfKind(volumes::kCopyKind));
+  for (const auto& record : *records) {
+    Item item;
+    if (!record->payload().UnpackTo(&item.copy) || item.copy.state() == LocalVolume::SET_ASIDE ||
+        IsScratch(item.name()))
+      continue;
+    item.copy.set_stack(access::OwningStack(store, item.name(), item.copy.stack()));
+    item.created_at = ToWallTime(record->meta().created_at());
+    items[item.name()][item.copy.node_id()] = item;
+  }
+  auto services = store.Find<pb::Service>(By::All()).value();
+  std::erase_if(services, [](const ServicePtr& service) {
+    return IsScratch(service->spec().annotations().name()) ||
+           service->spec().annotations().labels().contains("swarm.run-of");
+  });
+  for (const ServicePtr& service : services) AddProjectPaths(store, service, &items);
+  std::map<std::string, ServicePtr> by_name;
+  for (const ServicePtr& service : services) {
+    by_name[service->spec().annotations().name()] = service;
+    for (const pb::Mount& mount : service->spec().task().container().mounts()) {
+      auto& copies = items[mount.type() == pb::Mount::BIND ? volumes::CleanPath(mount.source())
+                                                           : mount.source()];
+      if (mount.type() == pb::Mount::CLUSTER) {
+        copies[""].copy.mutable_volume()->set_name(mount.source());
+        copies[""].copy.set_stack(StackOf(*service));
+      }
+      for (auto& [node, item] : copies) AddUser(service, !mount.readonly(), &item);
+    }
+  }
+  // Only claims tell of the VOLUMEs of images, and of names with templates.
+  const auto has_template = [](const pb::Mount& mount) {
+    return mount.source().find("{{") != std::string::npos;
+  };
+  for (auto& [name, copies] : items) {
+    for (auto& [node, item] : copies) {
+      for (const LocalVolume::Claim& claim : item.copy.claims()) {
+        const ServicePtr& service = by_name[claim.service()];
+        if (!service || item.users.contains(claim.service())) continue;
+        if (item.copy.volume().has_slot() ||
+            std::ranges::any_of(service->spec().task().container().mounts(), has_template))
+          AddUser(service, true, &item);
+      }
+    }
+  }
+  return items;
+}
+
+std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for) {
+  const api::NodeVolume& volume = item.copy.volume();
+  const auto node = store.Get<pb::Node>(item.copy.node_id());
+  if (item.copy.node_id().empty()) return "it is a cluster volume; use its storage's snapshots";
+  if (item.dumper) return "";
+  if (node && !node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
+    return "its node gives no access to its volumes";
+  if (item.status.is_file()) return "it is a single file; mount its folder";
+  if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
+      (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
+    return "only tasks see its files; add the label swarm.backup.dump";
+  if (volume.preexisting() && !asked_for)
+    return "it is a folder of the machine; add the label swarm.backup=true";
+  if (volume.executor() == "docker" && item.users.empty() && item.copy.stack().empty() &&
+      item.copy.claims().empty())
+    return "no service has used this volume of a Docker Engine";
+  return "";
+}
+
+void SetTimes(const std::vector<cron::Expression>& schedules, const api::BackupSettings& settings,
+              WallTime now, Item* item) {
+  const auto next = [&, zone = ZoneOf(settings)](WallTime after) {
+    WallTime first = after + std::chrono::years(10);
+    for (const cron::Expression& schedule : schedules) {
+      if (const auto time = schedule.Next(std::chrono::floor<std::chrono::seconds>(after), zone))
+        first = std::min<WallTime>(first, *time);
+    }
+    return first;
+  };
+  const api::BackupStatus::Attempts& saved = item->status.saved();
+  const WallTime last = saved.has_good_at()
+                            ? ToWallTime(saved.good_at())
+                            : std::max(item->created_at, ToWallTime(settings.enabled_at()));
+  // A clock that was ahead must not put off all backups.
+  const WallTime due = last > now + std::chrono::hours(1) ? now - kLongestDelay : next(last);
+  item->next_at = due;
+  item->overdue_at = std::min(next(due), due + kLongestDelay);
+  // An attempt may pause tasks, so the waits double.
+  const WallTime failed = ToWallTime(saved.failed_at());
+  if (failed >= due && failed <= now)
+    item->next_at = std::min(next(failed), failed + std::max(kFirstRetry, failed - due));
+}
+
+// Where services differ, the item gets all that any of them asks for.
+void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, WallTime now,
+                   Item* item) {
+  item->status = StatusOf(store, item->name(), item->copy.node_id());
+  std::vector<Policy> policies(item->users.empty() ? 1 : 0);
+  item->disposable = !item->users.empty();
+  for (const auto& [name, service] : item->writers.empty() ? item->users : item->writers) {
+    const bool disposable = volumes::IsDisposable(service->spec());
+    item->disposable = item->disposable && disposable;
+    Policy policy = PolicyOf(service->spec());
+    if (!policy.enabled.value_or(!disposable)) continue;
+    // A dump has only the data of one task.
+    const bool is_its_own = item->writers.size() == 1 &&
+                            service->spec().replicated().replicas() <= 1 &&
+                            StackOf(*service) == item->copy.stack();
+    if (!policy.dump.empty() && is_its_own) item->dumper = service;
+    policies.push_back(std::move(policy));
+  }
+  if (policies.empty()) {
+    item->not_covered =
+        item->disposable ? "it is disposable" : "the label swarm.backup=false leaves it out";
+  } else if (!item->is_state()) {
+    item->not_covered = WhyUnreachable(
+        store, *item, std::ranges::count(policies, std::optional(true), &Policy::enabled) > 0);
+  }
+  if (!item->not_covered.empty()) return;
+  const auto usual_schedule = cron::Expression::Parse(settings.schedule());
+  const auto usual_keep = Retention::Parse(settings.keep());
+  std::vector<cron::Expression> schedules;
+  for (const Policy& policy : policies) {
+    if (policy.schedule || usual_schedule.ok())
+      schedules.push_back(policy.schedule ? *policy.schedule : *usual_schedule);
+    if (policy.keep || usual_keep.ok()) item->keep.Add(policy.keep ? *policy.keep : *usual_keep);
+  }
+  SetTimes(schedules, settings, now, item);
+}
+
+// Items with an equal key are in one group.
+std::vector<std::string> GroupKeysOf(const Item& item) {
+  if (item.dumper) return {item.copy.node_id() + " dump " + item.dumper->id()};
+  std::vector<std::string> keys;
+  for (const auto& [name, service] : item.writers.empty() ? item.users : item.writers)
+    keys.push_back(item.copy.node_id() + " " + name);
+  return keys;
+}
+
+}  // namespace
+
+bool IsScratch(const std::string& name) {
+  constexpr std::size_t kIdLength = 25;
+  return name.starts_with(kScratchPrefix) &&
+         name.substr(0, name.find('.')).size() == kScratchPrefix.size() + kIdLength &&
+         name.find('_') == std::string::npos;
+}
+
+std::string Item::Describe() const {
+  return is_state() ? "the cluster's state"
+                    : volumes::DescribeData(name()) + " on node " + copy.hostname();
+}
+
+cron::Zone ZoneOf(const api::BackupSettings& settings) {
+  const auto zone = cron::Zone::Find(settings.zone());
+  return zone.ok() ? *zone : cron::Zone();
+}
+
+bool IsReady(const Reader& store, const std::string& node_id) {
+  const auto node = store.Get<pb::Node>(node_id);
+  return node && node->status().state() == pb::NodeStatus::READY;
+}
+
+Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallTime now) {
+  Items all;
+  for (auto& [name, copies] : StoredItems(store)) {
+    for (auto& [node, item] : copies)
+      all.emplace_back(std::move(item)).only_copy = copies.size() == 1;
+  }
+  all.emplace_back().copy.mutable_volume()->set_name(kStateName);
+  for (Item& item : all) ApplyPolicies(store, settings, now, &item);
+  return all;
+}
+
+std::vector<Items> GroupsOf(const Items& items) {
+  std::vector<std::size_t> parents(items.size());
+  std::iota(parents.begin(), parents.end(), 0);
+  const auto root = [&parents](std::size_t at) {
+    while (parents[at] != at) at = parents[at];
+    return at;
+  };
+  std::map<std::string, std::size_t> first_with_key;
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (!items[i].not_covered.empty()) continue;
+    for (const std::string& key : GroupKeysOf(items[i]))
+      parents[root(i)] = root(first_with_key.try_emplace(key, i).first->second);
+  }
+  std::vector<Items> groups(items.size());
+  for (std::size_t i = 0; i < items.size(); ++i) {
+    if (items[i].not_covered.empty()) groups[root(i)].push_back(items[i]);
+  }
+  std::erase_if(groups, [](const Items& group) { return group.empty(); });
+  return groups;
+}
+
+bool IsMeant(const Item& item, const api::BackupRequest& request) {
+  const auto fits = [](const std::string& wanted, const std::string& value) {
+    return wanted.empty() || wanted == value;
+  };
+  return fits(request.name(), item.name()) && fits(request.stack(), item.copy.stack()) &&
+         (fits(request.node(), item.copy.node_id()) || request.node() == item.copy.hostname());
+}
+
+}  // namespace swarm::backup

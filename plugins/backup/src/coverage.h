@@ -1,0 +1,52 @@
+// What is saved, together with what, and when. It all follows from the store, so a backup is
+// overdue whether or not anything has tried to make it. Threading: [any]; pure functions.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+#include "policy.h"
+#include "swarmd/v1/local_volumes.pb.h"
+
+namespace swarm::backup {
+
+using ServicePtr = std::shared_ptr<const pb::Service>;
+
+inline constexpr const char* kStateName = "(cluster)";
+// With an ID, it names the volumes and services of a verification.
+inline constexpr std::string_view kScratchPrefix = "swarm-verify-";
+bool IsScratch(const std::string& name);
+
+// One copy of a volume, a folder, or the cluster's state.
+struct Item {
+  const std::string& name() const { return copy.volume().name(); }
+  bool is_state() const { return name() == kStateName; }
+  bool is_of_machine() const { return name().starts_with('/') || !copy.volume().options().empty(); }
+  // "volume shop_db on node n1".
+  std::string Describe() const;
+
+  api::LocalVolume copy;
+  bool only_copy = true;
+  bool disposable = false;
+  std::string not_covered;                  // why
+  std::map<std::string, ServicePtr> users;  // by name
+  std::map<std::string, ServicePtr> writers;
+  ServicePtr dumper;  // its label stands for the files
+  Retention keep;
+  api::BackupStatus status;
+  WallTime created_at;
+  WallTime next_at = WallTime::max();
+  WallTime overdue_at = WallTime::max();
+};
+using Items = std::vector<Item>;
+
+// The cluster's state comes last.
+Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallTime now);
+// The covered items, in groups that are saved at one instant.
+std::vector<Items> GroupsOf(const Items& items);
+bool IsMeant(const Item& item, const api::BackupRequest& request);
+cron::Zone ZoneOf(const api::BackupSettings& settings);
+bool IsReady(const Reader& store, const std::string& node_id);
+
+}  // namespace swarm::backup

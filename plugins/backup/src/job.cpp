@@ -1,0 +1,183 @@
+#include "job.h"
+
+#include <thread>
+#include "base/strings.h"
+#include "swarm/times.h"
+
+namespace swarm::backup {
+namespace {
+
+constexpr std::chrono::milliseconds kCancelPoll(50);
+
+}  // namespace
+
+Job::Job(JobContext& shared, ServerStreamPtr client)
+    : shared_(shared),
+      client_(std::move(client)),
+      caller_(client_ ? access::CallerOf(*client_->context()) : access::Caller()),
+      random_(shared.component.host().runtime().NewRandom()) {}
+
+Repository Job::Open(const api::RepositoryAccess& access) const {
+  return Repository({access, shared_.cache_folder, [this] { return CheckWanted(); }},
+                    shared_.component.host().runtime().clock());
+}
+
+Backup Job::NewBackup(Backup::Kind kind, const std::string& name) const {
+  Backup backup;
+  backup.set_kind(kind);
+  backup.set_name(name);
+  backup.set_cluster_id(shared_.cluster_id);
+  backup.set_instant_ms(Now().time_since_epoch() / std::chrono::milliseconds(1));
+  return backup;
+}
+
+Status Job::CheckWanted() const {
+  if (shared_.stopping) return {Code::kAborted, "the leader has changed\nhint: repeat the command"};
+  return client_ && client_->context()->cancelled()
+             ? Status(Code::kCancelled, "the client has gone")
+             : Status();
+}
+
+Status Job::Sleep(Duration time) const {
+  for (; time > Duration::zero() && CheckWanted().ok(); time -= kCancelPoll)
+    std::this_thread::sleep_for(kCancelPoll);
+  return CheckWanted();
+}
+
+template <class T, class Start>
+T Job::Await(Start start, Duration timeout) const {
+  const auto promise = std::make_shared<std::promise<T>>();
+  std::future<T> future = promise->get_future();
+  SWARM_RETURN_IF_ERROR(CheckWanted());
+  start([promise](T value) { promise->set_value(std::move(value)); });
+  for (Duration waited{}; future.wait_for(kCancelPoll) != std::future_status::ready;
+       waited += kCancelPoll) {
+    SWARM_RETURN_IF_ERROR(CheckWanted());
+    if (waited > timeout)
+      return Status(
+          Code::kDeadlineExceeded,
+          "no answer has come for " + std::to_string(waited / std::chrono::seconds(1)) + " s");
+  }
+  return future.get();
+}
+
+Status Job::Write(TransactionFn transaction) const {
+  const auto start = [&](auto done) {
+    shared_.component.loop().Post([&component = shared_.component, write = std::move(transaction),
+                                   done]() mutable { component.Update(std::move(write), done); });
+  };
+  return Await<Status>(start, kLongestStep);
+}
+
+Status Job::Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const {
+  for (const Item& item : items) {
+    SWARM_RETURN_IF_ERROR(Write([item, attempts, outcome, now = Now()](Transaction& tx) {
+      const std::string& node = item.copy.node_id();
+      api::BackupStatus status = StatusOf(tx, item.name(), node);
+      api::BackupStatus::Attempts& changed = *(status.*attempts)();
+      changed.clear_failed_at();
+      changed.set_error(outcome.status().message());
+      outcome.ok() ? SetTimestamp(*outcome, changed.mutable_good_at())
+                   : SetTimestamp(now, changed.mutable_failed_at());
+      if (!node.empty())
+        SWARM_RETURN_IF_ERROR(
+            kStatuses.Remove(tx, StatusKey(item.name(), item.only_copy ? node : "")));
+      return kStatuses.Put(tx, StatusKey(item.name(), item.only_copy ? "" : node), status);
+    }));
+  }
+  return Status::Ok();
+}
+
+Result<Payload> Job::CallWith(const std::string& method, Payload request) const {
+  return Await<Result<Payload>>(
+      [&](auto done) { shared_.own->Call(method, {}, std::move(request), done); }, kLongestStep);
+}
+
+std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload first,
+                                              Channel* channel) const {
+  auto stream = (channel != nullptr ? *channel : *shared_.own).Open(method, {});
+  stream->Send(std::move(first), [](bool) {});
+  return stream;
+}
+
+Status Job::Send(ClientStream& stream, Payload message) const {
+  const auto start = [&](auto done) { stream.Send(std::move(message), done); };
+  SWARM_ASSIGN_OR_RETURN(const bool sent, Await<Result<bool>>(start, kLongestStep));
+  if (sent) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(Finish(stream));
+  return {Code::kInternal, "a call has ended before its input"};
+}
+
+Result<std::optional<Payload>> Job::NextPayload(ClientStream& stream, Duration timeout) const {
+  return Await<Result<std::optional<Payload>>>([&](auto done) { stream.Read(done); }, timeout);
+}
+
+Status Job::Finish(ClientStream& stream) const {
+  for (;;) {
+    SWARM_ASSIGN_OR_RETURN(const auto message, NextPayload(stream, kLongestStep));
+    if (!message) return Status::Ok();
+  }
+}
+
+void Job::Begin(const std::string& activity, std::uint64_t expected_bytes,
+                const std::string* stack) {
+  {
+    const std::scoped_lock lock(mutex_);
+    if (progress_.activity() == activity && progress_.done_bytes() == 0) return;
+    progress_.set_activity(stack == nullptr || caller_.Sees(*stack) ? activity
+                                                                    : "working on a shared volume");
+    progress_.set_expected_bytes(expected_bytes);
+    progress_.clear_done_bytes();
+  }
+  next_report_ = {};
+  Advance(0);
+}
+
+void Job::Advance(std::size_t bytes) {
+  {
+    const std::scoped_lock lock(mutex_);
+    progress_.set_done_bytes(progress_.done_bytes() + bytes);
+  }
+  const SteadyTime now = shared_.component.SteadyNow();
+  if (!client_ || now < next_report_) return;
+  next_report_ = now + std::chrono::milliseconds(500);
+  // A client that does not read must not hold up the backups of others.
+  client_->Send(Payload::Of(progress()), [](bool) {});
+}
+
+void Job::Report(const std::string& result, const Backup* backup) const {
+  shared_.component.logger().Info(result);
+  api::BackupProgress message;
+  message.set_result(result);
+  if (backup != nullptr) *message.mutable_backup() = *backup;
+  if (client_ && (backup == nullptr || caller_.Sees(backup->stack())))
+    client_->Send(Payload::Of(std::move(message)), [](bool) {});
+}
+
+void Job::Warn(const std::string& warning) const {
+  if (!client_) return shared_.component.logger().Warn(warning);
+  api::BackupProgress message;
+  message.set_warning(warning);
+  client_->Send(Payload::Of(std::move(message)), [](bool) {});
+}
+
+Status Job::Tell(api::BackupProgress message) const {
+  return Await<Result<bool>>(
+             [&](auto done) { client_->Send(Payload::Of(std::move(message)), done); },
+             std::chrono::minutes(10))
+      .status();
+}
+
+api::BackupProgress Job::progress() const {
+  const std::scoped_lock lock(mutex_);
+  return progress_;
+}
+
+Status Combined(const std::vector<Status>& failures) {
+  if (failures.size() < 2) return failures.empty() ? Status() : failures.front();
+  return {failures.front().code(), failures.front().message() +
+                                       "\n`swarmctl backup ls` shows all " +
+                                       std::to_string(failures.size()) + " failures"};
+}
+
+}  // namespace swarm::backup

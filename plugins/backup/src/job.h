@@ -1,0 +1,109 @@
+// What one piece of work on the repository has around it. It runs on a thread of its own, so its
+// steps simply follow each other. Every wait ends when the client or the leadership goes.
+// Threading: [blocking] unless tagged.
+#pragma once
+
+#include <atomic>
+#include <future>
+#include <memory>
+#include <mutex>
+#include <shared_mutex>
+#include "coverage.h"
+#include "images/local_images.h"
+#include "kit/caller.h"
+#include "repository.h"
+#include "swarm/component.h"
+#include "swarm/rpc.h"
+
+namespace swarm::backup {
+
+// What the jobs of one leader share.
+struct JobContext {
+  ComponentContext& component;
+  std::shared_ptr<Channel> own;
+  images::LocalImages* images;  // may be null
+  std::string cluster_id;
+  std::string cache_folder;
+  std::atomic<bool> stopping = false;
+  // Held by a job that writes to the repository, or has scratch volumes.
+  std::mutex writing{};
+  // Shared by jobs that read backups, because a prune moves their data.
+  std::shared_mutex reading{};
+};
+
+class Job {
+ public:
+  // `client` is null if the leader acts by itself.
+  Job(JobContext& shared, ServerStreamPtr client);
+
+  JobContext& shared() const { return shared_; }
+  const access::Caller& caller() const { return caller_; }
+  bool is_admin() const { return !caller_.restricted() || caller_.role == access::Role::kAdmin; }
+  ViewPtr Read() const { return shared_.component.Read(); }
+  WallTime Now() const { return shared_.component.Now(); }
+  std::string NewId() { return swarm::NewId(*random_); }
+  Repository Open(const api::RepositoryAccess& access) const;
+  // Of this instant.
+  Backup NewBackup(Backup::Kind kind, const std::string& name) const;
+
+  Status CheckWanted() const;
+  Status Sleep(Duration time) const;
+  Status Write(TransactionFn transaction) const;
+  // Stores how an attempt at these items has ended, unless it was given up.
+  using AttemptsOf = api::BackupStatus::Attempts* (api::BackupStatus::*)();
+  Status Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const;
+
+  template <class Response, class Request>
+  Result<Response> Call(const std::string& method, Request request) const {
+    SWARM_ASSIGN_OR_RETURN(const Payload answer, CallWith(method, Payload::Of(std::move(request))));
+    SWARM_ASSIGN_OR_RETURN(const auto response, answer.As<Response>());
+    return *response;
+  }
+  // Opens a stream, and sends its first message. `channel` is this manager's own unless it is
+  // given.
+  std::shared_ptr<ClientStream> OpenStream(const std::string& method, Payload first,
+                                           Channel* channel = nullptr) const;
+  Status Send(ClientStream& stream, Payload message) const;
+  // Null after the last one.
+  template <class Response>
+  Result<std::shared_ptr<const Response>> Next(ClientStream& stream,
+                                               Duration timeout = kLongestStep) const {
+    SWARM_ASSIGN_OR_RETURN(const auto message, NextPayload(stream, timeout));
+    if (!message) return std::shared_ptr<const Response>();
+    return message->template As<Response>();
+  }
+  // Reads and drops the rest.
+  Status Finish(ClientStream& stream) const;
+
+  // These tell the client. What concerns a stack that it cannot see is left out.
+  void Begin(const std::string& activity, std::uint64_t expected_bytes = 0,
+             const std::string* stack = nullptr);
+  void Advance(std::size_t bytes);
+  void Report(const std::string& result, const Backup* backup = nullptr) const;
+  void Warn(const std::string& warning) const;
+  Status Tell(api::BackupProgress message) const;
+  // [any]
+  api::BackupProgress progress() const;
+
+ private:
+  // A share that hangs must not hold up all later backups.
+  static constexpr Duration kLongestStep = std::chrono::hours(2);
+
+  template <class T, class Start>
+  T Await(Start start, Duration timeout) const;
+  Result<Payload> CallWith(const std::string& method, Payload request) const;
+  Result<std::optional<Payload>> NextPayload(ClientStream& stream, Duration timeout) const;
+
+  JobContext& shared_;
+  const ServerStreamPtr client_;
+  const access::Caller caller_;
+  const std::unique_ptr<Random> random_;
+  SteadyTime next_report_;
+  mutable std::mutex mutex_;  // guards progress_
+  api::BackupProgress progress_;
+};
+
+// One error for those of several items.
+Status Combined(const std::vector<Status>& failures);
+
+}  // namespace swarm::backup

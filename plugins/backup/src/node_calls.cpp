@@ -1,0 +1,91 @@
+#include "node_calls.h"
+
+#include <sstream>
+#include "base/crc32c.h"
+#include "base/strings.h"
+#include "kit/text.h"
+
+namespace swarm::backup {
+
+NodeRequest RequestAbout(const api::LocalVolume& copy, NodeRequest::Action action,
+                         const std::string& snapshot_id) {
+  NodeRequest request;
+  request.set_node_id(copy.node_id());
+  request.set_action(action);
+  request.mutable_volume()->set_name(copy.volume().name());
+  request.set_snapshot_id(snapshot_id);
+  return request;
+}
+
+std::shared_ptr<ClientStream> OpenAtNode(Job& job, const NodeRequest& request) {
+  api::TaskStreamRequest first;
+  *first.mutable_volume() = request;
+  return job.OpenStream("/swarmd.v1.NodeVolumes/Open", Payload::Of(std::move(first)));
+}
+
+Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink, Duration timeout) {
+  constexpr std::size_t kKeptErrorBytes = 300;
+  std::uint32_t checksum = 0;
+  for (std::string errors;;) {
+    SWARM_ASSIGN_OR_RETURN(const auto response, job.Next<api::TaskStreamResponse>(stream, timeout));
+    if (!response) break;
+    if (response->standard_error()) {
+      errors += response->data();
+      errors.erase(0, errors.size() - std::min(errors.size(), kKeptErrorBytes));
+    } else {
+      checksum = base::Crc32c(response->data(), checksum);
+    }
+    SWARM_RETURN_IF_ERROR(sink(response->standard_error() ? std::string_view() : response->data()));
+    if (!response->end_of_output()) continue;
+    if (response->has_volume() && response->volume().checksum() != checksum) break;
+    if (response->exit_code() == 0) return job.Finish(stream);
+    return {Code::kUnknown, "it has ended with exit code " + std::to_string(response->exit_code()) +
+                                (errors.empty() ? "" : ": ") +
+                                kit::PrintableLine(base::Trim(errors), kKeptErrorBytes)};
+  }
+  return {Code::kDataLoss, "the node's output is incomplete"};
+}
+
+Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snapshot_id,
+                Backup* out) {
+  std::string line;
+  const auto stream = OpenAtNode(job, RequestAbout(copy, NodeRequest::CHECKSUM, snapshot_id));
+  SWARM_RETURN_IF_ERROR(ReadOutput(job, *stream, [&line](std::string_view data) {
+    line = line.append(data).substr(0, 100);
+    return Status::Ok();
+  }));
+  std::uint64_t file_bytes = 0;
+  std::uint64_t disk_bytes = 0;
+  if (!(std::istringstream(line) >> *out->mutable_checksum() >> file_bytes >> disk_bytes))
+    return {Code::kDataLoss, "the node has sent no checksum"};
+  out->set_file_bytes(file_bytes);
+  out->set_disk_bytes(disk_bytes);
+  return Status::Ok();
+}
+
+Status RunInTask(Job& job, const pb::Service& service, const std::string& node_id,
+                 const std::string& command, const Sink& sink, Duration timeout) {
+  api::TaskStreamRequest first;
+  std::string error;
+  SWARM_RETURN_IF_ERROR(job.Read()->FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    if (task->node_id == node_id && task->status.state == pb::RUNNING) first.set_task_id(task->id);
+    if (!task->status.err.empty()) error = ": " + task->status.err;
+    return first.task_id().empty();
+  }));
+  if (first.task_id().empty())
+    return {Code::kFailedPrecondition, "no task of the service runs on the node" + error};
+  // Without pipefail, `pg_dump | gzip` succeeds whatever pg_dump does. Not every shell has it.
+  for (const std::string& word : {std::string("sh"), std::string("-c"),
+                                  "(set -o pipefail) 2>/dev/null && set -o pipefail; " + command})
+    first.mutable_exec()->add_command(word);
+  const auto stream = job.OpenStream("/swarmd.v1.TaskStreams/Exec", Payload::Of(std::move(first)));
+  const SteadyTime end = job.shared().component.SteadyNow() + timeout;
+  const Sink until_end = [&](std::string_view data) {
+    return job.shared().component.SteadyNow() < end
+               ? sink(data)
+               : Status(Code::kDeadlineExceeded, "it has not ended in time");
+  };
+  return ReadOutput(job, *stream, until_end, timeout);
+}
+
+}  // namespace swarm::backup

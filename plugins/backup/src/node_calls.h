@@ -1,0 +1,25 @@
+// What jobs ask of nodes and tasks. Threading: [blocking].
+#pragma once
+
+#include "job.h"
+#include "swarmd/v1/task_streams.pb.h"
+
+namespace swarm::backup {
+
+using NodeRequest = api::NodeVolumeRequest;
+
+NodeRequest RequestAbout(const api::LocalVolume& copy, NodeRequest::Action action,
+                         const std::string& snapshot_id = "");
+std::shared_ptr<ClientStream> OpenAtNode(Job& job, const NodeRequest& request);
+// Passes on the output of a node or of a command. It fails unless that is whole, and the command
+// has succeeded.
+Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink,
+                  Duration timeout = std::chrono::hours(2));
+// Sets the checksum and the sizes of `out`.
+Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snapshot_id,
+                Backup* out);
+// Runs a command with the shell of the service's task on that node.
+Status RunInTask(Job& job, const pb::Service& service, const std::string& node_id,
+                 const std::string& command, const Sink& sink, Duration timeout);
+
+}  // namespace swarm::backup

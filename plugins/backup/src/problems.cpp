@@ -1,0 +1,66 @@
+#include "problems.h"
+
+#include "base/strings.h"
+#include "coverage.h"
+#include "kit/text.h"
+#include "swarm/times.h"
+
+namespace swarm::backup {
+namespace {
+
+std::string FirstAndCount(const std::vector<std::string>& texts) {
+  const std::string first = base::Join(base::Split(texts.front(), '\n'), "; ");
+  return texts.size() == 1
+             ? first
+             : first + "; `swarmctl backup ls` has " + std::to_string(texts.size() - 1) + " more";
+}
+
+std::string OverdueText(const Item& item) {
+  const api::BackupStatus::Attempts& saved = item.status.saved();
+  return item.Describe() +
+         (saved.has_good_at() ? " was last saved at " + kit::DateText(ToWallTime(saved.good_at()))
+                              : " was never saved") +
+         (saved.error().empty() ? "; try `swarmctl backup run`" : ": " + saved.error());
+}
+
+}  // namespace
+
+void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
+  const auto add = [out](const std::string& stack, const char* what, const char* summary,
+                         const char* recovery, const std::vector<std::string>& texts) {
+    out->push_back({.key = "backup/" + stack + "/" + what,
+                    .subject = stack.empty() ? "The cluster" : "Stack",
+                    .name = stack,
+                    .summary = summary,
+                    .detail = FirstAndCount(texts),
+                    .recovery = recovery,
+                    .notify_after = std::chrono::minutes(5),
+                    .stack = stack});
+  };
+  if (IsOnStandby(view)) {
+    return add("", "standby", "makes no backups and runs no scheduled jobs", "makes backups again",
+               {"it was recovered from a backup; once the former cluster is gone, run `swarmctl "
+                "backup resume`"});
+  }
+  const auto settings = kSettings.Get(view, kOnlyKey);
+  if (!settings) return;
+  std::map<std::string, std::vector<std::string>> overdue;
+  std::map<std::string, std::vector<std::string>> unverified;
+  for (const Item& item : CoverageOf(view, *settings, now)) {
+    if (!item.not_covered.empty()) continue;
+    if (item.overdue_at <= now) overdue[item.copy.stack()].push_back(OverdueText(item));
+    if (item.status.verified().has_failed_at())
+      unverified[item.copy.stack()].push_back(item.Describe() + ": " +
+                                              item.status.verified().error());
+    if (item.status.pruned().has_failed_at())
+      add("", "prune", "cannot remove old backups", "removes old backups again",
+          {item.status.pruned().error()});
+  }
+  for (const auto& [stack, texts] : overdue)
+    add(stack, "overdue", "lacks a recent backup", "has recent backups", texts);
+  for (const auto& [stack, texts] : unverified)
+    add(stack, "verify", "has a backup that failed its verification", "has verified backups",
+        texts);
+}
+
+}  // namespace swarm::backup

@@ -1,0 +1,193 @@
+#include "repository_service.h"
+
+#include <algorithm>
+#include "administration.h"
+#include "base/canonical_bytes.h"
+#include "recovery.h"
+#include "restore_volumes.h"
+#include "save.h"
+#include "swarm/times.h"
+#include "verify.h"
+
+namespace swarm::backup {
+namespace {
+
+constexpr Duration kSchedulePoll = std::chrono::seconds(10);
+constexpr Duration kRecoveryRetry = std::chrono::minutes(5);
+// Each job has a thread and a restic. Admins have as many places besides.
+constexpr std::ptrdiff_t kMaxJobs = 4;
+
+// To a client, these codes would speak of the managers or of its own rights.
+Status ForClient(const Status& status) {
+  const Code code = status.code();
+  const bool misleads = code == Code::kUnavailable || code == Code::kUnimplemented ||
+                        code == Code::kUnauthenticated || code == Code::kDeadlineExceeded;
+  return misleads ? Status(Code::kFailedPrecondition, status.message()) : status;
+}
+
+}  // namespace
+
+RepositoryService::RepositoryService(ComponentContext& context, std::shared_ptr<Channel> own,
+                                     images::LocalImages* images)
+    : context_(context),
+      shared_{context, std::move(own), images, context.host().node().cluster_id,
+              context.host().node().state_dir + kCacheFolder},
+      schedule_(context, {.name = "backup"},
+                [this](const std::string&, auto done) { done(StartWhatIsDue()); }),
+      methods_(context, context.host().router(), "swarmd.v1.BackupRepository") {}
+
+RepositoryService::~RepositoryService() {
+  shared_.stopping = true;
+  for (const Running& running : running_) running.thread->Stop();
+}
+
+template <class Request>
+void RepositoryService::Serve(const std::string& method, Needs needs,
+                              Status (*work)(Job&, const Request&)) {
+  const auto serve = [this, needs, work](const ServerStreamPtr& client,
+                                         const std::shared_ptr<const Request>& request) {
+    StartJob(client, needs, [work, request](Job& job) { return work(job, *request); });
+  };
+  methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
+}
+
+void RepositoryService::Begin(const ViewPtr& /*view*/) {
+  Serve("EnableBackups", Needs::kWriting, EnableBackups);
+  Serve("DisableBackups", Needs::kWriting, DisableBackups);
+  Serve("ResumeBackups", Needs::kWriting, ResumeBackups);
+  Serve("UnlockRepository", Needs::kWriting, UnlockRepository);
+  Serve("RunBackup", Needs::kWriting, RunBackup);
+  Serve("VerifyBackup", Needs::kWriting, VerifyBackup);
+  Serve("RestoreFromBackup", Needs::kReading, RestoreFromBackup);
+  Serve("ExportBackup", Needs::kReading, ExportBackup);
+  Serve("ListBackups", Needs::kNoLock, ListBackups);
+  methods_.Add("GetCoverage", this, &RepositoryService::GetCoverage);
+  schedule_.Enqueue(kOnlyKey);
+}
+
+void RepositoryService::OnCommit(const Commit& commit) {
+  schedule_.EnqueueAll(kSettings.Changed(commit));
+}
+
+void RepositoryService::StartJob(const ServerStreamPtr& client, Needs needs,
+                                 std::function<Status(Job&)> work) {
+  auto job = std::make_unique<Job>(shared_, client);
+  if (client && std::ranges::count(running_, job->is_admin(), [](const Running& one) {
+                  return one.job->is_admin();
+                }) >= kMaxJobs) {
+    return client->Finish({Code::kResourceExhausted,
+                           "the leader works on 4 commands about backups, which is its "
+                           "limit\nhint: try again when one has ended"});
+  }
+  has_own_job_ = has_own_job_ || !client;
+  const auto running = running_.insert(
+      running_.end(),
+      {std::move(job), context_.host().runtime().NewLoop("backup-job", LoopKind::kThread)});
+  auto ended = context_.Bind([this, running, is_own = !client] {
+    running->thread->Stop();
+    running_.erase(running);
+    has_own_job_ = has_own_job_ && !is_own;
+    if (!is_own) schedule_.Enqueue(kOnlyKey);
+  });
+  const auto run = [this, needs, work = std::move(work)](Job& own) {
+    std::unique_lock writing(shared_.writing, std::defer_lock);
+    std::shared_lock reading(shared_.reading, std::defer_lock);
+    while (needs != Needs::kNoLock &&
+           !(needs == Needs::kWriting ? writing.try_lock() : reading.try_lock())) {
+      own.Begin("waiting for other work on the repository");
+      SWARM_RETURN_IF_ERROR(own.Sleep(std::chrono::milliseconds(100)));
+    }
+    return work(own);
+  };
+  running->thread->Post([&own = *running->job, client, run, ended]() mutable {
+    const Status status = run(own);
+    if (client) client->Finish(ForClient(status));
+    if (!client && !status.ok()) own.Warn(status.message());
+    ended();
+  });
+}
+
+Status RepositoryService::GetCoverage(const CallContext& /*call*/,
+                                      const api::GetCoverageRequest& /*request*/,
+                                      UnaryReply& reply) {
+  const ViewPtr view = context_.Read();
+  SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*view));
+  api::BackupCoverage out;
+  out.set_repository(WithoutPassword(settings.repository().address()));
+  if (auto recovery = kRecovery.Get(*view, kOnlyKey))
+    *out.mutable_recovery() = *std::move(recovery);
+  for (const Running& running : running_) *out.add_running() = running.job->progress();
+  for (const Item& item : CoverageOf(*view, settings, context_.Now())) {
+    api::BackupCoverage::Item& row = *out.add_items();
+    row.set_name(item.name());
+    row.set_stack(item.copy.stack());
+    row.set_node_id(item.copy.node_id());
+    row.set_hostname(item.copy.hostname());
+    row.set_not_covered(item.not_covered);
+    *row.mutable_status() = item.status;
+    if (!item.not_covered.empty() || out.has_recovery()) continue;
+    SetTimestamp(item.next_at, row.mutable_next_at());
+    row.set_overdue(item.overdue_at <= context_.Now());
+  }
+  reply(Payload::Of(std::move(out)));
+  return Status::Ok();
+}
+
+kit::Reconciled RepositoryService::StartWhatIsDue() {
+  const ViewPtr view = context_.Read();
+  const auto settings = kSettings.Get(*view, kOnlyKey);
+  const Items items = settings ? CoverageOf(*view, *settings, context_.Now()) : Items();
+  SetMetrics(items);
+  if (!settings) return {};
+  const auto recovery = kRecovery.Get(*view, kOnlyKey);
+  // A new leader first hears from the nodes.
+  const auto is_due = [&](const Item& item) {
+    const auto node = view->Get<pb::Node>(item.copy.node_id());
+    return item.next_at <= context_.Now() &&
+           (!node || node->status().state() != pb::NodeStatus::UNKNOWN) &&
+           context_.SteadyNow() >= settled_at_;
+  };
+  if (has_own_job_) {
+    // The next poll looks again.
+  } else if (recovery && IsRecoveryDue(*view, *recovery)) {
+    StartJob(nullptr, Needs::kWriting, ContinueRecovery);
+  } else if (!IsOnStandby(*view) && std::ranges::any_of(items, is_due)) {
+    StartJob(nullptr, Needs::kWriting, RunSchedule);
+  } else if (running_.empty() && HasScratch(*view)) {
+    StartJob(nullptr, Needs::kWriting, RemoveScratch);
+  }
+  return kit::Reconciled::AgainAfter(recovery && !recovery->tried() ? std::chrono::milliseconds(500)
+                                                                    : kSchedulePoll);
+}
+
+// A new node, or a new label of one, may be what a volume has waited for.
+bool RepositoryService::IsRecoveryDue(const Reader& store, const api::Recovery& recovery) {
+  std::string ready;
+  const auto nodes = store.Find<pb::Node>(By::All());
+  for (const auto& node : *nodes) {
+    if (node->status().state() == pb::NodeStatus::READY)
+      ready += node->id() + base::CanonicalBytes(node->spec().annotations());
+  }
+  if (ready.empty() || (recovery.tried() && recovery.missing().empty())) return false;
+  if (std::exchange(recovery_nodes_, ready) == ready && context_.SteadyNow() < next_recovery_)
+    return false;
+  next_recovery_ = context_.SteadyNow() + kRecoveryRetry;
+  return true;
+}
+
+void RepositoryService::SetMetrics(const Items& items) {
+  std::vector<std::shared_ptr<Gauge>> gauges;
+  for (const Item& item : items) {
+    if (!item.not_covered.empty()) continue;
+    gauges.push_back(FindMetrics(context_.host())
+                         .GetGauge({"swarm_backup_last_success_timestamp_seconds",
+                                    "Instant of the last good backup, or 0",
+                                    {{"volume", item.name()},
+                                     {"node", item.copy.hostname()},
+                                     {"stack", item.copy.stack()}}}));
+    gauges.back()->Set(static_cast<double>(item.status.saved().good_at().seconds()));
+  }
+  gauges_ = std::move(gauges);
+}
+
+}  // namespace swarm::backup

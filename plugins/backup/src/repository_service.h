@@ -1,0 +1,50 @@
+// The component on the leader: it serves backup_repository.proto, and starts what is due.
+// Threading: [loop].
+#pragma once
+
+#include <list>
+#include "job.h"
+#include "kit/reconciler.h"
+#include "kit/served_methods.h"
+
+namespace swarm::backup {
+
+class RepositoryService final : public ComponentLogic {
+ public:
+  RepositoryService(ComponentContext& context, std::shared_ptr<Channel> own,
+                    images::LocalImages* images);
+  ~RepositoryService() override;
+
+  void Begin(const ViewPtr& view) override;
+  void OnCommit(const Commit& commit) override;
+
+ private:
+  // The locks of JobContext.
+  enum class Needs : std::uint8_t { kNoLock, kReading, kWriting };
+  struct Running {
+    std::unique_ptr<Job> job;
+    std::unique_ptr<Loop> thread;
+  };
+
+  template <class Request>
+  void Serve(const std::string& method, Needs needs, Status (*work)(Job&, const Request&));
+  void StartJob(const ServerStreamPtr& client, Needs needs, std::function<Status(Job&)> work);
+  Status GetCoverage(const CallContext& call, const api::GetCoverageRequest& request,
+                     UnaryReply& reply);
+  kit::Reconciled StartWhatIsDue();
+  bool IsRecoveryDue(const Reader& store, const api::Recovery& recovery);
+  void SetMetrics(const Items& items);
+
+  ComponentContext& context_;
+  JobContext shared_;
+  std::list<Running> running_;
+  bool has_own_job_ = false;
+  std::string recovery_nodes_;  // those with which the recovery was last tried
+  SteadyTime next_recovery_;
+  const SteadyTime settled_at_ = context_.SteadyNow() + std::chrono::seconds(5);
+  std::vector<std::shared_ptr<Gauge>> gauges_;
+  kit::Reconciler schedule_;
+  kit::ServedMethods methods_;
+};
+
+}  // namespace swarm::backup

@@ -1,0 +1,271 @@
+#include "restic.h"
+
+#include <fcntl.h>
+#include <poll.h>
+#include <sys/stat.h>
+#include <sys/wait.h>
+#include <algorithm>
+#include <csignal>
+#include <cstring>
+#include <filesystem>
+#include "backup/storage_variables.h"
+#include "base/child_process.h"
+#include "base/strings.h"
+#include "kit/text.h"
+
+namespace swarm::backup {
+namespace {
+
+using swarmd::v1::RepositoryAccess;
+
+// A second process keeps restic's input (4) open until swarmd writes a line (3). If swarmd closes
+// that descriptor or dies, it ends restic, first with the signal after which restic unlocks.
+constexpr const char* kResticScript = R"(
+{ read -r _ && exec 4>&- && read -r _; kill -INT $$; sleep 5; kill -KILL 0; } <&3 >/dev/null 2>&1 &
+exec nice restic "$@" 3<&- 4>&-)";
+
+// "user@host" of "sftp:user@host:/path", and "ssh://user@host:22" of "sftp://user@host:22//path".
+std::string SshDestination(const std::string& address) {
+  if (address.starts_with("sftp://")) return "ssh://" + base::Split(address.substr(7), '/').front();
+  return base::Split(address.substr(5), ':').front();
+}
+
+std::string PasswordIn(const std::string& address) {
+  const std::size_t colon = address.find(':', address.find("//"));
+  const std::size_t at = address.rfind('@');
+  return at == std::string::npos || colon > at ? "" : address.substr(colon + 1, at - colon - 1);
+}
+
+void ReplaceAll(std::string& text, const std::string& old, const std::string& by) {
+  for (std::size_t at = 0; !old.empty() && (at = text.find(old, at)) != std::string::npos;
+       at += by.size())
+    text.replace(at, old.size(), by);
+}
+
+class ResticProcess {
+ public:
+  ResticProcess(const Restic& restic, const ResticCommand& command)
+      : restic_(restic), command_(command) {}
+  ResticProcess(const ResticProcess&) = delete;
+  ResticProcess& operator=(const ResticProcess&) = delete;
+  ~ResticProcess() {
+    control_.Reset();
+    if (pid_ > 0) Reap(std::chrono::seconds(3));
+  }
+
+  Status Run() {
+    SWARM_RETURN_IF_ERROR(Start());
+    const Status given =
+        command_.input ? command_.input([this](std::string_view data) { return Pump(data, false); })
+                       : Status();
+    // Once restic has ended, its own error says more.
+    if (output_) SWARM_RETURN_IF_ERROR(given);
+    if (given.ok()) (void)base::WriteAll(control_.get(), "\n");
+    input_.Reset();
+    SWARM_RETURN_IF_ERROR(Pump({}, true));
+    const int status = Reap(std::chrono::minutes(1));
+    if (status == 0) return given;
+    if (WIFEXITED(status) && WEXITSTATUS(status) == 127) {
+      return {Code::kFailedPrecondition,
+              "this manager lacks the program restic\nhint: install it on all managers: apt-get "
+              "install restic"};
+    }
+    if (WIFSIGNALED(status))
+      return {Code::kUnknown, "restic was killed, perhaps for lack of memory"};
+    lseek(errors_.get(), std::max<off_t>(lseek(errors_.get(), 0, SEEK_END) - 65'536, 0), SEEK_SET);
+    return ResticError(restic_.access, base::ReadAll(errors_.get()));
+  }
+
+ private:
+  // The content reaches no disk. ssh closes the descriptors that it inherits.
+  std::string AsFile(const std::string& content) {
+    const base::Fd& file = files_.emplace_back(base::MemoryFile(content));
+    fchmod(file.get(), 0600);
+    return "/proc/" + std::to_string(getpid()) + "/fd/" + std::to_string(file.get());
+  }
+
+  std::vector<std::string> CommandLine() {
+    const RepositoryAccess& access = restic_.access;
+    std::vector<std::string> words = {"/bin/sh", "-c",      kResticScript,
+                                      "restic",  "--quiet", "--cache-dir=" + restic_.cache_folder};
+    if (!access.ca_certificate().empty())
+      words.push_back("--cacert=" + AsFile(access.ca_certificate()));
+    if (access.address().starts_with("sftp:")) {
+      std::string ssh = "ssh -oBatchMode=yes -oConnectTimeout=20 -oServerAliveInterval=20";
+      if (!access.ssh_key().empty()) ssh += " -oIdentitiesOnly=yes -i " + AsFile(access.ssh_key());
+      if (!access.ssh_known_hosts().empty())
+        ssh += " -oUserKnownHostsFile=" + AsFile(access.ssh_known_hosts());
+      words.push_back("--option=sftp.command=" + ssh + " -s -- " +
+                      SshDestination(access.address()) + " sftp");
+    }
+    words.insert(words.end(), command_.arguments.begin(), command_.arguments.end());
+    return words;
+  }
+
+  std::vector<std::string> Variables() const {
+    std::vector<std::string> all = {"RESTIC_REPOSITORY=" + restic_.access.address(),
+                                    "RESTIC_PASSWORD=" + restic_.access.key(),
+                                    "TMPDIR=" + restic_.cache_folder, "GOGC=20"};
+    for (const auto& [name, value] : restic_.access.environment())
+      all.push_back(base::Join({name, value}, "="));
+    for (const char* name : {"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy",
+                             "https_proxy", "no_proxy"}) {
+      if (const char* value = std::getenv(name)) all.push_back(base::Join({name, value}, "="));
+    }
+    return all;
+  }
+
+  Status Start() {
+    std::error_code reported_by_restic;
+    std::filesystem::create_directory(restic_.cache_folder, reported_by_restic);
+    const auto connect = [](base::Fd& reader, base::Fd& writer) {
+      int ends[2];
+      if (pipe2(ends, O_CLOEXEC) != 0) return false;
+      reader.Reset(ends[0]);
+      writer.Reset(ends[1]);
+      fcntl(ends[0], F_SETPIPE_SZ, 1 << 20);
+      return true;
+    };
+    base::Fd its_input;
+    base::Fd its_output;
+    base::Fd its_control;
+    if (errors_ && connect(its_input, input_) && connect(output_, its_output) &&
+        connect(its_control, control_)) {
+      fcntl(input_.get(), F_SETFL, O_NONBLOCK);
+      pid_ = base::Spawn({.command = CommandLine(),
+                          .environment = Variables(),
+                          .descriptors = {its_input.get(), its_output.get(), errors_.get(),
+                                          its_control.get(), input_.get()},
+                          .own_process_group = true});
+    }
+    return pid_ > 0 ? Status()
+                    : Status(Code::kResourceExhausted,
+                             std::string("cannot run restic: ") + std::strerror(errno));
+  }
+
+  // Passes restic's output on until it has taken `data`, or until its end.
+  Status Pump(std::string_view data, bool to_end) {
+    constexpr std::chrono::milliseconds kTick(100);
+    for (Duration idle{}; output_ && (to_end || !data.empty());) {
+      SWARM_RETURN_IF_ERROR(restic_.check_wanted());
+      pollfd events[] = {{output_.get(), POLLIN, 0}, {input_.get(), POLLOUT, 0}};
+      idle = poll(events, 2, static_cast<int>(kTick.count())) > 0 ? Duration() : idle + kTick;
+      if (idle > command_.idle_timeout) {
+        return {Code::kUnknown, "the repository has not answered for " +
+                                    std::to_string(idle / std::chrono::seconds(1)) + " s"};
+      }
+      if (events[1].revents != 0) {
+        const ssize_t size = write(input_.get(), data.data(), data.size());
+        if (size > 0) data.remove_prefix(static_cast<std::size_t>(size));
+        if (size < 0 && errno == EPIPE) input_.Reset();
+      }
+      if (events[0].revents == 0) continue;
+      const ssize_t size = read(output_.get(), buffer_.data(), buffer_.size());
+      if (size <= 0) output_.Reset();
+      if (size > 0 && command_.output)
+        SWARM_RETURN_IF_ERROR(command_.output({buffer_.data(), static_cast<std::size_t>(size)}));
+    }
+    return data.empty() ? Status() : Status(Code::kUnknown, "restic has not read all of its input");
+  }
+
+  int Reap(std::chrono::milliseconds timeout) {
+    const int status = base::WaitForChild(pid_, timeout).value_or(SIGKILL);
+    kill(-std::exchange(pid_, 0), SIGKILL);
+    return status;
+  }
+
+  const Restic& restic_;
+  const ResticCommand& command_;
+  pid_t pid_ = 0;
+  base::Fd input_;
+  base::Fd output_;
+  base::Fd control_;
+  const base::Fd errors_ = base::MemoryFile();
+  std::vector<base::Fd> files_;
+  std::string buffer_ = std::string(std::size_t{128} * 1024, '\0');
+};
+
+}  // namespace
+
+Status Restic::Run(const ResticCommand& command) const {
+  return ResticProcess(*this, command).Run();
+}
+
+Status CheckAccess(const RepositoryAccess& access) {
+  const auto bad = [](const std::string& why) { return Status(Code::kInvalidArgument, why); };
+  const std::string& address = access.address();
+  if (!address.starts_with('/') && !address.starts_with("s3:") &&
+      !address.starts_with("rest:http") && !address.starts_with("sftp:")) {
+    return bad(
+        "a repository is s3:https://HOST/BUCKET, rest:https://HOST/PATH, sftp:USER@HOST:PATH or "
+        "the absolute path of a folder");
+  }
+  if (access.ByteSizeLong() > std::size_t{100} * 1024)
+    return bad("a repository's address, key and credentials may take up to 100 KiB");
+  if (access.key().empty() || access.key().find('\0') != std::string::npos)
+    return bad("the key must be a text\nhint: name its file with --key-file");
+  if (address.starts_with("sftp:") &&
+      (!PasswordIn(address).empty() ||
+       SshDestination(address).find_first_of(" \t\n\"'\\,") != std::string::npos))
+    return bad(
+        "an address for SFTP has only a user, a host, a port and a path\nhint: log in with "
+        "--ssh-key");
+  for (const auto& [name, value] : access.environment()) {
+    if (std::ranges::count(kStorageVariables, name) == 0)
+      return bad("restic gets only these variables: " + base::Join(kStorageVariables, ", "));
+  }
+  // Without them, restic would ask the metadata service of a cloud.
+  const auto has = [&](const char* name) {
+    return access.environment().contains(name) && !access.environment().at(name).empty();
+  };
+  if (address.starts_with("s3:") && !(has("AWS_ACCESS_KEY_ID") && has("AWS_SECRET_ACCESS_KEY")))
+    return bad(
+        "S3 needs credentials\nhint: export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY for this "
+        "command; sudo passes them on with -E");
+  return Status::Ok();
+}
+
+std::string WithoutPassword(const std::string& address) {
+  std::string out = address;
+  ReplaceAll(out, ":" + PasswordIn(address) + "@", ":***@");
+  return out;
+}
+
+Status ResticError(const RepositoryAccess& access, std::string said) {
+  const auto has = [&said](const char* text) { return said.find(text) != std::string::npos; };
+  if (has("wrong password"))
+    return {Code::kUnauthenticated,
+            "the key does not open the repository\nhint: name the file with its key by --key-file"};
+  const bool locked = has("is already locked");
+  const bool absent =
+      has("Is there a repository") && (has("not exist") || has("no such file") || has("404"));
+  const bool full =
+      has("no space left") || has("Insufficient Storage") || has("quota") || has("SSH_FX_FAILURE");
+  const bool ssh = has("Host key verification") || has("Permission denied (");
+  ReplaceAll(said, PasswordIn(access.address()), "***");
+  for (const auto& [name, value] : access.environment()) {
+    if (name != "AWS_DEFAULT_REGION") ReplaceAll(said, value, "***");
+  }
+  std::vector<std::string> lines =
+      base::SplitNonEmpty(said.substr(0, said.find("Is there a repository")), "\r\n");
+  // What is left are the cause, which comes first, and the outcome.
+  std::erase_if(lines, [](const std::string& line) {
+    return line.starts_with('\t') || line.find(' ') == std::string::npos;
+  });
+  if (lines.size() > 2) lines = {lines.front(), locked ? lines[1] : lines.back()};
+  const std::string text = "restic: " + kit::PrintableLine(base::Join(lines, "; "), 600);
+  if (locked)
+    return {Code::kAborted, text +
+                                "\nhint: a lock expires after 30 minutes. If no restic works on "
+                                "the repository, run `swarmctl backup unlock`"};
+  if (absent) return {Code::kNotFound, "there is no repository at its address: " + text};
+  if (ssh)
+    return {Code::kUnknown, text +
+                                "\nhint: give a private key with --ssh-key, and the server's key "
+                                "with --ssh-known-hosts"};
+  return {Code::kUnknown,
+          text + (full ? "\nhint: make room in the repository's storage, and on the leader's disk"
+                       : "")};
+}
+
+}  // namespace swarm::backup

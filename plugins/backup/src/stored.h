@@ -1,0 +1,40 @@
+// The records that only this plugin reads.
+#pragma once
+
+#include <string>
+#include "backup/records.h"
+
+namespace swarm::backup {
+
+namespace api = ::swarmd::v1;
+
+// The key of both records.
+inline constexpr const char* kOnlyKey = "cluster";
+
+inline constexpr kit::Records<api::BackupSettings> kSettings(
+    {.kind = "swarmd.backup-settings",
+     .prefix = "swarm-backup/",
+     .description = "See `swarmctl backup enable`.",
+     .secret = true});
+
+inline constexpr kit::RecordKind kRecoveryKind = {
+    .kind = "swarmd.recovery",
+    .prefix = "swarm-recovery-",
+    .description = "See `swarmctl backup resume`.",
+    .id_of_kind = [](const std::string&) { return std::string(kRecoveryId); }};
+inline constexpr kit::Records<api::Recovery> kRecovery(kRecoveryKind);
+
+inline Result<api::BackupSettings> SettingsOf(const Reader& store) {
+  if (auto settings = kSettings.Get(store, kOnlyKey)) return *std::move(settings);
+  return Status(Code::kFailedPrecondition,
+                "backups are not enabled\nhint: an admin runs `swarmctl backup enable REPOSITORY`");
+}
+
+inline Status CheckNotOnStandby(const Reader& store) {
+  if (!IsOnStandby(store)) return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "this cluster was recovered, and does not write to the repository yet\nhint: once the "
+          "former cluster is gone, run `swarmctl backup resume`"};
+}
+
+}  // namespace swarm::backup

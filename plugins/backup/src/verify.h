@@ -1,0 +1,22 @@
+// Tries the newest backups: it restores them into scratch volumes, and runs the services' checks
+// there. Threading: [blocking].
+#pragma once
+
+#include "job.h"
+#include "restore_volumes.h"
+
+namespace swarm::backup {
+
+Status VerifyBackup(Job& job, const api::BackupRequest& request);
+Status VerifyGroups(Job& job, const api::BackupSettings& settings,
+                    const std::vector<Items>& groups);
+Status RemoveScratch(Job& job);
+// Whether a verification has left something that can be removed now.
+bool HasScratch(const Reader& store);
+
+// The service as it is started for its check. `scratch` has the names of the volumes that stand for
+// the items of `group`.
+pb::ServiceSpec CheckSpecOf(const pb::ServiceSpec& service, const Items& group,
+                            const std::vector<std::string>& scratch);
+
+}  // namespace swarm::backup

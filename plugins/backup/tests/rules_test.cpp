@@ -1,0 +1,145 @@
+#include <gmock/gmock.h>
+#include <google/protobuf/text_format.h>
+#include <gtest/gtest.h>
+
+#include <random>
+
+#include "base/json.h"
+#include "verify.h"
+
+namespace swarm::backup {
+namespace {
+
+using ::testing::ElementsAre;
+using ::testing::HasSubstr;
+using ::testing::Not;
+
+template <class Message>
+Message FromText(const std::string& text) {
+  Message message;
+  EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(text, &message)) << text;
+  return message;
+}
+
+Backup Made(const std::string& name, int hour, const std::string& more = "") {
+  auto backup = FromText<Backup>("kind: VOLUME keep: 'last=1' file_bytes: 1 only_copy: true");
+  EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(more, &backup));
+  backup.set_name(name);
+  backup.set_id(name + std::to_string(hour));
+  backup.set_instant_ms((std::int64_t{24} * 20'000 + hour) * 3'600'000);
+  return backup;
+}
+
+TEST(BackupRetention, KeepsTheNewestOfEachPeriod) {
+  History all;
+  for (const int hour : {1, 25, 26, 900, 901, 902})
+    all.push_back(Made("a", hour, "keep: 'last=2 daily=2'"));
+  EXPECT_THAT(Expired(all, {}), ElementsAre("a1", "a25", "a900"));
+}
+
+TEST(BackupRetention, AnImageStaysWithTheStatesThatNeedIt) {
+  EXPECT_THAT(Expired({Made("i", 1, "kind: IMAGE"), Made("i", 2, "kind: IMAGE"),
+                       Made("s", 3, "kind: CLUSTER images: ['i1', 'i2']"),
+                       Made("s", 4, "kind: CLUSTER images: 'i2'"), Made("i", 5, "kind: IMAGE")},
+                      {}),
+              ElementsAre("i1", "s3"));
+}
+
+TEST(BackupRetention, NeverTakesTheLastGoodOrTheLastFullBackup) {
+  std::size_t removed = 0;
+  for (unsigned seed = 0; seed < 50; ++seed) {
+    std::mt19937 random(seed);
+    History all;
+    std::map<std::pair<std::string, bool>, std::string> last;
+    for (int hour = 1; hour < 400; hour += 1 + static_cast<int>(random() % 40)) {
+      const bool completes = random() % 3 != 0;
+      for (const std::string name : {"a", "b"}) {
+        const bool full = random() % 2 == 0;
+        all.push_back(
+            Made(name, hour, full ? "parts: 2" : "parts: 2 file_bytes: 0 keep: 'daily=2'"));
+        if (!completes) break;
+        last[{name, full}] = all.back().id();
+      }
+      for (const std::string& id : Expired(all, {}))
+        removed += std::erase_if(all, [&id](const Backup& one) { return one.id() == id; });
+      const History good = GoodBackups(all);
+      ASSERT_EQ(good.size() % 2, 0U) << seed;
+      for (const auto& [series, id] : last)
+        ASSERT_EQ(std::ranges::count(good, id, &Backup::id), 1) << seed;
+    }
+  }
+  EXPECT_GT(removed, 500U);
+}
+
+TEST(BackupRetention, RefusesWhatWouldKeepNothing) {
+  EXPECT_EQ(Retention::Parse("Weekly=4, daily=7")->Text(), "daily=7 weekly=4");
+  for (const char* text : {"", "7", "daily=0", "daily=", "daily=-1", "daily=7d", "days=7",
+                           "last=1,last=2", "last=99999999999"})
+    EXPECT_FALSE(Retention::Parse(text).ok()) << text;
+}
+
+TEST(BackupHistory, OnlyTheOnlyCopyTakesItsBackupsAlong) {
+  const History good = {Made("a", 1, "node_id: 'n1'"),
+                        Made("a", 2, "node_id: 'n2' only_copy: false")};
+  EXPECT_EQ(NewestOf(good, "a", "n3", true)->id(), "a1");
+  EXPECT_EQ(NewestOf(good, "a", "n3", false), nullptr);
+  EXPECT_EQ(NewestOf(good, "a", "n2", true)->id(), "a2");
+}
+
+TEST(BackupTags, KeepAnyNameAndSurviveDamage) {
+  const Backup backup = Made("/srv/a, \"b\"\n\\\xc3\xa4", 1);
+  std::vector<std::string> tags = TagsOf(backup);
+  EXPECT_THAT(tags, ::testing::Each(Not(HasSubstr(","))));
+  tags.insert(tags.begin(), "of_a_later_release: 1");
+  const std::string json =
+      base::WriteJson(nlohmann::json::array({{{"tags", tags}, {"short_id", "1"}}}));
+  EXPECT_EQ(ParseSnapshots(json)->at(0).name(), backup.name());
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
+    std::string damaged = json;
+    damaged.replace(random() % json.size(), random() % 4,
+                    json.substr(random() % json.size(), random() % 9));
+    if (const auto all = ParseSnapshots(damaged); all.ok()) {
+      EXPECT_TRUE(Expired(*all, {}).empty()) << damaged;
+    }
+  }
+}
+
+TEST(BackupAccess, RunsNoOtherProgramAndShowsNoCredential) {
+  for (const std::string text :
+       {"address: 'rclone:x:'", "address: 'folder'", "address: 's3:host/bucket'",
+        "address: 'sftp:host -oX=y:path'",
+        "address: '/a' environment { key: 'RESTIC_PASSWORD_COMMAND' value: 'x' }"})
+    EXPECT_FALSE(CheckAccess(FromText<api::RepositoryAccess>("key: 'k' " + text)).ok()) << text;
+  const auto access =
+      FromText<api::RepositoryAccess>("key: 'k' address: 'rest:https://me:hidden@host:8000/a'");
+  EXPECT_TRUE(CheckAccess(access).ok());
+  EXPECT_EQ(WithoutPassword(access.address()), "rest:https://me:***@host:8000/a");
+  EXPECT_THAT(ResticError(access, "Fatal: cannot open " + access.address()).message(),
+              Not(HasSubstr("hidden")));
+}
+
+TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
+  const auto service = FromText<pb::ServiceSpec>(R"(
+    annotations { name: 'db' labels { key: 'swarm.domain' value: 'a.test' } }
+    endpoint { ports { target_port: 1 } }
+    task { networks { target: 'n' } container {
+      mounts { type: VOLUME source: 'data-{{.Task.Slot}}' target: '/data' }
+      mounts { type: VOLUME source: 'other' target: '/other' }
+      mounts { type: BIND source: '/var/run/docker.sock' target: '/socket' } } })");
+  Items group(2);
+  group[0].copy = FromText<api::LocalVolume>("volume { name: 'data-2' }");
+  group[1].copy = FromText<api::LocalVolume>("volume { name: 'db.2.log' slot { target: '/log' } }");
+  for (Item& item : group) item.users["db"] = nullptr;
+  const pb::ServiceSpec spec = CheckSpecOf(service, group, {"s0", "s1"});
+  std::vector<std::string> mounts;
+  for (const pb::Mount& mount : spec.task().container().mounts())
+    mounts.push_back(mount.source() + ":" + mount.target() + (mount.readonly() ? ":ro" : ""));
+  EXPECT_THAT(mounts, ElementsAre("s0:/data", "other:/other:ro", "s1:/log"));
+  EXPECT_FALSE(spec.has_endpoint() || spec.annotations().labels().contains("swarm.domain"));
+  EXPECT_TRUE(spec.task().networks().empty());
+  EXPECT_EQ(spec.task().container().labels().at("swarm.network-mode"), "none");
+}
+
+}  // namespace
+}  // namespace swarm::backup
