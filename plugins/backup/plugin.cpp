@@ -30,7 +30,7 @@ Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext& /*host*/) {
   std::vector<KnownLabel> labels;
   for (const char* name :
        {"", ".schedule", ".keep", ".max-pause", ".dump", ".check", ".check-timeout"})
-    labels.push_back({kLabelPrefix + std::string(name)});
+    labels.push_back({kPrefix + std::string(name)});
   return DeclareLabels(std::move(labels));
 }
 

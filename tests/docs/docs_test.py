@@ -77,7 +77,8 @@ def labels_in(source: str) -> set[str]:
 
 def members_in(source: str) -> set[str]:
     """Returns the names that a component asks automation::Labels for, which lack the family's prefix."""
-    return set(re.findall(r'labels_?\.(?:Text|Choice|Flag|Count|Time|Number)\(\s*"([a-z-]*)"', source))
+    call = r"labels_?\.(?:Text|Choice|Flag|Count|Time|Number)\(|>\(labels,"
+    return set(re.findall(rf'(?:{call})\s*"([a-z-]*)"', source))
 
 
 def labels_of_the_product() -> set[str]:
@@ -181,7 +182,7 @@ class DocsTest(unittest.TestCase):
             self.assertEqual(keys, listed, f"{LABEL_TABLE.name} needs a row for each label of the page")
         for key, rest in table:
             for plugin in re.findall(r'"(.+)"', rest):
-                self.assertRegex(page, rf"(?m)^\|[^|]*`{re.escape(key)}`.*\b{plugin}\b")
+                self.assertRegex(page, rf"(?m)^\|[^|]*`{re.escape(key)}(NAME)?`.*\b{plugin}\b")
 
 
 if __name__ == "__main__":

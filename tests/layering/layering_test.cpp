@@ -199,6 +199,14 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
           file == "plugins/network-overlay/links/src/nft.cpp" ||
           file == "lib/node/task-io/src/port.cpp")
         continue;
+      // These belong to helper programs, which have no runtime.
+      if (file == "lib/node/volumes/program/freezer.cpp" ||
+          file == "plugins/gateway/src/start_files.cpp")
+        continue;
+      // These wait for restic or an authority, on a blocking loop of the runtime. No simulation has
+      // those.
+      if (file == "plugins/backup/src/job.cpp" || file == "plugins/gateway/src/acme_session.cpp")
+        continue;
       for (const std::string& line : tree_.Lines(file)) {
         const std::string code = line.substr(0, line.find("//"));
         for (const char* word : kForbidden) {
@@ -232,8 +240,8 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
       {"plugins/controlapi", {"plugins/webview", "swarmctl/src"}},
       {"plugins/gateway", {"plugins/webview"}},
       {"plugins/local-volumes",
-       {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/dockerapi",
-        "plugins/usage", "plugins/webview", "swarmctl/src"}},
+       {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/backup",
+        "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl/src"}},
       {"plugins/notify", {}},
       {"plugins/releases", {"lib/model", "plugins/webview", "swarmctl/src"}}};
   std::map<std::string, std::set<std::string>> found;

@@ -9,7 +9,10 @@
 #include "swarm/export.h"
 #include "swarm/function.h"
 #include "swarm/status.h"
-#include "swarmd/v1/backup.pb.h"
+
+namespace swarmd::v1 {
+class RecoverySource;  // swarmd/v1/backup.pb.h
+}
 
 namespace swarm {
 

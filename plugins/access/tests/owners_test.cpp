@@ -666,7 +666,7 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
     if (RuleFor(method.name).value_or(Rule()).least != Role::kDeployer) continue;
     const std::string& name = method.short_name;
-    methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 6 : 1, name);
+    methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 9 : 1, name);
   }
   std::map<std::string, int> accepted;
   int total = 0;

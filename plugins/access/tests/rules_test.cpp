@@ -45,7 +45,8 @@ bool IsForDeployers(const rpc::Method& method) {
     return true;
   if (IsForNodes(method)) return false;
   for (const char* kind : {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages",
-                           "LocalVolume", "Release", "DataPlan"}) {
+                           "LocalVolume", "Release", "DataPlan", "RestoreLocalVolumes", "RunBackup",
+                           "VerifyBackup", "RestoreFromBackup", "ExportBackup"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;

@@ -110,11 +110,20 @@ Status EnableBackups(Invocation& run) {
   const bool has_key = run.flags.Given("key-file") || !before.ok();
   const std::string key_file =
       run.flags.Given("key-file") ? run.flags.String("key-file") : "swarm-backup.key";
+  std::error_code unknown;
+  const bool is_new_key =
+      has_key && key_file != "-" && !std::filesystem::exists(key_file, unknown) && !unknown;
   if (has_key) {
     SWARM_ASSIGN_OR_RETURN(*settings.mutable_repository()->mutable_key(),
                            ReadOrMakeKey(run, key_file));
   }
-  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, "EnableBackups", Payload::Of(std::move(settings))));
+  const Status enabled = FollowBackupCall(run, "EnableBackups", Payload::Of(std::move(settings)));
+  // After any other failure, a repository may have been made with it.
+  if (is_new_key && enabled.message().find("key does not open") != std::string::npos &&
+      std::filesystem::remove(key_file, unknown))
+    run.err += "Removed the new key, because the repository has one already.\n";
+  SWARM_RETURN_IF_ERROR(enabled);
+  if (!has_key && !address.empty()) run.out += "The key stays the same.\n";
   if (!has_key) return Status::Ok();
   run.out +=
       "\nKeep these outside of the cluster, for example in a password manager:\n  - the key in " +
@@ -192,10 +201,10 @@ Status AwaitRecovery(Invocation& run) {
              "gone, run\n\n    swarmctl backup resume\n";
   for (const std::string& missing : recovery.missing()) run.Warn(Join(Split(missing, '\n'), "; "));
   if (recovery.missing().empty()) return Status::Ok();
-  return {
-      Code::kFailedPrecondition,
-      "the cluster runs, but not all is back\nhint: until `swarmctl backup resume`, it tries again "
-      "when a node joins or gets a label, and every five minutes; see `swarmctl backup ls`"};
+  return {Code::kFailedPrecondition,
+          "the cluster runs, but what is named above is not back\nhint: load dumps yourself. For "
+          "the rest, until `swarmctl backup resume`, it tries again "
+          "when a node joins or gets a label, and every five minutes; see `swarmctl backup ls`"};
 }
 
 }  // namespace swarm::ctl

@@ -15,11 +15,12 @@ Status CheckCluster(const Reader& store) {
           "--defaults 3 --dry-run`"};
 }
 
-// Returns whether it is new.
-Result<bool> TryRepository(Job& job, const Repository& repository) {
+// Returns whether it is new. An empty `keep` becomes that of its backups.
+Result<bool> TryRepository(Job& job, const Repository& repository, bool may_create,
+                           std::string* keep) {
   job.Begin("trying the repository");
   const Status opened = repository.Open();
-  if (opened.code() == Code::kNotFound) {
+  if (opened.code() == Code::kNotFound && may_create) {
     SWARM_RETURN_IF_ERROR(repository.Create());
     return true;
   }
@@ -31,6 +32,8 @@ Result<bool> TryRepository(Job& job, const Repository& repository) {
                   "To bring that cluster back, run "
                   "`swarmctl init --from` on a machine that is in no cluster");
   }
+  const auto state = std::ranges::find(all.rbegin(), all.rend(), Backup::CLUSTER, &Backup::kind);
+  if (keep->empty() && state != all.rend()) *keep = state->keep();
   if (!IsOnStandby(*job.Read())) SWARM_RETURN_IF_ERROR(repository.TryToWrite());
   return false;
 }
@@ -49,7 +52,7 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
   SWARM_RETURN_IF_ERROR(CheckCluster(*view));
   api::BackupSettings settings;
   settings.set_schedule("0 3 * * *");
-  settings.set_keep("last=3 daily=7 weekly=4 monthly=6");
+
   settings.set_zone("UTC");
   settings = kSettings.Get(*view, kOnlyKey).value_or(settings);
   const std::string& address = request.repository().address();
@@ -65,9 +68,13 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
   SWARM_RETURN_IF_ERROR(CheckAccess(settings.repository()));
   SWARM_RETURN_IF_ERROR(
       cron::Expression::Parse(settings.schedule()).status().WithContext("--schedule"));
-  SWARM_RETURN_IF_ERROR(Retention::Parse(settings.keep()).status().WithContext("--keep"));
+  if (!settings.keep().empty())
+    SWARM_RETURN_IF_ERROR(Retention::Parse(settings.keep()).status().WithContext("--keep"));
   SWARM_RETURN_IF_ERROR(cron::Zone::Find(settings.zone()).status().WithContext("--zone"));
-  SWARM_ASSIGN_OR_RETURN(const bool is_new, TryRepository(job, job.Open(settings.repository())));
+  SWARM_ASSIGN_OR_RETURN(const bool is_new,
+                         TryRepository(job, job.Open(settings.repository()), !address.empty(),
+                                       settings.mutable_keep()));
+  if (settings.keep().empty()) settings.set_keep("last=3 daily=7 weekly=4 monthly=6");
   if (moves || is_new) {
     SetTimestamp(job.Now(), settings.mutable_enabled_at());
     SWARM_RETURN_IF_ERROR(RemoveStatuses(job));
@@ -87,7 +94,9 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
 Status DisableBackups(Job& job, const api::BackupRequest& /*request*/) {
   SWARM_RETURN_IF_ERROR(job.Write([](Transaction& tx) { return kSettings.Remove(tx, kOnlyKey); }));
   SWARM_RETURN_IF_ERROR(RemoveStatuses(job));
-  job.Report("Backups are disabled. Those in the repository stay");
+  job.Report(
+      "Backups are disabled. Those in the repository stay. Keep the key, because the cluster has "
+      "forgotten it");
   return Status::Ok();
 }
 
@@ -104,9 +113,8 @@ Status ResumeBackups(Job& job, const api::BackupRequest& /*request*/) {
     SWARM_RETURN_IF_ERROR(ActivatePausedNode(tx, id));
     return kRecovery.Remove(tx, kOnlyKey);
   }));
-  if (!recovery->missing().empty())
-    job.Warn(
-        "what is still missing is no longer restored by itself; use `swarmctl backup restore`");
+  for (const std::string& missing : recovery->missing())
+    job.Warn("this is no longer tried again: " + missing);
   job.Report("Backups and scheduled jobs run again");
   return Status::Ok();
 }

@@ -109,8 +109,10 @@ std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
       series;
   for (const Backup& backup : good) {
     if (backup.kind() == Backup::IMAGE) continue;
-    series[{backup.kind(), backup.name(), backup.stack(),
-            backup.only_copy() ? "" : backup.node_id(), backup.file_bytes() == 0}]
+    // The dump of an empty database is not empty, so those of a lost node are a series too.
+    const bool of_any_node = backup.only_copy() && backup.kind() != Backup::DUMP;
+    series[{backup.kind(), backup.name(), backup.stack(), of_any_node ? "" : backup.node_id(),
+            backup.file_bytes() == 0}]
         .push_back(&backup);
   }
   std::set<SetKey> kept;

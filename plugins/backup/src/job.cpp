@@ -62,7 +62,7 @@ T Job::Await(Start start, Duration timeout) const {
 }
 
 Status Job::Write(TransactionFn transaction) const {
-  const auto start = [&](auto done) {
+  const auto start = [&](const auto& done) {
     shared_.component.loop().Post([&component = shared_.component, write = std::move(transaction),
                                    done]() mutable { component.Update(std::move(write), done); });
   };
@@ -90,7 +90,8 @@ Status Job::Record(const Items& items, AttemptsOf attempts, const Result<WallTim
 
 Result<Payload> Job::CallWith(const std::string& method, Payload request) const {
   return Await<Result<Payload>>(
-      [&](auto done) { shared_.own->Call(method, {}, std::move(request), done); }, kLongestStep);
+      [&](const auto& done) { shared_.own->Call(method, {}, std::move(request), done); },
+      kLongestStep);
 }
 
 std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload first,
@@ -101,7 +102,7 @@ std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload
 }
 
 Status Job::Send(ClientStream& stream, Payload message) const {
-  const auto start = [&](auto done) { stream.Send(std::move(message), done); };
+  const auto start = [&](const auto& done) { stream.Send(std::move(message), done); };
   SWARM_ASSIGN_OR_RETURN(const bool sent, Await<Result<bool>>(start, kLongestStep));
   if (sent) return Status::Ok();
   SWARM_RETURN_IF_ERROR(Finish(stream));
@@ -109,7 +110,8 @@ Status Job::Send(ClientStream& stream, Payload message) const {
 }
 
 Result<std::optional<Payload>> Job::NextPayload(ClientStream& stream, Duration timeout) const {
-  return Await<Result<std::optional<Payload>>>([&](auto done) { stream.Read(done); }, timeout);
+  return Await<Result<std::optional<Payload>>>([&](const auto& done) { stream.Read(done); },
+                                               timeout);
 }
 
 Status Job::Finish(ClientStream& stream) const {
@@ -163,7 +165,7 @@ void Job::Warn(const std::string& warning) const {
 
 Status Job::Tell(api::BackupProgress message) const {
   return Await<Result<bool>>(
-             [&](auto done) { client_->Send(Payload::Of(std::move(message)), done); },
+             [&](const auto& done) { client_->Send(Payload::Of(std::move(message)), done); },
              std::chrono::minutes(10))
       .status();
 }

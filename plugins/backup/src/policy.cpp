@@ -19,7 +19,7 @@ std::optional<Value> ParsedLabel(automation::Labels& labels, std::string_view na
 }  // namespace
 
 Policy PolicyOf(const pb::ServiceSpec& spec) {
-  automation::Labels labels(spec, kLabelPrefix);
+  automation::Labels labels(spec, kPrefix);
   Policy policy;
   policy.enabled = labels.Flag("");
   policy.schedule = ParsedLabel<cron::Expression>(labels, "schedule");

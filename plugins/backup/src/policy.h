@@ -8,7 +8,7 @@
 
 namespace swarm::backup {
 
-inline constexpr const char* kLabelPrefix = "swarm.backup";
+inline constexpr const char* kPrefix = "swarm.backup";
 
 struct Policy {
   std::optional<bool> enabled;

@@ -241,7 +241,9 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
       has("Is there a repository") && (has("not exist") || has("no such file") || has("404"));
   const bool full =
       has("no space left") || has("Insufficient Storage") || has("quota") || has("SSH_FX_FAILURE");
-  const bool ssh = has("Host key verification") || has("Permission denied (");
+  // If ssh ends at once, restic may lose its message.
+  const bool ssh =
+      has("Host key verification") || has("file already closed") || has("Permission denied (");
   ReplaceAll(said, PasswordIn(access.address()), "***");
   for (const auto& [name, value] : access.environment()) {
     if (name != "AWS_DEFAULT_REGION") ReplaceAll(said, value, "***");

@@ -11,6 +11,7 @@
 #include "recovery.h"
 #include "swarm/provides.h"
 #include "swarm/restore.h"
+#include "swarmd/v1/backup.pb.h"
 #include "swarmkit/v1/snapshot.pb.h"
 
 namespace swarm::backup {

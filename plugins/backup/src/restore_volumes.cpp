@@ -63,15 +63,18 @@ Result<std::vector<Restoration>> Choose(Job& job, const api::BackupSettings& set
     const bool leaves_slot = volumes::MayNameSlotVolume(item.name()) &&
                              (leaves_volume || !item.copy.volume().has_slot());
     if (!job.is_admin() && (found->backup.of_machine() || leaves_slot))
-      return Status(Code::kPermissionDenied,
-                    "only an admin can read the backup of a folder or of an image's VOLUME");
+      return Status(
+          Code::kPermissionDenied,
+          "only an admin can read the backup of a folder or of an image's VOLUME, such as " +
+              item.name() + "\nhint: name each of the other volumes");
     chosen.push_back(*found);
     nodes.push_back(item.copy.hostname());
   }
   if (chosen.empty()) {
     return Status(Code::kNotFound, "there is no such backup" +
                                        std::string(request.has_at() ? " until that time" : "") +
-                                       "\nhint: `swarmctl backup ls --all` lists the backups");
+                                       "\nhint: `swarmctl backup ls --all` lists the backups. Name "
+                                       "a folder by its whole path, and a stack with --stack");
   }
   if (request.name().empty() || chosen.size() == 1) return chosen;
   return Status(Code::kFailedPrecondition,

@@ -37,6 +37,13 @@ TEST(BackupRetention, KeepsTheNewestOfEachPeriod) {
   EXPECT_THAT(Expired(all, {}), ElementsAre("a1", "a25", "a900"));
 }
 
+TEST(BackupRetention, TheDumpOfALostNodeStays) {
+  EXPECT_THAT(Expired({Made("a", 1, "kind: DUMP node_id: 'lost'"), Made("a", 2, "kind: DUMP"),
+                       Made("a", 3, "kind: DUMP")},
+                      {}),
+              ElementsAre("a2"));
+}
+
 TEST(BackupRetention, AnImageStaysWithTheStatesThatNeedIt) {
   EXPECT_THAT(Expired({Made("i", 1, "kind: IMAGE"), Made("i", 2, "kind: IMAGE"),
                        Made("s", 3, "kind: CLUSTER images: ['i1', 'i2']"),

@@ -49,6 +49,23 @@ bool WriteSameData(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   });
 }
 
+// A rollback moves no data. After a restore, the folders of the project lie on another node than
+// they did. Their labels have NODE:/PATH.
+void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
+  for (auto& [key, value] : *kept->mutable_annotations()->mutable_labels()) {
+    const auto present = now.annotations().labels().find(key);
+    const std::size_t colon = value.find(":/");
+    if (!key.starts_with("swarm.mount:") || colon == std::string::npos ||
+        present == now.annotations().labels().end() || present->second == value ||
+        !present->second.ends_with(value.substr(colon)))
+      continue;
+    std::ranges::replace(*kept->mutable_task()->mutable_placement()->mutable_constraints(),
+                         "node.id==" + value.substr(0, colon),
+                         "node.id==" + present->second.substr(0, present->second.find(":/")));
+    value = present->second;
+  }
+}
+
 void PlanLaterService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // If it were removed, the next deployment would repeat it.
   if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
@@ -82,6 +99,7 @@ pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored) {
   if (stored == nullptr) return kept;
   const pb::ServiceSpec& now = stored->spec();
   KeepLogin(now, &kept);
+  KeepNodeOfFolders(now, &kept);
   kept.mutable_task()->set_force_update(now.task().force_update());
   auto& labels = *kept.mutable_annotations()->mutable_labels();
   if (labels.contains("swarm.autoscale.max") && kept.has_replicated() &&

@@ -23,7 +23,7 @@ select sum(tbalance) from pgbench_tellers union all select sum(delta) from pgben
 MARIADB_CLIENT = "mariadb -S /dev/shm/s -N mysql"
 MARIADB = f"""mkdir -p /tmp; echo root:x:0:0::/: >> /etc/passwd
 options="--no-defaults --user=root --datadir=/data --innodb-log-file-size=4M --innodb-buffer-pool-size=8M"
-move() {{ echo "update t set v = v + $1 where id = $((RANDOM % 20000 + 1));"; }}
+move() {{ echo "update t set v = v + $1 where id = $((row = (row + 7918) % 20000 + 1));"; }}
 [ -e /data/ibdata1 ] || {{ mkdir /data/mysql
   (until {MARIADB_CLIENT} -e 'create table t (primary key (id)) select seq id, 0 v, space(250) s
      from seq_1_to_20000'; do sleep 1; done; touch /ready
@@ -76,8 +76,8 @@ class DatabasesTest(BackupRig):
             programs[kind] = [f"python3 /usr/bank.py {kind} {action}" for action in ("write", "sum")]
         self.deploy({name: service(script, [f"{name}:/data", "/mnt:/usr:ro"], {"swarm.backup.check": sums})
                      for name, (script, sums) in programs.items()})
-        for name in programs:
-            self.inside("[ -e /ready ]", f"shop_{name}")
+        for name, (_, sums) in programs.items():
+            self.inside(f"[ -e /ready ] || exit; {sums}", f"shop_{name}")
         tasks = self.ctl("stack", "ps", "-q", "shop")
         self.ctl("backup", "enable", self.home / "repo", "--schedule", "0 0 29 2 *")
         runs = int(os.environ.get("SWARM_RUNS", 20))

@@ -120,7 +120,7 @@ class StorageTest(BackupRig):
         self.fails("restic", "restore", "--stack", "shop")
         self.assertEqual(self.ctl("service", "ps", "-q", "shop_ledger"), tasks)
         self.assertEqual(self.inside("cat /a/row"), "newer")
-        self.ctl("backup", "enable", self.home / "second")
+        self.ctl("backup", "enable", self.home / "second", "--keep", "last=50")
         self.ctl("backup", "run")
         self.ctl("backup", "verify")
 
@@ -144,6 +144,12 @@ class StorageTest(BackupRig):
         shell("rm id")
         self.ctl("backup", "enable", self.serve_sftp(), "--ssh-key", "id", "--ssh-known-hosts", "hosts")
         self.damage()
+        shell("mv second unmounted")
+        self.ctl("backup", "enable", "--zone", "UTC", code=255)
+        self.ctl("backup", "disable")
+        self.fails("key does not open", "enable", self.home / "unmounted", "--key-file", "new.key")
+        self.assertFalse(Path("new.key").exists())
+        self.assertIn("last=50", self.ctl("backup", "enable", self.home / "unmounted"))
 
 
 if __name__ == "__main__":
