@@ -36,8 +36,8 @@ set(CPACK_DEBIAN_DAEMON_PACKAGE_NAME swarmd)
 set(CPACK_DEBIAN_DAEMON_PACKAGE_DEPENDS "swarmctl ${same}, adduser, init-system-helpers (>= 1.54), \
 crun, catatonit, golang-github-containers-common, ca-certificates")
 # Schedules need it for any time zone but UTC.
-set(CPACK_DEBIAN_DAEMON_PACKAGE_RECOMMENDS "haproxy (>= 2.6), restic (>= 0.14), tzdata, uacme")
-set(CPACK_DEBIAN_DAEMON_PACKAGE_SUGGESTS "apparmor, docker.io, python3, python3-grpcio, python3-protobuf")
+set(CPACK_DEBIAN_DAEMON_PACKAGE_RECOMMENDS "haproxy (>= 2.6), restic (>= 0.14), tzdata")
+set(CPACK_DEBIAN_DAEMON_PACKAGE_SUGGESTS "apparmor, docker.io, lexicon, python3, python3-grpcio, python3-protobuf")
 set(CPACK_DEBIAN_DAEMON_DESCRIPTION "This is the daemon, which runs on every node, with its plugins and the
 documentation. It runs containers without Docker.
 .

@@ -1,5 +1,6 @@
 swarm_add_library(gateway_haproxy SOURCES src/haproxy.cpp src/haproxy_config.cpp src/site_loader.cpp
-  LINK swarm::api swarm_base swarm_domains swarm_pki)
+  src/listeners.cpp src/site_map.cpp src/start_files.cpp
+  LINK swarm::api swarm_base swarm_domains swarm_pki PkgConfig::absl_strings)
 target_include_directories(gateway_haproxy PUBLIC src)
 add_executable(swarm-gateway helper/swarm_gateway.cpp)
 target_link_libraries(swarm-gateway PRIVATE gateway_haproxy swarm_warnings)
@@ -14,12 +15,13 @@ swarm_add_plugin(gateway
           src/site_follower.cpp src/watchdog.cpp
           src/acme_client.cpp src/bundle.cpp src/domain_table.cpp src/gateway_records.cpp
           src/gateway_service.cpp src/order_timing.cpp src/own_certificates.cpp src/site_keeper.cpp
-          src/site_list.cpp
+          src/site_list.cpp src/acme_session.cpp src/dns_records.cpp src/request_log.cpp src/request_queries.cpp
+          src/rule_labels.cpp src/site_routes.cpp
   LINK swarm_access_roles swarm_http swarm_pki PkgConfig::absl_strings PkgConfig::absl_time
-       swarm_base swarm_conditions swarm_constraint swarm_domains swarm_own_tasks gateway_haproxy)
+       swarm_automation swarm_base swarm_conditions swarm_constraint swarm_domains swarm_own_tasks gateway_haproxy)
 add_dependencies(swarm_gateway swarm-gateway)
 swarm_add_test(gateway_certificates_test LABEL unit
-  SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/site_keeper_test.cpp
+  SOURCES tests/bundle_test.cpp tests/order_timing_test.cpp tests/rules_test.cpp tests/site_keeper_test.cpp
   LINK gateway_lib swarm_fakes swarm_test_support)
 target_link_libraries(gateway_lib PRIVATE swarm_privileges)
 # It brings in the namespace `access`, which hides the function.
@@ -28,5 +30,5 @@ swarm_add_test(domain_admission_test LABEL unit SOURCES tests/domain_admission_t
   LINK gateway_lib swarm_fakes)
 swarm_add_test(gateway_haproxy_test LABEL integration WAITS SOURCES tests/site_loader_test.cpp
   LINK gateway_lib swarm_test_support)
-swarm_add_test(gateway_uacme_test LABEL integration WAITS SOURCES tests/uacme_test.cpp
+swarm_add_test(gateway_acme_test LABEL integration WAITS SOURCES tests/acme_test.cpp
   LINK gateway_lib swarm_core_internal swarm_http_server swarm_test_pebble)

@@ -6,6 +6,7 @@
 #include "domain_admission.h"
 #include "gateway_records.h"
 #include "node_units.h"
+#include "rule_labels.h"
 #include "site_keeper.h"
 #include "swarm/fingerprint.h"
 #include "swarm/known_labels.h"
@@ -15,7 +16,12 @@ namespace swarm::gateway {
 namespace {
 
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
-  return DeclareLabels({{"swarm.domain"}, {"swarm.domain", LabelPlace::kContainer}});
+  std::vector<KnownLabel> labels;
+  for (const LabelPlace place : {LabelPlace::kService, LabelPlace::kContainer}) {
+    labels.push_back({std::string(domains::kLabel), place});
+    for (const char* name : kRuleLabels) labels.push_back({std::string(kRulePrefix) + name, place});
+  }
+  return DeclareLabels(std::move(labels));
 }
 
 Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext&) {
@@ -24,7 +30,7 @@ Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext&) {
 
 Result<std::unique_ptr<Instance>> CreateKeeper(InstanceContext& host) {
   return MakeComponent(host, SiteKeeper::Options(), [&host](ComponentContext& context) {
-    return std::make_unique<SiteKeeper>(context, host.router(), MakeUacmeClient(host.runtime()));
+    return std::make_unique<SiteKeeper>(context, host.router(), MakeAcmeClient(host.runtime()));
   });
 }
 
@@ -37,9 +43,9 @@ constexpr SettingDescriptor kSettings[] = {
 };
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(&FindCertificateProblems, kAlertsRecord.Unreadable(),
-                         kHostRecords.Unreadable(), kSettingsRecord.Unreadable(),
-                         kStateRecord.Unreadable());
+  return DeclareProblems(&FindCertificateProblems, &FindUnprotectedSites,
+                         kAlertsRecord.Unreadable(), kHostRecords.Unreadable(),
+                         kSettingsRecord.Unreadable(), kStateRecord.Unreadable());
 }
 
 constexpr UnitDescriptor kUnits[] = {

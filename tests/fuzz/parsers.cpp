@@ -146,8 +146,8 @@ void Domain(std::string_view input) {
   for (const domains::Route& route : *routes) {
     const std::string text = route.host + route.path;
     SWARM_CHECK(text.find_first_not_of(
-                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/") ==
-                    std::string::npos,
+                    "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789-._~/",
+                    text.starts_with("*.") ? 1 : 0) == std::string::npos,
                 "a route has only plain characters");
     const auto again = domains::Parse(text + ":" + std::to_string(route.port));
     SWARM_CHECK(again.ok() && *again == std::vector{route}, "a route has one form");

@@ -132,6 +132,8 @@ ALL = (
     Stage("backups", "backups of real databases, in real servers, and under faults",
           (NODE, Step("fetch-servers", (("tools/seaweedfs",), ("tools/unpacked", "backups")))),
           of_dev("backups")),
+    Stage("sites", "domains with a browser, Socket.IO, gRPC and the newest authority",
+          (NODE, Step("fetch-pebble", (("tools/newest-pebble",),))), of_dev("sites")),
     Stage("fuzzers", "libFuzzer on every parser", (build("fuzz", "fuzzer_suites"),),
           (Selection("fuzz", frozenset(["fuzzer"])),)),
 )

@@ -49,7 +49,7 @@ constexpr std::string_view kServiceLabels =
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of "
     "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
-    "swarm.backup com.docker.swarm.constraints "
+    "swarm.domain. swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
     // CheckReach, CheckNearLabel and Domains decide about these.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
@@ -359,19 +359,45 @@ void PublishedPorts(const pb::EndpointSpec& endpoint, Survey& out) {
   for (const pb::PortConfig& port : endpoint.ports()) PublishedPort(port, out);
 }
 
+std::string WildcardOf(const std::string& host) {
+  return "*" + host.substr(std::min(host.find('.'), host.size()));
+}
+
+// The hosts at which services of other teams answer.
+std::set<std::string> HostsOfOthers(const Viewpoint& from) {
+  std::set<std::string> hosts;
+  const auto services = from.view->Find<pb::Service>(By::All());
+  for (const auto& service : *services) {
+    if (from.Owns(service->spec().annotations())) continue;
+    for (const domains::Route& route : domains::RoutesOf(service->spec())) hosts.insert(route.host);
+  }
+  return hosts;
+}
+
 // One hint permits all that are missing.
 void Domains(const pb::ServiceSpec& service, Survey& out) {
+  if (domains::LabelOf(service) == nullptr) return;
+  const std::set<std::string> taken = HostsOfOthers(out.from);
   std::vector<domains::Route> routes;
   std::vector<privileges::Asked> missing;
   for (domains::Route& route : domains::RoutesOf(service)) {
     privileges::Asked asked{privileges::Kind::kDomain, route.host};
+    asked.shared =
+        taken.contains(route.host) || taken.contains(WildcardOf(route.host)) ||
+        (route.host.starts_with('*') && std::ranges::count(taken, route.host, WildcardOf) > 0);
     if (out.Permits(asked)) continue;
     if (std::ranges::count(missing, asked) == 0) missing.push_back(std::move(asked));
     routes.push_back(std::move(route));
   }
   out.path = "domain";
   for (const domains::Route& route : routes) {
-    out.Refuse(route.host, route.path, privileges::HowToPermit(out.from.caller.name, missing));
+    const bool shared = std::ranges::find(missing, route.host, &privileges::Asked::what)->shared;
+    const std::string cure =
+        shared && route.host.starts_with('*')
+            ? "choose another name, or let an administrator deploy the wildcard"
+            : privileges::HowToPermit(out.from.caller.name, missing);
+    out.Refuse(route.host, route.path,
+               shared ? "another stack answers at this domain, so " + cure : cure);
   }
 }
 

@@ -1,5 +1,6 @@
 #include "domain_ports.h"
 
+#include <algorithm>
 #include <functional>
 #include <utility>
 
@@ -14,6 +15,13 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   NoteHostPorts(service);
   if (targets.empty()) return domains::MeshPorts();
   domains::MeshPorts& held = held_[service.id()];
+  // A number follows its domain to another port, so that old and new tasks serve during the update.
+  const auto routes = domains::RoutesOf(service.spec());
+  for (const domains::Route& old : std::exchange(routes_[service.id()], routes)) {
+    const auto now = std::ranges::find(routes, domains::UrlOf(old), domains::UrlOf);
+    if (now == routes.end() || targets.contains(old.port) || held.contains(now->port)) continue;
+    if (const auto number = held.extract(old.port)) held.emplace(now->port, number.mapped());
+  }
   std::erase_if(held, [&](const auto& port) {
     if (targets.contains(port.first)) return false;
     numbers_.Free(port.second);
@@ -54,7 +62,9 @@ std::uint16_t DomainPorts::Take(const std::string& service_id, std::uint16_t tar
 void DomainPorts::Restore(const pb::Service& service) {
   NoteHostPorts(service);
   domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
-  if (!ports.empty()) held_[service.id()] = std::move(ports);
+  if (ports.empty()) return;
+  held_[service.id()] = std::move(ports);
+  routes_[service.id()] = domains::RoutesOf(service.spec());
 }
 
 void DomainPorts::Resume() {
@@ -65,6 +75,7 @@ void DomainPorts::Resume() {
 
 bool DomainPorts::FreeService(const std::string& id) {
   SetUses(id, {});
+  routes_.erase(id);
   const auto held = held_.extract(id);
   if (!held) return false;
   for (const auto& [target, number] : held.mapped()) numbers_.Free(number);

@@ -8,6 +8,7 @@
 #include <tuple>
 #include <vector>
 
+#include "domains/label.h"
 #include "domains/mesh.h"
 #include "serial.h"
 #include "swarm/status.h"
@@ -46,9 +47,10 @@ class DomainPorts {
   std::uint16_t Take(const std::string& service_id, std::uint16_t target);
 
   Serial<std::uint32_t> numbers_;
-  std::map<std::string, domains::MeshPorts> held_;   // by service
-  std::map<std::string, std::vector<Use>> uses_of_;  // by task or service
-  std::map<Use, std::size_t> uses_;                  // how many have each
+  std::map<std::string, domains::MeshPorts> held_;             // by service
+  std::map<std::string, std::vector<domains::Route>> routes_;  // for which they are held
+  std::map<std::string, std::vector<Use>> uses_of_;            // by task or service
+  std::map<Use, std::size_t> uses_;                            // how many have each
 };
 
 }  // namespace swarm::allocator

@@ -490,6 +490,10 @@ TEST_F(AllocatorTest, EachTargetOfADomainGetsAPortThatIsNotPublished) {
   EXPECT_EQ(MeshPorts("web"), ports);
   SetDomains("web", "c.example:81");
   EXPECT_EQ(MeshPorts("web"), (domains::MeshPorts{{81, ports.at(81)}}));
+  SetDomains("web", "c.example:82");
+  EXPECT_EQ(MeshPorts("web"), (domains::MeshPorts{{82, ports.at(81)}}));
+  SetDomains("web", "other.example:83");
+  EXPECT_NE(MeshPorts("web").at(83), ports.at(81));
   SetDomains("web", "no domain");
   EXPECT_TRUE(MeshPorts("web").empty());
 }

@@ -2,9 +2,13 @@
 #include <string>
 #include <vector>
 
+#include <algorithm>
 #include "base/strings.h"
+#include "cli/credentials.h"
 #include "compiled_commands.h"
+#include "gateway_calls.h"
 #include "output/listing.h"
+#include "services/gateway_warnings.h"
 #include "swarmd/v1/gateway.pb.h"
 
 namespace swarm::ctl {
@@ -13,18 +17,45 @@ namespace {
 using swarmd::v1::Domain;
 using swarmd::v1::GatewaySettings;
 
-template <class Response, class Request>
-Result<Response> CallGateway(Invocation& run, const std::string& method, const Request& request) {
-  auto answer = run.client.CallService<Response>("/swarmd.v1.Gateway/" + method, request);
-  if (answer.status().code() != Code::kUnimplemented) return answer;
-  return Status(Code::kFailedPrecondition,
-                "this manager or the leader serves no domains\nboth must be swarmd 0.3 or later, "
-                "with version 2 or 3, or with {use: gateway} in plugins.components");
-}
-
 Result<swarmd::v1::ListDomainsResponse> ReadDomains(Invocation& run) {
   return CallGateway<swarmd::v1::ListDomainsResponse>(run, "ListDomains",
                                                       swarmd::v1::ListDomainsRequest());
+}
+
+Result<std::string> ReadAuthorityFile(Invocation& run, const std::string& flag) {
+  if (!run.flags.Given(flag)) return std::string();
+  const auto bytes = run.environment.read(run.flags.String(flag));
+  if (!bytes.ok()) return bytes.status().WithContext("cannot read the file of --" + flag);
+  return DecodeCredential(*bytes, run.flags.String(flag));
+}
+
+Status AddAuthorityCredentials(Invocation& run, swarmd::v1::EnableAuthorityRequest* request) {
+  if (run.flags.Given("dns") != run.flags.Given("dns-credentials") ||
+      (run.flags.Given("dns-wait") && !run.flags.Given("dns")))
+    return run.Misused("DNS challenges need both --dns and --dns-credentials");
+  request->set_eab_key_id(run.flags.String("eab-kid"));
+  SWARM_ASSIGN_OR_RETURN(const std::string key, ReadAuthorityFile(run, "eab-key-file"));
+  if (!key.empty()) request->mutable_credentials()->set_eab_key(Trim(key));
+  if (!run.flags.Given("dns")) return Status::Ok();
+  request->set_dns_provider(ToLower(run.flags.String("dns")));
+  const std::int64_t wait =
+      run.flags.Given("dns-wait") ? run.flags.Time("dns-wait") / std::chrono::seconds(1) : 60;
+  request->set_dns_wait_seconds(
+      static_cast<std::uint32_t>(std::clamp<std::int64_t>(wait, 0, UINT32_MAX)));
+  SWARM_ASSIGN_OR_RETURN(const std::string lines, ReadAuthorityFile(run, "dns-credentials"));
+  for (const std::string& line : base::SplitNonEmpty(lines, "\n")) {
+    if (line.starts_with('#')) continue;
+    const std::size_t equals = line.find('=');
+    if (equals == std::string::npos)
+      return run.Misused("the file of --dns-credentials has lines such as AUTH_TOKEN=VALUE");
+    std::string value = Trim(line.substr(equals + 1));
+    if (value.size() > 1 && value.front() == value.back() &&
+        (value.front() == '"' || value.front() == '\''))
+      value = value.substr(1, value.size() - 2);
+    (*request->mutable_credentials()->mutable_dns())[ToUpper(
+        Join(base::SplitNonEmpty(Trim(line.substr(0, equals)), "-"), "_"))] = value;
+  }
+  return Status::Ok();
 }
 
 Status EnableAuthority(Invocation& run) {
@@ -33,6 +64,7 @@ Status EnableAuthority(Invocation& run) {
   swarmd::v1::EnableAuthorityRequest request;
   request.set_email(run.flags.String("email"));
   request.set_directory(run.flags.String("acme"));
+  SWARM_RETURN_IF_ERROR(AddAuthorityCredentials(run, &request));
   if (run.flags.Given("acme-ca")) {
     if (!run.flags.Given("acme")) return run.Misused("--acme-ca needs --acme");
     const auto roots = run.environment.read(run.flags.String("acme-ca"));
@@ -43,6 +75,8 @@ Status EnableAuthority(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto settings,
                          CallGateway<GatewaySettings>(run, "EnableAuthority", request));
   run.out += "Certificates are ordered from " + Escaped(settings.directory()) + "\n";
+  if (settings.dns_provider() != request.dns_provider())
+    run.Warn("the leader is older than release 0.4.0, and ignores --dns");
   if (!settings.terms().empty()) {
     run.out += "With this you accept its terms: " + Escaped(settings.terms()) + "\n";
   }
@@ -76,6 +110,29 @@ Status ChooseGatewayNodes(Invocation& run) {
                  : "Only the nodes with " + Escaped(base::Join(constraints, " and ")) +
                        " serve the domains.\n";
   for (const std::string& text : found.warnings()) run.Warn(text);
+  return Status::Ok();
+}
+
+Status TrustProxies(Invocation& run) {
+  swarmd::v1::TrustedProxies request;
+  for (const std::string& range : base::SplitNonEmpty(Join(run.arguments, ","), ", \t\r\n"))
+    request.add_ranges(range);
+  request.set_proxy_protocol(run.flags.Bool("proxy-protocol"));
+  if (request.ranges().empty() ? request.proxy_protocol() : run.flags.Bool("none"))
+    return run.Misused("give either the ranges, or only --none");
+  if (!request.ranges().empty() || run.flags.Bool("none"))
+    SWARM_RETURN_IF_ERROR(CallGateway<GatewaySettings>(run, "SetTrustedProxies", request).status());
+  SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
+  const swarmd::v1::TrustedProxies& trusted = found.settings().trusted();
+  run.out += trusted.ranges().empty()
+                 ? "No proxy is trusted.\n"
+                 : "Forwarded headers count from " + Escaped(Join(trusted.ranges(), ", ")) + ".\n";
+  if (trusted.proxy_protocol())
+    run.out += "Their connections must begin with the PROXY protocol.\n";
+  if (std::ranges::any_of(trusted.ranges(),
+                          [](const std::string& range) { return range.ends_with("/0"); }))
+    run.Warn(
+        "every client that reaches a node can now choose its address, also for swarm.domain.allow");
   return Status::Ok();
 }
 
@@ -163,13 +220,22 @@ Command GatewayCommands() {
         "Order certificates from Let's Encrypt or another ACME authority",
         {{"email", 0, FlagKind::kString, "", "The address that the authority gets"},
          {"acme", 0, FlagKind::kString, "", "URL of the ACME directory, if not Let's Encrypt's"},
-         roots},
+         roots,
+         {"dns", 0, FlagKind::kString, "",
+          "Answer DNS challenges at this provider of lexicon, such as cloudflare"},
+         {"dns-credentials", 0, FlagKind::kString, "",
+          "File with the provider's options, such as AUTH_TOKEN=VALUE"},
+         {"dns-wait", 0, FlagKind::kDuration, "",
+          "How long a new DNS record takes to be seen (default: 1m)"},
+         {"eab-kid", 0, FlagKind::kString, "", "Key ID of an external account binding"},
+         {"eab-key-file", 0, FlagKind::kString, "", "File with the HMAC key of that binding"}},
         {},
         EnableAuthority,
         Completes::kNothing,
         "This accepts the authority's terms, and prints where they are. The DNS records of each\n"
         "domain must lead to the nodes, and port 80 must be open. Run it again to have failed\n"
         "orders tried now."},
+       GatewayLogsCommand(),
        {"ls",
         {"list"},
         "",
@@ -192,11 +258,33 @@ Command GatewayCommands() {
         "Print the local authority's root certificate, as for curl --cacert",
         {},
         {},
-        PrintLocalRoot}},
+        PrintLocalRoot},
+       {"trust",
+        {},
+        "[range...]",
+        "Show or set the addresses of CDNs, tunnels and load balancers",
+        {{"proxy-protocol", 0, FlagKind::kBool, "",
+          "Their connections begin with the PROXY protocol"},
+         {"none", 0, FlagKind::kBool, "", "Trust no proxy"}},
+        {},
+        TrustProxies,
+        Completes::kNothing,
+        "For example:\n"
+        "  swarmctl gateway trust 192.0.2.0/24 2001:db8::/32\n"
+        "Only from these do X-Forwarded-For and X-Forwarded-Proto count. They replace the earlier "
+        "ones."}},
       nullptr};
 }
 
 }  // namespace
+
+void WarnOfGateway(Invocation& run, const std::string& beginning) {
+  const auto found = ReadDomains(run);
+  if (!found.ok()) return;
+  for (const std::string& text : found->warnings()) {
+    if (text.starts_with(beginning)) run.Warn(text);
+  }
+}
 
 void gateway_cli::AddCommands(Command& root) {
   AddCommand(root, GatewayCommands(), "Application Commands");

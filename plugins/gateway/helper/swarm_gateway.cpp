@@ -20,8 +20,6 @@ constexpr int kCheckMilliseconds = 500;
 Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
   SiteLoader loader([&haproxy](const std::string& command) { return haproxy.Ask(command); });
   SWARM_RETURN_IF_ERROR(loader.Read());
-  if (loader.fingerprint().empty())
-    SWARM_RETURN_IF_ERROR(loader.SetFingerprint(haproxy.Fingerprint()));
   for (bool complete = false; !complete;) {
     SWARM_ASSIGN_OR_RETURN(complete, loader.Step(wanted));
   }
@@ -37,14 +35,14 @@ bool TakeLease() {
 int Watch(HaproxyOptions options) {
   api::SiteChanges all;
   if (!all.ParseFromString(base::ReadAll(kSitesDescriptor))) return 1;
-  WantedSites wanted{{}, all.account_thumbprint()};
+  WantedSites wanted{{}, all.account_thumbprint(), all.trusted()};
   for (const api::Site& site : all.sites()) {
     if (IsWellFormed(site)) wanted.by_host[site.host()] = site;
   }
   Haproxy haproxy(std::move(options));
   // swarmd may have ended while it loaded the sites.
   for (bool loaded = false; TakeLease(); poll(nullptr, 0, kCheckMilliseconds)) {
-    if (!haproxy.Runs() && haproxy.Start().ok()) loaded = false;
+    if (!haproxy.Runs() && haproxy.Start(wanted).ok()) loaded = false;
     loaded = loaded || LoadSites(haproxy, wanted).ok();
     flock(kLeaseDescriptor, LOCK_UN);
   }

@@ -16,29 +16,29 @@ namespace api = ::swarmd::v1;
 struct OrderOutcome {
   std::string chain = {};  // in PEM; empty if the order has failed
   std::string error = {};  // says what to check
-  // The time that a rate limit names. 1 if it names none, and 0 if no limit was hit.
+  // Until when the authority wants no further order, or 0.
   Millis refused_until = 0;
+  bool unreachable = false;  // the challenge has failed, and the probe before it too
 };
 
 // Threading: one user at a time. `done` runs on any thread. Destroy the result to end the work.
 class AcmeClient {
  public:
   virtual ~AcmeClient() = default;
-  // Why this machine cannot order, or nothing.
-  virtual std::string Obstacle() = 0;
   // `done` gets the URL of the authority's terms, which may be empty.
   virtual std::unique_ptr<Subscription> ReadDirectory(const api::GatewaySettings& settings,
                                                       Function<void(Result<std::string>)> done) = 0;
   // Makes the account if the authority does not know it. Others answer the HTTP challenge.
   virtual std::unique_ptr<Subscription> Order(const api::StoredGatewaySettings& account,
-                                              const std::string& csr,
+                                              const std::string& host, const std::string& csr,
                                               Function<void(OrderOutcome)> done) = 0;
+  // Whether this machine gets the answer to an HTTP challenge under that name.
+  virtual std::unique_ptr<Subscription> Probe(const api::StoredGatewaySettings& account,
+                                              const std::string& host,
+                                              Function<void(bool)> done) = 0;
 };
 
-// Runs Debian's uacme. The runtime must be the real one.
-std::unique_ptr<AcmeClient> MakeUacmeClient(Runtime& runtime);
-
-// What the output of a failed run of uacme means.
-OrderOutcome ExplainUacme(const std::string& output);
+// The runtime must be the real one. The results must end before the client.
+std::unique_ptr<AcmeClient> MakeAcmeClient(Runtime& runtime);
 
 }  // namespace swarm::gateway

@@ -79,6 +79,10 @@ Result<Bundle> ReadBundle(std::string text) {
              {},
              ToMillis(leaf.not_before()),
              ToMillis(leaf.not_after())};
+  out.lacks_issuer = std::ranges::none_of(blocks, [&leaf](const pki::PemBlock& block) {
+    const auto one = pki::ParseCertificates(pki::EncodePem(block));
+    return one.ok() && leaf.SignedBy(one->front());
+  });
   for (const std::string& name : leaf.DnsNames()) out.names.push_back(base::ToLower(name));
   if (out.names.empty()) return BadBundle("has no domain among its subject alternative names");
   if (out.pem.size() > kLargestBundle) {
@@ -97,7 +101,7 @@ Result<Bundle> SignLocally(const pki::RootCa& root, const std::string& host, Wal
 
 std::vector<std::string> NamesCovering(const std::string& host) {
   const std::size_t dot = host.find('.');
-  if (dot == std::string::npos) return {host};
+  if (dot == std::string::npos || host.starts_with('*')) return {host};
   return {host, "*" + host.substr(dot)};
 }
 

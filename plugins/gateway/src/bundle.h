@@ -16,6 +16,7 @@ struct Bundle {
   std::vector<std::string> names;  // in lower case, wildcards too
   Millis begins_at = 0;
   Millis ends_at = 0;
+  bool lacks_issuer = false;
 };
 
 // Takes PEM blocks in any order. An error follows the name of what was read, as in "has no private

@@ -7,7 +7,10 @@
 #include "domains/label.h"
 #include "kit/caller.h"
 #include "privileges/grant.h"
+#include "privileges/labels.h"
 #include "privileges/network_mode.h"
+#include "privileges/publish_addresses.h"
+#include "site_routes.h"
 #include "swarm/store.h"
 
 namespace swarm::gateway {
@@ -47,6 +50,60 @@ Status CheckAlone(const pb::ServiceSpec& spec, const Reader* objects) {
                              "it, because a domain needs no published port");
   }
   return Status::Ok();
+}
+
+// A port at certain addresses, such as 127.0.0.1, is published on purpose.
+Status CheckNotPublished(const pb::ServiceSpec& spec) {
+  SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labelled, privileges::ReadLabels(spec));
+  SWARM_ASSIGN_OR_RETURN(const auto ports, privileges::ResolveAddresses(labelled.publish_address,
+                                                                        spec.endpoint().ports()));
+  const auto routes = domains::RoutesOf(spec);
+  for (const auto& [port, addresses] : ports) {
+    const bool is_limited = port.publish_mode() == pb::PortConfig::HOST && !addresses.empty() &&
+                            std::ranges::none_of(addresses, [](const auto& one) {
+                              return one == "0.0.0.0" || one == "::";
+                            });
+    if (is_limited || std::ranges::count(routes, port.target_port(), &domains::Route::port) == 0)
+      continue;
+    return {Code::kInvalidArgument,
+            "it also publishes port " + std::to_string(port.target_port()) +
+                ", where no password or address is checked; stop publishing it"};
+  }
+  return Status::Ok();
+}
+
+// Each name is a rule in every proxy.
+Status CheckHeaderNames(const RuleLabels& labels, const Reader& objects) {
+  std::set<std::string> names;
+  SWARM_ASSIGN_OR_RETURN(const auto services, objects.Find<pb::Service>(By::All()));
+  for (const auto& service : services) {
+    const auto stored = ReadRuleLabels(service->spec(), false);
+    if (!stored.ok()) continue;
+    for (const auto& header : stored->common.headers()) names.insert(header.name());
+  }
+  for (const auto& header : labels.common.headers()) {
+    if (names.insert(header.name()).second && names.size() > 200)
+      return {Code::kInvalidArgument,
+              "the cluster's services set 200 different headers already; let the application set " +
+                  header.name()};
+  }
+  return Status::Ok();
+}
+
+Status CheckRules(const pb::ServiceSpec& spec, const Reader* objects) {
+  // That of `swarmctl run` has the labels of its service's containers.
+  if (spec.has_replicated_job()) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const RuleLabels labels, ReadRuleLabels(spec, true));
+  if (objects != nullptr && !labels.common.headers().empty())
+    SWARM_RETURN_IF_ERROR(CheckHeaderNames(labels, *objects));
+  if (!labels.protects()) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(CheckNotPublished(spec));
+  if (objects == nullptr) return Status::Ok();
+  // A secret of a plan has at most a dash in place of its data.
+  const auto secret = objects->Get<pb::Secret>(labels.password_secret_id);
+  if (secret && secret->spec().data().size() > 1)
+    SWARM_RETURN_IF_ERROR(ReadLogins(*secret).status());
+  return CheckManagersKnowRules(*objects);
 }
 
 // A deployer learns no names of other stacks.
@@ -109,6 +166,10 @@ Status DomainAdmission::Check(const ServiceRequest& request) noexcept {
     const bool old = before != nullptr && *before == *domains::LabelOf(spec) &&
                      CheckAlone(*request.stored, request.objects) == alone;
     if (!old) return alone;
+  }
+  if (const Status rules = CheckRules(spec, request.objects); !rules.ok()) {
+    if (request.stored == nullptr || CheckRules(*request.stored, request.objects) != rules)
+      return Refused(spec, rules.message());
   }
   if (!adds || request.objects == nullptr) return Status::Ok();
   std::string conflict;

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "domains/mesh.h"
 #include "kit/caller.h"
 
 namespace swarm::gateway {
@@ -32,12 +33,24 @@ std::string OwnerOf(const std::vector<Claim>& claims) {
 }
 
 std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
+  // After a change of port, the old tasks serve until the allocator has written the service too.
+  std::map<std::string, std::uint16_t> earlier;
+  for (const std::string& host : hosts_of_services_[service->id()]) {
+    for (const Claim& claim : hosts_.at(host)) {
+      if (claim.service->id() == service->id())
+        earlier[domains::UrlOf(claim.route)] = claim.mesh_port;
+    }
+  }
   std::vector<std::string> changed = Remove(service->id());
   const std::string* label = domains::LabelOf(service->spec());
   if (label == nullptr) return changed;
   if (!domains::Parse(*label).ok()) unreadable_[service->id()] = service;
   for (const domains::Route& route : domains::RoutesOf(service->spec())) {
-    const Claim claim{route, service};
+    Claim claim{route, service, domains::MeshPortOf(*service, route.port)};
+    for (const auto& [target, number] : domains::MeshPortsOf(service->endpoint())) {
+      if (claim.mesh_port == 0 && number == earlier[domains::UrlOf(route)])
+        claim.mesh_port = number;
+    }
     std::vector<Claim>& claims = hosts_[route.host];
     claims.insert(std::ranges::upper_bound(claims, AgeOf(claim), {}, AgeOf), claim);
     hosts_of_services_[service->id()].push_back(route.host);

@@ -16,6 +16,7 @@ using ServicePtr = std::shared_ptr<const pb::Service>;
 struct Claim {
   domains::Route route;
   ServicePtr service;
+  std::uint16_t mesh_port = 0;
 };
 
 // Empty outside of any stack.

@@ -5,6 +5,7 @@
 
 #include "domains/certificates.h"
 #include "pki/text_keys.h"
+#include "site_routes.h"
 
 namespace swarm::gateway {
 
@@ -18,6 +19,15 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
   // The proxies start with the first domain, and find a new leader, within this time.
   constexpr Duration kProxyDelay = std::chrono::minutes(1);
   const auto found = kAlertsRecord.Get(view, "").value_or(api::CertificateAlerts());
+  for (const auto& failing : found.failing()) {
+    out->push_back({.key = "domain/" + failing.host() + "/errors",
+                    .subject = "Domain",
+                    .name = failing.host(),
+                    .summary = "answers most requests with an error",
+                    .detail = "see `swarmctl gateway logs " + failing.host() + " --failed`",
+                    .recovery = "no longer answers with errors",
+                    .stack = failing.stack()});
+  }
   for (const auto& alert : found.alerts()) {
     if (!alert.secret_name().empty()) {
       out->push_back({"secret/" + alert.secret_name() + "/ends", "The certificate in the secret",
@@ -31,6 +41,24 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
       out->push_back({"gateway/orders/wait", "The gateway", "", "cannot order certificates",
                       alert.text(), "no longer waits to order certificates", kProxyDelay});
     }
+  }
+}
+
+void FindUnprotectedSites(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
+  const Status managers = CheckManagersKnowRules(view);
+  if (managers.ok()) return;
+  const auto services = view.Find<pb::Service>(By::All());
+  for (const ServicePtr& service : *services) {
+    const auto labels = ReadRuleLabels(service->spec(), false);
+    if (!labels.ok() || !labels->protects()) continue;
+    return out->push_back({"gateway/managers/rules",
+                           "The gateway",
+                           "",
+                           "may open protected sites",
+                           managers.message(),
+                           "protects its sites",
+                           {},
+                           true});
   }
 }
 

@@ -50,4 +50,7 @@ Status PutOrRemove(Transaction& tx, const kit::Records<T>& records, const std::s
 
 void FindCertificateProblems(const View& view, WallTime now, std::vector<Problem>* out);
 
+// An old manager may join after the labels were written.
+void FindUnprotectedSites(const View& view, WallTime now, std::vector<Problem>* out);
+
 }  // namespace swarm::gateway

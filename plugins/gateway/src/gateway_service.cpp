@@ -4,7 +4,10 @@
 #include <cctype>
 #include <utility>
 
+#include "base/encoding.h"
 #include "base/strings.h"
+#include "dns_records.h"
+#include "rule_labels.h"
 #include "site_keeper.h"
 
 namespace swarm::gateway {
@@ -20,7 +23,15 @@ bool HasOnly(std::string_view text, std::string_view signs) {
          });
 }
 
-// uacme puts the address into JSON as it is, and viewers see the URL.
+// What does not belong to an authority.
+api::GatewaySettings OfNodes(const api::GatewaySettings& settings) {
+  api::GatewaySettings out;
+  *out.mutable_constraints() = settings.constraints();
+  if (settings.has_trusted()) *out.mutable_trusted() = settings.trusted();
+  return out;
+}
+
+// Viewers see the URL.
 Result<api::GatewaySettings> SettingsOf(const api::EnableAuthorityRequest& request) {
   const std::vector<std::string> email = base::Split(request.email(), '@');
   if (email.size() != 2 || email[0].empty() || email[0].front() == '-' ||
@@ -35,6 +46,16 @@ Result<api::GatewaySettings> SettingsOf(const api::EnableAuthorityRequest& reque
                   "the URL of an ACME directory begins with https://, has up to 254 characters, "
                   "and has no login or query");
   }
+  const std::string& eab_key = request.credentials().eab_key();
+  if (request.eab_key_id().size() > kLongestSetting ||
+      request.eab_key_id().empty() != eab_key.empty() || !base::DecodeAnyBase64(eab_key))
+    return Status(
+        Code::kInvalidArgument,
+        "an external account needs --eab-kid, and --eab-key-file with only its key in base64");
+  SWARM_RETURN_IF_ERROR(CheckDnsSettings(request));
+  out.set_eab_key_id(request.eab_key_id());
+  out.set_dns_provider(request.dns_provider());
+  out.set_dns_wait_seconds(request.dns_wait_seconds());
   if (request.server_roots().empty()) return out;
   if (request.server_roots().size() > kLargestRoots) {
     return Status(Code::kInvalidArgument, "the ACME server's roots have more than 100,000 bytes");
@@ -56,6 +77,8 @@ GatewayService::GatewayService(ComponentContext& context, Router& router, SiteKe
 
 void GatewayService::Open() {
   methods_.Add("ListDomains", this, &GatewayService::List);
+  methods_.Add("ListRequests", &keeper_.queries(), &RequestQueries::List);
+  methods_.Add("SetTrustedProxies", this, &GatewayService::Trust);
   methods_.Add("GetLocalRoot", this, &GatewayService::Root);
   methods_.Add("EnableAuthority", this, &GatewayService::Enable);
   methods_.Add("DisableAuthority", this, &GatewayService::Disable);
@@ -84,23 +107,22 @@ Status GatewayService::Root(const CallContext& /*call*/,
 Status GatewayService::Enable(const CallContext& /*call*/,
                               const api::EnableAuthorityRequest& request, UnaryReply& reply) {
   SWARM_ASSIGN_OR_RETURN(const api::GatewaySettings wanted, SettingsOf(request));
-  if (std::string obstacle = acme_.Obstacle(); !obstacle.empty()) {
-    return {Code::kFailedPrecondition, std::move(obstacle)};
-  }
   if (directory_read_) {
     return {Code::kFailedPrecondition,
             "another `gateway enable` is under way: try again in a few seconds"};
   }
   SWARM_ASSIGN_OR_RETURN(const pki::PrivateKey key, pki::PrivateKey::Generate());
-  auto read = [this, wanted, key = key.Pkcs8Pem(),
+  auto read = [this, wanted, key = key.Pkcs8Pem(), credentials = request.credentials(),
                reply = std::move(reply)](const Result<std::string>& terms) mutable {
     directory_read_.reset();
     if (!terms.ok()) return reply(terms.status());
     ChangeSettings(
-        [wanted, key, terms = *terms, now = context_.Now()](api::StoredGatewaySettings& stored) {
+        [wanted, key, credentials, terms = *terms,
+         now = context_.Now()](api::StoredGatewaySettings& stored) {
           api::GatewaySettings settings = wanted;
           settings.set_terms(terms);
-          *settings.mutable_constraints() = stored.settings().constraints();
+          settings.MergeFrom(OfNodes(stored.settings()));
+          *stored.mutable_credentials() = credentials;
           *stored.mutable_settings() = std::move(settings);
           stored.set_enabled_at(ToMillis(now));
           if (stored.account_key().empty()) stored.set_account_key(key);
@@ -116,9 +138,8 @@ Status GatewayService::Disable(const CallContext& /*call*/,
                                const api::DisableAuthorityRequest& /*request*/, UnaryReply& reply) {
   ChangeSettings(
       [](api::StoredGatewaySettings& stored) {
-        api::GatewaySettings settings;
-        *settings.mutable_constraints() = stored.settings().constraints();
-        *stored.mutable_settings() = std::move(settings);
+        *stored.mutable_settings() = OfNodes(stored.settings());
+        stored.clear_credentials();
       },
       std::move(reply));
   return Status::Ok();
@@ -141,6 +162,21 @@ Status GatewayService::Constrain(const CallContext& /*call*/,
   ChangeSettings(
       [constraints = request.constraints()](api::StoredGatewaySettings& stored) {
         *stored.mutable_settings()->mutable_constraints() = constraints;
+      },
+      std::move(reply));
+  return Status::Ok();
+}
+
+Status GatewayService::Trust(const CallContext& /*call*/, const api::TrustedProxies& request,
+                             UnaryReply& reply) {
+  SWARM_ASSIGN_OR_RETURN(const auto ranges,
+                         ParseRanges({request.ranges().begin(), request.ranges().end()}));
+  ChangeSettings(
+      [ranges, with_header = request.proxy_protocol()](api::StoredGatewaySettings& stored) {
+        if (ranges.empty()) return stored.mutable_settings()->clear_trusted();
+        stored.mutable_settings()->mutable_trusted()->mutable_ranges()->Assign(ranges.begin(),
+                                                                               ranges.end());
+        stored.mutable_settings()->mutable_trusted()->set_proxy_protocol(with_header);
       },
       std::move(reply));
   return Status::Ok();

@@ -28,6 +28,7 @@ class GatewayService {
                  UnaryReply& reply);
   Status Constrain(const CallContext& call, const api::SetGatewayConstraintsRequest& request,
                    UnaryReply& reply);
+  Status Trust(const CallContext& call, const api::TrustedProxies& request, UnaryReply& reply);
   void ChangeSettings(Function<void(api::StoredGatewaySettings&)> change, UnaryReply reply);
 
   ComponentContext& context_;

@@ -18,10 +18,15 @@
 #include <memory>
 #include <utility>
 
+#include <ctime>
+#include <filesystem>
+#include <fstream>
 #include "base/child_process.h"
 #include "base/strings.h"
 #include "haproxy_config.h"
+#include "listeners.h"
 #include "pki/text_keys.h"
+#include "start_files.h"
 
 namespace swarm::gateway {
 namespace {
@@ -30,8 +35,9 @@ using namespace std::chrono_literals;
 
 constexpr timeval kAnswerTimeout{5, 0};
 constexpr auto kPollEvery = 10ms;
-constexpr auto kStartTimeout = 30s;
+constexpr auto kStartTimeout = 120s;
 constexpr auto kSignalTimeout = 3s;
+constexpr std::size_t kMostProcesses = 20;
 
 Status SystemError(const std::string& what) {
   return {Code::kUnavailable, what + ": " + std::strerror(errno)};
@@ -60,35 +66,6 @@ Result<std::optional<UserIds>> IdsOf(const std::string& user) {
   return Status(Code::kFailedPrecondition,
                 "the proxy cannot run as the user " + user +
                     ": name one that exists and is not root in the gateway's setting `user`");
-}
-
-// Empty if the machine has no IPv6.
-Result<base::Fd> Listen(const std::string& address, const std::string& port) {
-  addrinfo hints{};
-  hints.ai_flags = AI_NUMERICHOST | AI_NUMERICSERV;
-  hints.ai_socktype = SOCK_STREAM;
-  addrinfo* found = nullptr;
-  if (getaddrinfo(address.c_str(), port.c_str(), &hints, &found) != 0) {
-    return Status(Code::kInvalidArgument, address + " is no IP address");
-  }
-  const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> at(found, &freeaddrinfo);
-  base::Fd out(socket(at->ai_family, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  if (!out && errno == EAFNOSUPPORT && address == "::") return out;
-  const int on = 1;
-  setsockopt(out.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  // An address that moves between machines may be on another one now.
-  setsockopt(out.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
-  // Otherwise IPv4 clients would have addresses such as ::ffff:192.0.2.1.
-  if (at->ai_family == AF_INET6) setsockopt(out.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
-  if (bind(out.get(), at->ai_addr, at->ai_addrlen) == 0 && listen(out.get(), SOMAXCONN) == 0) {
-    return out;
-  }
-  if (errno != EADDRINUSE) return SystemError("the proxy cannot listen on port " + port);
-  return Status(Code::kUnavailable,
-                "port " + port +
-                    " is in use by another program: stop the one that `ss -ltnp "
-                    "sport = :" +
-                    port + "` shows on this node");
 }
 
 // The lines in which HAProxy says why it has not started.
@@ -133,7 +110,7 @@ bool Haproxy::Runs() {
   return true;
 }
 
-Status Haproxy::Start() {
+Status Haproxy::Start(const WantedSites& wanted) {
   if (::access(options_.program.c_str(), X_OK) != 0) {
     return {Code::kFailedPrecondition,
             options_.program + " is missing: run `apt-get install haproxy` on this node"};
@@ -142,28 +119,55 @@ Status Haproxy::Start() {
   if (mkdir(options_.folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return SystemError("cannot make the folder " + options_.folder);
   }
+  pid_t earlier = Runs() ? pid_ : 0;
+  Listeners listeners = OpenListeners(options_.addresses, earlier);
+  // The addresses have changed, or the kernel is older than Linux 5.6.
+  if (earlier != 0 && !listeners.shared) {
+    Drain();
+    earlier = 0;
+    listeners = {};
+    listeners = OpenListeners(options_.addresses, 0);
+  }
+  if (listeners.sockets.empty()) return listeners.error;
+  // The watchdog starts one too, which must not look healthy.
+  MapEntries entries = {
+      {kFingerprintKey, Fingerprint(wanted)},
+      {kHealthyUntilKey, HealthyUntil(earlier != 0 && listeners.lacking.empty())}};
+  if (!listeners.lacking.empty()) entries[kLackingKey] = base::Join(listeners.lacking, ",");
+  StartFiles files(options_.folder, STDERR_FILENO + 1 + listeners.sockets.size());
+  Status status;
+  // One certificate that it refuses stops the start. The runtime API takes them one by one.
+  for (const bool with_certificates : {true, false}) {
+    status = files.Write(entries, wanted, with_certificates);
+    if (status.ok()) status = Spawn(listeners, files, ids, wanted, earlier);
+    if (status.ok()) break;
+  }
+  // A WebSocket keeps a replaced process for a day.
+  if (children_.size() > kMostProcesses) kill(children_.front(), SIGKILL);
+  return status;
+}
+
+Status Haproxy::Spawn(const Listeners& listeners, const StartFiles& files,
+                      std::optional<UserIds> ids, const WantedSites& wanted, pid_t earlier) {
   const base::Fd output = base::MemoryFile();
   std::vector<int> descriptors{base::kDevNull, output.get(), output.get()};
-  std::vector<base::Fd> listeners;
+
   std::vector<ListeningSocket> sockets;
-  const std::vector<std::string> all{"0.0.0.0", "::"};
-  for (const std::string& address : options_.addresses.empty() ? all : options_.addresses) {
-    for (const bool tls : {false, true}) {
-      SWARM_ASSIGN_OR_RETURN(base::Fd listener, Listen(address, tls ? "443" : "80"));
-      if (!listener) continue;
-      sockets.push_back({static_cast<int>(descriptors.size()), tls});
-      descriptors.push_back(listener.get());
-      listeners.push_back(std::move(listener));
-    }
+  for (const Listeners::Socket& socket : listeners.sockets) {
+    sockets.push_back({static_cast<int>(descriptors.size()), socket.tls});
+    descriptors.push_back(socket.fd.get());
   }
-  const base::Fd config = base::MemoryFile(HaproxyConfig(sockets, ids));
+  for (const base::Fd& file : files.files()) descriptors.push_back(file.get());
+  const base::Fd config = base::MemoryFile(HaproxyConfig(sockets, ids, wanted));
   if (!config || !output) return SystemError("cannot prepare the proxy's configuration");
   const std::string config_path = "/dev/fd/" + std::to_string(descriptors.size());
   descriptors.push_back(config.get());
-  const pid_t child =
-      base::Spawn({.command = {options_.program, "-C", options_.folder, "-f", config_path},
-                   .descriptors = std::move(descriptors),
-                   .own_process_group = true});
+  std::vector<std::string> command = {options_.program, "-C", options_.folder, "-f", config_path};
+  // The new process tells the earlier one to drain, so that happens even if swarmd dies now.
+  if (earlier != 0) command.insert(command.end(), {"-sf", std::to_string(earlier)});
+  const pid_t child = base::Spawn({.command = std::move(command),
+                                   .descriptors = std::move(descriptors),
+                                   .own_process_group = true});
   if (child < 0) return SystemError("cannot start " + options_.program);
   return AwaitStart(child, output);
 }
@@ -172,7 +176,7 @@ Status Haproxy::AwaitStart(pid_t child, const base::Fd& output) {
   bool ended = false;
   const bool settled = Await(kStartTimeout, [&] {
     ended = waitpid(child, nullptr, WNOHANG) != 0;
-    return ended || Ask("show version").ok();
+    return ended || (Runs() && pid_ == child && Ask("show version").ok());
   });
   if (!settled) base::WaitForChild(child, 0ms);
   if (ended || !settled) {
@@ -206,13 +210,41 @@ void Haproxy::Drain() {
   if (!Signal(SIGUSR1)) Kill();
 }
 
-void Haproxy::Kill() { Signal(SIGKILL); }
+void Haproxy::Kill() {
+  Signal(SIGKILL);
+  // Those that were replaced have no socket any more, and may be another swarmd's children.
+  const std::string own = base::Join({options_.program, "-C", options_.folder, ""}, {"\0", 1});
+  std::error_code error;
+  for (std::filesystem::directory_iterator at("/proc", error), end; at != end;
+       at.increment(error)) {
+    const auto process =
+        static_cast<pid_t>(std::strtol(at->path().filename().c_str(), nullptr, 10));
+    const base::Fd command(
+        process > 0 ? open((at->path() / "cmdline").c_str(), O_RDONLY | O_CLOEXEC) : -1);
+    if (command && base::ReadAll(command.get(), own.size()).starts_with(own))
+      kill(process, SIGKILL);
+  }
+}
 
-std::string Haproxy::Fingerprint() const {
+bool Haproxy::HasReplacedCode() const {
+  std::ifstream mappings("/proc/" + std::to_string(pid_) + "/maps");
+  for (std::string line; std::getline(mappings, line);) {
+    if (line.find(" r-xp ") != std::string::npos && line.ends_with(" (deleted)")) return true;
+  }
+  return false;
+}
+
+std::string HealthyUntil(bool healthy) {
+  // A restart of swarmd takes less.
+  constexpr int kSeconds = 30;
+  return std::to_string(healthy ? (std::time(nullptr) / 5 * 5) + kSeconds : 0);
+}
+
+std::string Haproxy::Fingerprint(const WantedSites& wanted) const {
   struct stat program{};
   stat(options_.program.c_str(), &program);
   return pki::Sha256Digest(
-      base::Join({HaproxyConfig({{0, false}, {0, true}}, UserIds()), options_.user,
+      base::Join({HaproxyConfig({{0, false}, {0, true}}, UserIds(), wanted), options_.user,
                   base::Join(options_.addresses, ","), std::to_string(program.st_mtime)},
                  "\n"));
 }

@@ -1,6 +1,6 @@
-// HAProxy's configuration. It is the same for all domains: routes and certificates reach the
-// process through its runtime API. So a change needs no reload, and no text of a label is in here.
-// Threading: [any]; pure functions.
+// HAProxy's configuration. Routes, rules and certificates are data, which the runtime API changes.
+// So no value of a label is in here. Only the trusted ranges and the names of headers need a new
+// process. Threading: [any]; pure functions.
 #pragma once
 
 #include <sys/types.h>
@@ -8,21 +8,19 @@
 #include <optional>
 #include <string>
 #include <vector>
+#include "site_map.h"
 
 namespace swarm::gateway {
 
-// The map of routes and the list of certificates have this name. Both begin empty.
-inline constexpr char kEmptyFile[] = "/dev/null";
 // In the folder in which the process starts.
 inline constexpr char kAdminSocket[] = "admin.sock";
+inline constexpr char kMapFile[] = "site/.map";
+inline constexpr char kCertificateList[] = "site/.list";
 // The table that counts requests (http_req_cnt) and errors (gpc0) by domain.
 inline constexpr char kCounterTable[] = "sites";
 
-// The map has these entries. No request finds a key that begins with a colon.
-//
-//   shop.example.com/api/   30001:shop.example.com   a route: its port of the mesh, and its domain
-//   :account                THUMBPRINT
-inline constexpr char kAccountKey[] = ":account";
+// The proxies answer this challenge even for an application that answers its own.
+inline constexpr char kProbeToken[] = "swarmd-probe";
 
 struct ListeningSocket {
   int descriptor = 0;  // as the process has it
@@ -35,6 +33,7 @@ struct UserIds {
 };
 
 // `ids`: whom the process becomes. Without them it stays the user that has started it.
-std::string HaproxyConfig(const std::vector<ListeningSocket>& sockets, std::optional<UserIds> ids);
+std::string HaproxyConfig(const std::vector<ListeningSocket>& sockets, std::optional<UserIds> ids,
+                          const WantedSites& wanted);
 
 }  // namespace swarm::gateway

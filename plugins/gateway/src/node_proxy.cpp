@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <utility>
+#include "base/strings.h"
 
 namespace swarm::gateway {
 namespace {
@@ -11,6 +12,10 @@ constexpr Duration kCheckEvery = std::chrono::seconds(1);
 constexpr Duration kCountEvery = std::chrono::seconds(5);
 // Long, so that a process that only lacks a processor is not replaced.
 constexpr Duration kHangTimeout = std::chrono::seconds(15);
+
+constexpr Duration kInspectEvery = std::chrono::seconds(10);
+// Each has left some 34 KB behind.
+constexpr int kMostUnloaded = 500;
 
 // HAProxy's counters have 32 bits.
 std::uint64_t Increase(std::uint64_t before, std::uint64_t now) {
@@ -64,9 +69,11 @@ void NodeProxy::Tick() {
   changed_ = false;
   if (!done.ok()) loader_.reset();
   const bool refused = loader_ && !loader_->refusals().empty();
-  SetError(refused ? loader_->refusals().begin()->second : done.status().message());
+  const std::string error = (done.ok() && loader_ ? defect_ : done.status()).message();
+  SetError(refused ? loader_->refusals().begin()->second : error);
+  const auto failed_before = std::exchange(failing_hosts_, failures_.List(clock_.SteadyNow()));
   // One refused certificate does not keep the node from serving the other domains.
-  if (asked || error_ != before) report_(done.status().message());
+  if (asked || error_ != before || failing_hosts_ != failed_before) report_(error);
   // A process that drains is still to be reaped.
   if (!wanted_->by_host.empty() || haproxy_.HasChildren()) {
     timer_ = loop_.After(kCheckEvery, [this] { Tick(); });
@@ -89,17 +96,21 @@ Result<bool> NodeProxy::Step() {
     loader_.reset();
   }
   if (!loader_) SWARM_RETURN_IF_ERROR(Attach());
+  ReplaceIfNeeded();
+  // A process of release 0.3 has another map, and cannot be changed.
+  if (loader_->Get(kFingerprintKey).empty()) SWARM_RETURN_IF_ERROR(defect_);
+  SWARM_RETURN_IF_ERROR(
+      loader_->Put(kHealthyUntilKey, HealthyUntil(loader_->Get(kLackingKey).empty())));
+  CountRequests();
   if (changed_) return loader_->Step(*wanted_);
-  UpdateMetrics();
   SWARM_RETURN_IF_ERROR(haproxy_.Ask("show version").status());
   return true;
 }
 
-// Takes over the process that runs, if it fits, or starts one.
+// Takes over the process that runs, or starts one.
 Status NodeProxy::Attach() {
   const auto ask = [this](const std::string& command) { return haproxy_.Ask(command); };
   changed_ = true;
-  const std::string fingerprint = haproxy_.Fingerprint();
   if (haproxy_.Runs()) {
     const Status read = loader_.emplace(ask).Read();
     const SteadyTime now = clock_.SteadyNow();
@@ -108,21 +119,52 @@ Status NodeProxy::Attach() {
     } else if (!silent_since_) {
       silent_since_ = now;
     }
-    if (now - silent_since_.value_or(now) >= kHangTimeout) {
-      log_.Warn("The proxy hangs, and is replaced");
-      haproxy_.Kill();
-    } else if (read.ok() && loader_->fingerprint() != fingerprint) {
-      log_.Info("The proxy is replaced, because its program or its settings have changed");
-      haproxy_.Drain();
-    } else {
-      return read;
-    }
+    if (now - silent_since_.value_or(now) < kHangTimeout) return read;
+    log_.Warn("The proxy hangs, and is replaced");
+    haproxy_.Kill();
   }
-  SWARM_RETURN_IF_ERROR(haproxy_.Start());
+  SWARM_RETURN_IF_ERROR(Start());
   log_.Info("The proxy listens on the ports 80 and 443");
+  return Status::Ok();
+}
+
+Status NodeProxy::Start() {
+  SWARM_RETURN_IF_ERROR(haproxy_.Start(*wanted_));
+  changed_ = true;
   silent_since_.reset();
   counted_.clear();
-  return loader_.emplace(ask).SetFingerprint(fingerprint);
+  return loader_.emplace([this](const std::string& command) { return haproxy_.Ask(command); })
+      .Read();
+}
+
+void NodeProxy::ReplaceIfNeeded() {
+  const auto lacking = [this] { return base::SplitNonEmpty(loader_->Get(kLackingKey), ","); };
+  if (!changed_ && lacking().empty() && clock_.SteadyNow() < next_inspection_) return;
+  next_inspection_ = clock_.SteadyNow() + kInspectEvery;
+  defect_ = CheckAnyIsFree(lacking());
+  const char* why = nullptr;
+  if (!lacking().empty() && defect_.ok()) why = "a port has become free";
+  if (loader_->unloaded() >= kMostUnloaded) why = "it keeps the memory of removed domains";
+  if (haproxy_.HasReplacedCode()) why = "its program or a library was upgraded";
+  if (loader_->Get(kFingerprintKey) != haproxy_.Fingerprint(*wanted_))
+    why = "its program or its settings have changed";
+  if (why == nullptr) return;
+  // The earlier process still answers on its open connections, so it needs new passwords too.
+  for (Result<bool> done = loader_->Get(kFingerprintKey).empty(); done.ok() && !*done;)
+    done = loader_->Step(*wanted_);
+  defect_ = Start();
+  if (!defect_.ok()) return;
+  log_.Info(std::string("The proxy was replaced, because ") + why);
+  defect_ = CheckAnyIsFree(lacking());
+}
+
+api::ListRequestsResponse NodeProxy::Answer(const api::RequestQuery& query) const {
+  const auto lines =
+      haproxy_.Ask(query.request().failed() ? "show events failed" : "show events all");
+  api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "");
+  if (!lines.ok() && wanted_ != nullptr && !wanted_->by_host.empty())
+    out.add_warnings(lines.status().message());
+  return out;
 }
 
 void NodeProxy::SetError(std::string error) {
@@ -135,13 +177,17 @@ void NodeProxy::SetError(std::string error) {
   failed_.Raise(error_);
 }
 
-void NodeProxy::UpdateMetrics() {
-  if (!metrics_.shown() || clock_.SteadyNow() < next_count_) return;
+void NodeProxy::CountRequests() {
+  if (clock_.SteadyNow() < next_count_) return;
   next_count_ = clock_.SteadyNow() + kCountEvery;
   const auto counts = loader_->Counts();
   if (!counts.ok()) return;
   for (const auto& [host, now] : *counts) {
     const RequestCounts before = std::exchange(counted_[host], now);
+    failures_.Add(host,
+                  {Increase(before.requests, now.requests), Increase(before.errors, now.errors)},
+                  clock_.SteadyNow());
+    if (!metrics_.shown()) continue;
     metrics_
         .GetCounter({"swarm_gateway_requests_total",
                      "Requests that this node's proxy has got",

@@ -9,6 +9,7 @@
 
 #include "conditions/condition.h"
 #include "haproxy.h"
+#include "request_log.h"
 #include "site_loader.h"
 #include "swarm/metrics.h"
 #include "swarm/plugin.h"
@@ -22,8 +23,10 @@ class NodeProxy {
 
   // Until the first call, a proxy that an earlier swarmd has left goes on as it is. `wanted` must
   // stay valid. `report` runs once the proxy has the sites or has failed, and again whenever the
-  // error changes. An empty error means that the proxy serves.
+  // error or the failing hosts change. An empty error means that the proxy serves.
   void Serve(const WantedSites& wanted, Function<void(const std::string& error)> report);
+  const std::set<std::string>& failing_hosts() const { return failing_hosts_; }
+  api::ListRequestsResponse Answer(const api::RequestQuery& query) const;
   // Ends the proxy at once. Only Serve starts it again.
   void End();
 
@@ -32,8 +35,10 @@ class NodeProxy {
   void Tick();
   Result<bool> Step();
   Status Attach();
+  Status Start();
+  void ReplaceIfNeeded();
   void SetError(std::string error);
-  void UpdateMetrics();
+  void CountRequests();
 
   Loop& loop_;
   const Clock& clock_;
@@ -48,6 +53,10 @@ class NodeProxy {
   Function<void(const std::string&)> report_;
   bool changed_ = false;  // the process may lack something
   std::string error_;
+  Status defect_;  // of a process that serves nevertheless
+  SteadyTime next_inspection_;
+  FailingHosts failures_;
+  std::set<std::string> failing_hosts_;
   std::optional<SteadyTime> silent_since_;
   std::map<std::string, RequestCounts> counted_;
   SteadyTime next_count_;

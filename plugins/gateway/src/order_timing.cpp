@@ -41,6 +41,7 @@ bool IsLetsEncrypt(const Authority& authority) {
 }  // namespace
 
 bool CanCertify(const Authority& authority, const std::string& host) {
+  if (host.starts_with('*') && !authority.has_dns) return false;
   if (!IsLetsEncrypt(authority)) return !authority.directory.empty();
   return host.find('.') != std::string::npos &&
          std::ranges::none_of(kPrivateEndings, [&](auto ending) { return host.ends_with(ending); });
@@ -84,6 +85,7 @@ void OrderSucceeded(const Authority& authority, const Bundle& bundle, Millis now
   orders.clear_failures();
   orders.clear_error();
   orders.clear_retry_at();
+  orders.clear_unreachable();
   orders.set_failures_refilled_at(kFailures.GiveBack(orders.failures_refilled_at()));
 }
 
@@ -91,6 +93,9 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
                  Millis now, api::StoredHost* host) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
   Millis pause = ToMillis(WallTime(kRetries.At(orders.failures())));
+  // The allowance is kept for the moment at which a probe succeeds. Orders still go on, because
+  // a leader behind NAT may never reach its own address.
+  if (orders.unreachable()) pause = std::max(pause, kFailures.refill);
   // A short-lived certificate gets several tries before it ends.
   if (const auto& ordered = host->ordered(); now < ordered.ends_at()) {
     pause = std::min(pause, (ordered.ends_at() - ordered.renew_at()) / 4);
@@ -106,6 +111,13 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
   if (IsLetsEncrypt(authority)) {
     orders.set_certificates_refilled_at(kCertificates.GiveBack(orders.certificates_refilled_at()));
   }
+}
+
+void HostReached(api::StoredHost* host) {
+  if (!host->orders().unreachable()) return;
+  host->mutable_orders()->clear_unreachable();
+  host->mutable_orders()->clear_retry_at();
+  host->mutable_orders()->clear_failures();
 }
 
 api::StoredHost::Certificate StoredFormOf(const Bundle& bundle, Millis now) {

@@ -18,6 +18,7 @@ inline constexpr char kLetsEncrypt[] = "https://acme-v02.api.letsencrypt.org/dir
 struct Authority {
   std::string directory;  // empty: there is none
   Millis enabled_at = 0;
+  bool has_dns = false;  // DNS challenges can be answered
 };
 
 // False without an authority, and for names such as shop.test with Let's Encrypt.
@@ -36,6 +37,9 @@ void OrderSucceeded(const Authority& authority, const Bundle& bundle, Millis now
 // `refused_until` is the time that the authority has named, or 0.
 void OrderFailed(const Authority& authority, const std::string& error, Millis refused_until,
                  Millis now, api::StoredHost* host);
+
+// A probe has succeeded after one that has failed.
+void HostReached(api::StoredHost* host);
 
 // It is renewed when a third of its time is left.
 api::StoredHost::Certificate StoredFormOf(const Bundle& bundle, Millis now);

@@ -27,6 +27,7 @@ struct SiteFeed::Follower {
   std::uint64_t sent = 0;
   std::uint64_t handled = 0;
   std::string error;
+  std::set<std::string> failing_hosts;
   std::unique_ptr<Timer> keepalive;
 };
 
@@ -65,6 +66,12 @@ void SiteFeed::SetAccountThumbprint(const std::string& thumbprint) {
   SendSoon();
 }
 
+void SiteFeed::SetTrusted(const api::TrustedProxies& trusted) {
+  if (trusted.SerializeAsString() == std::exchange(trusted_, trusted).SerializeAsString()) return;
+  for (const auto& [id, follower] : followers_) follower->due = true;
+  SendSoon();
+}
+
 void SiteFeed::SetConstraints(std::vector<constraint::Constraint> constraints) {
   constraints_ = std::move(constraints);
   const ViewPtr view = context_.Read();
@@ -91,6 +98,22 @@ std::vector<ProxyState> SiteFeed::Proxies() const {
     out.push_back({id, current, follower->error});
   }
   return out;
+}
+
+std::set<std::string> SiteFeed::FailingHosts() const {
+  std::set<std::string> hosts;
+  for (const auto& [id, follower] : followers_) {
+    if (follower->allowed)
+      hosts.insert(follower->failing_hosts.begin(), follower->failing_hosts.end());
+  }
+  return hosts;
+}
+
+void SiteFeed::Ask(const std::string& node_id, const api::RequestQuery& query) {
+  api::SiteChanges message;
+  message.set_keepalive(true);
+  *message.mutable_query() = query;
+  followers_.at(node_id)->stream->Send(Payload::Of(std::move(message)), [](bool) {});
 }
 
 void SiteFeed::Accept(const ServerStreamPtr& stream) {
@@ -128,7 +151,15 @@ void SiteFeed::Read(const std::shared_ptr<Follower>& follower) {
         const auto reading = weak.lock();
         if (!reading) return;
         const auto report = payload.value_or(Payload()).As<api::ProxyReport>();
+        if (report.ok() && (*report)->query_id() != 0) {
+          answered_(reading->node_id, **report);
+          return Read(reading);
+        }
         if (payload && report.ok()) {
+          reading->failing_hosts.clear();
+          for (const std::string& host : (*report)->failing_hosts()) {
+            if (sites_.contains(host)) reading->failing_hosts.insert(host);
+          }
           reading->handled = (*report)->handled();
           reading->error = base::StatusText((*report)->error(), conditions::kLongestMessage);
           Send(reading);
@@ -181,6 +212,7 @@ void SiteFeed::Send(const std::shared_ptr<Follower>& follower) {
   }
   changes.set_more(!follower->changed.empty());
   changes.set_account_thumbprint(thumbprint_);
+  *changes.mutable_trusted() = trusted_;
   follower->due = false;
   ++follower->sent;
   follower->stream->Send(Payload::Of(std::move(changes)), [](bool) {});

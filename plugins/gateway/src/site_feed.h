@@ -35,6 +35,7 @@ class SiteFeed {
   void Put(api::Site site);
   void Remove(const std::string& host);
   void SetAccountThumbprint(const std::string& thumbprint);
+  void SetTrusted(const api::TrustedProxies& trusted);
   void SetConstraints(std::vector<constraint::Constraint> constraints);
   // The component must watch the nodes.
   void OnCommit(const Commit& commit);
@@ -43,6 +44,13 @@ class SiteFeed {
   void Open();
 
   std::vector<ProxyState> Proxies() const;
+  // Those that any proxy reports.
+  std::set<std::string> FailingHosts() const;
+
+  using Answered = Function<void(const std::string& node_id, const api::ProxyReport& report)>;
+  // A node before release 0.4.0 does not answer.
+  void Ask(const std::string& node_id, const api::RequestQuery& query);
+  void OnAnswer(Answered answered) { answered_ = std::move(answered); }
 
  private:
   struct Follower;
@@ -59,6 +67,8 @@ class SiteFeed {
   Function<void()> on_report_;
   std::map<std::string, api::Site> sites_;  // by host
   std::string thumbprint_;
+  api::TrustedProxies trusted_;
+  Answered answered_;
   std::vector<constraint::Constraint> constraints_;
   std::map<std::string, std::shared_ptr<Follower>> followers_;  // by node ID
   bool sending_soon_ = false;

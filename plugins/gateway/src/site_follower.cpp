@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include <algorithm>
 #include "swarm/bind.h"
 
 namespace swarm::gateway {
@@ -25,6 +26,7 @@ SiteFollower::SiteFollower(InstanceContext& context, std::shared_ptr<Loop> loop,
                .on_open = [this] { session_ = {}; }},
               [this](const auto& changes) {
                 if (!changes->keepalive()) Apply(*changes);
+                if (changes->has_query()) Answer(changes->query());
               }) {}
 
 void SiteFollower::Attach(std::shared_ptr<ManagerSource> managers, std::shared_ptr<Channel> local) {
@@ -39,9 +41,21 @@ void SiteFollower::Depart() {
   stream_.ReopenAfter(kRareRetry);
 }
 
+void SiteFollower::Answer(const api::RequestQuery& query) {
+  api::ProxyReport out;
+  out.set_query_id(query.id());
+  *out.mutable_answer() = proxy_.Answer(query);
+  stream_.Send(std::move(out));
+}
+
 void SiteFollower::Apply(const api::SiteChanges& changes) {
   for (const api::Site& site : changes.sites()) {
     if (session_.listed) session_.listed->insert(site.host());
+    // A leader that knows no rules must not open a site.
+    const auto known = wanted_.by_host.find(site.host());
+    if (!changes.has_trusted() && known != wanted_.by_host.end() &&
+        std::ranges::any_of(known->second.routes(), IsProtected))
+      continue;
     if (IsWellFormed(site)) {
       wanted_.by_host[site.host()] = site;
     } else {
@@ -50,12 +64,14 @@ void SiteFollower::Apply(const api::SiteChanges& changes) {
   }
   for (const std::string& host : changes.removed_hosts()) wanted_.by_host.erase(host);
   wanted_.account_thumbprint = changes.account_thumbprint();
+  if (changes.has_trusted()) wanted_.trusted = changes.trusted();
 
   auto report = [this, stream = stream_.lifetime(),
                  handled = ++session_.received](const std::string& error) {
     api::ProxyReport out;
     out.set_handled(handled);
     out.set_error(error);
+    for (const std::string& host : proxy_.failing_hosts()) out.add_failing_hosts(host);
     if (!stream.expired()) stream_.Send(std::move(out));
   };
   if (changes.more()) return report("");

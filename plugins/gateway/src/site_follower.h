@@ -33,6 +33,7 @@ class SiteFollower {
     std::optional<std::set<std::string>> listed = std::set<std::string>();
   };
 
+  void Answer(const api::RequestQuery& query);
   void Apply(const api::SiteChanges& changes);
 
   const std::shared_ptr<Loop> loop_;

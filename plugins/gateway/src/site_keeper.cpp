@@ -3,8 +3,8 @@
 #include <algorithm>
 #include <vector>
 
-#include "domains/mesh.h"
 #include "pki/web_server.h"
+#include "site_routes.h"
 
 namespace swarm::gateway {
 namespace {
@@ -18,6 +18,7 @@ constexpr int kMostAlerts = 200;
 
 constexpr std::size_t kOrdersAtOnce = 8;
 constexpr Millis kWaitForProxies = 10 * kSecond;
+constexpr Millis kProbeEvery = 30 * kSecond;
 constexpr Millis kOwnWarning = 14 * kDay;
 // The wall clock may be set, so no timer is longer.
 constexpr Millis kLongestSleep = kMinute;
@@ -94,7 +95,8 @@ void SiteKeeper::LoadSettings() {
   settings_ = kSettingsRecord.Get(*context_.Read(), "").value_or(api::StoredGatewaySettings());
   const api::GatewaySettings& settings = settings_.settings();
   if (settings.directory() != authority_.directory) orders_.clear();
-  authority_ = {settings.directory(), settings_.enabled_at()};
+  authority_ = {settings.directory(), settings_.enabled_at(), !settings.dns_provider().empty()};
+  feed_.SetTrusted(settings.trusted());
   // Constraints that cannot be read fit no node.
   const auto constraints = constraint::Parse(settings.constraints());
   feed_.SetConstraints(constraints.ok() ? *constraints : std::vector{constraint::Constraint()});
@@ -129,7 +131,11 @@ void SiteKeeper::Step() {
   }
   if (!std::exchange(open_, true)) feed_.Open();
   const Millis order_at = BeginOrders(now);
-  const Millis next = std::min(order_at, reviews_.first_time());
+  const Millis next = std::min({order_at, BeginProbes(now), reviews_.first_time()});
+  std::set<std::string> failing = feed_.FailingHosts();
+  std::erase_if(failing,
+                [this](const std::string& host) { return !table_.hosts().contains(host); });
+  if (failing != std::exchange(failing_, failing)) unsaved_alerts_ = true;
   SetAlert("", "", obstacle_);
   Save();
   if (next == kNever || stepping_soon_) return;
@@ -148,19 +154,15 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   host.shown.Clear();
   api::Site site;
   site.set_host(name);
-  for (const Claim& claim : claims->second) {
-    if (&HolderOf(claims->second, claim.route.path) != &claim) continue;
-    api::Site::Route& route = *site.add_routes();
-    route.set_path(claim.route.path);
-    route.set_mesh_port(domains::MeshPortOf(*claim.service, claim.route.port));
-  }
+  const SiteNeeds needs = AddRoutes(*context_.Read(), claims->second, &site);
+  site.set_passes_challenges(needs.own_challenges);
   const auto serve = [&](api::Domain::Certificate kind, const std::string& pem, Millis end) {
     site.set_certificate_and_key(pem);
     host.shown.set_certificate(kind);
     host.shown.mutable_certificate_ends_at()->set_seconds(end / kSecond);
   };
 
-  Millis review_at = kNever;
+  Millis review_at = needs.follows_tasks ? now + (kSecond / 2) : kNever;
   const OwnCertificate* own = ChooseOwn(name, OwnerOf(claims->second), now, &review_at);
   if (own != nullptr) {
     serve(api::Domain::SECRET, own->bundle.pem, own->bundle.ends_at);
@@ -181,11 +183,19 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   } else if (own == nullptr && CanCertify(authority_, name)) {
     const bool renews = host.shown.certificate() == api::Domain::ACME;
     Agenda& agenda = renews ? planned_renewals_ : planned_orders_;
-    if (!orders_.contains(name)) agenda.Set(name, NextOrderAt(authority_, host.stored));
+    const Millis order_at = orders_.contains(name) ? now : NextOrderAt(authority_, host.stored);
+    if (!orders_.contains(name)) agenda.Set(name, order_at);
+    if (order_at <= now) site.clear_passes_challenges();
+    if (site.passes_challenges()) review_at = std::min(review_at, order_at);
+    if (host.stored.orders().unreachable() && planned_probes_.TimeOf(name) == kNever)
+      planned_probes_.Set(name, now + kProbeEvery);
     if (const std::string& error = host.stored.orders().error(); !error.empty()) {
       host.shown.set_error(error);
       SetAlert(name, "", error);
     }
+  } else if (own == nullptr && name.starts_with('*') && CanCertify(authority_, name.substr(2))) {
+    host.shown.set_error(
+        "a wildcard needs a DNS challenge: run `swarmctl gateway enable` with --dns");
   }
   reviews_.Set(name, review_at);
   if (!site.certificate_and_key().empty()) feed_.Put(std::move(site));
@@ -274,8 +284,7 @@ Millis SiteKeeper::BeginOrders(Millis now) {
       waits_for_proxies_since_ = kNever;
       return next;
     }
-    obstacle_ = acme_->Obstacle();
-    if (!obstacle_.empty() || !ProxiesReady(now)) return now + kSecond;
+    if (!ProxiesReady(now)) return now + kSecond;
     const std::string name = agenda.TakeFirst();
     BeginOrder(authority_, now, &hosts_.at(name).stored, &state_);
     orders_[name] = {};
@@ -300,6 +309,23 @@ bool SiteKeeper::ProxiesReady(Millis now) {
   return false;
 }
 
+// A probe costs nothing at the authority, so it finds out when DNS has come to lead to the nodes.
+Millis SiteKeeper::BeginProbes(Millis now) {
+  while (planned_probes_.first_time() <= now && probes_.size() < kOrdersAtOnce) {
+    const std::string name = planned_probes_.TakeFirst();
+    probes_[name] = acme_->Probe(settings_, name, context_.Bind([this, name](bool reached) {
+      probes_.erase(name);
+      if (reached && hosts_.contains(name)) {
+        HostReached(&hosts_.at(name).stored);
+        unsaved_hosts_.insert(name);
+      }
+      reviews_.Set(name, 0);
+      StepSoon();
+    }));
+  }
+  return probes_.size() < kOrdersAtOnce ? planned_probes_.first_time() : kNever;
+}
+
 void SiteKeeper::Launch(const std::string& name) {
   const auto key = pki::PrivateKey::Generate();
   const auto csr = key.ok() ? pki::MakeServerCsr(*key, name) : key.status();
@@ -312,7 +338,7 @@ void SiteKeeper::Launch(const std::string& name) {
     const auto found = orders_.find(name);
     if (found != orders_.end() && found->second.key == pem) Finish(name, std::move(outcome));
   };
-  order.run = acme_->Order(settings_, *csr, context_.Bind(std::move(done)));
+  order.run = acme_->Order(settings_, name, *csr, context_.Bind(std::move(done)));
 }
 
 void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
@@ -334,10 +360,7 @@ void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
     }
   }
   if (!outcome.error.empty()) {
-    // A rate limit whose time is unknown or past gets an hour.
-    if (outcome.refused_until != 0 && outcome.refused_until <= now) {
-      outcome.refused_until = now + kHour;
-    }
+    stored.mutable_orders()->set_unreachable(outcome.unreachable);
     OrderFailed(authority_, outcome.error, outcome.refused_until, now, &stored);
     context_.logger().Warn("the order of a certificate has failed",
                            {{"domain", name}, {"error", outcome.error}});
@@ -364,6 +387,12 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
   if (unsaved_alerts_ && open_) {
     unsaved_alerts_ = false;
     alerts.emplace();
+    for (const std::string& host : failing_) {
+      if (alerts->failing_size() == kMostAlerts || !table_.hosts().contains(host)) continue;
+      api::CertificateAlerts::Failing& failing = *alerts->add_failing();
+      failing.set_host(host);
+      failing.set_stack(OwnerOf(table_.hosts().at(host)));
+    }
     std::set<std::string> secrets;  // one secret may serve many hosts
     for (const auto& [host, alert] : alerts_) {
       if (alerts->alerts_size() == kMostAlerts) break;

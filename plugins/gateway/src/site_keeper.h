@@ -18,6 +18,7 @@
 #include "kit/reconciler.h"
 #include "order_timing.h"
 #include "own_certificates.h"
+#include "request_queries.h"
 #include "site_feed.h"
 #include "swarm/component.h"
 
@@ -50,7 +51,8 @@ class SiteKeeper final : public ComponentLogic {
 
   // Reads the settings anew.
   void LoadSettings();
-  api::ListDomainsResponse List(const access::Caller& caller) const;
+  api::ListDomainsResponse List(const access::Caller& caller);
+  RequestQueries& queries() { return queries_; }
   const api::GatewaySettings& settings() const { return settings_.settings(); }
   // In PEM. Empty until it has signed a certificate.
   const std::string& local_root() const { return state_.root_certificate(); }
@@ -78,6 +80,8 @@ class SiteKeeper final : public ComponentLogic {
   // Returns when to call it again.
   Millis BeginOrders(Millis now);
   bool ProxiesReady(Millis now);
+  // Returns when to call it again.
+  Millis BeginProbes(Millis now);
   void Launch(const std::string& name);
   void Finish(const std::string& name, OrderOutcome outcome);
   void Save();
@@ -102,7 +106,10 @@ class SiteKeeper final : public ComponentLogic {
   Agenda planned_orders_;
   Agenda planned_renewals_;  // they go first, so that many new domains let no certificate end
   std::map<std::string, Order> orders_;  // by host
-  std::string obstacle_;                 // why the orders that are due do not begin
+  Agenda planned_probes_;
+  std::map<std::string, std::unique_ptr<Subscription>> probes_;  // by host
+  std::set<std::string> failing_;                                // hosts
+  std::string obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 
   std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for the obstacle
@@ -117,6 +124,7 @@ class SiteKeeper final : public ComponentLogic {
   bool stepping_soon_ = false;
   std::unique_ptr<Timer> timer_;
   SiteFeed feed_;
+  RequestQueries queries_{context_, feed_, table_};
   GatewayService service_;
   bool open_ = false;
 };

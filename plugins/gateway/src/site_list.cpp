@@ -3,8 +3,10 @@
 #include <tuple>
 #include <vector>
 
+#include "base/strings.h"
 #include "conditions/labels.h"
 #include "site_keeper.h"
+#include "site_routes.h"
 
 namespace swarm::gateway {
 namespace {
@@ -29,9 +31,23 @@ std::string FaultOf(const OwnCertificate& own, bool has_hosts, Millis now) {
   return own.stack.empty() ? "names no service's domain" : "names no domain of its stack";
 }
 
+bool ReliesOnTraefik(const pb::ServiceSpec& spec) {
+  const auto protects = [](const auto& label) {
+    const std::string key = base::ToLower(label.first);
+    return key.starts_with("traefik.http.middlewares.") &&
+           (key.find("auth.") != std::string::npos || key.ends_with("list.sourcerange"));
+  };
+  const auto own = ReadRuleLabels(spec, false);
+  return own.ok() && !own->protects() &&
+         (std::ranges::any_of(spec.annotations().labels(), protects) ||
+          std::ranges::any_of(spec.task().container().labels(), protects));
+}
+
 }  // namespace
 
-api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
+api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
+  // `secret create` asks at once.
+  if (!unread_secrets_.empty()) Step();
   const Millis now = ToMillis(context_.Now());
   api::ListDomainsResponse out;
   for (const auto& [id, service] : table_.unreadable()) {
@@ -57,6 +73,14 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
       row.set_path(claim.route.path);
       row.set_port(claim.route.port);
       NameService(*claim.service, &row);
+      if (ReliesOnTraefik(claim.service->spec()))
+        out.add_warnings("the proxy ignores Traefik's labels, so " + domains::UrlOf(claim.route) +
+                         " is open to all: add swarm.domain.password or swarm.domain.allow, or "
+                         "remove those labels");
+      if (failing_.contains(name))
+        row.set_error("most requests fail: see `swarmctl gateway logs " + name + " --failed`");
+      if (const auto rules = RulesOf(*context_.Read(), *claim.service); !rules.ok())
+        row.set_error("it answers with 503: " + rules.status().message());
       const pb::Service& holder = *HolderOf(claims, claim.route.path).service;
       if (&holder == claim.service.get()) continue;
       row.set_error((SeesService(caller, holder)
@@ -73,6 +97,7 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) const {
   *out.mutable_settings() = settings_.settings();
   if (caller.role != access::Role::kAdmin) {
     out.mutable_settings()->clear_email();
+    out.mutable_settings()->clear_eab_key_id();
     out.mutable_settings()->clear_server_roots();
   }
   return out;
@@ -86,6 +111,11 @@ void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResp
   }
   for (const auto& [id, own] : own_.all()) {
     const std::string fault = FaultOf(own, with_hosts.contains(&own), ToMillis(context_.Now()));
+    if (fault.empty() && own.bundle.lacks_issuer && caller.Sees(own.stack)) {
+      out->add_warnings(
+          "the secret " + own.secret_name +
+          " lacks the certificate of its issuer, so clients may refuse it: add the chain in PEM");
+    }
     if (fault.empty() || !caller.Sees(own.stack)) continue;
     out->add_warnings("the secret " + own.secret_name + " does not serve, because it " + fault);
   }

@@ -6,60 +6,20 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "domains/label.h"
 #include "haproxy_config.h"
 #include "pki/text_keys.h"
 
 namespace swarm::gateway {
 namespace {
 
-constexpr char kFingerprintKey[] = ":fingerprint";
-// The host follows. The value is the digest of what the process has.
-constexpr std::string_view kCertificateKey = ":certificate:";
 // These stand for the digest during a change, so that the next swarmd can finish it.
 constexpr char kUnused[] = "unused";    // the process may lack the certificate, or not use it
 constexpr char kUnknown[] = "unknown";  // it uses one
 
-// A command must fit into HAProxy's buffer of 16 KiB.
-constexpr std::size_t kLongestPem = 15'000;
 // Each takes a few milliseconds.
 constexpr int kCertificatesPerStep = 100;
 
-std::string CertificateKey(const std::string& host) { return std::string(kCertificateKey) + host; }
-std::string CertificateName(const std::string& host) { return "site/" + host; }
-
-bool IsBase64Url(const std::string& text) {
-  return std::ranges::all_of(text, [](char c) {
-    return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9') || c == '-' ||
-           c == '_';
-  });
-}
-
-std::map<std::string, std::string> RouteEntries(const WantedSites& wanted) {
-  std::map<std::string, std::string> out;
-  for (const auto& [host, site] : wanted.by_host) {
-    for (const api::Site::Route& route : site.routes()) {
-      out[host + route.path() + "/"] = std::to_string(route.mesh_port()) + ":" + host;
-    }
-  }
-  const std::string& thumbprint = wanted.account_thumbprint;
-  if (!thumbprint.empty() && IsBase64Url(thumbprint)) out[kAccountKey] = thumbprint;
-  return out;
-}
-
 }  // namespace
-
-bool IsWellFormed(const api::Site& site) {
-  // An empty line would end the command, and the rest would be another one.
-  const std::string& pem = site.certificate_and_key();
-  const bool fits = pem.size() <= kLongestPem && pem.starts_with("-----") && pem.ends_with('\n') &&
-                    pem.find("\n\n") == std::string::npos &&
-                    std::ranges::all_of(pem, [](char c) { return c == '\n' || c >= ' '; });
-  return fits && domains::IsHost(site.host()) &&
-         std::ranges::all_of(site.routes(), [](const api::Site::Route& route) {
-           return domains::IsPath(route.path());
-         });
-}
 
 // With an empty `ending`, the answer must be empty.
 Status SiteLoader::Expect(const std::string& command, std::string_view ending) {
@@ -71,7 +31,7 @@ Status SiteLoader::Expect(const std::string& command, std::string_view ending) {
 }
 
 Status SiteLoader::Read() {
-  SWARM_ASSIGN_OR_RETURN(const std::string map, ask_(std::string("show map ") + kEmptyFile));
+  SWARM_ASSIGN_OR_RETURN(const std::string map, ask_(std::string("show map ") + kMapFile));
   for (const std::string& line : base::SplitNonEmpty(map, "\n")) {
     // The first word is an address in the process.
     const auto words = base::Split(line, ' ');
@@ -86,42 +46,45 @@ Status SiteLoader::Read() {
   return Status::Ok();
 }
 
-std::string SiteLoader::fingerprint() const {
-  const auto found = entries_.find(kFingerprintKey);
+std::string SiteLoader::Get(const std::string& key) const {
+  const auto found = entries_.find(key);
   return found == entries_.end() ? "" : found->second;
-}
-
-Status SiteLoader::SetFingerprint(const std::string& fingerprint) {
-  return Put(kFingerprintKey, fingerprint);
 }
 
 Status SiteLoader::Put(const std::string& key, const std::string& value) {
   const auto found = entries_.find(key);
   if (found != entries_.end() && found->second == value) return Status::Ok();
   const std::string verb = found == entries_.end() ? "add" : "set";
-  SWARM_RETURN_IF_ERROR(Expect(verb + " map " + kEmptyFile + " " + key + " " + value, ""));
+  SWARM_RETURN_IF_ERROR(Expect(verb + " map " + kMapFile + " " + key + " " + value, ""));
   entries_[key] = value;
   return Status::Ok();
 }
 
 Status SiteLoader::Erase(const std::string& key) {
-  SWARM_RETURN_IF_ERROR(Expect(std::string("del map ") + kEmptyFile + " " + key, ""));
+  SWARM_RETURN_IF_ERROR(Expect(std::string("del map ") + kMapFile + " " + key, ""));
   entries_.erase(key);
   return Status::Ok();
 }
 
 Result<bool> SiteLoader::Step(const WantedSites& wanted) {
   // Routes come first, so that a client whose handshake succeeds also finds its route.
-  const auto routes = RouteEntries(wanted);
-  for (const auto& [key, value] : routes) SWARM_RETURN_IF_ERROR(Put(key, value));
-
+  const MapEntries routes = EntriesOf(wanted);
+  // No request may pass between two commands: rules come before their routes, and a longer path
+  // comes before the shorter one that would get its requests.
+  for (const bool rules : {true, false}) {
+    for (auto at = routes.rbegin(); at != routes.rend(); ++at) {
+      if (at->first.starts_with(':') == rules) SWARM_RETURN_IF_ERROR(Put(at->first, at->second));
+    }
+  }
   std::vector<std::string> unwanted;
   for (const auto& [key, value] : entries_) {
     const bool keep = key.starts_with(kCertificateKey)
                           ? wanted.by_host.contains(key.substr(kCertificateKey.size()))
-                          : key == kFingerprintKey || routes.contains(key);
+                          : key.starts_with(":process/") || routes.contains(key);
     if (!keep) unwanted.push_back(key);
   }
+  std::ranges::stable_partition(unwanted,
+                                [](const std::string& key) { return !key.starts_with(':'); });
   for (const std::string& key : unwanted) {
     if (key.starts_with(kCertificateKey)) {
       SWARM_RETURN_IF_ERROR(UnloadCertificate(key.substr(kCertificateKey.size())));
@@ -165,20 +128,22 @@ Status SiteLoader::LoadCertificate(const api::Site& site, const std::string& dig
   SWARM_RETURN_IF_ERROR(Expect("commit ssl cert " + name, "Success!"));
   if (first) {
     // The host after the name keeps the certificate from serving the other names that it has.
-    SWARM_RETURN_IF_ERROR(Expect(
-        std::string("add ssl crt-list ") + kEmptyFile + " <<\n" + name + " " + site.host() + "\n",
-        "Success!"));
+    SWARM_RETURN_IF_ERROR(Expect(std::string("add ssl crt-list ") + kCertificateList + " <<\n" +
+                                     name + " " + site.host() + "\n",
+                                 "Success!"));
   }
   return Put(key, digest);
 }
 
 // The process refuses these if the certificate is not in use, which does no harm.
 Status SiteLoader::UnloadCertificate(const std::string& host) {
+  ++unloaded_;
   refused_digests_.erase(host);
   refusals_.erase(host);
   SWARM_RETURN_IF_ERROR(Put(CertificateKey(host), kUnused));
   const std::string name = CertificateName(host);
-  SWARM_RETURN_IF_ERROR(ask_(std::string("del ssl crt-list ") + kEmptyFile + " " + name).status());
+  SWARM_RETURN_IF_ERROR(
+      ask_(std::string("del ssl crt-list ") + kCertificateList + " " + name).status());
   return ask_("del ssl cert " + name).status();
 }
 

@@ -8,26 +8,16 @@
 #include <string>
 #include <utility>
 
+#include "site_map.h"
 #include "swarm/function.h"
 #include "swarm/status.h"
-#include "swarmd/v1/gateway_nodes.pb.h"
 
 namespace swarm::gateway {
-
-namespace api = ::swarmd::v1;
-
-struct WantedSites {
-  std::map<std::string, api::Site> by_host;
-  std::string account_thumbprint;
-};
 
 struct RequestCounts {
   std::uint64_t requests = 0;
   std::uint64_t errors = 0;
 };
-
-// Whether all texts of the site fit into commands. The leader sends no other.
-bool IsWellFormed(const api::Site& site);
 
 class SiteLoader {
  public:
@@ -37,9 +27,11 @@ class SiteLoader {
 
   // Learns what the process has. Call it first, and use a new loader after any error.
   Status Read();
-  // What the process was started with; empty until it is set.
-  std::string fingerprint() const;
-  Status SetFingerprint(const std::string& fingerprint);
+  // For the keys that describe the process.
+  std::string Get(const std::string& key) const;
+  Status Put(const std::string& key, const std::string& value);
+  // How many certificates it has removed. HAProxy keeps their memory.
+  int unloaded() const { return unloaded_; }
 
   // Makes some of the changes, and returns whether none is left. The sites must be well-formed.
   Result<bool> Step(const WantedSites& wanted);
@@ -51,12 +43,12 @@ class SiteLoader {
 
  private:
   Status Expect(const std::string& command, std::string_view ending);
-  Status Put(const std::string& key, const std::string& value);
   Status Erase(const std::string& key);
   Status LoadCertificate(const api::Site& site, const std::string& digest);
   Status UnloadCertificate(const std::string& host);
 
   Ask ask_;
+  int unloaded_ = 0;
   std::map<std::string, std::string> entries_;          // of the process's map
   std::map<std::string, std::string> refused_digests_;  // by host
   std::map<std::string, std::string> refusals_;

@@ -24,6 +24,7 @@ Status Watchdog::Arm(const WantedSites& wanted) {
   if (!IsArmed()) SWARM_RETURN_IF_ERROR(Start());
   api::SiteChanges all;
   for (const auto& [host, site] : wanted.by_host) *all.add_sites() = site;
+  *all.mutable_trusted() = wanted.trusted;
   all.set_account_thumbprint(wanted.account_thumbprint);
   const std::string bytes = all.SerializeAsString();
   if (pwrite(sites_.get(), bytes.data(), bytes.size(), 0) == std::ssize(bytes) &&

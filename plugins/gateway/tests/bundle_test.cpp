@@ -1,4 +1,4 @@
-// What users put into secrets, as openssl makes it, and what uacme prints.
+// What users put into secrets, as openssl makes it.
 #include "bundle.h"
 
 #include <absl/strings/str_replace.h>
@@ -6,7 +6,6 @@
 
 #include <random>
 
-#include "acme_client.h"
 #include "support/process.h"
 
 namespace swarm::gateway {
@@ -87,24 +86,6 @@ TEST_F(BundleTest, ALocalCertificatePassesAStrictCheck) {
       host + " host.pem");
 }
 
-constexpr char kRateLimit[] = R"(uacme: failed to create new order at https://a/new-order
-uacme: the server reported the following error:
-{
-    "type": "urn:ietf:params:acme:error:rateLimited",
-    "detail": "too many certificates, retry after 2030-01-02 03:04:05 UTC: see the docs",
-    "status": 429
-}
-uacme: failed
-)";
-
-TEST(ExplainUacmeTest, ARateLimitHasItsTime) {
-  const OrderOutcome outcome = ExplainUacme(kRateLimit);
-  EXPECT_THAT(outcome.error, HasSubstr("rate limit is reached (too many certificates"));
-  EXPECT_EQ(DateText(outcome.refused_until), "2030-01-02 03:04 UTC");
-  EXPECT_EQ(ExplainUacme(absl::StrReplaceAll(kRateLimit, {{"2030", "soon"}})).refused_until, 1);
-  EXPECT_EQ(ExplainUacme("").error, "uacme has failed (no output)");
-}
-
 TEST_F(BundleTest, MangledTextIsRefusedOrStaysPlainPem) {
   std::mt19937 random(1);
   const auto mangled = [&random](std::string text) {
@@ -113,7 +94,6 @@ TEST_F(BundleTest, MangledTextIsRefusedOrStaysPlainPem) {
   };
   const std::string good = Shell("cat leaf.crt middle.crt leaf.key");
   for (int i = 0; i < 500; ++i) {
-    EXPECT_NE(ExplainUacme(mangled(kRateLimit)).error, "");
     const auto bundle = ReadBundle(mangled(good));
     if (!bundle.ok()) continue;
     EXPECT_EQ(bundle->pem.find("\n\n"), std::string::npos);

@@ -57,6 +57,25 @@ TEST_F(DomainAdmissionTest, RefusesWhatCannotBeServed) {
   EXPECT_EQ(with("global {} endpoint { mode: DNSRR }"), "");
 }
 
+TEST_F(DomainAdmissionTest, NothingLeadsAroundAProtection) {
+  const auto check = [this](const std::string& domain, const std::string& ports,
+                            const std::string& label, const std::string& value) {
+    pb::ServiceSpec spec = Spec("web", domain, "task { container {} } endpoint {" + ports + "}");
+    spec.mutable_annotations()->mutable_labels()->insert(
+        {{"swarm.domain.allow", "::1"}, {"swarm.domain.protect", "/admin"}, {label, value}});
+    return Check(spec);
+  };
+  const std::string local = "ports { target_port: 80 published_port: 81 publish_mode: HOST }";
+  const std::string mesh = "ports { target_port: 80 published_port: 82 }";
+  EXPECT_EQ(check("a.test:80", local, "swarm.publish-address", "127.0.0.1"), "");
+  EXPECT_THAT(check("a.test:80", local + mesh, "swarm.publish-address", "127.0.0.1"),
+              HasSubstr("stop publishing"));
+  EXPECT_THAT(check("a.test:80", local, "a", "b"), HasSubstr("stop publishing"));
+  EXPECT_THAT(check("a.test:80,b.test:80/api", "", "a", "b"), HasSubstr("the same path"));
+  EXPECT_THAT(check("a.test:80,a.test:80/api", "", "swarm.domain.strip-prefix", "true"),
+              HasSubstr("the same path"));
+}
+
 TEST_F(DomainAdmissionTest, AHostAndPathBelongToOneService) {
   Store(Spec("web", "a.example:80,b.example:80/api"));
   EXPECT_THAT(Check(Spec("new", "A.example.:81/")),

@@ -69,20 +69,25 @@ struct FakeAuthority {
   };
   std::list<Order> open;
   int orders = 0;
-  std::string obstacle;
+  bool reachable = false;
 };
 
 class FakeAcme final : public AcmeClient {
  public:
   explicit FakeAcme(FakeAuthority& authority) : authority_(authority) {}
-  std::string Obstacle() override { return authority_.obstacle; }
+  std::unique_ptr<Subscription> Probe(const api::StoredGatewaySettings& /*account*/,
+                                      const std::string& /*host*/,
+                                      Function<void(bool)> done) override {
+    done(authority_.reachable);
+    return std::make_unique<Subscription>();
+  }
   std::unique_ptr<Subscription> ReadDirectory(const api::GatewaySettings& /*settings*/,
                                               Function<void(Result<std::string>)> done) override {
     done(std::string("https://terms"));
     return std::make_unique<Subscription>();
   }
   std::unique_ptr<Subscription> Order(const api::StoredGatewaySettings& /*account*/,
-                                      const std::string& csr,
+                                      const std::string& /*host*/, const std::string& csr,
                                       Function<void(OrderOutcome)> done) override {
     ++authority_.orders;
     authority_.open.push_back({csr, std::move(done)});
@@ -347,7 +352,7 @@ TEST_F(SiteKeeperTest, TheNextLeaderTakesUpAnOrderButRespectsAFailure) {
   Serve("web", "shop.test:80");
   Lead();
   EXPECT_EQ(authority_.orders, 2);
-  End({.error = "limit", .refused_until = 1});
+  End({.error = "limit", .refused_until = ToMillis(Now() + 1h)});
   world_.RemoveService("web");
   Serve("web", "shop.test:80");
   Lead();
@@ -376,14 +381,38 @@ TEST_F(SiteKeeperTest, AnotherAuthorityEndsTheOrdersOfTheFirst) {
   EXPECT_TRUE(First().ordering());
 }
 
-TEST_F(SiteKeeperTest, AnOrderWaitsForUacmeAndForTheProxies) {
+TEST_F(SiteKeeperTest, LateDnsCostsLessThanAMinute) {
   ASSERT_TRUE(Enable().ok());
-  authority_.obstacle = "no uacme";
+  Serve("web", "shop.test:80");
+  authority_.open.front().done({"", "no address", 0, true});
+  Pass(10min);
+  EXPECT_EQ(authority_.orders, 1);
+  authority_.reachable = true;
+  Pass(31s);
+  EXPECT_EQ(authority_.orders, 2);
+}
+
+// A node of release 0.3 knows only `mesh_port`, and answers with 503 if that is 0.
+TEST_F(SiteKeeperTest, AProtectedSiteIsClosedWhereItsRulesAreUnknownOrWrong) {
+  for (const std::string allowed : {"192.0.2.1", "office"}) {
+    world_.AddService(allowed == "office" ? "wrong" : "right", 1, [&](pb::Service& service) {
+      auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
+      labels["swarm.domain"] = service.id() + ".test:80";
+      labels["swarm.domain.allow"] = allowed;
+      domains::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
+    });
+  }
+  Pass(1ms);
+  for (const std::string host : {"right.test", "wrong.test"}) {
+    EXPECT_EQ(proxy_->sites.at(host).routes(0).mesh_port(), 0U);
+    EXPECT_EQ(proxy_->sites.at(host).routes(0).guarded_port() != 0, host == "right.test");
+  }
+}
+
+TEST_F(SiteKeeperTest, AnOrderWaitsForTheProxies) {
+  ASSERT_TRUE(Enable().ok());
   proxy_->error = "port 80 is taken";
   Serve("web", "shop.test:80");
-  EXPECT_EQ(First().error(), "no uacme");
-  EXPECT_THAT(Alerts(), ElementsAre(": no uacme"));
-  authority_.obstacle.clear();
   Pass(1h);
   EXPECT_THAT(First().error(), HasSubstr("no node's proxy serves"));
   EXPECT_THAT(List().warnings(), ElementsAre(HasSubstr("port 80 is taken")));
@@ -421,7 +450,8 @@ TEST_F(SiteKeeperTest, AnOwnCertificateComesFirstButOnlyInItsStack) {
   EXPECT_EQ(Served("a.shop.test"), wildcard);
   EXPECT_THAT(List().warnings(),
               ElementsAre(HasSubstr("no domain of its stack"),
-                          HasSubstr("over does not serve, because it has ended")));
+                          HasSubstr("over does not serve, because it has ended"),
+                          HasSubstr("wildcard lacks the certificate of its issuer")));
   EXPECT_THAT(List({"shop"}).warnings(), IsEmpty());
   Pass(60h);
   EXPECT_THAT(Alerts(), ElementsAre(HasSubstr("wildcard: ends at")));

@@ -75,6 +75,15 @@ constexpr std::string_view kHostTable = R"(
   }
 )";
 
+// The switch sees only its own address as the destination, so the task that the proxy prefers
+// travels in a source address that no network has.
+constexpr std::string_view kPreferredTask = R"(
+  chain preferred_task {
+    type nat hook postrouting priority srcnat - 1
+    oifname $uplink ip saddr 127.0.0.0/8 ct original ip daddr 127.76.0.0/16 snat to ct original ip daddr & 0.0.255.255 | 240.76.0.0
+  }
+)";
+
 void AddPort(const Uplink& uplink, const PublishedService& service, Elements& elements) {
   if (service.published == 0) return;
   const std::string port =
@@ -108,7 +117,10 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
       "\ndefine mesh_ports = " + std::to_string(domains::kFirstMeshPort) + "-" +
       std::to_string(domains::kLastMeshPort) + "\n";
   return UplinkDefinitions(uplink) + "define stays_here = " + stays_here + "\n" + mesh +
-         NewTable(TableOf(uplink), std::string(kTimeouts).append(kHostTable), elements);
+         NewTable(
+             TableOf(uplink),
+             std::string(kTimeouts).append(kHostTable).append(uplink.ipv6 ? "" : kPreferredTask),
+             elements);
 }
 
 std::string RemoveHostRules(const Uplink& uplink) { return RemoveTable(TableOf(uplink)); }

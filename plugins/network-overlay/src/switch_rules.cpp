@@ -97,16 +97,46 @@ constexpr std::string_view kSwitchTable = R"(
   }
 )";
 
+// Applications name the proxies that they trust, so tasks on this node see its proxy at the same
+// address as those on others do. host_rules.cpp explains 240.76.0.0/16.
+constexpr std::string_view kDomainPorts = R"(
+  set internal {
+    type inet_service
+  }
+  map preferred {
+    type ipv4_addr . inet_service : ipv4_addr . inet_service
+  }
+  chain from_proxy {
+    type nat hook prerouting priority dstnat - 1
+    ip daddr $switch_end ip saddr 240.76.0.0/16 ct mark set $by_uplink dnat ip to ip saddr . tcp dport map @preferred
+  }
+  chain as_this_node {
+    type nat hook postrouting priority srcnat - 1
+    ct mark $by_uplink meta l4proto tcp ct original proto-dst @internal snat to $ingress_address
+  }
+)";
+
 // Addresses of a service's tasks, with the ports there.
 void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& elements) {
   if (service.published == 0) return;
   const std::string published = std::to_string(service.published);
   const std::string port = std::string(ProtocolName(service.protocol)) + " . " + published;
   const bool on_ingress = !service.on_this_node_only && OnIngress(uplink);
+  const bool for_domain = service.internal && on_ingress && !uplink.ipv6;
+  if (for_domain) elements.Add("internal", published);
+  std::set<std::string> preferred;
   std::size_t count = 0;
   for (const PublishedTask& task : service.tasks) {
     const auto ingress = ValidAddress(task.ingress_address, uplink.ipv6);
     const std::string choice = port + " . " + std::to_string(count);
+    const auto add = [&](const std::string& destination) {
+      elements.Add("tasks", choice, destination);
+      if (!for_domain || !ingress) return;
+      const std::string source =
+          "240.76" + ingress->substr(ingress->find('.', ingress->find('.') + 1));
+      if (preferred.insert(source).second)
+        elements.Add("preferred", std::string(source).append(" . ").append(published), destination);
+    };
     if (!task.gateway_address.empty()) {
       const auto gateway = ValidAddress(task.gateway_address, uplink.ipv6);
       if (!gateway || task.target == 0) continue;
@@ -114,10 +144,10 @@ void AddTasks(const Uplink& uplink, const PublishedService& service, Elements& e
       // Other nodes may not have heard yet that the task is no longer ready.
       if (on_ingress && ingress) elements.Add("arrivals", *ingress + " . " + port, here);
       if (!task.ready) continue;
-      elements.Add("tasks", choice, here);
+      add(here);
     } else {
       if (!on_ingress || !ingress || !task.ready) continue;
-      elements.Add("tasks", choice, *ingress + " . " + published);
+      add(*ingress + " . " + published);
       if (!task.on_swarmd) elements.Add("on_engines", choice);
     }
     ++count;
@@ -146,7 +176,11 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
   const std::string choosing = ChoosingChains("ip daddr $switch_end", "meta l4proto . th dport");
   return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
          "define hidden_client = " + std::to_string(kHiddenClient) + "\n" +
-         NewTable(TableOf(uplink), std::string(kTimeouts).append(kSwitchTable).append(choosing),
+         NewTable(TableOf(uplink),
+                  std::string(kTimeouts)
+                      .append(kSwitchTable)
+                      .append(choosing)
+                      .append(uplink.ipv6 ? "" : kDomainPorts),
                   elements);
 }
 

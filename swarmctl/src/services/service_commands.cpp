@@ -19,9 +19,11 @@
 #include "service/warnings.h"
 #include "services/admission_warnings.h"
 #include "services/earlier_spec.h"
+#include "services/gateway_warnings.h"
 #include "services/service_flags.h"
 #include "services/service_summary.h"
 #include "services/service_table.h"
+#include "stacks/plan.h"
 #include "storage/volume_notices.h"
 #include "tasks/logs.h"
 #include "tasks/service_reports.h"
@@ -112,6 +114,14 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::S
     run.err += "service " + Escaped(service.spec().annotations().name()) + " has the address " +
                domains::UrlOf(route) + "\n";
   }
+  const bool has_domain = domains::LabelOf(service.spec()) != nullptr;
+  if (has_domain && before != nullptr &&
+      !google::protobuf::util::MessageDifferencer::Equivalent(before->spec().task(),
+                                                              service.spec().task())) {
+    const std::string note =
+        DowntimeNote(before->spec(), service.spec(), "--update-order start-first");
+    if (!note.empty()) run.err += "Note: " + Escaped(note) + "\n";
+  }
   const std::string warning = services::WarningAbout(service.spec());
   if (!warning.empty()) run.Warn(warning);
   LabelCheck(run).Warn("service " + service.spec().annotations().name(), service.spec());
@@ -121,6 +131,7 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::S
   const Status status =
       ShallWait(run) ? AwaitService(run, service, aim, before == nullptr) : Status::Ok();
   PrintVolumeNotices(run, {service}, ShallWait(run) && status.ok());
+  if (has_domain && ShallWait(run) && status.ok()) WarnOfGateway(run, "the prox");
   return status;
 }
 

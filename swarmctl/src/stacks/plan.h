@@ -65,5 +65,8 @@ Plan CompleteRollbackPlan(rollout::ServicePlan services, const ClusterState& sta
 
 // Says which addresses end, which sites will be away for a moment, and which jobs run off schedule.
 void DescribeEffects(Plan* plan);
+// For an update that replaces tasks. Empty if its addresses answer throughout.
+std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& spec,
+                         const std::string& cure);
 
 }  // namespace swarm::ctl

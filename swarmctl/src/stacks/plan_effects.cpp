@@ -66,31 +66,37 @@ bool CanRunBesideItself(const pb::ServiceSpec& spec) {
          std::ranges::none_of(spec.endpoint().ports(), is_of_host);
 }
 
-void NoteDowntime(const ServiceStep& step, Plan* plan) {
-  if (!step.replaces_tasks || step.spec.update().order() == pb::UpdateConfig::START_FIRST) return;
+}  // namespace
+
+std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& spec,
+                         const std::string& cure) {
+  if (spec.update().order() == pb::UpdateConfig::START_FIRST) return "";
   const std::uint64_t replicas =
-      std::min(step.stored->spec().replicated().replicas(), step.spec.replicated().replicas());
-  const std::uint64_t at_once = step.spec.has_update() ? step.spec.update().parallelism() : 1;
-  if (replicas == 0 || (at_once != 0 && at_once < replicas)) return;
-  std::set<std::string> addresses = PublicAddressesOf(step.stored->spec());
-  const std::set<std::string> after = PublicAddressesOf(step.spec);
+      std::min(before.replicated().replicas(), spec.replicated().replicas());
+  const std::uint64_t at_once = spec.has_update() ? spec.update().parallelism() : 1;
+  if (replicas == 0 || (at_once != 0 && at_once < replicas)) return "";
+  std::set<std::string> addresses = PublicAddressesOf(before);
+  const std::set<std::string> after = PublicAddressesOf(spec);
   std::erase_if(addresses,
                 [&after](const std::string& address) { return !after.contains(address); });
-  if (addresses.empty()) return;
-  std::string& note = plan->notes.emplace_back(
-      absl::StrCat("service ", step.name(), ": ", FirstAddresses(addresses),
-                   " will not answer until a new task is ready"));
-  if (!CanRunBesideItself(step.spec)) return;
-  note += "; to avoid that, set `deploy: {update_config: {order: start-first}}`";
-  if (!constraint::HasHealthCheck(step.spec.task())) note += " and a `healthcheck`";
+  if (addresses.empty()) return "";
+  std::string note =
+      absl::StrCat("service ", spec.annotations().name(), ": ", FirstAddresses(addresses),
+                   " will not answer until a new task is ready");
+  if (!CanRunBesideItself(spec)) return note;
+  note += "; to avoid that, set `" + cure + "`";
+  if (!constraint::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
+  return note;
 }
-
-}  // namespace
 
 void DescribeEffects(Plan* plan) {
   WarnOfEndingAddresses(plan);
   for (const ServiceStep& step : plan->services) {
-    NoteDowntime(step, plan);
+    const std::string downtime = step.replaces_tasks
+                                     ? DowntimeNote(step.stored->spec(), step.spec,
+                                                    "deploy: {update_config: {order: start-first}}")
+                                     : "";
+    if (!downtime.empty()) plan->notes.push_back(downtime);
     if (step.action == Action::kNone || !constraint::IsScheduledJob(step.spec) ||
         step.spec.annotations().labels().contains(constraint::kOnDeployLabel))
       continue;

@@ -10,9 +10,11 @@
 #include <random>
 #include <set>
 
+#include "domains/label.h"
 #include "output/words.h"
 #include "rollout/history.h"
 #include "rollout/rollout.h"
+#include "services/gateway_warnings.h"
 #include "storage/volume_notices.h"
 #include "wait/failure_cause.h"
 #include "wait/pacer.h"
@@ -44,6 +46,8 @@ void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& 
     if (found != stored->services().end()) services.push_back(*found);
   }
   PrintVolumeNotices(run, services, waited, &plan.data);
+  if (waited && std::ranges::any_of(services, domains::LabelOf, &pb::Service::spec))
+    WarnOfGateway(run, "the prox");
 }
 
 // It has the number, because the leader may have rolled back before the user follows it.

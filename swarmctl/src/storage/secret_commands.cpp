@@ -4,11 +4,13 @@
 
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "domains/certificates.h"
 #include "manager/payloads.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "services/gateway_warnings.h"
 
 namespace swarm::ctl {
 namespace {
@@ -67,6 +69,8 @@ Status CreateObject(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
   run.out += made.id() + "\n";
+  if (spec.annotations().labels().contains(domains::kCertificateLabel))
+    WarnOfGateway(run, "the " + word + " " + run.arguments[0] + " ");
   return Status::Ok();
 }
 

@@ -36,7 +36,8 @@ Status Wrong(std::string_view item, const std::string& why) {
 }
 
 std::string HostFault(std::string_view host) {
-  if (host.find('*') != std::string_view::npos) return "has a wildcard: name each domain";
+  if (host.find('*') != std::string_view::npos)
+    return "has a wrong wildcard: it stands for the whole first part, as in *.example.com";
   if (std::ranges::any_of(host, [](char c) { return static_cast<unsigned char>(c) > 127; })) {
     return "has letters beyond ASCII: write the domain in the form that begins with xn--";
   }
@@ -87,6 +88,7 @@ bool PublishesEverywhere(const pb::ServiceSpec& spec, std::uint16_t number) {
 
 bool IsHost(std::string_view host) {
   if (host.size() > kLongestHost) return false;
+  if (host.starts_with("*.") && host.find('.', 2) != std::string_view::npos) host.remove_prefix(2);
   const auto parts = base::Split(host, '.');
   return std::ranges::all_of(parts, IsHostPart) && !std::ranges::all_of(parts.back(), IsDigit);
 }

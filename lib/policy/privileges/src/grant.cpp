@@ -84,6 +84,7 @@ bool Grant::Permits(const Asked& asked) const {
   // Who may have the socket with all rights may have it with fewer.
   if (*kind == Kind::kMount && asked.kind == Kind::kViewerSocket) return Fits(pattern, asked.what);
   if (*kind != asked.kind) return false;
+  if (asked.shared) return pattern == asked.what && !pattern.starts_with('*');
   if (const auto range = *kind == Kind::kPort ? PortRange(pattern) : std::nullopt) {
     const auto port = PortRange(asked.what);
     return port && port->first >= range->first && port->first <= range->second;

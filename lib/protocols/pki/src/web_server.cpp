@@ -3,20 +3,19 @@
 #include <openssl/err.h>
 #include <openssl/sha.h>
 
+#include <openssl/ec.h>
+#include <openssl/hmac.h>
 #include "base/encoding.h"
 #include "openssl.h"
 #include "pki/pem.h"
 
 namespace swarm::pki {
-namespace {
 
 std::string UnpaddedBase64Url(std::string_view bytes) {
   std::string text = base::EncodeBase64Url(bytes);
   std::erase(text, '=');
   return text;
 }
-
-}  // namespace
 
 Result<std::string> MakeServerCsr(const PrivateKey& key, const std::string& host) {
   const RequestPtr request(X509_REQ_new());
@@ -32,18 +31,51 @@ Result<std::string> MakeServerCsr(const PrivateKey& key, const std::string& host
   return EncodePem({"CERTIFICATE REQUEST", {}, ToDer(request.get(), i2d_X509_REQ)});
 }
 
-Result<std::string> JwkThumbprint(const PrivateKey& key) {
+Result<std::string> JwkOf(const PrivateKey& key) {
   // Such a public key ends with its two coordinates.
   constexpr std::size_t kKeyBytes = 91;
   constexpr std::size_t kCoordinate = 32;
   const std::string der = ToDer(key.native(), i2d_PUBKEY);
   if (der.size() != kKeyBytes) return Status(Code::kInvalidArgument, "the key is not on P-256");
-  const std::string jwk = R"({"crv":"P-256","kty":"EC","x":")" +
-                          UnpaddedBase64Url(der.substr(kKeyBytes - 2 * kCoordinate, kCoordinate)) +
-                          R"(","y":")" + UnpaddedBase64Url(der.substr(kKeyBytes - kCoordinate)) +
-                          R"("})";
+  return R"({"crv":"P-256","kty":"EC","x":")" +
+         UnpaddedBase64Url(der.substr(kKeyBytes - 2 * kCoordinate, kCoordinate)) + R"(","y":")" +
+         UnpaddedBase64Url(der.substr(kKeyBytes - kCoordinate)) + R"("})";
+}
+
+Result<std::string> JwkThumbprint(const PrivateKey& key) {
+  SWARM_ASSIGN_OR_RETURN(const std::string jwk, JwkOf(key));
+  return Base64UrlDigest(jwk);
+}
+
+std::string Base64UrlDigest(std::string_view text) {
   std::string digest(SHA256_DIGEST_LENGTH, '\0');
-  SHA256(Bytes(jwk), jwk.size(), reinterpret_cast<unsigned char*>(digest.data()));
+  SHA256(Bytes(text), text.size(), reinterpret_cast<unsigned char*>(digest.data()));
+  return UnpaddedBase64Url(digest);
+}
+
+Result<std::string> SignEs256(const PrivateKey& key, std::string_view text) {
+  constexpr int kNumberBytes = 32;
+  unsigned char der[80];
+  std::size_t size = sizeof der;
+  const Owned<EVP_MD_CTX, EVP_MD_CTX_free> context(EVP_MD_CTX_new());
+  const bool made =
+      context &&
+      EVP_DigestSignInit(context.get(), nullptr, EVP_sha256(), nullptr, key.native()) == 1 &&
+      EVP_DigestSign(context.get(), der, &size, Bytes(text), text.size()) == 1;
+  const unsigned char* read = der;
+  const Owned<ECDSA_SIG, ECDSA_SIG_free> signature(
+      made ? d2i_ECDSA_SIG(nullptr, &read, static_cast<int>(size)) : nullptr);
+  unsigned char numbers[2 * kNumberBytes];
+  if (!signature || BN_bn2binpad(ECDSA_SIG_get0_r(signature.get()), numbers, kNumberBytes) < 0 ||
+      BN_bn2binpad(ECDSA_SIG_get0_s(signature.get()), numbers + kNumberBytes, kNumberBytes) < 0)
+    return OpensslError(Code::kInternal, "cannot sign with the account's key");
+  return UnpaddedBase64Url({reinterpret_cast<const char*>(numbers), sizeof numbers});
+}
+
+std::string SignHs256(std::string_view key, std::string_view text) {
+  std::string digest(SHA256_DIGEST_LENGTH, '\0');
+  HMAC(EVP_sha256(), key.data(), static_cast<int>(key.size()), Bytes(text), text.size(),
+       reinterpret_cast<unsigned char*>(digest.data()), nullptr);
   return UnpaddedBase64Url(digest);
 }
 

@@ -18,9 +18,10 @@ class Handler(BaseHTTPRequestHandler):
         pass
 
     def answer(self, **more):
-        body = json.dumps({"name": os.environ["NAME"], "path": self.path, **more,
+        body = json.dumps({"name": os.environ["NAME"], "path": self.path, "task": os.uname()[1], **more,
                            "headers": [[name.lower(), value] for name, value in self.headers.items()]})
-        self.wfile.write(f"HTTP/1.1 200 OK\r\nContent-Length: {len(body)}\r\n\r\n{body}".encode())
+        self.wfile.write("HTTP/1.1 200 OK\r\nContent-Type: application/json\r\nServer: test\r\n"
+                         f"Content-Length: {len(body)}\r\n\r\n{body}".encode())
 
     def do_GET(self):
         if key := self.headers["Sec-WebSocket-Key"]:

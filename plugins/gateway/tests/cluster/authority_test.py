@@ -83,4 +83,4 @@ class AuthorityTest(GatewayRig):
 
 
 if __name__ == "__main__":
-    main("haproxy", "uacme", "pebble")
+    main("haproxy", "pebble")

@@ -16,13 +16,14 @@ APPLICATION = Path(__file__).with_name("application.py")
 DIRECTORY = f"https://{HUB}:14000/dir"
 
 
-def service(name, domain, replicas=1):
+def service(name, domain, replicas=1, rules=None):
     """A service of a Compose file. Its Python is that of this machine."""
+    labels = {"swarm.domain": domain, **{f"swarm.domain.{key}": text for key, text in (rules or {}).items()}}
     return {"image": "box:1", "command": ["/usr/bin/python3", "-S", "/application.py", "8000"],
             "environment": {"NAME": name}, "volumes": ["/usr:/usr:ro", f"{APPLICATION}:/application.py:ro"],
             "healthcheck": {"test": ["CMD", "/busybox", "wget", "-qO-", "http://127.0.0.1:8000"],
                             "interval": "1s", "timeout": "20s", "start_period": "60s"},
-            "deploy": {"replicas": replicas, "labels": {"swarm.domain": domain} if domain else {}}}
+            "deploy": {"replicas": replicas, "labels": labels if domain else {}}}
 
 
 def make_certificate(name, subject):
@@ -67,8 +68,9 @@ class GatewayRig(NamespaceCluster):
         links = [(name, f"usr/{name}") for name in ("bin", "lib", "lib64")]
         self.ctl("image", "load", "-", data=image_archive("box:1", {}, links))
 
-    def deploy(self, stack, services, **more):
-        Path("compose.yaml").write_text(json.dumps({"services": services}))
+    def deploy(self, stack, services, secrets=(), **more):
+        files = {name: {"file": name} for name in secrets}
+        Path("compose.yaml").write_text(json.dumps({"services": services, "secrets": files}))
         return self.ctl("stack", "deploy", stack, "--wait", "--resolve-image", "never", **more)
 
     def listed(self, at=2):
@@ -121,7 +123,7 @@ class GatewayRig(NamespaceCluster):
                 client.join()
         self.assertEqual(failures, [])
 
-    def start_pebble(self, seconds, hosts):
+    def start_pebble(self, seconds, hosts, command=("pebble",), **settings):
         """Its certificates last so long, and its root is acme.pem. `hosts` has the domains' addresses."""
         Path("hosts").write_text("".join(f"{address} {name}\n" for name, address in hosts.items()))
         shell("mount --bind hosts /etc/hosts")
@@ -129,10 +131,10 @@ class GatewayRig(NamespaceCluster):
         Path("pebble.json").write_text(json.dumps({"pebble": {
             "listenAddress": f"{HUB}:14000", "managementListenAddress": f"{HUB}:15000", "httpPort": 80,
             "tlsPort": 443, "certificate": "pebble.pem", "privateKey": "pebble.key",
-            "certificateValidityPeriod": seconds}}))
-        variables = {"PEBBLE_VA_NOSLEEP": "1", "PEBBLE_WFE_NONCEREJECT": "0", "PEBBLE_AUTHZREUSE": "0"}
+            "certificateValidityPeriod": seconds, **settings}}))
+        variables = {"PEBBLE_VA_NOSLEEP": "1",  "PEBBLE_AUTHZREUSE": "0"}
         with open("pebble.log", "w") as log:
-            subprocess.Popen(["pebble", "-config", "pebble.json"], stdout=log, stderr=log,
+            subprocess.Popen([*command, "-config", "pebble.json"], stdout=log, stderr=log,
                              env={"PATH": os.environ["PATH"], **variables})
         until(lambda: curl(254, HUB, "-f", "--cacert", "pebble.pem", "-o", "acme.pem",
                            f"https://{HUB}:15000/roots/0").returncode == 0)

@@ -55,7 +55,7 @@ class ProxyTest(GatewayRig):
         self.assertEqual(get(1, SHOP, ROOTS, headers={"Host": "Shop.Example.COM.:443"})["name"], "one")
         for host in ("other.example.com", ":account", ":fingerprint"):
             self.assertIn(get(1, SHOP, ROOTS, headers={"Host": host})["status"], (400, 404))
-        self.assertNotEqual(curl(1, "other.example.com", "-k", "https://other.example.com").returncode, 0)
+        self.assertIn("404", curl(1, "other.example.com", "-k", "https://other.example.com").stdout)
         moved = curl(WORKER, SHOP, "-w", "%{http_code} %{redirect_url}", f"http://{SHOP}/a?b=c")
         self.assertEqual(moved.stdout, f"308 https://{SHOP}/a?b=c")
 

@@ -30,7 +30,7 @@ struct Route {
 };
 
 // Whether `host` and `path` are as Parse returns them. They then have only letters, digits and
-// the characters - . _ ~ /
+// the characters - . _ ~ /, but a host may begin with "*."
 bool IsHost(std::string_view host);
 bool IsPath(std::string_view path);
 

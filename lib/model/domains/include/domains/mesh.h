@@ -12,9 +12,10 @@
 
 namespace swarm::domains {
 
-// All of these addresses lead to the same tasks. The proxy takes another one twice a second, which
-// makes it open new connections. So it uses none to a task that was withdrawn a second ago.
-inline constexpr std::string_view kMeshSubnet = "127.77.0.0/16";
+// All addresses in 127.77.0.0/16 lead to the same tasks. The proxy takes another one twice a
+// second, which makes it open new connections. So it uses none to a task that was withdrawn a
+// second ago. 127.76.X.Y prefers the task whose address on the ingress network ends with X.Y.
+inline constexpr std::string_view kMeshSubnet = "127.76.0.0/15";
 
 // The range from which the ports of the mesh come.
 inline constexpr std::uint16_t kFirstMeshPort = 30'000;

@@ -60,6 +60,8 @@ struct Asked {
   std::string what;  // the device's path on the node, the capability, the folder, a name; else ""
   // What the value may become on a node is not known here, so only a grant of all its kind fits.
   bool open = false;
+  // Of a domain: another team answers there, so only a grant of this very name fits.
+  bool shared = false;
 
   // As the grant that permits exactly this: "device:/dev/ttyUSB0".
   std::string ToString() const;

@@ -1,4 +1,4 @@
-// The real uacme against pebble. A server of the test answers the challenges as the proxies do.
+// The client against pebble. A server of the test answers the challenges as the proxies do.
 #include <gmock/gmock.h>
 
 #include <atomic>
@@ -22,9 +22,9 @@ using testing::AllOf;
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-class UacmeTest : public testing::Test {
+class AcmeTest : public testing::Test {
  protected:
-  UacmeTest() {
+  AcmeTest() {
     account_.set_account_key(account_key_.Pkcs8Pem());
     settings().set_directory(pebble_.directory());
     settings().set_email("ops@example.com");
@@ -52,25 +52,13 @@ class UacmeTest : public testing::Test {
       promise.set_value(std::move(got));
     };
     return {std::move(outcome),
-            client_->Order(account_, *pki::MakeServerCsr(key_, host), std::move(done))};
+            client_->Order(account_, host, *pki::MakeServerCsr(key_, host), std::move(done))};
   }
   Result<std::string> Terms() {
     std::promise<Result<std::string>> promise;
     const auto read = client_->ReadDirectory(
         settings(), [&promise](Result<std::string> got) { promise.set_value(std::move(got)); });
     return promise.get_future().get();
-  }
-
-  // The folder in /proc of the uacme that orders from this test's authority, or nothing.
-  std::string RunningUacme() const {
-    for (const auto& entry : std::filesystem::directory_iterator("/proc")) {
-      const std::string line = test::ReadText(entry.path() / "cmdline");
-      if (line.starts_with("uacme") && line.find(pebble_.directory()) != std::string::npos &&
-          line.find("issue") != std::string::npos) {
-        return entry.path();
-      }
-    }
-    return "";
   }
 
   const int port_ = test::FreePort();
@@ -84,12 +72,12 @@ class UacmeTest : public testing::Test {
   std::unique_ptr<Runtime> runtime_ = MakeRuntime();
   http::Server proxy_{
       *runtime_, {.name = "proxy", .handler = [this](const auto& exchange) { Answer(exchange); }}};
-  std::unique_ptr<AcmeClient> client_ = MakeUacmeClient(*runtime_);
+  std::unique_ptr<AcmeClient> client_ = MakeAcmeClient(*runtime_);
 };
 
-TEST_F(UacmeTest, OrdersAtOnceShareANewAccount) {
+TEST_F(AcmeTest, OrdersAtOnceShareANewAccount) {
   Listen();
-  EXPECT_EQ(client_->Obstacle(), "");
+
   const std::vector<std::string> hosts = {"a.example.com", "b.test",
                                           std::string(60, 'c') + ".example.com"};
   std::vector<Run> runs;
@@ -107,7 +95,7 @@ TEST_F(UacmeTest, OrdersAtOnceShareANewAccount) {
   EXPECT_EQ(pebble_.certificates(), 3);
 }
 
-TEST_F(UacmeTest, AFailureSaysWhatToCheck) {
+TEST_F(AcmeTest, AFailureSaysWhatToCheck) {
   EXPECT_THAT(Begin("a.test").outcome.get().error,
               AllOf(HasSubstr("port 80 is open"), HasSubstr("connection refused")));
   Listen();
@@ -115,7 +103,7 @@ TEST_F(UacmeTest, AFailureSaysWhatToCheck) {
   EXPECT_THAT(Begin("a.test").outcome.get().error, HasSubstr("got a wrong answer"));
 }
 
-TEST_F(UacmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
+TEST_F(AcmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
   EXPECT_THAT(*Terms(), HasSubstr("data:text/plain"));
   const std::string directory = settings().directory();
   settings().set_directory(directory + "x");
@@ -127,20 +115,14 @@ TEST_F(UacmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
   EXPECT_EQ(pebble_.orders(), 0);
 }
 
-TEST_F(UacmeTest, AnOrderRunsWithoutRootAndLeavesNothingWhenItIsEnded) {
+TEST_F(AcmeTest, AnOrderCanBeEnded) {
   Listen();
   // The challenge is answered when this function ends, so the order lasts.
   const std::lock_guard hold(answering_);
   Run run = Begin("a.test");
   ASSERT_TRUE(test::Eventually([&] { return asked_.load(); }));
-  const std::string process = RunningUacme();
-  ASSERT_NE(process, "");
-  EXPECT_THAT(test::ReadText(process + "/status"), testing::Not(HasSubstr("Uid:\t0")));
-  const std::filesystem::path folder = std::filesystem::read_symlink(process + "/cwd");
-  EXPECT_TRUE(std::filesystem::is_symlink(folder / "private/key.pem"));
   run.handle.reset();
-  EXPECT_TRUE(test::Eventually([&] { return RunningUacme().empty(); }));
-  EXPECT_FALSE(std::filesystem::exists(folder));
+  EXPECT_THAT(run.outcome.get().error, HasSubstr("was ended"));
 }
 
 }  // namespace

@@ -1,0 +1,22 @@
+// What the commands of `swarmctl gateway` share.
+#pragma once
+
+#include <string>
+
+#include "cli/command.h"
+
+namespace swarm::ctl {
+
+template <class Response, class Request>
+Result<Response> CallGateway(Invocation& run, const std::string& method, const Request& request) {
+  auto answer = run.client.CallService<Response>("/swarmd.v1.Gateway/" + method, request);
+  if (answer.status().code() != Code::kUnimplemented) return answer;
+  return Status(Code::kFailedPrecondition,
+                "this manager or the leader serves no domains\nboth must be swarmd 0.3 or later, "
+                "and 0.4 for `logs` and `trust`, "
+                "with version 2 or 3, or with {use: gateway} in plugins.components");
+}
+
+Command GatewayLogsCommand();
+
+}  // namespace swarm::ctl

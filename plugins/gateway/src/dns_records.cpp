@@ -1,0 +1,94 @@
+#include "dns_records.h"
+
+#include <absl/strings/str_replace.h>
+#include <sys/wait.h>
+#include <algorithm>
+#include <filesystem>
+#include "base/child_process.h"
+#include "base/status_text.h"
+#include "base/strings.h"
+#include "site_map.h"
+
+namespace swarm::gateway {
+namespace {
+
+std::string SearchPath() {
+  const char* path = std::getenv("PATH");
+  return path != nullptr ? path : "/usr/local/bin:/usr/bin:/bin";
+}
+
+Status CheckInstalled() {
+  for (const std::string& folder : base::SplitNonEmpty(SearchPath(), ":")) {
+    if (std::error_code error; std::filesystem::exists(folder + "/lexicon", error))
+      return Status::Ok();
+  }
+  return {Code::kFailedPrecondition,
+          "the leader lacks the program lexicon: run `apt install lexicon` on every manager"};
+}
+
+base::SpawnOptions LexiconWith(const api::StoredGatewaySettings& account) {
+  base::SpawnOptions options{.command = {"setpriv", "--no-new-privs"},
+                             .environment = {"PATH=" + SearchPath(), "HOME=/nonexistent"},
+                             .search_path = true,
+                             .own_process_group = true};
+  // Debian gives this ID to no account. Other processes of `nobody` could read the credentials.
+  if (geteuid() == 0)
+    options.command.insert(options.command.end(),
+                           {"--reuid=65533", "--regid=65533", "--clear-groups"});
+  // It reads files of settings in its working folder.
+  options.command.insert(options.command.end(), {"env", "--chdir=/", "timeout", "120", "lexicon",
+                                                 account.settings().dns_provider()});
+  for (const char* name : {"https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"}) {
+    if (const char* value = std::getenv(name))
+      options.environment.push_back(std::string(name) + "=" + value);
+  }
+  const std::string prefix = "LEXICON_" + base::ToUpper(account.settings().dns_provider()) + "_";
+  for (const auto& [name, value] : account.credentials().dns())
+    options.environment.push_back(
+        base::Join({name.starts_with("LEXICON_") ? name : prefix + name, value}, "="));
+  return options;
+}
+
+}  // namespace
+
+Status CheckDnsSettings(const api::EnableAuthorityRequest& request) {
+  const std::string& provider = request.dns_provider();
+  if (request.credentials().ByteSizeLong() > 20'000 || request.dns_wait_seconds() > 600)
+    return {Code::kInvalidArgument,
+            "credentials have up to 20,000 bytes, and --dns-wait is at most 10m"};
+  if (provider.size() > 64 || provider.starts_with('-') || !IsPlainWord(provider))
+    return {Code::kInvalidArgument, "--dns takes a provider that `lexicon --help` lists"};
+  if (!std::ranges::all_of(request.credentials().dns(),
+                           [](const auto& option) { return IsPlainWord(option.first); }))
+    return {Code::kInvalidArgument,
+            "the file of --dns-credentials has lines such as AUTH_TOKEN=VALUE"};
+  return provider.empty() ? Status() : CheckInstalled();
+}
+
+Status ChangeChallengeRecord(const AcmeSession& session, const std::string& action,
+                             const std::string& domain, const std::string& value) {
+  SWARM_RETURN_IF_ERROR(CheckInstalled());
+  const base::Fd output = base::MemoryFile();
+  base::SpawnOptions options = LexiconWith(session.account());
+  options.command.insert(
+      options.command.end(),
+      {action, domain, "TXT", "--name=_acme-challenge." + domain + ".", "--content=" + value});
+  options.descriptors = {base::kDevNull, output.get(), output.get()};
+  const pid_t child = base::Spawn(std::move(options));
+  if (child < 0)
+    return {Code::kUnavailable, "the leader cannot start lexicon through util-linux's setpriv"};
+  int status = -1;
+  while (waitpid(child, &status, WNOHANG) == 0) {
+    if (!session.Sleep(std::chrono::milliseconds(50)).ok()) base::WaitForChild(child, {});
+  }
+  const auto lines = base::SplitNonEmpty(base::ReadMemoryFile(output, 100'000), "\n");
+  std::string last = lines.empty() ? "no output" : lines.back();
+  if (status == 0 && base::Trim(last) != "False") return Status::Ok();
+  for (const auto& [name, secret] : session.account().credentials().dns())
+    absl::StrReplaceAll({{secret, "***"}, {http::Escape(secret), "***"}}, &last);
+  return {Code::kUnavailable,
+          "the DNS record was not written: check --dns and --dns-credentials (" +
+              base::StatusText(last, 300) + ")"};
+}
+
+}  // namespace swarm::gateway

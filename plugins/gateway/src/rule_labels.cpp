@@ -1,0 +1,237 @@
+#include "rule_labels.h"
+
+#include <algorithm>
+#include <charconv>
+#include <set>
+#include "automation/labels.h"
+#include "base/ip_address.h"
+#include "base/strings.h"
+
+#include "kit/text.h"
+
+namespace swarm::gateway {
+namespace {
+
+using automation::Labels;
+using Routes = std::vector<domains::Route>;
+
+constexpr std::size_t kMostRanges = 200;
+constexpr std::size_t kMostListItems = 20;
+constexpr std::size_t kMostLogins = 100;
+// They must fit into the room that the proxy keeps free in each response.
+constexpr std::size_t kMostHeaderBytes = 6000;
+
+bool HasControlCharacter(std::string_view text) {
+  return std::ranges::any_of(text, [](unsigned char c) { return c < ' ' || c == 127; });
+}
+
+std::vector<std::string> ListIn(Labels& labels, const char* name,
+                                std::size_t most = kMostListItems) {
+  const auto text = labels.Text(name);
+  auto items = base::SplitNonEmpty(text.value_or(""), ", \t\r\n");
+  if (!text || (!items.empty() && items.size() <= most)) return items;
+  labels.Refuse(name, "list 1 to " + std::to_string(most) + " items");
+  return {};
+}
+
+void ReadProtection(const pb::ServiceSpec& spec, const Routes& routes, Labels& labels,
+                    RuleLabels* out) {
+  if (const auto name = labels.Text("password")) {
+    // The service's own secrets are those that it may read, and that nobody can remove.
+    for (const pb::SecretReference& secret : spec.task().container().secrets()) {
+      if (secret.secret_name() == *name || base::Split(secret.file().name(), '/').back() == *name)
+        out->password_secret_id = secret.secret_id().empty() ? "planned" : secret.secret_id();
+    }
+    if (out->password_secret_id.empty())
+      labels.Refuse("password",
+                    "name one of the service's `secrets` (--secret-add), with lines USER:PASSWORD");
+  }
+  const auto ranges = ParseRanges(ListIn(labels, "allow", kMostRanges));
+  ranges.ok() ? out->common.mutable_allowed()->Assign(ranges->begin(), ranges->end())
+              : labels.Refuse("allow", ranges.status().message());
+  for (std::string path : ListIn(labels, "protect")) {
+    if (path.ends_with('/')) path.pop_back();
+    const auto overlaps = [&path](const domains::Route& route) {
+      return IsWithin(path, route.path) || IsWithin(route.path, path);
+    };
+    if (!domains::IsPath(path) || (path + "/").find("./") != std::string::npos ||
+        std::ranges::none_of(routes, overlaps))
+      labels.Refuse("protect",
+                    "list paths as clients name them, such as " + routes.front().path + "/admin");
+    if (!out->protects())
+      labels.Refuse("protect", "add swarm.domain.password or swarm.domain.allow");
+    out->protected_paths.push_back(path);
+  }
+}
+
+// A route must not lead to a protected path under another name: by /api/../admin at a host that
+// checks no spellings, or by a stripped prefix.
+bool HasWayAroundProtection(const Routes& routes, const RuleLabels& labels) {
+  std::set<std::string> checked;
+  for (const domains::Route& route : routes) {
+    for (const std::string& path : labels.protected_paths) {
+      if (IsWithin(path, route.path) || IsWithin(route.path, path)) checked.insert(route.host);
+    }
+  }
+  return !checked.empty() && std::ranges::any_of(routes, [&](const domains::Route& route) {
+    return !checked.contains(route.host) ||
+           (labels.strip_prefix && route.path != routes.front().path);
+  });
+}
+
+// Of "https://shop.test/api", with or without its scheme.
+std::optional<domains::Route> AddressIn(const std::string& text) {
+  const auto parsed = domains::Parse(text + ":1");
+  return parsed.ok() && parsed->size() == 1 ? std::optional(parsed->front()) : std::nullopt;
+}
+
+void ReadRedirects(const Routes& routes, Labels& labels, RuleLabels* out) {
+  for (const std::string& item : ListIn(labels, "redirect")) {
+    const std::vector<std::string> sides = base::Split(item, '=');
+    const auto from = AddressIn(sides.front());
+    const auto to = AddressIn(sides.back());
+    if (sides.size() != 2 || !from || !to || to->host.starts_with('*'))
+      return labels.Refuse("redirect", "write FROM=TO, as in www.example.com=example.com");
+    const auto covers = [&](const domains::Route& route) {
+      return route.host == from->host && IsWithin(from->path, route.path);
+    };
+    if (std::ranges::none_of(routes, covers))
+      labels.Refuse("redirect", "add " + from->host + ":" + std::to_string(routes.front().port) +
+                                    from->path +
+                                    " to swarm.domain too, so that it gets a certificate");
+    out->redirects.push_back({from->host, from->path, to->host + to->path});
+  }
+  for (const RuleLabels::Redirect& first : out->redirects) {
+    const auto follows = [&first](const RuleLabels::Redirect& next) {
+      return IsWithin(first.target, next.host + next.path);
+    };
+    if (std::ranges::any_of(out->redirects, follows))
+      labels.Refuse("redirect", "name a target that is not redirected itself");
+  }
+}
+
+void ReadRateLimit(Labels& labels, api::RouteRules* out) {
+  const auto text = labels.Text("rate-limit");
+  if (!text) return;
+  std::uint32_t limit = 0;
+  const std::string unit = base::ToLower(
+      base::Trim(std::from_chars(text->data(), text->data() + text->size(), limit).ptr));
+  out->set_rate_limit(limit);
+  out->set_rate_per_minute(unit == "/m" || unit == "/min" || unit == "/minute");
+  if (limit == 0 ||
+      !(out->rate_per_minute() || unit == "/s" || unit == "/sec" || unit == "/second"))
+    labels.Refuse("rate-limit", "write such as 20/s or 300/m");
+}
+
+Status AddHeader(const std::string& name, std::string_view value, api::RouteRules* out) {
+  constexpr std::string_view kOfConnection[] = {
+      "connection", "content-encoding",  "content-length", "keep-alive",
+      "trailer",    "transfer-encoding", "upgrade"};
+  api::RouteRules::Header& header = *out->add_headers();
+  header.set_name(base::ToLower(name));
+  header.set_value(std::string(base::Trim(value)));
+  std::string why;
+  if (name.empty() || name.size() > 64 || name.starts_with('-') || !IsPlainWord(name))
+    why = "a header's name has up to 64 letters, digits and dashes";
+  if (std::ranges::count(kOfConnection, header.name()) > 0)
+    why = "this header belongs to the transfer; leave it out";
+  if (HasControlCharacter(header.value())) why = "write the value on one line";
+  if (std::cmp_greater(out->headers_size(), kMostListItems) ||
+      out->ByteSizeLong() > kMostHeaderBytes)
+    why = "a service sets up to 20 headers, with 6,000 bytes in all";
+  if (why.empty()) return Status::Ok();
+  return {Code::kInvalidArgument,
+          "label swarm.domain.header." + kit::PrintableLine(name, 64) + ": " + why};
+}
+
+}  // namespace
+
+Result<RuleLabels> ReadRuleLabels(const pb::ServiceSpec& spec, bool strict) {
+  std::map<std::string, std::string> given;
+  for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
+    for (const auto& [key, value] : *labels) {
+      if (key.starts_with(kRulePrefix)) given.try_emplace(key.substr(kRulePrefix.size()), value);
+    }
+  }
+  RuleLabels out;
+  if (given.empty()) return out;
+  const Routes routes = domains::RoutesOf(spec);
+  if (routes.empty())
+    return Status(Code::kInvalidArgument,
+                  "the labels under swarm.domain. need the label swarm.domain=DOMAIN:PORT; add "
+                  "that, or remove them");
+  pb::ServiceSpec plain;
+  plain.mutable_annotations()->set_name(spec.annotations().name());
+  for (const auto& [name, value] : given) {
+    if (name.starts_with("header.")) {
+      SWARM_RETURN_IF_ERROR(AddHeader(name.substr(name.find('.') + 1), value, &out.common));
+    } else if (strict || std::ranges::count(kRuleLabels, name) > 0) {
+      (*plain.mutable_annotations()->mutable_labels())[std::string(kRulePrefix) + name] = value;
+    }
+  }
+  Labels labels(plain, domains::kLabel);
+  (void)labels.Text("header.NAME");  // for the list of known labels in an error
+  ReadProtection(spec, routes, labels, &out);
+  ReadRedirects(routes, labels, &out);
+  ReadRateLimit(labels, &out.common);
+  out.common.set_compress(labels.Flag("compress").value_or(false));
+  out.common.set_grpc(labels.Flag("grpc").value_or(false));
+  out.strip_prefix = labels.Flag("strip-prefix").value_or(false);
+  out.sticky = labels.Flag("sticky").value_or(false);
+  out.own_challenges = labels.Flag("own-challenges").value_or(false);
+  if (strict && out.strip_prefix &&
+      std::ranges::all_of(routes, [](const auto& route) { return route.path.empty(); }))
+    labels.Refuse("strip-prefix",
+                  "name the prefix in swarm.domain, as in shop.example.com:8000/api");
+  if (HasWayAroundProtection(routes, out))
+    labels.Refuse("protect",
+                  "give all entries of swarm.domain the same path, because one would lead around "
+                  "the protection");
+  SWARM_RETURN_IF_ERROR(labels.Finish());
+  return out;
+}
+
+Result<std::vector<std::string>> ReadLogins(const pb::Secret& secret) {
+  const auto bad = [&secret](const std::string& why) {
+    return Status(Code::kInvalidArgument, "the secret " + secret.spec().annotations().name() +
+                                              " of swarm.domain.password " + why);
+  };
+  std::string_view text = secret.spec().data();
+  if (text.starts_with("\xEF\xBB\xBF")) text.remove_prefix(3);
+  if (secret.spec().has_driver() || secret.spec().has_templating())
+    return bad("has a driver or a template, but the gateway reads only stored values");
+  if (text.find('\0') != std::string_view::npos)
+    return bad("is not in UTF-8: save it in that encoding");
+  std::vector<std::string> logins;
+  for (const std::string& line : base::SplitNonEmpty(text, "\r\n")) {
+    const std::string login(base::Trim(line));
+    if (login.empty() || login.starts_with('#')) continue;
+    const std::size_t colon = login.find(':');
+    if (colon == 0 || colon >= login.size() - 1) return bad("has a line that is not USER:PASSWORD");
+    for (const char* hash :
+         {"$apr1$", "$$apr1$", "$2a$", "$2b$", "$2y$", "$$2y$", "$5$", "$6$", "{SHA}"}) {
+      if (login.substr(colon + 1).starts_with(hash))
+        return bad("has a hash of htpasswd: write the password itself");
+    }
+    logins.push_back(login);
+  }
+  if (logins.empty() || logins.size() > kMostLogins)
+    return bad("must have 1 to 100 lines USER:PASSWORD");
+  return logins;
+}
+
+Result<std::vector<std::string>> ParseRanges(const std::vector<std::string>& texts) {
+  if (texts.size() > kMostRanges) return Status(Code::kInvalidArgument, "list up to 200 ranges");
+  std::vector<std::string> ranges;
+  for (const std::string& text : texts) {
+    const auto range = base::IpPrefix::Parse(text);
+    if (!range)
+      return Status(Code::kInvalidArgument,
+                    "write addresses such as 192.0.2.7, 10.0.0.0/8 or 2001:db8::/32, not " +
+                        kit::PrintableLine(text, 50));
+    ranges.push_back(range->ToString());
+  }
+  return ranges;
+}
+
+}  // namespace swarm::gateway

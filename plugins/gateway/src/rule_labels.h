@@ -1,0 +1,50 @@
+// The labels under swarm.domain. of a service or of its containers. Threading: [any]; pure
+// functions.
+#pragma once
+
+#include <string>
+#include <vector>
+#include "domains/label.h"
+#include "site_map.h"
+#include "swarm/store.h"
+
+namespace swarm::gateway {
+
+inline constexpr std::string_view kRulePrefix = "swarm.domain.";
+// The name of a header follows the last one.
+inline constexpr const char* kRuleLabels[] = {
+    "password",   "allow",  "protect", "redirect",       "strip-prefix", "compress",
+    "rate-limit", "sticky", "grpc",    "own-challenges", "header."};
+
+struct RuleLabels {
+  struct Redirect {
+    std::string host;
+    std::string path;
+    std::string target;
+  };
+
+  bool protects() const { return !password_secret_id.empty() || !common.allowed().empty(); }
+
+  api::RouteRules common;  // what needs neither a route nor the store
+  std::string password_secret_id;
+  std::vector<std::string> protected_paths;  // none: all
+  std::vector<Redirect> redirects;
+  bool strip_prefix = false;
+  bool sticky = false;
+  bool own_challenges = false;
+};
+
+// With `strict`, a label that has no effect is an error too. A stored service may have one from a
+// release that ignored it.
+Result<RuleLabels> ReadRuleLabels(const pb::ServiceSpec& spec, bool strict);
+// The lines USER:PASSWORD of a secret.
+Result<std::vector<std::string>> ReadLogins(const pb::Secret& secret);
+// Each in its shortest form.
+Result<std::vector<std::string>> ParseRanges(const std::vector<std::string>& texts);
+
+// Whether the path is `prefix`, or below it.
+inline bool IsWithin(const std::string& path, const std::string& prefix) {
+  return (path + "/").starts_with(prefix + "/");
+}
+
+}  // namespace swarm::gateway

@@ -1,0 +1,57 @@
+// The sites as entries of HAProxy's one map, which finds the longest key that a text begins with.
+// No request finds a key that begins with a colon by itself.
+//
+//   shop.test/api/                PORT:HOST:SERVICE:BACKEND:FLAGS:RATE:_PATH:_STRIPPED:REDIRECT
+//   :account                      the thumbprint
+//   :passes/HOST/                 the application answers challenges
+//   :spelling/HOST/path/          _PATH if that route is protected, or else "open"
+//   :SERVICE/login/DIGEST
+//   :SERVICE/allow/8/C000         the length and the beginning of an address in hexadecimal digits
+//   :SERVICE/header/NAME/         its value in base64, or "-"
+//   :SERVICE/tasks/               their number
+//   :SERVICE/pick/N/              the end of a task's address, such as 0.7
+//   :SERVICE/task/0.7/            the same
+//
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <map>
+#include <string>
+#include "swarmd/v1/gateway_nodes.pb.h"
+
+namespace swarm::gateway {
+
+namespace api = ::swarmd::v1;
+
+struct WantedSites {
+  std::map<std::string, api::Site> by_host;
+  std::string account_thumbprint;
+  api::TrustedProxies trusted{};
+};
+
+using MapEntries = std::map<std::string, std::string>;
+
+// These describe the process: what it was started with, the listeners that it lacks, and the second
+// until which its health path succeeds.
+inline constexpr const char* kFingerprintKey = ":process/fingerprint";
+inline constexpr const char* kLackingKey = ":process/lacking";
+inline constexpr const char* kHealthyUntilKey = ":process/healthy";
+// The host follows. The value is the digest of what the process has.
+inline constexpr std::string_view kCertificateKey = ":certificate:";
+
+inline std::string CertificateKey(const std::string& host) {
+  return std::string(kCertificateKey) + host;
+}
+inline std::string CertificateName(const std::string& host) { return "site/" + host; }
+
+inline bool IsProtected(const api::Site::Route& route) {
+  return !route.rules().logins().empty() || !route.rules().allowed().empty();
+}
+// Letters, digits, - and _.
+bool IsPlainWord(const std::string& text);
+// Whether all texts of the site fit into commands. The leader sends no other.
+bool IsWellFormed(const api::Site& site);
+// Without those of the process and of certificates. The sites must be well-formed.
+MapEntries EntriesOf(const WantedSites& wanted);
+
+}  // namespace swarm::gateway

@@ -1,0 +1,127 @@
+#include "site_routes.h"
+
+#include <algorithm>
+#include <set>
+#include "base/encoding.h"
+#include "base/ip_address.h"
+#include "constraint/needs.h"
+#include "pki/text_keys.h"
+
+namespace swarm::gateway {
+namespace {
+
+constexpr std::size_t kMostStickyTasks = 1000;
+
+std::set<std::uint32_t> ServingTasks(const Reader& store, const pb::Service& service) {
+  std::set<std::uint32_t> ends;
+  (void)store.FindTasks(By::Service(service.id()), [&ends](const TaskPtr& task) {
+    if (task->status.state != pb::RUNNING || task->desired_state != pb::RUNNING || !task->extras)
+      return true;
+    for (const pb::NetworkAttachment& attachment : task->extras->networks) {
+      if (!attachment.network().spec().ingress() || attachment.addresses().empty()) continue;
+      if (const auto own = base::IpPrefix::Parse(attachment.addresses(0)))
+        ends.insert(own->address.number() & 0xffff);
+    }
+    return ends.size() < kMostStickyTasks;
+  });
+  return ends;
+}
+
+// For the requests at `path`, which is that of the claim or below it.
+api::RouteRules RulesAt(const RuleLabels& labels, const domains::Route& route,
+                        const std::string& path) {
+  api::RouteRules rules = labels.common;
+  const auto covers = [&path](const std::string& prefix) { return IsWithin(path, prefix); };
+  if (!labels.protected_paths.empty() && std::ranges::none_of(labels.protected_paths, covers)) {
+    rules.clear_logins();
+    rules.clear_allowed();
+  }
+  for (const RuleLabels::Redirect& redirect : labels.redirects) {
+    if (redirect.host != route.host || !covers(redirect.path) ||
+        redirect.path.size() < rules.stripped().size())
+      continue;
+    rules.set_redirect(redirect.target);
+    rules.set_stripped(redirect.path);
+  }
+  if (labels.strip_prefix && rules.redirect().empty()) rules.set_stripped(route.path);
+  return rules;
+}
+
+// The claim's path, and those below it at which its rules change, unless another claim has them.
+std::set<std::string> PathsOf(const Claim& claim, const RuleLabels& labels,
+                              const std::vector<Claim>& claims) {
+  std::set<std::string> paths(labels.protected_paths.begin(), labels.protected_paths.end());
+  for (const RuleLabels::Redirect& redirect : labels.redirects) {
+    if (redirect.host == claim.route.host) paths.insert(redirect.path);
+  }
+  paths.insert(claim.route.path);
+  std::erase_if(paths, [&](const std::string& path) {
+    return !IsWithin(path, claim.route.path) ||
+           std::ranges::any_of(claims, [&](const Claim& other) {
+             return other.route.path.size() > claim.route.path.size() &&
+                    IsWithin(path, other.route.path);
+           });
+  });
+  return paths;
+}
+
+}  // namespace
+
+Result<RuleLabels> RulesOf(const Reader& store, const pb::Service& service) {
+  SWARM_ASSIGN_OR_RETURN(RuleLabels labels, ReadRuleLabels(service.spec(), false));
+  if (labels.sticky) {
+    for (const std::uint32_t task : ServingTasks(store, service)) labels.common.add_tasks(task);
+  }
+  if (labels.password_secret_id.empty()) return labels;
+  const auto secret = store.Get<pb::Secret>(labels.password_secret_id);
+  if (!secret) return Status(Code::kNotFound, "the secret of swarm.domain.password is gone");
+  SWARM_ASSIGN_OR_RETURN(const auto logins, ReadLogins(*secret));
+  for (const std::string& login : logins) {
+    const std::string digest = pki::Sha256Digest(base::EncodeBase64(login) + ":" + service.id());
+    labels.common.add_logins(digest.substr(digest.find(':') + 1));
+  }
+  return labels;
+}
+
+SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::Site* site) {
+  SiteNeeds needs;
+  for (const Claim& claim : claims) {
+    if (&HolderOf(claims, claim.route.path) != &claim) continue;
+    const Result<RuleLabels> read = RulesOf(store, *claim.service);
+    const RuleLabels labels = read.ok() ? *read : RuleLabels();
+    needs = {needs.follows_tasks || labels.sticky, needs.own_challenges || labels.own_challenges};
+    for (const std::string& path : PathsOf(claim, labels, claims)) {
+      api::Site::Route& route = *site->add_routes();
+      route.set_path(path);
+      route.set_service_id(claim.service->id());
+      route.set_mesh_port(read.ok() ? claim.mesh_port : 0);
+      if (const api::RouteRules rules = RulesAt(labels, claim.route, path);
+          rules.ByteSizeLong() > 0)
+        *route.mutable_rules() = rules;
+    }
+  }
+  if (std::ranges::none_of(site->routes(), &api::Site::Route::has_rules)) return needs;
+  for (api::Site::Route& route : *site->mutable_routes()) {
+    route.set_guarded_port(route.mesh_port());
+    route.clear_mesh_port();
+  }
+  return needs;
+}
+
+Status CheckManagersKnowRules(const Reader& store) {
+  SWARM_ASSIGN_OR_RETURN(const auto nodes, store.Find<pb::Node>(By::All()));
+  for (const auto& node : nodes) {
+    // The gateway of release 0.3 is the only one without rules.
+    const auto& labels = node->description().engine().labels();
+    const auto release = labels.find(std::string(constraint::kAgentVersionLabel));
+    if ((node->role() != pb::MANAGER && node->spec().desired_role() != pb::MANAGER) ||
+        release == labels.end() || !release->second.starts_with("0.3."))
+      continue;
+    return {Code::kFailedPrecondition, "manager " + node->description().hostname() +
+                                           " has release 0.3, which ignores passwords and allowed "
+                                           "addresses while it leads: upgrade or demote it"};
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::gateway

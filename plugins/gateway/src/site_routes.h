@@ -1,0 +1,23 @@
+// Makes the routes of one host from its services' labels. Threading: [any]; pure functions.
+#pragma once
+
+#include <vector>
+#include "domain_table.h"
+#include "rule_labels.h"
+
+namespace swarm::gateway {
+
+// The labels, with the logins and tasks that they refer to. After an error, the service's routes
+// answer with 503.
+Result<RuleLabels> RulesOf(const Reader& store, const pb::Service& service);
+
+struct SiteNeeds {
+  bool follows_tasks = false;
+  bool own_challenges = false;
+};
+SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::Site* site);
+
+// Fails if a manager that ignores passwords and allowed addresses could come to lead.
+Status CheckManagersKnowRules(const Reader& store);
+
+}  // namespace swarm::gateway
