@@ -118,6 +118,22 @@ TEST_F(QuotaTest, ADeployerHasOnlyTheDomainsOfItsGrant) {
   }
 }
 
+TEST_F(QuotaTest, AWildcardPermissionTakesNothingFromAnotherTeam) {
+  const auto create = [this](const std::string& domains) {
+    auto spec = Spec("web", "replicated { replicas: 1 }");
+    (*spec.mutable_annotations()->mutable_labels())["swarm.domain"] = domains;
+    return Create(spec);
+  };
+  Put(
+      Parsed<pb::Service>("id: 'theirs' spec { annotations { name: 'theirs' labels { key: "
+                          "'swarm.domain' value: 'a.b.example:80,*.c.b.example:80' } } }"));
+  ASSERT_EQ(Change("allow: 'domain:*.b.example'"), "");
+  for (const char* taken : {"a.b.example:80/login", "*.b.example:80", "x.c.b.example:80"})
+    EXPECT_THAT(create(taken), HasSubstr("another stack answers")) << taken;
+  ASSERT_EQ(Change("allow: 'domain:a.b.example'"), "");
+  EXPECT_EQ(create("a.b.example:80/login"), "allowed");
+}
+
 TEST_F(QuotaTest, AServiceMayAlwaysLowerTheUse) {
   ASSERT_EQ(Limit("tasks", "10"), "");
   Store(Spec("db", "replicated { replicas: 30 }"));

@@ -92,7 +92,7 @@ frontend sites
   http-request return status 404 content-type text/plain string "404 Not Found\n" unless { var(txn.route) -m sub : }
   http-request track-sc0 var(txn.route),field(2,:)
   http-request redirect location https://%[var(txn.host)]%[pathq] code 308 unless secure
-  http-request deny status 503 if { var(txn.route) -m beg 0: }
+  http-request deny status 503 content-type text/plain string "503 Service Unavailable\n" if { var(txn.route) -m beg 0: }
 
   # Applications trust these, so none may come from the client.
   http-request del-header X-Forwarded- -m beg

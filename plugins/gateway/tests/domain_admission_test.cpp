@@ -68,9 +68,9 @@ TEST_F(DomainAdmissionTest, NothingLeadsAroundAProtection) {
   const std::string local = "ports { target_port: 80 published_port: 81 publish_mode: HOST }";
   const std::string mesh = "ports { target_port: 80 published_port: 82 }";
   EXPECT_EQ(check("a.test:80", local, "swarm.publish-address", "127.0.0.1"), "");
-  EXPECT_THAT(check("a.test:80", local + mesh, "swarm.publish-address", "127.0.0.1"),
+  EXPECT_THAT(check("a.test:80", local, "swarm.publish-address", "81=0.0.0.0"),
               HasSubstr("stop publishing"));
-  EXPECT_THAT(check("a.test:80", local, "a", "b"), HasSubstr("stop publishing"));
+  EXPECT_THAT(check("a.test:80", mesh, "a", "b"), HasSubstr("stop publishing"));
   EXPECT_THAT(check("a.test:80,b.test:80/api", "", "a", "b"), HasSubstr("the same path"));
   EXPECT_THAT(check("a.test:80,a.test:80/api", "", "swarm.domain.strip-prefix", "true"),
               HasSubstr("the same path"));

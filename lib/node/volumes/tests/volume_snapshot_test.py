@@ -54,8 +54,10 @@ def described(root):
     for path in sorted([Path(root), *Path(root).rglob("*")]):
         info, name = path.lstat(), str(path.relative_to(root))
         content = os.readlink(path) if path.is_symlink() else path.is_file() and hash(path.read_bytes())
+        # On overlayfs, the inode numbers of folders are not unique.
+        inode = name if path.is_dir() else info.st_ino
         out[name] = (info.st_mode, info.st_uid, info.st_mtime_ns, content,
-                     first_names.setdefault(info.st_ino, name), os.listxattr(path, follow_symlinks=False))
+                     first_names.setdefault(inode, name), os.listxattr(path, follow_symlinks=False))
     return out
 
 

@@ -151,7 +151,7 @@ TEST_F(SwarmctlVolumesTest, CopiesAreWholeAndVolumesInUseAreSafe) {
   EXPECT_THAT(Refusal("swarmctl volume import shop_data data.tar --replace"), HasSubstr("--stop"));
   EXPECT_THAT(Do("{ swarmctl volume export shop_data - | swarmctl volume import shop_twin - --node "
                  "w2; } 2>&1"),
-              HasSubstr("--stop"));
+              testing::Not(HasSubstr("Warning")));
   EXPECT_EQ(Contents("shop_twin"), contents);
   for (const char* broken : {"head -c 1536 data.tar", "head -c 1100 data.tar", "seq 9999"}) {
     Refusal(std::string(broken) + " | swarmctl volume import shop_twin - --replace");
