@@ -2,7 +2,7 @@
 cmake_minimum_required(VERSION 3.22)
 project(swarmd VERSION 0.4.0 DESCRIPTION "Container orchestration you can take apart" LANGUAGES CXX)
 
-option(SWARM_WERROR "Treat warnings as errors" OFF)
+option(SWARM_WERROR "Treat warnings as errors, on Debian 12 and 13" OFF)
 option(SWARM_TESTS "Build the tests" ON)
 option(SWARM_FUZZERS "Build the libFuzzer targets (clang only)" OFF)
 set(SWARM_SANITIZE "" CACHE STRING "Sanitizers, as in -fsanitize=")

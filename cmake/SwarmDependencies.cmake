@@ -1,6 +1,6 @@
 # Everything comes from the system's packages; tools/setup installs them.
 find_package(Threads REQUIRED)
-find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS filesystem system)
+find_package(Boost 1.74 CONFIG REQUIRED COMPONENTS filesystem)
 find_package(Protobuf REQUIRED)
 # gRPC would ask pkg-config for RE2, which takes twenty seconds where RE2 depends on Abseil.
 find_library(SWARM_RE2 re2 REQUIRED)

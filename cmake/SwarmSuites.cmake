@@ -8,6 +8,11 @@ set(SWARM_MEMORY_SUITES
   engine_client_test forwarding_test grpc_wire_test host_test http_test loopback_test registry_test
   runtime_test wal_fuzz_test)
 
+# The stage `arm64` runs these under qemu-user: parsers, images and the log, where the sign of `char`, alignment
+# and the libraries' own assembler code matter.
+set(SWARM_CROSS_SUITES base_helpers_test basics_test cron_test fuzz_smoke_test image_store_test swarmctl_reader_test
+  wal_codec_test wal_fuzz_test wal_log_test)
+
 # swarm_share_program(<suite> <out> <source> ...): adds the sources to the one test program of this folder,
 # and sets <out> to its target. A script with the suite's name runs the cases of these sources.
 function(swarm_share_program suite out)
@@ -67,6 +72,7 @@ function(swarm_add_stage_targets)
   get_property(asan GLOBAL PROPERTY SWARM_ASAN_SUITES)
   get_property(tsan GLOBAL PROPERTY SWARM_TSAN_SUITES)
   set(memory ${SWARM_MEMORY_SUITES})
+  set(cross ${SWARM_CROSS_SUITES} swarm-executor-conformance swarm_template_python)
   # Suites with real programs may start or install anything but the suites of the stage `unit`.
   set(program swarm_template_python)
   get_property(unit GLOBAL PROPERTY SWARM_UNIT_PROGRAMS)
@@ -77,7 +83,7 @@ function(swarm_add_stage_targets)
     endif()
   endforeach()
 
-  foreach(kind asan tsan memory program unit)
+  foreach(kind asan tsan memory cross program unit)
     add_custom_target(${kind}_suites)
     add_dependencies(${kind}_suites ${${kind}})
   endforeach()

@@ -93,6 +93,12 @@ set(warnings -Wall -Wextra -Wpedantic)
 if(SWARM_BUILT_ONCE)
   set(warnings -w)
 endif()
+# The code has no warnings on the systems of CI. Other compilers and libraries bring new ones, which must not
+# stop a user's build.
+cmake_host_system_information(RESULT system QUERY DISTRIB_VERSION_CODENAME)
+if(NOT system MATCHES "^(bookworm|trixie)$")
+  set(SWARM_WERROR OFF)
+endif()
 target_compile_options(swarm_warnings INTERFACE ${warnings}
   $<$<BOOL:${SWARM_WERROR}>:-Werror>
   $<$<CXX_COMPILER_ID:Clang>:-Wthread-safety>)

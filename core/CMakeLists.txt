@@ -17,7 +17,7 @@ target_include_directories(swarm_core
 target_link_libraries(swarm_core
   PUBLIC swarm::api PkgConfig::absl
   PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp
-          OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Boost::system Threads::Threads ${CMAKE_DL_LIBS})
+          OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_features(swarm_core PUBLIC cxx_std_20)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
 # A program's RUNPATH does not apply to the libraries of its libraries.

@@ -14,7 +14,7 @@ foreach(program swarmctl swarmd)
 endforeach()
 # Others than a release need no manuals, so that a changed program is linked and nothing more.
 set(all)
-if(SWARM_BUILT_ONCE)
+if(SWARM_BUILT_ONCE AND NOT CMAKE_CROSSCOMPILING)
   set(all ALL)
 endif()
 add_custom_target(swarm_manual ${all} DEPENDS ${manual}/swarmctl.done ${manual}/swarmd.done)

@@ -7,6 +7,9 @@ string(REGEX REPLACE "([^/]+)/cli;?" "namespace \\1_cli { void AddCommands(Comma
 string(REGEX REPLACE "([^/]+)/cli;?" "  \\1_cli::AddCommands(root);\n" calls "${ids}")
 file(CONFIGURE OUTPUT compiled_commands.h CONTENT "#pragma once\nnamespace swarm::ctl {\nstruct Command;
 ${declarations}inline void AddCompiledCommands(Command& root) {\n${calls}}\n}\n")
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/machines/remote.sh)
+file(READ src/machines/remote.sh script)
+file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@)sh\"\n" @ONLY)
 add_library(swarm_ctl STATIC src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
@@ -33,6 +36,7 @@ swarm_add_test(swarmctl_test LABEL unit
           tests/events_test.cpp tests/json_test.cpp tests/logs_test.cpp tests/network_check_test.cpp tests/observer_test.cpp tests/output_test.cpp tests/run_test.cpp
           tests/service_flags_test.cpp tests/volumes_test.cpp tests/words_test.cpp tests/plugins_test.cpp
           tests/described_commands_test.cpp tests/guards_test.cpp tests/local_volumes_test.cpp tests/defaults_switch_test.cpp tests/release_day_test.cpp
+          tests/upgrade_order_test.cpp
   LINK swarm_ctl swarm_core_internal swarm_spec_fields)
 
 swarm_add_folders(tests/*)

@@ -65,7 +65,7 @@ jobs:
 
   packages:
     runs-on: ubuntu-24.04
-    timeout-minutes: 90
+    timeout-minutes: 150
     # Packages that are built on Debian 12 install on 12 and 13.
     container: debian:12
     steps:
@@ -86,5 +86,57 @@ jobs:
       - uses: actions/upload-artifact@v4
         with:
           name: packages
-          path: build/release/packages/*.deb
+          path: |
+            build/release/packages/*.deb
+            build/release/packages/*.tar.gz
+            build/release/packages/SHA256SUMS
           if-no-files-found: error
+
+  # Outside of any container: with Ubuntu's own kernel, systemd and AppArmor.
+  install:
+    needs: packages
+    strategy:
+      matrix:
+        runner: [ubuntu-24.04, ubuntu-24.04-arm]
+    runs-on: ${{ matrix.runner }}
+    timeout-minutes: 15
+    steps:
+      - uses: actions/checkout@v4
+        with:
+          persist-credentials: false
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+      - name: Install the archive
+        run: |
+          sha256sum --check SHA256SUMS
+          # The node would run its containers through the runner's engine.
+          sudo systemctl stop docker.socket docker.service
+          sudo rm -f /run/docker.sock
+          tar -xf swarmd-*-linux-"$(dpkg --print-architecture)".tar.gz
+          sudo ./swarmd-*/install
+      - name: Serve a stack
+        run: |
+          sudo swarmctl init
+          sudo swarmctl stack deploy -c config/quickstart.yaml demo --wait --timeout 3m
+          curl --fail --retry 10 --retry-all-errors http://127.0.0.1:8080/ | grep hello
+      - if: failure()
+        run: sudo journalctl --unit swarmd
+      - run: sudo /opt/swarmd/current/uninstall --purge
+
+  release:
+    if: github.event_name == 'push' && github.ref_type == 'tag'
+    needs: [test, install]
+    runs-on: ubuntu-24.04
+    permissions:
+      contents: write
+    env:
+      GH_TOKEN: ${{ github.token }}
+      GH_REPO: ${{ github.repository }}
+    steps:
+      - uses: actions/download-artifact@v4
+        with:
+          name: packages
+      - run: |
+          gh release view "$GITHUB_REF_NAME" || gh release create "$GITHUB_REF_NAME" --verify-tag --notes "See CHANGELOG.md."
+          gh release upload "$GITHUB_REF_NAME" --clobber ./*.deb ./*.tar.gz SHA256SUMS

@@ -1,6 +1,9 @@
 // The descriptor of `backup`.
 #include "automation/label_admission.h"
 #include "backups.h"
+#include "base/bundled.h"
+#include "machine_check/check.h"
+#include "machine_check/probes.h"
 #include "problems.h"
 #include "repository_service.h"
 #include "restore.h"
@@ -39,6 +42,15 @@ Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) 
                          kRecovery.Unreadable());
 }
 
+void CheckMachine(const Settings& /*settings*/, machine_check::Report& report) {
+  if (!report.thorough ||
+      !machine_check::VersionOf(base::BundledProgram("restic"), "version").empty())
+    return;
+  report.Warn(
+      "restic is missing or fails, so this node cannot back up to a repository as a manager; "
+      "install the package restic");
+}
+
 constexpr UnitDescriptor kUnits[] = {
     UnitOf<Backups>(Scope::kManager, "store/1,consensus/1"),
     UnitOf<Restoring>(Scope::kNode),
@@ -46,6 +58,7 @@ constexpr UnitDescriptor kUnits[] = {
     {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
     {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
+    machine_check::UnitFor<&CheckMachine>(),
 };
 
 }  // namespace

@@ -1,5 +1,6 @@
 // The OCI executor's descriptor.
 #include "oci_executor.h"
+#include "requirements.h"
 #include "supervisor/settings.h"
 #include "swarm/fingerprint.h"
 
@@ -42,6 +43,7 @@ constexpr SettingDescriptor kSettings[] = {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::executor_oci::OciExecutor>(swarm::Scope::kInstance),
+    swarm::machine_check::UnitFor<&swarm::executor_oci::CheckMachine>(),
 };
 
 }  // namespace

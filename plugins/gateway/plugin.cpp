@@ -1,10 +1,14 @@
 // The descriptor of the plugin gateway.
 #include "swarm/plugin.h"
 
+#include <cstring>
 #include <iterator>
 
+#include "base/bundled.h"
 #include "domain_admission.h"
 #include "gateway_records.h"
+#include "machine_check/check.h"
+#include "machine_check/probes.h"
 #include "node_units.h"
 #include "rule_labels.h"
 #include "site_keeper.h"
@@ -48,6 +52,24 @@ Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) 
                          kSettingsRecord.Unreadable(), kStateRecord.Unreadable());
 }
 
+void CheckMachine(const Settings& settings, machine_check::Report& report) {
+  const std::string loss = ", so this node cannot serve domains; ";
+  const std::string program = base::Bundled(settings.GetString("haproxy"));
+  if (::access(program.c_str(), X_OK) != 0)
+    return report.Warn(program + " is missing" + loss + "install the package haproxy");
+  if (!report.thorough) return;
+  if (strverscmp(machine_check::VersionOf(program, "-v").c_str(), "HAProxy version 2.6") < 0)
+    report.Warn(program + " fails or is too old" + loss + "install HAProxy 2.6 or later");
+  std::vector<std::string> addresses = settings.GetStringList("addresses");
+  if (addresses.empty()) addresses.emplace_back();
+  for (const std::string& address : addresses) {
+    for (const std::uint16_t port : {80, 443}) {
+      if (const auto conflict = machine_check::ConflictAt({address, port}, report.state_dir))
+        report.Warn(*conflict + loss + "free the port, or set the gateway's `addresses`");
+    }
+  }
+}
+
 constexpr UnitDescriptor kUnits[] = {
     UnitOf<NodeGateway>(Scope::kNode, "", "agent"),
     UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
@@ -56,6 +78,7 @@ constexpr UnitDescriptor kUnits[] = {
     {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
     {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
+    machine_check::UnitFor<&CheckMachine>(),
 };
 
 }  // namespace

@@ -5,7 +5,7 @@ add_subdirectory(links)
 # Names: what tasks find each other by, and the server that answers them.
 swarm_add_library(network_overlay_names
   SOURCES src/name_forwarder.cpp src/name_listener.cpp src/name_server.cpp src/names.cpp src/shares.cpp
-  LINK swarm_dns Boost::boost Boost::system)
+  LINK swarm_dns Boost::boost)
 target_include_directories(network_overlay_names PUBLIC src)
 target_link_libraries(network_overlay_names PRIVATE swarm_base swarm_links)
 swarm_add_test(network_overlay_names_test LABEL unit TSAN
@@ -35,8 +35,8 @@ swarm_add_test(network_overlay_reach_test LABEL unit
 # Balancing: rules for virtual IPs and published ports.
 swarm_add_library(network_overlay_balancing
   SOURCES src/addresses.cpp src/host_rules.cpp src/ipv6_relay.cpp src/port_keeper.cpp
-          src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
-  LINK swarm_links Boost::boost Boost::system)
+          src/kernel_options.cpp src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
+  LINK swarm_links Boost::boost)
 target_include_directories(network_overlay_balancing PUBLIC src)
 target_link_libraries(network_overlay_balancing PRIVATE swarm_base swarm_domains)
 swarm_add_test(balancing_rules_test LABEL unit
@@ -65,7 +65,8 @@ swarm_add_library(network_overlay_switch
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
           src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
           src/switch_mtu.cpp src/switch_other_networks.cpp
-  LINK swarm_links network_overlay_balancing network_overlay_host network_overlay_name_process)
+  LINK swarm_links network_overlay_balancing network_overlay_host network_overlay_name_process
+       swarm_machine_check)
 target_include_directories(network_overlay_switch PUBLIC src)
 
 # Holds the switch while swarmd is restarted; small, so it does not link the core.

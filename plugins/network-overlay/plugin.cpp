@@ -1,6 +1,7 @@
 // The descriptor of overlay networks on nodes of ours.
 #include "swarm/plugin.h"
 #include "overlay_unit.h"
+#include "requirements.h"
 #include "swarm/fingerprint.h"
 
 namespace {
@@ -44,6 +45,7 @@ constexpr SettingDescriptor kSettings[] = {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     swarm::UnitOf<swarm::network_overlay::OverlayUnit>(swarm::Scope::kNode, "", "agent"),
+    swarm::machine_check::UnitFor<&swarm::network_overlay::CheckMachine>(),
 };
 
 }  // namespace

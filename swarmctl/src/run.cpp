@@ -15,6 +15,8 @@
 #include "compiled_commands.h"
 #include "contexts/contexts.h"
 #include "described/commands.h"
+#include "machines/install_commands.h"
+#include "machines/upgrade_command.h"
 #include "monitoring/usage.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
@@ -49,7 +51,7 @@ Command CompiledCommands(const std::string& program) {
                 help,
                 ImageCommands(),
                 InfoCommand(),
-                InitCommand(),
+                InitAnywhereCommand(),
                 JoinClusterCommand(),
                 LeaveCommand(),
                 NetworkCommands(),
@@ -57,6 +59,7 @@ Command CompiledCommands(const std::string& program) {
                 OneOffCommand(),
                 PluginCommands(),
                 PortForwardCommand(),
+                ReadyCommand(),
                 SecretCommands(),
                 ServiceCommands(),
                 StackCommands(),
@@ -78,7 +81,9 @@ Command CompiledCommands(const std::string& program) {
                    {"Troubleshooting Commands",
                     {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
                    {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
-                   {"Machine Commands", {"init", "join", "leave", "unlock", "plugin"}}};
+                   {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
+  AddCommand(GroupOf(root, "node"), NodeAddCommand());
+  AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
   AddCompiledCommands(root);
   return root;
 }
@@ -271,9 +276,12 @@ class Session {
   // ApplyContext, for the commands that a context concerns.
   Result<CheckCluster> ChooseManagers(Flags* flags) const {
     static const std::set<std::string> kOffline = {"completion", "context", "version"};
-    static const std::set<std::string> kOfMachine = {"init", "join", "leave", "plugin", "unlock"};
+    static const std::set<std::string> kOfMachine = {"init",   "join",  "leave",
+                                                     "plugin", "ready", "unlock"};
     const std::string& command = path_[1]->name;
-    if (kOffline.contains(command)) return CheckCluster();
+    // With a machine as its argument, `init` makes a context.
+    if (kOffline.contains(command) || (command == "init" && !arguments_.empty()))
+      return CheckCluster();
     SWARM_ASSIGN_OR_RETURN(CheckCluster check, ApplyContext(environment_, flags));
     // Neither this machine nor whichever manager answers first may be taken for the one that is
     // meant.

@@ -51,7 +51,8 @@ bool EngineAnswers(std::string_view engine) {
 }  // namespace
 
 DefaultExecutor::DefaultExecutor(const Flags& flags)
-    : starts_(flags.command == Flags::Command::kRun) {
+    : asks_engine_(flags.command == Flags::Command::kRun ||
+                   flags.command == Flags::Command::kCheck) {
   for (const config::Override& flag : flags.overrides) {
     if (flag.flag == "--engine-addr") engine_ = flag.value;
   }
@@ -61,7 +62,7 @@ Result<std::string> DefaultExecutor::Choose(const std::string& state_dir) {
   state_dir_ = state_dir;
   std::ifstream file(state_dir + kChoiceFile);
   remembered_ = file.is_open();
-  if (!remembered_) return chosen_ = starts_ && EngineAnswers(engine_) ? "docker" : "oci";
+  if (!remembered_) return chosen_ = asks_engine_ && EngineAnswers(engine_) ? "docker" : "oci";
   // The message below asks people to edit it.
   std::string bytes(64, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));

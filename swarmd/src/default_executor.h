@@ -26,7 +26,7 @@ class DefaultExecutor {
   std::string Note() const;
 
  private:
-  const bool starts_;
+  const bool asks_engine_;
   std::string engine_ = "unix:///var/run/docker.sock";
   std::string state_dir_;
   std::string chosen_;

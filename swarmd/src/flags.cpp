@@ -68,9 +68,10 @@ std::string LongName(const char* flag) {
   return text.substr(text.find("--"));
 }
 
-std::string DidYouMean(const std::string& word) {
-  const std::vector<std::string> commands = {"plugins", "config check", "config default",
-                                             "config",  "help",         "--version"};
+std::string DidYouMean(const std::string& word, bool in_config) {
+  const std::vector<std::string> commands = {"plugins",        in_config ? "config check" : "check",
+                                             "config default", "config",
+                                             "help",           "--version"};
   std::vector<std::string> last_words;
   for (const std::string& command : commands)
     last_words.push_back(command.substr(command.find_last_of(" -") + 1));
@@ -80,15 +81,19 @@ std::string DidYouMean(const std::string& word) {
   return "; did you mean \"" + commands[found - last_words.begin()] + "\"?";
 }
 
-// Empty if a command may stand with these words. `command`: "config", "plugins" or none.
+// Empty if a command may stand with these words. `command`: "check", "config", "plugins" or none.
 std::string Complaint(const std::string& command, const std::vector<std::string>& words) {
   if (command == "config" && words.empty()) {
     return "config needs another word: \"config default\" or \"config check FILE\"";
   }
   if (words.empty()) return "";
   if (command == "plugins") return "plugins takes no arguments: " + words.front();
+  if (command == "check") {
+    return "unknown command \"check " + words.front() +
+           R"("; did you mean "config check"? To check this machine, name the file with --config)";
+  }
   return "unknown command \"" + (command.empty() ? "" : command + " ") + words.front() + "\"" +
-         DidYouMean(words.front());
+         DidYouMean(words.front(), command == "config");
 }
 
 // The first flag that does not exist, and what may have been meant; empty if all do.
@@ -97,6 +102,7 @@ std::string UnknownFlag(const CLI::App& app, int argc, char** argv) {
   for (const CLI::Option* option : app.get_options()) {
     for (const std::string& name : option->get_lnames()) names.push_back(name);
   }
+  if (app.got_subcommand("check")) names.emplace_back("clock");
   for (int i = 1; i < argc; ++i) {
     const std::string_view argument = argv[i];
     if (!argument.starts_with("--") || argument.size() == 2) continue;
@@ -145,8 +151,17 @@ Parsed ParseFlags(int argc, char** argv) {
   auto* check =
       config->add_subcommand("check", "Check a configuration file without starting a node");
   check->add_option("file", flags.check_file, "Configuration file")->required();
+  auto* machine =
+      app.add_subcommand("check", "Say what this machine lacks for a node, and the cure");
+  machine
+      ->add_option("--clock", flags.clock,
+                   "Your time in seconds since 1970, to compare the machine's clock with")
+      ->check(CLI::PositiveNumber.description(""));
+  machine->footer(
+      "Run it as root. It takes the flags of a start, such as --config. Exit code 1: there is an "
+      "error.");
   auto* help = app.add_subcommand("help", "Print this help")->group("");
-  for (auto* sub : {plugins, config}) sub->fallthrough();
+  for (auto* sub : {plugins, config, machine}) sub->fallthrough();
 
   app.footer(
       "Signals:\n"
@@ -178,7 +193,8 @@ Parsed ParseFlags(int argc, char** argv) {
     return {{}, true, 0};
   }
   const bool incomplete = *config && !*print && !*check;
-  const std::string complaint = Complaint(incomplete ? "config" : *plugins ? "plugins" : "", words);
+  const char* command = *plugins ? "plugins" : *machine ? "check" : "";
+  const std::string complaint = Complaint(incomplete ? "config" : command, words);
   if (!complaint.empty()) {
     std::cerr << ErrorLines(complaint + advice);
     return {{}, true, 1};
@@ -203,6 +219,7 @@ Parsed ParseFlags(int argc, char** argv) {
   if (*plugins) flags.command = Flags::Command::kPlugins;
   if (*print) flags.command = Flags::Command::kConfigDefault;
   if (*check) flags.command = Flags::Command::kConfigCheck;
+  if (*machine) flags.command = Flags::Command::kCheck;
   return parsed;
 }
 

@@ -1,6 +1,7 @@
 // The command line of swarmd: SwarmKit's flags with their meaning, and ours.
 #pragma once
 
+#include <cstdint>
 #include <string>
 #include <vector>
 
@@ -10,10 +11,11 @@
 namespace swarm::daemon {
 
 struct Flags {
-  enum class Command : unsigned char { kRun, kPlugins, kConfigDefault, kConfigCheck };
+  enum class Command : unsigned char { kRun, kPlugins, kConfigDefault, kConfigCheck, kCheck };
   Command command = Command::kRun;
   std::string config_file;               // --config; empty: the built-in configuration
   std::string check_file;                // of `config check`
+  std::int64_t clock = 0;                // of `check`
   std::vector<std::string> plugin_path;  // --plugin-path
   std::vector<config::Override> overrides;
 };

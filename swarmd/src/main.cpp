@@ -20,6 +20,7 @@
 #include "default_executor.h"
 #include "flags.h"
 #include "inspect.h"
+#include "machine.h"
 #include "plugin_finder.h"
 #include "run.h"
 #include "runtime/process_end.h"
@@ -71,7 +72,7 @@ class Program {
       return PrintDefaultConfig(plugins_.registry(), plugins_.Path({}));
     const bool check = flags_.command == Flags::Command::kConfigCheck;
     config::NodeConfig config;
-    const bool good = Load(check ? flags_.check_file : flags_.config_file, &config);
+    const bool good = Load(ConfigFile(), &config);
     // A listing helps to mend a configuration: it does not wait for a good one.
     if (flags_.command == Flags::Command::kPlugins) {
       ExplainPlugins(config, std::cerr);
@@ -81,12 +82,24 @@ class Program {
       ExplainPlugins(config, std::cerr);
       return 1;
     }
+    if (ChecksMachine()) return PrintMachineCheck(config, flags_.clock);
     return check ? Check(config) : RunNode(std::move(config), plugins_, executor_);
   }
 
  private:
+  bool ChecksMachine() const { return flags_.command == Flags::Command::kCheck; }
+
+  // A machine is checked for the service that it has, or else for a new installation.
+  std::string ConfigFile() const {
+    constexpr const char* kInstalled = "/etc/swarmd/swarmd.yaml";
+    if (flags_.command == Flags::Command::kConfigCheck) return flags_.check_file;
+    if (ChecksMachine() && flags_.config_file.empty() && access(kInstalled, F_OK) == 0)
+      return kInstalled;
+    return flags_.config_file;
+  }
+
   bool Load(const std::string& file, config::NodeConfig* out) {
-    std::string text(config::BuiltInConfig());
+    std::string text(ChecksMachine() ? "version: 3" : config::BuiltInConfig());
     if (!file.empty()) {
       auto read = ReadConfig(file);
       if (!read.ok()) {

@@ -22,6 +22,7 @@
 #include "base/log_levels.h"
 #include "config/token_file.h"
 #include "generic/parse.h"
+#include "machine.h"
 #include "monitoring.h"
 #include "node/kept_sockets.h"
 #include "node/node.h"
@@ -246,6 +247,9 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
     setup.on_left = [&] {
       const std::lock_guard lock(mutex);
       again = !stopping;
+    };
+    setup.check_machine = [&config](std::int64_t clock) {
+      return QuickMachineCheck(config, clock);
     };
     setup.kept_sockets = kept_sockets;
     // They come from the same folders as this node's.

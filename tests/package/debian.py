@@ -47,6 +47,18 @@ def prepare_root(folder, codename, *ages, also=""):
     os.symlink(output_of("clean-debian", codename, also, *packages), os.path.join(folder, codename))
 
 
+def build_plugin(folder):
+    """Builds a template with the SDK in FOLDER/sdk/usr, into FOLDER/shared/plugins."""
+    root = folder + "/sdk"
+    launcher = ["-DCMAKE_CXX_COMPILER_LAUNCHER=ccache"] if shutil.which("ccache") else []
+    configure = ["-G", "Ninja", "-S", root + "/usr/share/swarmd/templates/proxy", "-B", root + "/build",
+                 "-DCMAKE_PREFIX_PATH=%s/usr" % root,
+                 "-DSWARM_PLUGIN_OUTPUT_DIRECTORY=%s/shared/plugins" % folder, *launcher]
+    for words in (configure, ["--build", root + "/build"]):
+        done = subprocess.run(["cmake", *words], capture_output=True, text=True)
+        machines.check(done.returncode == 0, done.stdout + done.stderr)
+
+
 def play(nodes, *steps):
     """Returns the exit code of the test. The steps put their machines into `nodes`, by name."""
     for step in steps:
@@ -79,7 +91,8 @@ class Debian(machines.Machine):
         self.boot()
         if registry:
             registry.introduce_to(self)
-        self.bring(packages)
+        if packages:
+            self.bring(packages)
         self.before = self.traces()
 
     def boot(self):

@@ -92,8 +92,8 @@ class Machine:
         """Types a command, and `typed` as its input. Its errors are part of its output."""
         try:
             with socket.create_connection((self.address, SHELL_PORT), timeout=600) as shell:
-                shell.sendall(("(%s) <<< %s; printf '\\0%%d' $?; exit\n"
-                               % (command, shlex.quote(typed))).encode())
+                shell.sendall(("printf '%%s\\n' %s | (%s) 2>&1; printf '\\0%%d' $?; exit\n"
+                               % (shlex.quote(typed), command)).encode())
                 output, _, code = shell.makefile(errors="replace").read().partition("\0")
         except OSError as error:
             return subprocess.CompletedProcess(command, 255, "", str(error))

@@ -35,6 +35,7 @@ def hardware_address(name):
 
 class Machine:
     """On the bridge of the test. `words`: the first process, which sets the name and makes `booted`."""
+    shell = "bash"
 
     def __init__(self, name, address, words, log, booted=None):
         self.name, self.address = name, address
@@ -64,7 +65,8 @@ class Machine:
     def finish(self, command, timeout=300, typed="", **environment):
         """Types a command, and `typed` as its input; what came of it."""
         return subprocess.run(
-            ["nsenter", "--target", self.pid, "--net", "--mount", "--uts", "--pid", "bash", "-c", command],
+            ["nsenter", "--target", self.pid, "--net", "--mount", "--uts", "--pid", self.shell, "-c",
+             command],
             capture_output=True, text=True, timeout=timeout, input=typed, env={**os.environ, **environment})
 
     def type(self, command, **options):

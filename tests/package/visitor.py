@@ -22,8 +22,9 @@ def page(address):
 class Visitor(threading.Thread):
     """Fetches the page from the addresses in turn while its `with` lasts. No request may fail."""
 
-    def __init__(self, addresses, pause=0.1):
+    def __init__(self, addresses, pause=0.1, fetch=page):
         super().__init__(daemon=True)
+        self.fetch = fetch
         self.addresses, self.pause, self.longest = addresses, pause, 0.0
         self.end, self.pages = threading.Event(), collections.Counter()
 
@@ -31,7 +32,7 @@ class Visitor(threading.Thread):
         while not self.end.wait(self.pause):
             for address in self.addresses:
                 begin = time.monotonic()
-                self.pages[page(address)] += 1
+                self.pages[self.fetch(address)] += 1
                 self.longest = max(self.longest, time.monotonic() - begin)
 
     def __enter__(self):

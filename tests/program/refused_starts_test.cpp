@@ -131,13 +131,13 @@ TEST_F(RefusedStartsTest, UnreadableFileWithTheReason) {
 
 // A word that is no command starts nothing, nor does it replace the value of a flag before it.
 TEST_F(RefusedStartsTest, UnknownWord) {
-  for (const char* arguments : {"check c.yaml", "-d state check", "frobnicate"}) {
+  for (const char* arguments : {"check c.yaml", "-d state chek", "frobnicate"}) {
     const Finished finished = Swarmd("", arguments);
     EXPECT_EQ(finished.code, 1) << arguments;
     EXPECT_THAT(finished.output, HasSubstr("unknown command")) << arguments;
   }
   EXPECT_THAT(Swarmd("", "check c.yaml").output, HasSubstr("did you mean \"config check\"?"));
-  EXPECT_FALSE(fs::exists(folder_ + "/check"));
+  EXPECT_FALSE(fs::exists(folder_ + "/chek"));
   EXPECT_FALSE(fs::exists(folder_ + "/state"));
   EXPECT_EQ(Swarmd("", "help").output, Swarmd("", "--help").output);
 }

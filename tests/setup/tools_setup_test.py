@@ -12,6 +12,7 @@ FAKES = {
     "unpacked": "",
     "dpkg-query": "echo 'config-files cmake'; sed 's/^/installed /' installed",
     "apt-cache": r"""
+        if [ "$1" = pkgnames ]; then [[ " $NOT_OFFERED " == *" $2 "* ]] || echo "$2"; exit; fi
         echo policy >> calls
         [ -e lists ] || exit 0
         for name in "${@:2}"; do
@@ -113,6 +114,17 @@ class SetupTest(unittest.TestCase):
     def test_lets_another_user_go_on_without_an_optional_package(self):
         self.run_setup(NOT_OFFERED="node-xterm")
         self.assertIn("node-xterm is not installed", self.run_setup(USER_ID="1000"))
+
+    def test_uses_sudo_for_another_user_who_may(self):
+        self.program("sudo", "false")
+        self.assertIn("apt-get install", self.run_setup("--tour", code=1, USER_ID="1000"))
+        self.program("sudo", '[ "$1" = -n ] || USER_ID=0 exec "$@"')
+        self.run_setup("--tour", USER_ID="1000")
+        self.assertLessEqual({"cmake", "haproxy", "restic"}, self.read("installed"))
+
+    def test_takes_the_default_clang_of_a_newer_system(self):
+        self.run_setup(NOT_OFFERED="clang-19")
+        self.assertIn("clang", self.read("installed"))
 
     def test_lists_the_needs_and_a_way_on_without_apt(self):
         (self.bin / "apt-get").unlink()

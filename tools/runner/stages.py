@@ -84,6 +84,9 @@ DEV = build("dev", "all")
 # As tools/packages builds it.
 RELEASE = Step("build-release", (("cmake", "--preset", "release", "-DSWARM_TESTS=OFF"),
                                  ("cmake", "--build", "--preset", "release")))
+CROSS = Step("build-cross", (("tools/setup", "--cross"), ("tools/sysroot",),
+                             ("cmake", "--preset", "cross", "-DSWARM_TESTS=ON"),
+                             *build("cross", "node_programs", "cross_suites").commands))
 
 SHORT = (
     Stage("smoke", "one pass through the main job, with real programs", (NODE,), of_dev("smoke")),
@@ -128,6 +131,10 @@ ALL = (
     Stage("upgrade", "a cluster is upgraded from the previous release",
           (RELEASE, Step("build-earlier", (("tools/earlier-release",),), "SWARM_EARLIER_BUILD")),
           with_release("upgrade")),
+    Stage("arm64", "the cross-built archive in a virtual machine, and some suites under qemu-user",
+          (NODE, CROSS), of_dev("arm64")),
+    Stage("newest-compilers", "the programs build with the compilers and libraries of Debian sid", (),
+          of_dev("newest-compilers")),
     Stage("faults", "the default product under each kind of fault", (PROGRAMS,), of_dev("faults")),
     Stage("backups", "backups of real databases, in real servers, and under faults",
           (NODE, Step("fetch-servers", (("tools/seaweedfs",), ("tools/unpacked", "backups")))),

@@ -95,6 +95,16 @@ void Node::Life::OnSession() noexcept {
   })();
 }
 
+void Node::Life::CheckMachine(std::int64_t clock, UnaryReply reply) {
+  Post([this, clock, reply = std::move(reply)]() mutable {
+    swarmd::v1::CheckMachineResponse response;
+    if (setup_.check_machine) {
+      for (const std::string& finding : setup_.check_machine(clock)) response.add_findings(finding);
+    }
+    reply(Payload::Of(std::move(response)));
+  });
+}
+
 void Node::Life::Begin() {
   info_.state_dir = config_.node.state_dir;
   info_.hostname = config_.node.hostname.empty() ? MachineName() : config_.node.hostname;

@@ -3,6 +3,7 @@
 
 #include <atomic>
 #include <deque>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -73,6 +74,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
 
   // life.cpp starts and stops the parts.
   void Begin();
+  void CheckMachine(std::int64_t clock, UnaryReply reply);  // [any]
   void StartExecutors(std::size_t next);
   void StartAgent();
   void StartInstance(const std::string& name, std::unique_ptr<InstanceParameters> parameters,
@@ -173,7 +175,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   const std::unique_ptr<Listeners> listeners_ = std::move(setup_.listeners);
   const std::shared_ptr<Loop> loop_ = runtime_.NewLoop("node", LoopKind::kBlocking);
   OwnMembership membership_;
-  MembershipService service_{membership_, router_};
+  MembershipService service_{membership_, router_, std::bind_front(&Life::CheckMachine, this)};
   std::unique_ptr<rpc::Loopback> loopback_ = std::make_unique<rpc::Loopback>(runtime_, service_);
   const std::unique_ptr<GuestHouse> guests_;  // null if there can be no guests
   OwnGateway gateway_;

@@ -81,6 +81,11 @@ Status MembershipService::Serve(std::string_view method, const Payload& request,
     Respond(std::move(reply))(Status::Ok());
     return {};
   }
+  if (method == "CheckMachine") {
+    SWARM_ASSIGN_OR_RETURN(const auto check, request.As<swarmd::v1::CheckMachineRequest>());
+    check_machine_(check->clock(), std::move(reply));
+    return {};
+  }
   if (method == "LeaveCluster") {
     SWARM_ASSIGN_OR_RETURN(const auto leave, request.As<swarmd::v1::LeaveClusterRequest>());
     return Leave(leave->force(), reply);

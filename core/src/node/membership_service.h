@@ -3,8 +3,10 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <string>
 #include <string_view>
+#include <utility>
 
 #include "node/own_membership.h"
 #include "rpc/call_target.h"
@@ -14,8 +16,10 @@ namespace swarm::node {
 // Threading: [any]. Both references outlive it.
 class MembershipService final : public CallTarget {
  public:
-  MembershipService(OwnMembership& membership, CallTarget& table)
-      : membership_(membership), table_(table) {}
+  using CheckMachine = Function<void(std::int64_t clock, UnaryReply reply)>;
+
+  MembershipService(OwnMembership& membership, CallTarget& table, CheckMachine check_machine)
+      : membership_(membership), table_(table), check_machine_(std::move(check_machine)) {}
 
   void Unary(CallContextPtr context, Payload request, UnaryReply reply) noexcept override;
   void Stream(ServerStreamPtr stream) noexcept override;
@@ -38,6 +42,7 @@ class MembershipService final : public CallTarget {
 
   OwnMembership& membership_;
   CallTarget& table_;
+  CheckMachine check_machine_;
   std::atomic<bool> ready_ = false;
   std::atomic<bool> stopping_ = false;
   std::string kept_logs_;

@@ -7,6 +7,7 @@
 // once, with the error that ended the node or OK after Stop.
 #pragma once
 
+#include <cstdint>
 #include <memory>
 #include <string>
 #include <vector>
@@ -65,6 +66,8 @@ struct NodeSetup {
   Function<void(const std::string& what_for)> on_waiting = nullptr;
   // With kWithMachine: how long the tasks may take to stop; on the node's loop.
   Function<void(Duration)> on_stopping_tasks = nullptr;
+  // Answers Membership.CheckMachine, on the node's loop; null: the machine lacks nothing.
+  Function<std::vector<std::string>(std::int64_t clock)> check_machine = nullptr;
 };
 
 // Threading: [any] but construction and destruction. Destroyed after on_closed, or before Start.

@@ -7,7 +7,7 @@ swarm_add_library(swarm_gossip_cluster
           src/own_tables.cpp src/participant.cpp src/prober.cpp src/push_pull.cpp src/roster.cpp
           src/rounds.cpp src/socket_stream.cpp src/socket_transport.cpp src/states.cpp
           src/suspicion.cpp src/sync.cpp src/tables.cpp
-  LINK swarm_gossip_protocol OpenSSL::Crypto Boost::boost Boost::system)
+  LINK swarm_gossip_protocol OpenSSL::Crypto Boost::boost)
 target_link_libraries(swarm_gossip_cluster PRIVATE swarm_base)
 # Names of Asio are short, and its templates would fill the debug information.
 swarm_compile_apart(swarm_gossip_cluster src/socket_stream.cpp src/socket_transport.cpp)

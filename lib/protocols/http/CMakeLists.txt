@@ -12,7 +12,7 @@ install(TARGETS swarm_http EXPORT swarmd ARCHIVE DESTINATION ${CMAKE_INSTALL_LIB
 swarm_add_library(swarm_http_server
   SOURCES src/server/connection.cpp src/server/message.cpp src/server/server.cpp
           src/server/sockets.cpp src/server/stream.cpp src/server/wire.cpp)
-target_link_libraries(swarm_http_server PRIVATE OpenSSL::SSL Boost::boost Boost::system swarm_base)
+target_link_libraries(swarm_http_server PRIVATE OpenSSL::SSL Boost::boost swarm_base)
 swarm_compile_alone(swarm_http_server src/server/sockets.cpp)
 swarm_optimise(swarm_http_server)
 # The names of Asio's templates would add many megabytes of debug information to each program.

@@ -6,6 +6,7 @@
 #include <set>
 #include "registry/reference.h"
 #include "service/releases.h"
+#include "swarm/times.h"
 #include "swarmd/v1/images.pb.h"
 
 namespace swarm::backup {
@@ -66,6 +67,16 @@ Status WriteOciLayout(Job& job, const std::string& digest, const Sink& sink) {
   return sink(std::string(2 * kTarBlock, '\0'));
 }
 
+// A backup of an image is made only once, so it must have all platforms.
+Status CheckWholeCopy(Job& job, const api::Image& image) {
+  const auto is_whole = [&image](const images::ImageInfo& own) {
+    return own.digest == image.digest() && std::ssize(own.platforms) >= image.platforms_size();
+  };
+  if (image.platforms_size() <= 1 || std::ranges::any_of(job.shared().images->List(), is_whole))
+    return Status::Ok();
+  return {Code::kUnavailable, "the leader has not copied all of its platforms yet; back up again"};
+}
+
 // By the names under which they are to be loaded.
 Result<std::map<std::string, api::Image>> NeededImages(Job& job) {
   std::set<std::string> named;
@@ -91,7 +102,11 @@ Result<std::map<std::string, api::Image>> NeededImages(Job& job) {
       const bool fits = wanted->digest.empty() ? image.name() == repository + ":" + wanted->tag
                                                : image.digest() == wanted->digest ||
                                                      image.manifest() == wanted->digest;
-      if (fits && image.loaded() && !image.name().empty()) needed.try_emplace(image.name(), image);
+      if (fits && image.loaded() && !image.name().empty()) {
+        // A worker lists the earlier image of a tag until it starts another task of it.
+        api::Image& chosen = needed.try_emplace(image.name(), image).first->second;
+        if (ToWallTime(image.named_at()) > ToWallTime(chosen.named_at())) chosen = image;
+      }
       // A later load has taken its tag.
       if (fits && image.name().empty() &&
           job.shared().images->BlobsOf("image@" + image.digest()).ok())
@@ -120,8 +135,11 @@ Result<std::vector<std::string>> SaveImages(Job& job, const Repository& reposito
       continue;
     }
     job.Begin("saving image " + name, image.size());
-    const auto saved = repository.Save(
-        backup, [&](const Sink& sink) { return WriteOciLayout(job, backup.checksum(), sink); });
+    const Status whole = CheckWholeCopy(job, image);
+    const auto saved = repository.Save(backup, [&](const Sink& sink) {
+      SWARM_RETURN_IF_ERROR(whole);
+      return WriteOciLayout(job, backup.checksum(), sink);
+    });
     if (!saved.ok()) {
       failures->push_back(saved.status().WithContext("image " + name));
       ids.push_back(name);

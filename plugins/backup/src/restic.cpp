@@ -9,6 +9,7 @@
 #include <cstring>
 #include <filesystem>
 #include "backup/storage_variables.h"
+#include "base/bundled.h"
 #include "base/child_process.h"
 #include "base/strings.h"
 #include "kit/text.h"
@@ -22,7 +23,7 @@ using swarmd::v1::RepositoryAccess;
 // that descriptor or dies, it ends restic, first with the signal after which restic unlocks.
 constexpr const char* kResticScript = R"(
 { read -r _ && exec 4>&- && read -r _; kill -INT $$; sleep 5; kill -KILL 0; } <&3 >/dev/null 2>&1 &
-exec nice restic "$@" 3<&- 4>&-)";
+exec "$0" "$@" 3<&- 4>&-)";
 
 // "user@host" of "sftp:user@host:/path", and "ssh://user@host:22" of "sftp://user@host:22//path".
 std::string SshDestination(const std::string& address) {
@@ -86,8 +87,13 @@ class ResticProcess {
 
   std::vector<std::string> CommandLine() {
     const RepositoryAccess& access = restic_.access;
-    std::vector<std::string> words = {"/bin/sh", "-c",      kResticScript,
-                                      "restic",  "--quiet", "--cache-dir=" + restic_.cache_folder};
+    std::vector<std::string> words = {"/bin/sh",
+                                      "-c",
+                                      kResticScript,
+                                      base::BundledProgram("nice"),
+                                      base::BundledProgram("restic"),
+                                      "--quiet",
+                                      "--cache-dir=" + restic_.cache_folder};
     if (!access.ca_certificate().empty())
       words.push_back("--cacert=" + AsFile(access.ca_certificate()));
     if (access.address().starts_with("sftp:")) {
@@ -103,9 +109,9 @@ class ResticProcess {
   }
 
   std::vector<std::string> Variables() const {
-    std::vector<std::string> all = {"RESTIC_REPOSITORY=" + restic_.access.address(),
-                                    "RESTIC_PASSWORD=" + restic_.access.key(),
-                                    "TMPDIR=" + restic_.cache_folder, "GOGC=20"};
+    std::vector<std::string> all = {
+        "RESTIC_REPOSITORY=" + restic_.access.address(), "RESTIC_PASSWORD=" + restic_.access.key(),
+        "TMPDIR=" + restic_.cache_folder, "GOGC=20", "SSL_CERT_FILE=" + base::AuthoritiesFile()};
     for (const auto& [name, value] : restic_.access.environment())
       all.push_back(base::Join({name, value}, "="));
     for (const char* name : {"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy",

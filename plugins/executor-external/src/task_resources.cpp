@@ -7,6 +7,7 @@
 
 #include <utility>
 
+#include "base/bundled.h"
 #include "base/child_process.h"
 #include "kept_mounts.h"
 #include "privileges/network_mode.h"
@@ -40,8 +41,9 @@ base::Fd OpenFolderIn(const std::string& root, const std::string& path) {
 // cp keeps owners, modes, hard links and extended attributes, also those of the folder itself.
 Status CopyFolder(const base::Fd& from, const std::string& to) {
   const base::Fd errors = base::MemoryFile();
-  const pid_t child = base::Spawn({.command = {"/bin/cp", "-a", "/proc/self/fd/0/.", to},
-                                   .descriptors = {from.get(), errors.get(), errors.get()}});
+  const pid_t child =
+      base::Spawn({.command = {base::Bundled("/bin/cp"), "-a", "/proc/self/fd/0/.", to},
+                   .descriptors = {from.get(), errors.get(), errors.get()}});
   if (child < 0) return {Code::kUnknown, supervisor::WithErrno("cannot run cp")};
   if (base::WaitForChild(child) != 0) {
     const std::string said = base::ReadMemoryFile(errors, 500);

@@ -14,6 +14,7 @@
 #include <filesystem>
 #include <string_view>
 
+#include "base/bundled.h"
 #include "bundle.h"
 #include "container_paths.h"
 #include "supervisor/workload.h"
@@ -109,7 +110,7 @@ std::string CopyTree(const base::Fd& from, const std::string& to) {
   if (child == 0) {
     if (supervisor::EnterSession({from.get(), ends[1], ends[1]}).empty() &&
         fchdir(target.get()) == 0) {
-      execl("/bin/cp", "cp", "-a", "/proc/self/fd/0/.", ".", nullptr);
+      execl(base::Bundled("/bin/cp").c_str(), "cp", "-a", "/proc/self/fd/0/.", ".", nullptr);
     }
     (void)base::WriteAll(2, WithErrno("cannot run cp"));
     _exit(127);

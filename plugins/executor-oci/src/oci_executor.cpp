@@ -1,10 +1,5 @@
 #include "oci_executor.h"
 
-#include <linux/capability.h>
-#include <linux/magic.h>
-#include <sys/vfs.h>
-#include <unistd.h>
-
 #include <cstdlib>
 #include <utility>
 
@@ -13,22 +8,11 @@
 #include "container_controller.h"
 #include "container_setup.h"
 #include "privileges/docker_socket.h"
+#include "requirements.h"
 #include "seccomp_profile.h"
 
 namespace swarm::executor_oci {
 namespace {
-
-Result<std::string> FindInstalled(const std::string& name, const std::string& key) {
-  if (name.starts_with('/') && access(name.c_str(), X_OK) == 0) return name;
-  for (const char* folder :
-       {"/usr/local/sbin/", "/usr/local/bin/", "/usr/sbin/", "/usr/bin/", "/sbin/", "/bin/"}) {
-    const std::string path = folder + name;
-    if (name.find('/') == std::string::npos && access(path.c_str(), X_OK) == 0) return path;
-  }
-  return Status(Code::kFailedPrecondition,
-                "the program " + name + " is not installed; install it, or name another one as `" +
-                    key + "` of the executor oci, and restart swarmd");
-}
 
 supervisor::ProcessOptions ForContainers(supervisor::ProcessOptions options) {
   options.rules.containers = true;
@@ -123,30 +107,17 @@ void OciExecutor::Configure(const pb::Node& node) noexcept {
 
 Status OciExecutor::Preflight() {
   const supervisor::NodeRules& rules = core()->rules();
-  const auto refuse = [](std::string why) {
-    return Status(Code::kFailedPrecondition, std::move(why));
-  };
   host_->init = FindInstalled(options_.init, "init");
-  if (geteuid() != 0 || !rules.permissions.Has(CAP_SYS_ADMIN)) {
-    return refuse("swarmd does not run as root with the capability SYS_ADMIN");
-  }
+  SWARM_RETURN_IF_ERROR(CheckRights());
   SWARM_ASSIGN_OR_RETURN(host_->runtime, FindInstalled(options_.runtime, "runtime"));
   // Only a control group keeps a container from the machine's devices.
   if (!rules.groups.usable()) {
-    return refuse("containers need control groups, but " + rules.groups.Describe());
+    return {Code::kFailedPrecondition,
+            "containers need control groups, but " + rules.groups.Describe()};
   }
-  struct statfs disk{};
-  if (statfs(rules.state_dir.c_str(), &disk) == 0 &&
-      (disk.f_type == OVERLAYFS_SUPER_MAGIC || disk.f_type == NFS_SUPER_MAGIC)) {
-    return refuse(rules.state_dir +
-                  " is on overlayfs or NFS, where containers cannot have their writable layers; "
-                  "move node.state_dir to a local file system");
-  }
-  auto profile = ReadFile(core()->files(), options_.seccomp_profile);
-  if (!profile.ok()) {
-    return refuse("the seccomp profile cannot be read (" + profile.status().message() +
-                  "); install the package golang-github-containers-common and restart swarmd");
-  }
+  SWARM_RETURN_IF_ERROR(CheckStateFolder(rules.state_dir));
+  auto profile = ReadSeccompProfile(options_.seccomp_profile);
+  if (!profile.ok()) return profile.status();
   if (options_.seccomp_profile == kDistributionsSeccompProfile)
     profile = DockersSeccompProfile(*profile);
   if (!profile.ok()) return profile.status().WithContext(options_.seccomp_profile);

@@ -113,6 +113,16 @@ TEST_F(ControlGroupsTest, BothAtOnce) {
   EXPECT_EQ(groups.Apply("t", limits, &plan).size(), 1u);
 }
 
+TEST_F(ControlGroupsTest, ADisabledControllerIsNamedWithItsCure) {
+  Mount("pids", "cgroup", "rw,pids");
+  ResourceLimits limits;
+  limits.memory = 1;
+  Plan plan;
+  const auto missing = ControlGroups::Detect(mountinfo_, "swarmd").Apply("t", limits, &plan);
+  ASSERT_EQ(missing.size(), 1u);
+  EXPECT_NE(missing[0].find("add cgroup_enable=memory"), std::string::npos) << missing[0];
+}
+
 TEST_F(ControlGroupsTest, WhatIsMissingIsNamed) {
   ResourceLimits limits;
   limits.memory = 1;

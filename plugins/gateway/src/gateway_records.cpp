@@ -37,6 +37,7 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
       out->push_back({"domain/" + alert.host() + "/order", "Domain", alert.host(),
                       "gets no new certificate", alert.text(),
                       "no longer waits for a certificate"});
+      out->back().stack = alert.stack();
     } else {
       out->push_back({"gateway/orders/wait", "The gateway", "", "cannot order certificates",
                       alert.text(), "no longer waits to order certificates", kProxyDelay});

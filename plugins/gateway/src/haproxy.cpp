@@ -18,6 +18,7 @@
 #include <memory>
 #include <utility>
 
+#include <climits>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -160,7 +161,7 @@ Status Haproxy::Spawn(const Listeners& listeners, const StartFiles& files,
   for (const base::Fd& file : files.files()) descriptors.push_back(file.get());
   const base::Fd config = base::MemoryFile(HaproxyConfig(sockets, ids, wanted));
   if (!config || !output) return SystemError("cannot prepare the proxy's configuration");
-  const std::string config_path = "/dev/fd/" + std::to_string(descriptors.size());
+  const std::string config_path = "/proc/self/fd/" + std::to_string(descriptors.size());
   descriptors.push_back(config.get());
   std::vector<std::string> command = {options_.program, "-C", options_.folder, "-f", config_path};
   // The new process tells the earlier one to drain, so that happens even if swarmd dies now.
@@ -213,7 +214,9 @@ void Haproxy::Drain() {
 void Haproxy::Kill() {
   Signal(SIGKILL);
   // Those that were replaced have no socket any more, and may be another swarmd's children.
-  const std::string own = base::Join({options_.program, "-C", options_.folder, ""}, {"\0", 1});
+  // Each release's archive has the program in another folder.
+  const std::string name = std::filesystem::path(options_.program).filename();
+  const std::string own = base::Join({name, "-C", options_.folder, ""}, {"\0", 1});
   std::error_code error;
   for (std::filesystem::directory_iterator at("/proc", error), end; at != end;
        at.increment(error)) {
@@ -221,8 +224,8 @@ void Haproxy::Kill() {
         static_cast<pid_t>(std::strtol(at->path().filename().c_str(), nullptr, 10));
     const base::Fd command(
         process > 0 ? open((at->path() / "cmdline").c_str(), O_RDONLY | O_CLOEXEC) : -1);
-    if (command && base::ReadAll(command.get(), own.size()).starts_with(own))
-      kill(process, SIGKILL);
+    const std::string line = command ? base::ReadAll(command.get(), PATH_MAX + own.size()) : "";
+    if (line.substr(line.rfind('/', line.find('\0')) + 1).starts_with(own)) kill(process, SIGKILL);
   }
 }
 

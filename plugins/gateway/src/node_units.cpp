@@ -3,6 +3,7 @@
 #include <filesystem>
 #include <utility>
 
+#include "base/bundled.h"
 #include "base/ip_address.h"
 #include "kit/stream_handler.h"
 #include "site_follower.h"
@@ -24,7 +25,7 @@ Result<NodeGateway*> FindNodeGateway(InstanceContext& context) {
 Result<std::unique_ptr<NodeGateway>> NodeGateway::Create(InstanceContext& context) {
   const Settings& settings = context.settings();
   HaproxyOptions options{std::filesystem::absolute(context.node().state_dir + "/gateway"),
-                         settings.GetString("haproxy"), settings.GetString("user"),
+                         base::Bundled(settings.GetString("haproxy")), settings.GetString("user"),
                          settings.GetStringList("addresses")};
   for (const std::string& address : options.addresses) {
     if (base::IpAddress::Parse(address)) continue;

@@ -397,7 +397,9 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
     for (const auto& [host, alert] : alerts_) {
       if (alerts->alerts_size() == kMostAlerts) break;
       if (alert.secret_name().empty() || secrets.insert(alert.secret_name()).second) {
-        *alerts->add_alerts() = alert;
+        auto& saved = *alerts->add_alerts() = alert;
+        if (table_.hosts().contains(alert.host()))
+          saved.set_stack(OwnerOf(table_.hosts().at(alert.host())));
       }
     }
   }

@@ -152,7 +152,7 @@ Result<std::map<std::string, RequestCounts>> SiteLoader::Counts() {
   std::map<std::string, RequestCounts> out;
   RequestCounts* counts = nullptr;
   for (const std::string& word : base::SplitNonEmpty(table, " \n")) {
-    const char* value = word.c_str() + word.find('=') + 1;
+    const char* value = word.c_str() + (word.find('=') + 1);
     if (word.starts_with("key=")) counts = &out[value];
     if (counts == nullptr) continue;
     if (word.starts_with("http_req_cnt=")) counts->requests = std::strtoull(value, nullptr, 10);

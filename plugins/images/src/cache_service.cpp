@@ -2,12 +2,14 @@
 
 #include <algorithm>
 #include <chrono>
+#include <iterator>
 #include <map>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/strings.h"
 #include "catalog.h"
 #include "directory.h"
 #include "prefetcher.h"
@@ -359,6 +361,7 @@ class CacheService final : public ComponentLogic {
         continue;
       }
       named.push_back(image);
+      WarnOfLostPlatforms(image, &response);
       total += catalog_.contains(image.name()) ? 0 : 1;
     }
     if (std::cmp_greater(total, kMaxImages)) {
@@ -386,10 +389,27 @@ class CacheService final : public ComponentLogic {
         });
   }
 
+  void WarnOfLostPlatforms(const api::Image& image, api::LoadImagesResponse* response) const {
+    const auto before = catalog_.find(image.name());
+    if (before == catalog_.end() || image.platforms().empty()) return;
+    std::vector<std::string> lost;
+    std::ranges::set_difference(before->second.platforms(), image.platforms(),
+                                std::back_inserter(lost));
+    if (lost.empty()) return;
+    response->add_warnings("the new version of image " + images::ShortName(image.name()) +
+                           " lacks " + base::Join(lost, ", ") +
+                           "; such nodes start no tasks of it until you load an archive for them");
+  }
+
   std::size_t CopiesOf(const api::Image& image) const {
-    const NodeIds& holders = directory_.Holders(image.digest());
-    return std::ranges::count_if(directory_.managers(),
-                                 [&](const std::string& id) { return holders.contains(id); });
+    // A manager may have fetched only its own platform so far, for a task.
+    const auto is_whole = [&image](const api::Image& copy) {
+      return (copy.digest() == image.digest() || copy.manifest() == image.digest()) &&
+             std::max(copy.platforms_size(), 1) >= image.platforms_size();
+    };
+    return std::ranges::count_if(directory_.managers(), [&](const std::string& id) {
+      return std::ranges::any_of(directory_.ImagesOf(id), is_whole);
+    });
   }
 
   void AnswerPublications() {

@@ -31,7 +31,12 @@ void Copies::Keep(const api::ImageOrder::Keep& wanted) {
   for (const api::Image& image : wanted.images()) {
     by_lease[CopyLease(image.name(), image.digest())] = &image;
   }
-  std::erase_if(kept_, [&](const auto& entry) { return !by_lease.contains(entry.first); });
+  std::erase_if(kept_, [&](const auto& entry) {
+    // A later archive may bring further platforms of the same index.
+    const auto found = by_lease.find(entry.first);
+    return found == by_lease.end() ||
+           found->second->platforms_size() != entry.second.image.platforms_size();
+  });
   for (const std::string& lease : store_.Leases()) {
     if (IsCopyLease(lease) && !by_lease.contains(lease) && !pulls_.contains(lease)) {
       store_.Release(lease);
@@ -58,20 +63,25 @@ void Copies::RemoveWithdrawn(const api::ImageOrder::Keep& wanted) {
 void Copies::Fetch(const std::string& lease) {
   Copy& copy = kept_.at(lease);
   copy.attempt = ++last_attempt_;
-  copy.fetch = store_.AcquirePacked(
-      {lease, copy.image.name(), ""}, [](const std::string&) {},
-      context_.OnLoop(
-          [this, lease, attempt = copy.attempt](const Result<images::UnpackedImage>& image) {
-            const auto found = kept_.find(lease);
-            if (found == kept_.end()) return store_.Release(lease);
-            if (found->second.attempt == attempt) OnFetched(lease, image);
-          }));
+  copy.fetch = store_.AcquireCopy({lease, copy.image.name(), ""},
+                                  {copy.image.platforms().begin(), copy.image.platforms().end()},
+                                  context_.OnLoop([this, lease, attempt = copy.attempt](
+                                                      const Result<images::UnpackedImage>& image) {
+                                    const auto found = kept_.find(lease);
+                                    if (found == kept_.end()) return store_.Release(lease);
+                                    if (found->second.attempt == attempt) OnFetched(lease, image);
+                                  }));
 }
 
 void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedImage>& image) {
   Copy& copy = kept_.at(lease);
   copy.fetch.reset();
-  if (image.ok() && image->id == copy.image.id()) return;
+  if (image.ok() && copy.image.platforms_size() <= 1 && image->id == copy.image.id()) return;
+  // Each platform has an ID of its own.
+  const auto own = store_.Find("image@" + copy.image.digest());
+  if (image.ok() && own.ok() && own->id == image->id &&
+      std::ranges::includes(own->platforms, copy.image.platforms()))
+    return;
   store_.Release(lease);
   if (!image.ok() && kCopyRetries.At(copy.failures - 1) < kLongestCopyRetry) {
     context_.logger.Warn("this manager has no copy of a loaded image yet; trying again",

@@ -19,7 +19,9 @@ void Exporter::Find(images::ImageRequest request,
                      (own.ok() && std::pair(own->loaded, own->named_at) >
                                       std::pair(shared->loaded(), ToWallTime(shared->named_at())));
                  if (use_own) return done(images::KnownImage{own->id, own->loaded});
-                 done(images::KnownImage{shared->id(), shared->loaded()});
+                 // The leader's ID may be that of another platform.
+                 const bool same = own.ok() && own->digest == shared->digest();
+                 done(images::KnownImage{same ? own->id : shared->id(), shared->loaded()});
                });
 }
 

@@ -5,6 +5,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/strings.h"
 #include "swarm/files.h"
 #include "swarm/rpc_typed.h"
 
@@ -173,9 +174,21 @@ Status OperatorService::WritePiece(Upload& upload, const Payload& message) {
 void OperatorService::Publish(const ServerStreamPtr& stream,
                               const std::vector<images::ImageInfo>& loaded) {
   api::PublishImagesRequest request;
-  for (const images::ImageInfo& info : loaded) *request.add_images() = ToImage(info);
-  UnaryReply reply = [stream](Result<Payload> answer) {
-    if (answer.ok()) stream->Send(*answer, [](bool) {});
+  api::LoadImagesResponse said;
+  for (const images::ImageInfo& info : loaded) {
+    *request.add_images() = ToImage(info);
+    if (info.kept_platforms.empty()) continue;
+    said.add_warnings("image " + images::ShortName(info.name) + " keeps " +
+                      base::Join(info.kept_platforms, ", ") +
+                      " from an earlier load; if that is an older version, load its new archive, "
+                      "and then this one again");
+  }
+  UnaryReply reply = [stream, said](const Result<Payload>& answer) mutable {
+    if (answer.ok()) {
+      if (const auto rest = answer->As<api::LoadImagesResponse>(); rest.ok())
+        said.MergeFrom(**rest);
+      stream->Send(Payload::Of(std::move(said)), [](bool) {});
+    }
     stream->Finish(answer.status().WithContext(
         "the archive was loaded on this node, but the cluster was not told; load it again"));
   };

@@ -18,6 +18,7 @@ api::Image ToImage(const images::ImageInfo& info) {
   out.set_size(info.size);
   out.set_loaded(info.loaded);
   out.set_loaded_here(info.loaded_here);
+  if (info.loaded) out.mutable_platforms()->Assign(info.platforms.begin(), info.platforms.end());
   SetTimestamp(info.named_at, out.mutable_named_at());
   if (!google::protobuf::util::TimeUtil::FromString(info.created, out.mutable_created_at())) {
     out.clear_created_at();

@@ -43,6 +43,10 @@ class FakeStore final : public images::Store {
                                             Done) noexcept override {
     return nullptr;
   }
+  std::shared_ptr<void> AcquireCopy(images::ImageRequest request, std::vector<std::string>,
+                                    Done done) noexcept override {
+    return AcquirePacked(std::move(request), nullptr, std::move(done));
+  }
   void Prefetch(images::ImageRequest request, Function<void(Status)> done) noexcept override {
     prefetches.emplace_back(std::move(request), std::move(done));
   }

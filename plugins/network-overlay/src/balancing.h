@@ -1,4 +1,4 @@
-// Rules for nftables that spread connections over the tasks of a service. Pure: text for `nft -f`.
+// Rules for nftables that spread connections over the tasks of a service, as text for `nft -f`.
 //
 // Virtual IPs are translated in the namespace of the task that calls, so its address reaches the
 // called task. Only the first packet of a connection sees the rules, so a task that is taken out of

@@ -1,5 +1,7 @@
 #include "firewall_command.h"
 
+#include <sys/wait.h>
+
 #include <cerrno>
 #include <cstring>
 #include <utility>
@@ -10,7 +12,8 @@ namespace swarm::network_overlay {
 
 CommandResult RunFirewallCommand(std::vector<std::string> words) {
   constexpr std::size_t kMostOutput = std::size_t{16} << 20;
-  words.insert(words.begin(), {"timeout", "--signal=KILL", "10"});
+  // busybox has no long flags.
+  words.insert(words.begin(), {"timeout", "-s", "KILL", "10"});
   const base::Fd output = base::MemoryFile();
   const pid_t child = base::Spawn(
       {.command = std::move(words),
@@ -21,7 +24,7 @@ CommandResult RunFirewallCommand(std::vector<std::string> words) {
   const int status = base::WaitForChild(child);
   std::string text = base::ReadMemoryFile(output, kMostOutput);
   const bool ok = status == 0 && text.size() < kMostOutput;
-  return {ok, std::move(text)};
+  return {ok, std::move(text), !WIFEXITED(status) || WEXITSTATUS(status) != 127};
 }
 
 }  // namespace swarm::network_overlay

@@ -9,6 +9,7 @@ namespace swarm::network_overlay {
 struct CommandResult {
   bool ok = false;
   std::string output;  // of both kinds
+  bool installed = true;
 };
 
 // In the namespace of the calling thread, which waits for at most 10 seconds.

@@ -58,12 +58,17 @@ constexpr const char* kSharedChain = "it may filter more than forwarded packets"
 const char* LegacyProgram(bool ipv6) { return ipv6 ? "ip6tables-legacy" : "iptables-legacy"; }
 
 // Nothing if the host has no such table, or no program to read it. The program would make one.
-std::optional<links::FilterTable> ReadLegacyTable(bool ipv6) {
+// If it fails, `problem` says so.
+std::optional<links::FilterTable> ReadLegacyTable(bool ipv6, std::string* problem = nullptr) {
   std::ifstream names(ipv6 ? "/proc/thread-self/net/ip6_tables_names"
                            : "/proc/thread-self/net/ip_tables_names");
   for (std::string name; names >> name;) {
     if (name != "filter") continue;
     const CommandResult listed = RunFirewallCommand({LegacyProgram(ipv6), "--wait", "-S"});
+    if (!listed.ok && listed.installed && problem != nullptr) {
+      *problem = std::string("`") + LegacyProgram(ipv6) + " -S` fails (" + ReasonIn(listed.output) +
+                 "), so a firewall may drop the packets of tasks. Make that command work.";
+    }
     if (!listed.ok) break;
     return links::FilterTable{ipv6 ? "ip6" : "ip", name, ParseIptablesRules(listed.output)};
   }
@@ -143,8 +148,9 @@ std::string HostFirewall::OpenNftables(const std::string& name, bool ipv6) {
 }
 
 std::string HostFirewall::OpenLegacy(const std::string& name, bool ipv6) {
-  auto table = ReadLegacyTable(ipv6);
-  if (!table) return {};
+  std::string unreadable;
+  auto table = ReadLegacyTable(ipv6, &unreadable);
+  if (!table) return unreadable;
   if (IsOfFirewalld2(*table)) return OpenFirewalld2(*table, name);
   FirewallPlan plan = PlanFirewall(*table, name);
   if (!plan.remove.empty()) {
@@ -152,8 +158,8 @@ std::string HostFirewall::OpenLegacy(const std::string& name, bool ipv6) {
       ChangeLegacyRule(ipv6, false, present.rule, name);
     }
     // The other rules have new numbers.
-    table = ReadLegacyTable(ipv6);
-    if (!table) return {};
+    table = ReadLegacyTable(ipv6, &unreadable);
+    if (!table) return unreadable;
     plan = PlanFirewall(*table, name);
   }
   for (const FirewallRule& rule : plan.add) {

@@ -46,8 +46,7 @@ constexpr std::string_view kHostTable = R"(
     meta l4proto != udp accept
     ct state != new accept
     fib daddr type != local accept
-    socket transparent { 0, 1 } accept
-    reject with icmp port-unreachable
+    socket transparent { 0, 1 } accept; reject with icmp port-unreachable
   }
   chain to_switch {
     ip saddr $stays_here return

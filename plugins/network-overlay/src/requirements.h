@@ -5,7 +5,7 @@
 #include <cstdint>
 #include <string>
 
-#include "swarm/status.h"
+#include "machine_check/check.h"
 
 namespace swarm::network_overlay {
 
@@ -15,5 +15,7 @@ Status CheckSwitch();
 // the port for gossip at this address.
 Status CheckTunnels();
 Status CheckPortIsFree(const std::string& address, std::uint16_t port);
+
+void CheckMachine(const Settings& settings, machine_check::Report& report);
 
 }  // namespace swarm::network_overlay

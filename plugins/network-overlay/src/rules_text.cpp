@@ -3,6 +3,9 @@
 #include <algorithm>
 #include <bit>
 
+#include "base/strings.h"
+#include "kernel_options.h"
+
 namespace swarm::network_overlay {
 namespace {
 
@@ -56,6 +59,16 @@ std::string InWordsOfIpv6(std::string_view rules) {
     rules.remove_prefix(word.size());
   }
   return out;
+}
+
+std::string SupportedLines(std::string_view rules) {
+  const OptionalFeatures kernel = KernelFeatures();
+  std::vector<std::string> lines = base::Split(rules, '\n');
+  std::erase_if(lines, [kernel](const std::string& line) {
+    return (!kernel.timeouts && line.find("ct timeout") != std::string::npos) ||
+           (!kernel.sockets && line.find("socket transparent") != std::string::npos);
+  });
+  return base::Join(lines, "\n");
 }
 
 }  // namespace
@@ -155,9 +168,9 @@ std::string DrawingChain(std::size_t tasks) {
 }
 
 std::string NewTable(const Table& table, std::string_view contents, const Elements& elements) {
+  const std::string rules = SupportedLines(contents);
   return RemoveTable(table) + "table " + table.ToString() + " {" +
-         (table.ipv6 ? InWordsOfIpv6(contents) : std::string(contents)) + "}\n" +
-         elements.ChangesFrom({}, table);
+         (table.ipv6 ? InWordsOfIpv6(rules) : rules) + "}\n" + elements.ChangesFrom({}, table);
 }
 
 std::string RemoveTable(const Table& table) {

@@ -42,14 +42,8 @@ Table TableOf(const Uplink& uplink);
 // after a second. So the client gets another task if a node has just died. Set only one of them for
 // a connection: kernels differ in which one counts.
 inline constexpr std::string_view kTimeouts = R"(
-  ct timeout closed {
-    protocol tcp
-    policy = { close_wait : 3600, close : 2 }
-  }
-  ct timeout chosen {
-    protocol tcp
-    policy = { syn_sent : 1, close_wait : 3600, close : 2 }
-  }
+  ct timeout closed { protocol tcp; policy = { close_wait : 3600, close : 2 }; }
+  ct timeout chosen { protocol tcp; policy = { syn_sent : 1, close_wait : 3600, close : 2 }; }
 )";
 
 // Whether this node is on the ingress network.
@@ -86,6 +80,8 @@ std::string ChoosingChains(std::string_view match, std::string_view key);
 std::string DrawingChain(std::size_t tasks);
 
 // A new table in place of an older one. `contents`: its sets and chains, written for IPv4.
+// A line is left out if it uses one of the OptionalFeatures that the kernel lacks. So rules that
+// depend on each other share a line.
 std::string NewTable(const Table& table, std::string_view contents, const Elements& elements);
 // Also if there is none.
 std::string RemoveTable(const Table& table);

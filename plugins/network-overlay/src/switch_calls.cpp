@@ -2,6 +2,7 @@
 #include <set>
 
 #include "addresses.h"
+#include "kernel_options.h"
 #include "kernel_switch.h"
 #include "links/connections.h"
 #include "links/nft.h"
@@ -140,6 +141,8 @@ Status KernelSwitch::HoldAddress(std::string_view network, std::string_view addr
                                         " has no subnet with " + std::string(address)};
   }
   SWARM_RETURN_IF_ERROR(kernel_->links.AddAddress(found->second.bridge(), {parsed->address}));
+  // This node still reaches the task at its address on the gateway.
+  if (!KernelFeatures().bridge_tables) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const links::Link bridge, kernel_->links.Find(BridgeName(network)));
   const std::string mac = links::MacOf(parsed->address);
   const std::string add = "add element bridge gateway held { " + mac + " : " + bridge.mac + " }\n";
@@ -173,7 +176,7 @@ void KernelSwitch::DropAddresses(std::string_view network,
     script += commands.emplace_back("delete element bridge gateway held { " +
                                     links::MacOf(parsed->address) + " }\n");
   }
-  if (RulesInSwitch(script).ok()) return;
+  if (!KernelFeatures().bridge_tables || RulesInSwitch(script).ok()) return;
   // One of them was never held.
   for (const std::string& command : commands) static_cast<void>(RulesInSwitch(command));
 }
@@ -191,7 +194,8 @@ Result<bool> KernelSwitch::HoldOnly(std::string_view network,
   SWARM_RETURN_IF_ERROR(InSwitch([&] { in_map = HeldMacs(); }));
   bool differed = false;
   for (const std::string& address : std::set(addresses.begin(), addresses.end())) {
-    if (on_bridge.erase(WithoutPrefix(address)) + in_map.erase(MacOf(address)) == 2) continue;
+    const bool mapped = in_map.erase(MacOf(address)) == 1 || !KernelFeatures().bridge_tables;
+    if (on_bridge.erase(WithoutPrefix(address)) == 1 && mapped) continue;
     differed = true;
     SWARM_RETURN_IF_ERROR(HoldAddress(network, address));
   }

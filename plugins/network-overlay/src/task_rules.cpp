@@ -35,8 +35,7 @@ constexpr std::string_view kStarting = R"(
     type filter hook input priority filter
     meta l4proto != @starting accept
     iifname "lo" accept
-    socket transparent { 0, 1 } accept
-    tcp flags & (syn | ack) == syn drop
+    socket transparent { 0, 1 } accept; tcp flags & (syn | ack) == syn drop
   }
 )";
 

@@ -67,6 +67,10 @@ std::vector<PluginNeed> PluginsOf(const Task& task) {
   return out;
 }
 
+bool IsWithin(const pb::Placement& limit, const pb::Node& node) {
+  return limit.platforms().empty() || constraint::HasPlatform(limit, node);
+}
+
 bool ListsType(const pb::Node& node, std::string_view type) {
   const auto& plugins = node.description().engine().plugins();
   return std::any_of(plugins.begin(), plugins.end(),
@@ -109,7 +113,9 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
     constraints_ = *std::move(parsed);
     enabled_.push_back(Filter::kConstraints);
   }
-  if (placement.platforms_size() > 0) enabled_.push_back(Filter::kPlatform);
+  if (surroundings.images != nullptr) image_limit_ = surroundings.images->LimitOf(*task_->spec);
+  if (placement.platforms_size() + image_limit_.platforms_size() > 0)
+    enabled_.push_back(Filter::kPlatform);
   ports_ = HostPortsOf(*task_);
   if (!ports_.empty()) enabled_.push_back(Filter::kHostPort);
   if (placement.max_replicas() > 0) enabled_.push_back(Filter::kMaxReplicas);
@@ -144,7 +150,7 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kDisk:
       return state.restriction().refusal.empty();
     case Filter::kPlatform:
-      return constraint::HasPlatform(task_->spec->placement(), node);
+      return IsWithin(task_->spec->placement(), node) && IsWithin(image_limit_, node);
     case Filter::kHostPort:
       return std::none_of(ports_.begin(), ports_.end(),
                           [&state](const HostPort& port) { return state.Uses(port); });

@@ -11,6 +11,7 @@
 
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
+#include "loaded_images.h"
 #include "node_order.h"
 #include "node_state.h"
 #include "plugin_filters.h"
@@ -50,6 +51,7 @@ struct Surroundings {
   PluginFilters* plugins = nullptr;
   bool images_required = false;         // see constraint::RequiresImages
   std::vector<std::string> reserved{};  // see volumes::Affinity
+  const LoadedImages* images = nullptr;
 };
 
 // A plugin of a node's engine that a task needs.
@@ -85,6 +87,7 @@ class Pipeline {
   const std::vector<PluginNeed> plugins_;
   const std::vector<std::string> reserved_;
   std::vector<Filter> enabled_;
+  pb::Placement image_limit_;
   std::vector<constraint::Constraint> constraints_;
   std::vector<HostPort> ports_;
   std::vector<GenericNeed> generic_;

@@ -40,6 +40,9 @@ Scheduler::Scheduler(ComponentContext& context, const SchedulerOptions& options)
              {&strategy_, &services_, !options.filters.empty() || !options.rankings.empty()}) {}
 
 void Scheduler::BeforeScan(const View& view) {
+  if (const auto records = view.Find<pb::Resource>(By::OfKind(LoadedImages::kKind)); records.ok()) {
+    for (const auto& record : *records) images_.Follow(*record, false);
+  }
   (void)view.FindMessages(Table::kCluster, By::All(), [this](const MessagePtr& message) {
     OnCluster(static_cast<const pb::Cluster&>(*message));
     return true;
@@ -78,6 +81,9 @@ void Scheduler::Follow(const Commit& commit) {
       OnCluster(static_cast<const pb::Cluster&>(*event.object));
     } else if (event.table == Table::kVolume) {
       OnVolume(event);
+    } else if (event.table == Table::kResource) {
+      const auto& record = static_cast<const pb::Resource&>(*event.object);
+      if (images_.Follow(record, event.change == Change::kRemove)) rules_changed_ = work_ = true;
     } else if (event.table == Table::kService && event.change == Change::kRemove) {
       OnServiceRemoved(static_cast<const pb::Service&>(*event.object).id());
     }

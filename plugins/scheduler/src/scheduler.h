@@ -67,7 +67,7 @@ class Scheduler final : public base::ScanningLogic {
   void Count(const TaskPtr& task, int sign);
   FailureKey FailureKeyOf(const Task& task);
   Surroundings surroundings(std::vector<std::string> reserved = {}) {
-    return {&volumes_, &filters_, images_required_, std::move(reserved)};
+    return {&volumes_, &filters_, images_required_, std::move(reserved), &images_};
   }
 
   // Also arranges to ask again, if no event would tell of a new answer.
@@ -158,6 +158,7 @@ class Scheduler final : public base::ScanningLogic {
   std::map<std::string, Successor> successors_;                       // that wait, by id
   std::map<std::pair<std::string, std::uint64_t>, TaskPtr> leaving_;  // by service and slot
 
+  LoadedImages images_{context_};
   bool images_required_ = false;
   bool rules_changed_ = false;
   bool armed_ = false;

@@ -5,7 +5,9 @@
 
 #include <set>
 
+#include "kit/records.h"
 #include "scheduler_world.h"
+#include "swarmd/v1/images.pb.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -163,6 +165,36 @@ TEST_F(SchedulerTest, PlatformsMatchWithTheirOtherNames) {
   world_.AddService("amd", 1, platform("linux", "amd64"));
   AddTasks("amd", 1, "c");
   EXPECT_EQ(Error("c0"), "no suitable node (unsupported platform on 2 nodes)");
+}
+
+TEST_F(SchedulerTest, ALoadedImageLimitsTasksToItsPlatforms) {
+  const auto load = [this](const std::vector<std::string>& platforms) {
+    swarmd::v1::Image image;
+    image.set_name("docker.io/library/app:latest");
+    image.mutable_platforms()->Assign(platforms.begin(), platforms.end());
+    const kit::Records<swarmd::v1::Image> records({.kind = "image", .prefix = "image-"});
+    world_.Write([&](Transaction& tx) { return records.Put(tx, "app", image); });
+  };
+  for (const char* machine : {"aarch64", "x86_64"}) {
+    world_.AddNode(machine, [](pb::Node& n) {
+      n.mutable_description()->mutable_platform()->set_architecture(n.id());
+    });
+  }
+  load({"linux/arm64"});
+  Start();
+  world_.AddService("web", 6, [](pb::Service& s) {
+    s.mutable_spec()->mutable_task()->mutable_container()->set_image("app");
+  });
+  AddTasks("web", 4);
+  EXPECT_EQ(PerNode("web"), (std::map<std::string, int>{{"aarch64", 4}}));
+  load({"linux/riscv64", "linux/s390x"});
+  AddTasks("web", 1, "a");
+  EXPECT_EQ(Error("a0"), "no suitable node (unsupported platform on 2 nodes)");
+  load({"linux/amd64", "linux/s390x"});
+  EXPECT_EQ(world_.GetTask("a0")->node_id, "x86_64");
+  load({"linux/s390x"});
+  AddTasks("web", 1, "b");
+  EXPECT_NE(world_.GetTask("b0")->node_id, "") << "a node may emulate it";
 }
 
 // Pinned by SwarmKit.

@@ -21,7 +21,8 @@ class SchedulerWorld : public testing::Test {
  protected:
   void Start(const SchedulerOptions& options = {}) {
     world_.Start({"scheduler",
-                  {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kVolume}},
+                  {Table::kCluster, Table::kNode, Table::kService, Table::kTask, Table::kVolume,
+                   Table::kResource}},
                  [options](ComponentContext& context) {
                    return std::make_unique<Scheduler>(context, options);
                  });

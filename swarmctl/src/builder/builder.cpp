@@ -1,16 +1,21 @@
 #include "builder/builder.h"
 
+#include <absl/cleanup/cleanup.h>
 #include <fcntl.h>
-#include <sys/utsname.h>
 #include <unistd.h>
 
 #include <algorithm>
 #include <chrono>
 #include <cstdio>
+#include <cstdlib>
 #include <filesystem>
+#include <fstream>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
+#include "builder/build_platforms.h"
+#include "builder/dockerfile.h"
 #include "image/calls.h"
 #include "output/words.h"
 #include "registry/reference.h"
@@ -76,16 +81,99 @@ Status CheckBuildSecrets(const convert::Build& build) {
   return Status::Ok();
 }
 
-// Returns this machine's if it is among them, or else the first.
-std::string ChoosePlatform(const std::vector<std::string>& platforms) {
-  utsname names{};
-  uname(&names);
-  std::string own = names.machine;
-  if (own == "x86_64") own = "amd64";
-  if (own == "aarch64") own = "arm64";
-  const auto found = std::ranges::find_if(
-      platforms, [&own](const std::string& one) { return one.starts_with("linux/" + own); });
-  return found != platforms.end() ? *found : platforms.front();
+// Empty if the file cannot be read.
+std::string ContentOrNothing(const std::string& path) {
+  std::ostringstream text;
+  text << std::ifstream(path).rdbuf();
+  return text.str();
+}
+
+// The user's registries.conf, with Docker Hub as the meaning of "golang:1". Debian's gives such a
+// name no meaning. Empty if the user has chosen one. The files in registries.conf.d still override
+// it.
+std::string RegistriesWithDockerHub() {
+  if (!EnvironmentVariable("CONTAINERS_REGISTRIES_CONF").empty() ||
+      !EnvironmentVariable("REGISTRIES_CONFIG_PATH").empty())
+    return "";
+  std::string text =
+      ContentOrNothing(EnvironmentVariable("HOME") + "/.config/containers/registries.conf");
+  if (text.empty()) text = ContentOrNothing("/etc/containers/registries.conf");
+  for (const std::string& line : Split(text, '\n')) {
+    if (Trim(line).starts_with("unqualified-search-registries") ||
+        Trim(line).starts_with("[registries."))
+      return "";
+  }
+  return "unqualified-search-registries = [\"docker.io\"]\n" + text;
+}
+
+Status RunBuilder(Invocation& run, const Program& command) {
+  SWARM_ASSIGN_OR_RETURN(const pid_t child,
+                         StartProgram(run, command, STDERR_FILENO, STDERR_FILENO));
+  return FinishProgram(run, command, child);
+}
+
+// Returns the base image of a build for another platform, if it is known.
+Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build build,
+                               const std::string& name) {
+  std::string text = build.dockerfile_inline;
+  // The builder runs cpp on a file of that name.
+  if (text.empty() && build.context.starts_with('/') && !build.dockerfile.ends_with(".in"))
+    text = ContentOrNothing(build.dockerfile);
+  const bool foreign = !build.platforms.empty() &&
+                       ArchitectureIn(build.platforms[0]) != ArchitectureIn(ThisMachinesPlatform());
+  const AdaptedDockerfile adapted = AdaptToBuildah(text, build, foreign ? build.platforms[0] : "");
+  if (adapted.text != text) build.dockerfile_inline = adapted.text;
+  // The cache cannot be trusted with a Dockerfile that was not adapted.
+  if (text.empty() && (foreign || run.flags.Bool("build") ||
+                       ContentOrNothing(build.dockerfile).find("--mount") != std::string::npos))
+    build.no_cache = true;
+  if (text.empty() && !build.no_cache && !build.context.starts_with('/'))
+    run.Warn(
+        "this builder's cache misses changes under `RUN --mount=type=bind` in a remote context; if "
+        "the Dockerfile has that, add --build");
+  Program command = BuildCommand(builder, build, name);
+  for (const char* ending : {".containerignore", ".dockerignore"}) {
+    const std::string file = build.dockerfile + ending;
+    if (adapted.text != text && !build.dockerfile.empty() && ::access(file.c_str(), F_OK) == 0)
+      command.command.insert(command.command.end() - 1, "--ignorefile=" + file);
+  }
+
+  const std::string registries = RegistriesWithDockerHub();
+  const std::string folder = EnvironmentVariable("TMPDIR");
+  std::string path = (folder.empty() ? "/tmp" : folder) + "/swarmctl-XXXXXX";
+  const base::Fd file(registries.empty() ? -1 : mkostemp(path.data(), O_CLOEXEC));
+  const absl::Cleanup remove = [&] {
+    if (file) unlink(path.c_str());
+  };
+  if (file && write(file.get(), registries.data(), registries.size()) == std::ssize(registries))
+    command.variables.push_back("CONTAINERS_REGISTRIES_CONF=" + path);
+  const Status status = RunBuilder(run, command);
+  if (!status.ok()) return Status(status.code(), status.message() + adapted.hints);
+  return foreign ? adapted.base : "";
+}
+
+Result<swarmd::v1::LoadImagesResponse> LoadOnePlatform(Invocation& run, Builder builder,
+                                                       const std::string& id,
+                                                       const std::string& name) {
+  const Program command = SaveCommand(builder, id);
+  const std::string source = "the output of " + ProgramOf(builder);
+  int ends[2] = {-1, -1};
+  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRead(source);
+  base::Fd reading(ends[0]);
+  base::Fd writing(ends[1]);
+  std::unique_ptr<std::FILE, int (*)(std::FILE*)> archive(fdopen(reading.get(), "rb"), std::fclose);
+  if (!archive) return CannotRead(source);
+  reading.Release();
+  SWARM_ASSIGN_OR_RETURN(const pid_t child,
+                         StartProgram(run, command, writing.get(), STDERR_FILENO));
+  writing.Reset();
+  auto loaded = LoadImages(run, archive.get(), source, name);
+  const bool read_all = std::feof(archive.get()) != 0;
+  // If the node has refused the archive, this ends the builder.
+  archive.reset();
+  const Status saved = FinishProgram(run, command, child);
+  if (read_all) SWARM_RETURN_IF_ERROR(saved);
+  return loaded;
 }
 
 }  // namespace
@@ -125,10 +213,6 @@ Result<convert::Build> PrepareBuild(Invocation& run, Builder builder, convert::B
         "docker cannot build with secrets, ssh or additional_contexts without its plugin buildx"
         "\ninstall that, or use --builder with podman or buildah");
   }
-  if (build.platforms.size() > 1) {
-    build.platforms = {ChoosePlatform(build.platforms)};
-    run.Warn(subject + ": its image is built only for " + build.platforms.front());
-  }
   const auto unsupported = [builder](const std::string& cache) {
     return builder == Builder::kDocker ? cache.find('=') != std::string::npos
                                        : builder != Builder::kBuildx;
@@ -141,10 +225,12 @@ Result<convert::Build> PrepareBuild(Invocation& run, Builder builder, convert::B
 
 Result<BuiltImage> BuildImage(Invocation& run, Builder builder, const convert::Build& build,
                               const std::string& name) {
-  const Program command = BuildCommand(builder, build, name);
-  SWARM_ASSIGN_OR_RETURN(const pid_t child,
-                         StartProgram(run, command, STDERR_FILENO, STDERR_FILENO));
-  SWARM_RETURN_IF_ERROR(FinishProgram(run, command, child));
+  std::string base_image;
+  if (IsDocker(builder)) {
+    SWARM_RETURN_IF_ERROR(RunBuilder(run, BuildCommand(builder, build, name)));
+  } else {
+    SWARM_ASSIGN_OR_RETURN(base_image, RunBuildah(run, builder, build, name));
+  }
   const ProgramOutput inspected = CaptureProgram(run, InspectCommand(builder, name), true);
   SWARM_RETURN_IF_ERROR(inspected.status);
   std::vector<std::string> words = base::SplitNonEmpty(inspected.out, " \n");
@@ -152,39 +238,47 @@ Result<BuiltImage> BuildImage(Invocation& run, Builder builder, const convert::B
     return Status(Code::kInternal, ProgramOf(builder) + " does not tell the ID of the image");
   }
   if (words[0].starts_with(kSha256)) words[0].erase(0, kSha256.size());
-  return BuiltImage{words[0], {words[1], words[2]}};
+  BuiltImage out{words[0], {words[1], words[2]}};
+  if (registry::ParseReference(base_image).ok()) {
+    const ProgramOutput found = CaptureProgram(run, InspectCommand(builder, base_image));
+    if (found.status.ok() && !Trim(found.out).ends_with(" " + words[2]))
+      out.wrong_base = base_image;
+  }
+  return out;
 }
 
-Result<std::string> LoadImage(Invocation& run, Builder builder, const std::string& id,
+Result<std::string> LoadImage(Invocation& run, Builder builder, const std::vector<std::string>& ids,
                               const std::string& name) {
-  const Program command = SaveCommand(builder, id);
-  const std::string source = "the output of " + ProgramOf(builder);
-  int ends[2] = {-1, -1};
-  if (pipe2(ends, O_CLOEXEC) != 0) return CannotRead(source);
-  base::Fd reading(ends[0]);
-  base::Fd writing(ends[1]);
-  std::unique_ptr<std::FILE, int (*)(std::FILE*)> archive(fdopen(reading.get(), "rb"), std::fclose);
-  if (!archive) return CannotRead(source);
-  reading.Release();
-  SWARM_ASSIGN_OR_RETURN(const pid_t child,
-                         StartProgram(run, command, writing.get(), STDERR_FILENO));
-  writing.Reset();
-  const auto loaded = LoadImages(run, archive.get(), source, name);
-  const bool read_all = std::feof(archive.get()) != 0;
-  // If the node has refused the archive, this ends the builder.
-  archive.reset();
-  const Status saved = FinishProgram(run, command, child);
-  if (read_all) SWARM_RETURN_IF_ERROR(saved);
-  SWARM_RETURN_IF_ERROR(loaded.status());
-  for (const std::string& warning : loaded->warnings()) run.Warn(OneLine(warning));
-  if (loaded->images().empty()) return Status(Code::kInternal, "the node has loaded no image");
-  return loaded->images(0).digest();
+  std::string digest;
+  for (const std::string& id : ids) {
+    SWARM_ASSIGN_OR_RETURN(const auto loaded, LoadOnePlatform(run, builder, id, name));
+    if (loaded.images().empty()) return Status(Code::kInternal, "the node has loaded no image");
+    const int platforms = loaded.images(0).platforms_size();
+    if (ids.size() > 1 && id == ids.back() && platforms < std::ssize(ids)) {
+      return Status(Code::kFailedPrecondition,
+                    "the manager has not kept all platforms of the image; upgrade it, or give the "
+                    "service one `platform`");
+    }
+    // Later loads warn that the tag keeps the platforms before them, which is their purpose.
+    if (platforms <= 1) {
+      for (const std::string& warning : loaded.warnings()) run.Warn(OneLine(warning));
+    }
+    digest = loaded.images(0).digest();
+  }
+  return digest;
 }
 
-Result<std::string> PushImage(Invocation& run, Builder builder, const std::string& id,
+Result<std::string> PushImage(Invocation& run, Builder builder, const std::vector<std::string>& ids,
                               const std::string& name) {
+  const std::string& id = ids.front();
+  std::vector<Program> commands = PushCommands(builder, id, name);
+  if (ids.size() > 1) {
+    commands = PushIndexCommands(builder, ids, name);
+    (void)CaptureProgram(run, commands.front());
+    commands.erase(commands.begin());
+  }
   std::string printed;
-  for (const Program& command : PushCommands(builder, id, name)) {
+  for (const Program& command : commands) {
     const ProgramOutput output = CaptureProgram(run, command, true);
     printed = Trim(output.out);
     if (!printed.empty()) run.err += printed + "\n";

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <string>
+#include <vector>
 
 #include "builder/command_lines.h"
 #include "registry/lookup.h"
@@ -23,14 +24,16 @@ Result<convert::Build> PrepareBuild(Invocation& run, Builder builder, convert::B
 struct BuiltImage {
   std::string id;  // the builder's, in hexadecimal digits
   ImagePlatform platform;
+  // Set if the base image has another architecture. buildah labels the result as it was told.
+  std::string wrong_base = {};
 };
 Result<BuiltImage> BuildImage(Invocation& run, Builder builder, const convert::Build& build,
                               const std::string& name);
 
-// Both return the image's digest.
-Result<std::string> LoadImage(Invocation& run, Builder builder, const std::string& id,
+// `ids` has an image for each platform. Both return the digest of the whole.
+Result<std::string> LoadImage(Invocation& run, Builder builder, const std::vector<std::string>& ids,
                               const std::string& name);
-Result<std::string> PushImage(Invocation& run, Builder builder, const std::string& id,
+Result<std::string> PushImage(Invocation& run, Builder builder, const std::vector<std::string>& ids,
                               const std::string& name);
 
 }  // namespace swarm::ctl

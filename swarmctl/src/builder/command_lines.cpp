@@ -5,12 +5,11 @@
 
 #include "base/host_port.h"
 #include "base/ip_address.h"
+#include "builder/build_names.h"
 #include "service/logins.h"
 
 namespace swarm::ctl {
 namespace {
-
-bool IsDocker(Builder builder) { return ProgramOf(builder) == "docker"; }
 
 bool IsOnLoopback(const std::string& image) {
   const std::string host = base::HostOf(services::RegistryOf(image));
@@ -107,6 +106,33 @@ std::vector<Program> PushCommands(Builder builder, const std::string& id, const 
   if (IsOnLoopback(name)) push.command.emplace_back("--tls-verify=false");
   push.command.insert(push.command.end(), {id, "docker://" + name});
   return {push};
+}
+
+std::vector<Program> PushIndexCommands(Builder builder, const std::vector<std::string>& ids,
+                                       const std::string& name) {
+  const std::string program = ProgramOf(builder);
+  const std::string list = IsDocker(builder) ? name : "localhost/swarmctl-index:" + ids.front();
+  std::vector<Program> out = {Program{{program, "manifest", "rm", list}}};
+  Program create{{program, "manifest", "create", list}};
+  Program push{{program, "manifest", "push"}};
+  if (IsOnLoopback(name))
+    push.command.emplace_back(IsDocker(builder) ? "--insecure" : "--tls-verify=false");
+  if (IsDocker(builder)) {
+    if (IsOnLoopback(name)) create.command.emplace_back("--insecure");
+    // It lists only images that the registry has.
+    for (const std::string& id : ids) {
+      create.command.push_back(BuildName(name, id));
+      for (Program& step : PushCommands(builder, id, create.command.back()))
+        out.push_back(std::move(step));
+    }
+    push.command.insert(push.command.end(), {"--purge", list});
+  } else {
+    for (const std::string& id : ids) create.command.push_back("containers-storage:" + id);
+    push.command.insert(push.command.end(), {"--all", "--rm", "--format=v2s2",
+                                             "--digestfile=/dev/stdout", list, "docker://" + name});
+  }
+  out.insert(out.end(), {create, push});
+  return out;
 }
 
 }  // namespace swarm::ctl

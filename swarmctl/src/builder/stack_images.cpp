@@ -8,12 +8,14 @@
 #include <utility>
 
 #include "builder/build_names.h"
+#include "builder/build_platforms.h"
 #include "builder/builder.h"
 #include "builder/old_builds.h"
 #include "image/calls.h"
 #include "output/words.h"
 #include "registry/logins.h"
 #include "registry/pinning.h"
+#include "registry/reference.h"
 #include "service/logins.h"
 
 namespace swarm::ctl {
@@ -51,8 +53,10 @@ struct ServiceImage {
   bool pushed = false;
   bool takes_tag = false;                 // whether a push may use the file's tag
   std::vector<ServiceImage*> bases = {};  // of its additional_contexts
-  bool begun = false;
-  bool finished = false;
+  std::set<std::string> platforms = {};   // "" leaves the choice to the builder
+  std::set<std::string> stored_architectures = {};
+  std::map<std::string, BuiltImage> built = {};  // by platform
+  std::vector<Status> failures = {};             // of platforms that it can do without
 };
 
 FlagSpec ResolveImageFlag() {
@@ -81,6 +85,10 @@ bool PrefersPull(const std::string& policy) {
          policy.starts_with("every_");
 }
 
+bool IsOfThisMachine(const std::string& platform) {
+  return platform.empty() || ArchitectureIn(platform) == ArchitectureIn(ThisMachinesPlatform());
+}
+
 void ReplaceImage(ServiceImage& service, const std::string& image,
                   const std::vector<ImagePlatform>& platforms) {
   if (!service.has_platform && service.spec->task().has_placement()) {
@@ -95,6 +103,21 @@ void KeepStoredImage(ServiceImage& service) {
   ReplaceImage(
       service, image,
       DigestIn(image).empty() ? std::vector<ImagePlatform>() : PlatformsOf(*service.stored));
+}
+
+void KeepUntilBuilt(ServiceImage& service) {
+  KeepStoredImage(service);
+  for (const ImagePlatform& platform : PlatformsOf(*service.stored))
+    // A service names no architecture for 32-bit ARM.
+    service.stored_architectures.insert(platform.architecture.empty() ? "arm"
+                                                                      : platform.architecture);
+  const auto is_stored = [&service](const std::string& platform) {
+    return platform.empty() || service.stored_architectures.contains(ArchitectureIn(platform));
+  };
+  // The checks before the build would find no node for a service that moves to another platform.
+  if (std::ranges::none_of((service.provider != nullptr ? *service.provider : service).platforms,
+                           is_stored))
+    ReplaceImage(service, service.stored->task().container().image(), {});
 }
 
 }  // namespace
@@ -139,7 +162,10 @@ class StackImages::Impl {
       if (service.provider == nullptr && service.source == ImageSource::kName) Resolve(service);
     }
     for (ServiceImage& service : services_) {
-      if (IsToBuild(service) && service.stored != nullptr) KeepStoredImage(service);
+      if (service.source == ImageSource::kBuild) SWARM_RETURN_IF_ERROR(ChoosePlatforms(service));
+    }
+    for (ServiceImage& service : services_) {
+      if (IsToBuild(service) && service.stored != nullptr) KeepUntilBuilt(service);
       service.stored = nullptr;
     }
     ShareImages(ImageSource::kEarlierBuild);
@@ -162,7 +188,19 @@ class StackImages::Impl {
   }
 
   Status Build() {
-    for (ServiceImage& service : services_) SWARM_RETURN_IF_ERROR(Build(service));
+    // One platform after the other, because a build finds the images of other services by their
+    // names. This machine's comes last, so that the builder keeps it under those names.
+    std::vector<std::string> order(platforms_.begin(), platforms_.end());
+    std::ranges::stable_partition(order,
+                                  [](const std::string& one) { return !IsOfThisMachine(one); });
+    for (const std::string& platform : order) {
+      for (ServiceImage& service : services_) {
+        if (service.platforms.contains(platform)) SWARM_RETURN_IF_ERROR(Build(service, platform));
+      }
+    }
+    for (ServiceImage& service : services_) {
+      if (service.source == ImageSource::kBuild) SWARM_RETURN_IF_ERROR(Deliver(service));
+    }
     ShareImages(ImageSource::kBuild);
     return Status::Ok();
   }
@@ -397,6 +435,26 @@ class StackImages::Impl {
     KeepStoredImage(service);
   }
 
+  Status ChoosePlatforms(ServiceImage& service) {
+    if (!nodes_) {
+      SWARM_ASSIGN_OR_RETURN(
+          nodes_, run_.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+    }
+    const std::vector<std::string>& listed = service.build->platforms;
+    for (const ServiceImage& user : services_) {
+      if (&user == &service || user.provider == &service)
+        service.platforms.merge(PlatformsToBuild(listed, user.spec->task().placement(), *nodes_));
+    }
+    // Nodes may get the labels that it asks for later.
+    if (service.platforms.empty()) service.platforms = PlatformsToBuild(listed, {}, *nodes_);
+    if (service.platforms.empty()) service.platforms = {listed.empty() ? "" : listed.front()};
+    if (service.platforms.size() < listed.size())
+      run_.Warn(service.subject() + ": its image is built only for " +
+                base::Join(service.platforms, ", "));
+    platforms_.insert(service.platforms.begin(), service.platforms.end());
+    return Status::Ok();
+  }
+
   // Gives the images of this source to the services that name them.
   void ShareImages(ImageSource source) {
     for (ServiceImage& service : services_) {
@@ -407,63 +465,131 @@ class StackImages::Impl {
 
   // --- building ---
 
-  Status Build(ServiceImage& service) {
-    if (service.source != ImageSource::kBuild || service.finished) return Status::Ok();
-    if (std::exchange(service.begun, true)) {
-      return About(service, {Code::kInvalidArgument, "its additional_contexts form a cycle"});
+  Status Build(ServiceImage& service, const std::string& platform) {
+    const Result<BuiltImage> built = BuildWithBases(service, platform, 0);
+    if (built.ok()) {
+      service.built[platform] = *built;
+      return Status::Ok();
     }
-    for (ServiceImage* base : service.bases) SWARM_RETURN_IF_ERROR(Build(*base));
-    const auto built = BuildOnce(service);
-    SWARM_RETURN_IF_ERROR(
-        About(service, built.status().WithContext("building " + service.name + " failed")));
-    const auto image = service.pushed ? Push(service, built->id) : Load(service, built->id);
-    const std::string step = service.pushed ? "pushing " : "loading ";
-    SWARM_RETURN_IF_ERROR(
-        About(service, image.status().WithContext(step + service.name + " failed")));
-    ReplaceImage(service, *image, {built->platform});
-    service.finished = true;
+    // A builder that cannot emulate still serves the other nodes, unless the service would lose
+    // some.
+    if (IsOfThisMachine(platform) || built.status().code() != Code::kFailedPrecondition ||
+        service.stored_architectures.contains(ArchitectureIn(platform)) ||
+        service.failures.size() + 1 == service.platforms.size())
+      return built.status();
+    service.failures.push_back(built.status());
     return Status::Ok();
   }
 
-  // Services with the same build share the image and name share the image, also with no_cache.
-  Result<BuiltImage> BuildOnce(const ServiceImage& service) {
-    const Program command = BuildCommand(**builder_, service.prepared, service.name);
+  Result<BuiltImage> BuildWithBases(const ServiceImage& service, std::string platform,
+                                    std::size_t depth) {
+    if (depth == services_.size())
+      return About(service, {Code::kInvalidArgument, "its additional_contexts form a cycle"});
+    const bool listed = !service.build->platforms.empty();
+    if (listed && !service.platforms.contains(platform)) platform = *service.platforms.begin();
+    for (const ServiceImage* base : service.bases) {
+      if (base->source == ImageSource::kBuild)
+        SWARM_RETURN_IF_ERROR(BuildWithBases(*base, platform, depth + 1).status());
+    }
+    // With --platform, builders may pass over the base images that they have.
+    const bool by_default = !listed && platforms_.size() == 1 && IsOfThisMachine(platform);
+    Result<BuiltImage> built = BuildOnce(service, by_default ? "" : platform);
+    const auto misses = [&] {
+      return built.ok() && platform.starts_with("linux/") &&
+             built->platform.architecture != ArchitectureIn(platform);
+    };
+    if (by_default && misses()) built = BuildOnce(service, platform);
+    // Without BuildKit, docker's cache mixes up the platforms of FROM scratch.
+    if (**builder_ == Builder::kDocker && misses()) built = BuildOnce(service, platform, true);
+    if (!listed && built.ok() && !built->wrong_base.empty())
+      built = Status(Code::kFailedPrecondition,
+                     "its base image " + built->wrong_base + " is not for " + platform);
+    if (misses())
+      built = Status(Code::kFailedPrecondition, ProgramOf(**builder_) + " made an image for " +
+                                                    built->platform.architecture +
+                                                    ", and the nodes need " + platform);
+    if (built.ok()) return built;
+    std::string why = built.status().message();
+    if (!IsOfThisMachine(platform)) {
+      why += "\nhint: a build for " + platform +
+             " needs base images of that platform, and RUN needs an emulator: "
+             "`apt install qemu-user-static`; or build on such a machine, or give the service "
+             "another `platform`";
+    }
+    return About(service, {built.status().code(), "building " + service.name + " failed: " + why});
+  }
+
+  // Services with the same build and name share the image, also with no_cache.
+  Result<BuiltImage> BuildOnce(const ServiceImage& service, const std::string& platform,
+                               bool no_cache = false) {
+    convert::Build build = service.prepared;
+    build.no_cache |= no_cache;
+    if (!platform.empty()) build.platforms = {platform};
+    const Program command = BuildCommand(**builder_, build, service.name);
     std::vector<std::string> key = command.command;
     key.insert(key.end(), command.variables.begin(), command.variables.end());
     key.push_back(command.input);
     if (const auto found = built_.find(key); found != built_.end()) return found->second;
-    run_.err +=
-        service.subject() + ": building " + service.name + " with " + ProgramOf(**builder_) + "\n";
-    SWARM_ASSIGN_OR_RETURN(const BuiltImage image,
-                           BuildImage(run_, **builder_, service.prepared, service.name));
-    return built_[key] = image;
+    // The next build takes the name, and an engine may drop an image that has none.
+    if (platforms_.size() > 1 && !platform.empty())
+      build.tags.push_back(BuildName(service.name, ArchitectureIn(platform)));
+    run_.err += service.subject() + ": building " + service.name + " with " +
+                ProgramOf(**builder_) + (platform.empty() ? "" : " for " + platform) + "\n";
+    return built_.emplace(key, BuildImage(run_, **builder_, build, service.name)).first->second;
   }
 
-  // Load and Push return the image's name with its digest.
-  Result<std::string> Load(const ServiceImage& service, const std::string& id) {
+  Status Deliver(ServiceImage& service) {
+    for (const Status& failure : service.failures) {
+      run_.Warn(Join(Split(failure.message(), '\n'), "; "));
+      run_.Warn(service.subject() + ": it does not run on the nodes of that platform");
+    }
+    std::vector<std::string> ids;
+    std::vector<ImagePlatform> platforms;
+    for (const auto& [platform, built] : service.built) {
+      if (std::ranges::count(ids, built.id) > 0) continue;
+      ids.push_back(built.id);
+      platforms.push_back(built.platform);
+      // The scheduler knows the kernel's names only of amd64 and arm64.
+      if (built.platform.architecture == "386") platforms.push_back({"linux", "i686"});
+    }
+    const std::string id =
+        ids.size() == 1 ? ids[0] : Split(registry::DigestOf(Join(ids, " ")), ':').back();
+    const auto image = service.pushed ? Push(service, id, ids) : Load(service, id, ids);
+    const std::string step = service.pushed ? "pushing " : "loading ";
+    SWARM_RETURN_IF_ERROR(
+        About(service, image.status().WithContext(step + service.name + " failed")));
+    ReplaceImage(service, *image, platforms);
+    return Status::Ok();
+  }
+
+  // Load and Push return the image's name with its digest. `id` stands for all `ids`.
+  Result<std::string> Load(const ServiceImage& service, const std::string& id,
+                           const std::vector<std::string>& ids) {
     const std::string name = BuildName(service.name, id);
     const std::string build_id = BuildIdIn(name);
     std::string& digest = digests_[id];
     if (digest.empty()) {
-      const auto* known = FindLoaded([&build_id](const swarmd::v1::Image& image) {
-        return !image.nodes().empty() && BuildIdIn(image.name()) == build_id;
+      const auto* known = FindLoaded([&](const swarmd::v1::Image& image) {
+        return !image.nodes().empty() && BuildIdIn(image.name()) == build_id &&
+               std::max(image.platforms_size(), 1) >= std::ssize(ids);
       });
       if (known != nullptr) digest = known->digest();
     }
     if (digest.empty()) {
-      SWARM_ASSIGN_OR_RETURN(digest, LoadImage(run_, **builder_, id, name));
+      SWARM_ASSIGN_OR_RETURN(digest, LoadImage(run_, **builder_, ids, name));
       run_.out += "image " + name + " loaded\n";
     }
     return name + "@" + digest;
   }
 
-  Result<std::string> Push(const ServiceImage& service, const std::string& id) {
+  Result<std::string> Push(const ServiceImage& service, const std::string& id,
+                           const std::vector<std::string>& ids) {
     const std::string name = service.takes_tag ? service.name : BuildName(service.name, id);
     std::string& digest = digests_[name + " " + id];
     if (digest.empty()) {
       // To podman, a name without a host need not mean Docker Hub.
       const std::string host = NamesRegistry(name) ? "" : "docker.io/";
-      SWARM_ASSIGN_OR_RETURN(digest, PushImage(run_, **builder_, id, host + name));
+      SWARM_ASSIGN_OR_RETURN(digest, PushImage(run_, **builder_, ids, host + name));
       run_.out += "image " + name + " pushed\n";
     }
     return name + "@" + digest;
@@ -477,9 +603,11 @@ class StackImages::Impl {
   std::optional<Result<Builder>> builder_;
   std::optional<Result<swarmd::v1::ListImagesResponse>> cluster_images_;
   std::optional<std::map<std::string, std::string>> loaded_digests_;
+  std::optional<pb::ListNodesResponse> nodes_;
+  std::set<std::string> platforms_;  // of all builds
   ImageAnswers answers_;
-  std::map<std::vector<std::string>, BuiltImage> built_;  // by the builder's command
-  std::map<std::string, std::string> digests_;            // of what was loaded or pushed
+  std::map<std::vector<std::string>, Result<BuiltImage>> built_;  // by the builder's command
+  std::map<std::string, std::string> digests_;                    // of what was loaded or pushed
 };
 
 std::vector<FlagSpec> StackImageFlags() {

@@ -6,7 +6,7 @@ namespace swarm::ctl {
 
 Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
   std::string text;
-  if (run.environment.columns && run.environment.columns() > 0 && isatty(STDIN_FILENO) != 0) {
+  if (run.environment.runs_programs && isatty(STDIN_FILENO) != 0) {
     const char* typed = getpass(prompt);
     text = typed != nullptr ? typed : "";
   } else {

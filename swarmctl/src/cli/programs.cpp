@@ -11,6 +11,7 @@
 #include <string_view>
 #include <utility>
 
+#include <fcntl.h>
 #include "output/words.h"
 
 namespace swarm::ctl {
@@ -39,7 +40,12 @@ std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variabl
 
 Result<pid_t> StartProgram(Invocation& run, const Program& program, int out, int err) {
   if (!run.environment.runs_programs) return CannotRun(program, ENOENT);
-  const base::Fd input = base::MemoryFile(program.input);
+  const base::Fd input = program.input_file.empty()
+                             ? base::MemoryFile(program.input)
+                             : base::Fd(open(program.input_file.c_str(), O_RDONLY | O_CLOEXEC));
+  if (!input && !program.input_file.empty())
+    return Status(Code::kFailedPrecondition,
+                  "cannot read " + program.input_file + ": " + ToLower(std::strerror(errno)));
   if (!input) return CannotRun(program, errno);
   // The program may write to the same terminal, and its lines come after ours.
   run.Flush();

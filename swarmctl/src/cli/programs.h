@@ -17,6 +17,7 @@ struct Program {
   std::vector<std::string> variables = {};  // "NAME=value", in addition to those of swarmctl
   std::string input = {};                   // its standard input
   std::optional<Duration> timeout = {};     // --timeout applies too
+  std::string input_file = {};              // in place of `input`
 };
 
 // Starts the program with these descriptors as its standard output and error. Returns NotFound if

@@ -20,13 +20,6 @@ Result<Roles> WantedRoles(Invocation& run) {
   return run.Misused("name one role, worker or manager, or none for both");
 }
 
-Result<pb::Cluster> TheCluster(Client& client) {
-  SWARM_ASSIGN_OR_RETURN(
-      auto all, client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest()));
-  if (all.clusters_size() == 1) return std::move(*all.mutable_clusters(0));
-  return Status(Code::kFailedPrecondition, "the manager has no cluster yet");
-}
-
 Result<pb::Cluster> Rotate(Client& client, const pb::Cluster& cluster, Roles roles) {
   pb::UpdateClusterRequest request;
   request.set_cluster_id(cluster.id());
@@ -36,20 +29,6 @@ Result<pb::Cluster> Rotate(Client& client, const pb::Cluster& cluster, Roles rol
   request.mutable_rotation()->set_manager_join_token(roles.manager);
   SWARM_RETURN_IF_ERROR(client.Call<pb::UpdateClusterResponse>("UpdateCluster", request).status());
   return TheCluster(client);
-}
-
-// Of the leader, else of any manager that is there.
-Result<std::string> AddressToJoin(Client& client) {
-  SWARM_ASSIGN_OR_RETURN(const auto nodes,
-                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
-  std::string out;
-  for (const pb::Node& node : nodes.nodes()) {
-    const pb::ManagerStatus& manager = node.manager_status();
-    if (manager.leader()) return manager.addr();
-    if (manager.reachability() == pb::RaftMemberStatus::REACHABLE) out = manager.addr();
-  }
-  if (!out.empty()) return out;
-  return Status(Code::kFailedPrecondition, "no manager tells an address to join through");
 }
 
 std::string JoinLine(const std::string& address, const std::string& token) {
@@ -96,6 +75,26 @@ Status Show(Invocation& run) {
 }
 
 }  // namespace
+
+Result<pb::Cluster> TheCluster(Client& client) {
+  SWARM_ASSIGN_OR_RETURN(
+      auto all, client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest()));
+  if (all.clusters_size() == 1) return std::move(*all.mutable_clusters(0));
+  return Status(Code::kFailedPrecondition, "the manager has no cluster yet");
+}
+
+Result<std::string> AddressToJoin(Client& client) {
+  SWARM_ASSIGN_OR_RETURN(const auto nodes,
+                         client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
+  std::string out;
+  for (const pb::Node& node : nodes.nodes()) {
+    const pb::ManagerStatus& manager = node.manager_status();
+    if (manager.leader()) return manager.addr();
+    if (manager.reachability() == pb::RaftMemberStatus::REACHABLE) out = manager.addr();
+  }
+  if (!out.empty()) return out;
+  return Status(Code::kFailedPrecondition, "no manager tells an address to join through");
+}
 
 Status PrintWorkerJoinLine(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run.client));

@@ -31,7 +31,8 @@ constexpr Duration kRestartTimeout = std::chrono::seconds(60);
 constexpr Duration kPollInterval = std::chrono::milliseconds(20);
 
 // Each call has a connection of its own. An old one would wait a second before it tries again.
-Result<State> CallNode(Invocation& run, const std::string& method, Payload request) {
+template <class Response = State>
+Result<Response> CallNode(Invocation& run, const std::string& method, Payload request) {
   SWARM_ASSIGN_OR_RETURN(const auto channel, run.environment.connect(run.flags.String("socket")));
   CallOptions options;
   options.timeout = run.client.TimeLeft();
@@ -40,8 +41,8 @@ Result<State> CallNode(Invocation& run, const std::string& method, Payload reque
       channel->Call("/swarmd.v1.Membership/" + method, std::move(options), std::move(request),
                     [box](Result<Payload> reply) { box->Put(std::move(reply)); });
   SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
-  SWARM_ASSIGN_OR_RETURN(const auto state, reply.As<State>());
-  return *state;
+  SWARM_ASSIGN_OR_RETURN(const auto response, reply.As<Response>());
+  return *response;
 }
 
 // Waits until the node answers.
@@ -63,6 +64,19 @@ Status AwaitNode(Invocation& run, Duration timeout) {
   }
 }
 
+// Waits until the node answers, and warns of what its machine lacks.
+Status AwaitAndCheckNode(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  swarmd::v1::CheckMachineRequest request;
+  request.set_clock(run.environment.now().time_since_epoch() / std::chrono::seconds(1));
+  const auto checked = CallNode<swarmd::v1::CheckMachineResponse>(run, "CheckMachine",
+                                                                  Payload::Of(std::move(request)));
+  // An earlier release has no such call.
+  if (!checked.ok()) return Status::Ok();
+  for (const std::string& finding : checked->findings()) run.Warn(finding);
+  return Status::Ok();
+}
+
 template <class Request>
 Result<State> Change(Invocation& run, const std::string& method, Request request) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
@@ -74,6 +88,19 @@ Result<State> Change(Invocation& run, const std::string& method, Request request
     run.err += "Warning: swarmd does not answer any more; its log says why\n";
   }
   return state;
+}
+
+Status AwaitReady(Invocation& run, Duration timeout) {
+  const SteadyTime end = run.environment.steady() + timeout;
+  do {
+    SWARM_RETURN_IF_ERROR(AwaitNode(run, std::min(timeout, 5 * kStartTimeout)));
+    SWARM_ASSIGN_OR_RETURN(const State now, CallNode(run, "GetMembership", {}));
+    if (now.state() == State::LOCKED) return Bad("this manager is locked; run `swarmctl unlock`");
+    if (now.state() == State::OUTSIDE)
+      return Bad("this node is in no cluster; run `swarmctl init` or `swarmctl join`");
+    if (now.ready()) return Status::Ok();
+  } while (run.environment.pause(5 * kPollInterval) && run.environment.steady() < end);
+  return Bad("this node has not reached its cluster's leader; the log of swarmd says why");
 }
 
 std::string WithUsualPort(const std::string& address) {
@@ -154,6 +181,7 @@ Status InitFromBackup(Invocation& run) {
   request.set_advertise_address(run.flags.String("advertise-addr"));
   *request.mutable_node() = NodeOptionsOf(run.flags);
   SWARM_ASSIGN_OR_RETURN(*request.mutable_from(), RecoverySourceOf(run));
+  SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "RecoverCluster", std::move(request)));
   run.out +=
       "This node (" + state.node_id() + ") is now the only manager of the backup's cluster.\n";
@@ -161,7 +189,8 @@ Status InitFromBackup(Invocation& run) {
   return AwaitRecovery(run);
 }
 
-Status Init(Invocation& run) {
+// An installation has checked the machine, and says itself how to go on.
+Status Init(Invocation& run, bool after_installation) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("init"));
   if (run.flags.Given("from")) return InitFromBackup(run);
   for (const FlagSpec& flag : RecoveryFlags()) {
@@ -178,7 +207,7 @@ Status Init(Invocation& run) {
   request.set_subnet_size(Uint32Of(run.flags, "default-addr-pool-mask-length"));
   request.set_data_path_port(Uint32Of(run.flags, "data-path-port"));
   request.set_force_new_cluster(run.flags.Bool("force-new-cluster"));
-  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  if (!after_installation) SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool is_new = before.state() == State::OUTSIDE;
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "InitCluster", std::move(request)));
@@ -187,6 +216,7 @@ Status Init(Invocation& run) {
     const Status applied = ApplyClusterSettings(run, settings);
     if (!applied.ok()) return RefuseSettings(run, applied, is_new);
   }
+  if (after_installation) return PrintUnlockKey(run);
   run.out += "This node (" + state.node_id() + ") is now the " +
              (is_new ? "manager of a new cluster.\n\n" : "only manager of its cluster.\n\n");
   run.out += "To add a worker, run this on its machine:\n\n";
@@ -214,7 +244,7 @@ Status JoinCluster(Invocation& run) {
   const std::string advertise = run.flags.String("advertise-addr");
   request.set_advertise_address(advertise);
   *request.mutable_node() = NodeOptionsOf(run.flags);
-  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_RETURN_IF_ERROR(AwaitAndCheckNode(run));
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   const bool was_worker = before.state() == State::WORKER;
   SWARM_ASSIGN_OR_RETURN(const State state, Change(run, "JoinCluster", request));
@@ -316,7 +346,41 @@ std::vector<FlagSpec> InitFlags() {
 }  // namespace
 
 Command InitCommand() {
-  return {"init", {}, "", "Found a cluster with this node as its manager", InitFlags(), {}, Init};
+  return {"init",
+          {},
+          "",
+          "Found a cluster with this node as its manager",
+          InitFlags(),
+          {},
+          [](Invocation& run) { return Init(run, false); }};
+}
+
+Status FoundOrFinish(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
+  SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
+  if (before.state() == State::OUTSIDE) return Init(run, true);
+  run.out += "The cluster is founded already, and keeps its addresses, its data and its lock.\n";
+  SWARM_RETURN_IF_ERROR(AwaitReady(run, kRestartTimeout));
+  pb::ClusterSpec settings;
+  SWARM_RETURN_IF_ERROR(SetClusterSettings(run, &settings));
+  if (settings.ByteSizeLong() > 0) SWARM_RETURN_IF_ERROR(ApplyClusterSettings(run, settings));
+  SWARM_RETURN_IF_ERROR(PrintUnlockKey(run));
+  return run.flags.Given("from") ? AwaitRecovery(run) : Status::Ok();
+}
+
+Command ReadyCommand() {
+  return {"ready",
+          {},
+          "",
+          "Wait until this node is connected to its cluster",
+          {},
+          {},
+          [](Invocation& run) {
+            SWARM_RETURN_IF_ERROR(run.NoArguments("ready"));
+            return AwaitReady(run, run.client.TimeLeft().value_or(kRestartTimeout));
+          },
+          Completes::kNothing,
+          "Use it after a start of swarmd. It waits for a minute, or as long as --timeout says."};
 }
 
 Command JoinClusterCommand() {

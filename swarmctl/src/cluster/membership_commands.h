@@ -1,4 +1,4 @@
-// swarmctl init, join, leave and unlock: the commands that are about the local node itself.
+// swarmctl init, join, leave, unlock and ready: the commands that are about the local node itself.
 #pragma once
 
 #include "cli/command.h"
@@ -9,5 +9,9 @@ Command InitCommand();
 Command JoinClusterCommand();
 Command LeaveCommand();
 Command UnlockCommand();
+Command ReadyCommand();
+
+// As `init`. If an interrupted run has founded the cluster, it does the rest.
+Status FoundOrFinish(Invocation& run);
 
 }  // namespace swarm::ctl

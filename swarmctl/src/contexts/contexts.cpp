@@ -45,6 +45,7 @@ Result<Contexts> ReadContexts(const Environment& environment) {
       entry.value().at("managers").get_to(context.managers);
       context.credentials = entry.value().value("credentials", "");
       context.cluster_id = entry.value().value("cluster_id", "");
+      context.machines = entry.value().value("machines", context.machines);
       if (context.managers.empty()) error = "context " + entry.key() + " has no managers";
     }
   } catch (const nlohmann::json::exception& wrong) {
@@ -62,6 +63,7 @@ Status WriteContexts(const Environment& environment, const Contexts& contexts) {
     json["contexts"][name] = {{"managers", context.managers},
                               {"credentials", context.credentials},
                               {"cluster_id", context.cluster_id}};
+    if (!context.machines.empty()) json["contexts"][name]["machines"] = context.machines;
   }
   std::error_code error;
   std::filesystem::create_directories(path.parent_path(), error);

@@ -17,6 +17,8 @@ struct SavedContext {
   std::vector<std::string> managers;
   std::string credentials;      // the folder of a grant, or empty
   std::string cluster_id = {};  // empty until a manager has answered
+  // The ssh address of each node that this user has installed or upgraded, by its id.
+  std::map<std::string, std::string> machines = {};
 };
 
 struct Contexts {

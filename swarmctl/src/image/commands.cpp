@@ -94,6 +94,9 @@ Status List(Invocation& run) {
     }
     return Status::Ok();
   }
+  std::set<std::string> platforms;
+  for (const api::Image& image : found.images())
+    platforms.insert(image.platforms().begin(), image.platforms().end());
   ShowObjects(run, form, found.images(), ListTable(),
               {"Name",
                "ID",
@@ -101,6 +104,7 @@ Status List(Invocation& run) {
                "Size",
                "Source",
                "Nodes",
+               {"Platforms", platforms.size() > 1 ? Column::Use::kShown : Column::Use::kField},
                {"Digest", Column::Use::kField}},
               [&run](const api::Image& image) {
                 return std::vector<std::string>{
@@ -112,6 +116,7 @@ Status List(Invocation& run) {
                     : image.loaded()     ? "loaded"
                                          : "pulled",
                     NodesOf(run, image),
+                    OneLine(base::Join(image.platforms(), ",")),
                     image.digest()};
               });
   return Status::Ok();

@@ -59,6 +59,22 @@ Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant) {
   return SshAddress{user + server.host, server.port, std::move(target)};
 }
 
+std::vector<std::string> SshCommand(const SshAddress& address,
+                                    const std::vector<std::string>& options,
+                                    const std::string& remote) {
+  std::vector<std::string> command = {"ssh", "-T", "-oRemoteCommand=none", "-oConnectTimeout=10",
+                                      "-oServerAliveInterval=5"};
+  command.insert(command.end(), options.begin(), options.end());
+  if (!address.port.empty()) command.push_back("-p" + address.port);
+  command.insert(command.end(), {"--", address.destination, remote});
+  return command;
+}
+
+std::string SshHint(const SshAddress& address) {
+  const std::string port = address.port.empty() ? "" : "-p " + address.port + " ";
+  return "check that `ssh " + port + address.destination + " true` works";
+}
+
 Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
                                                    const SshOptions& options,
                                                    const Environment& environment) {
@@ -77,9 +93,7 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
   if (status.ok() && !tunnel->socket_) status = {Code::kUnavailable, "ssh has forwarded no socket"};
   if (status.ok()) return tunnel;
   if (tunnel->child_ < 0) return status;
-  const std::string port = address.port.empty() ? "" : "-p " + address.port + " ";
-  return Status(status.code(), status.message() + "\ncheck that `ssh " + port +
-                                   address.destination + " true` works");
+  return Status(status.code(), status.message() + "\n" + SshHint(address));
 }
 
 SshTunnel::~SshTunnel() {
@@ -109,19 +123,10 @@ Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
   const base::Fd child_output(ends[1]);
   // A shared connection would keep the forwarding after this command. Nobody reads the output after
   // the login, so there must be little.
-  std::vector<std::string> command = {"ssh",
-                                      "-T",
-                                      "-oControlPath=none",
-                                      "-oRemoteCommand=none",
-                                      "-oClearAllForwardings=no",
-                                      "-oLogLevel=INFO",
-                                      "-oConnectTimeout=10",
-                                      "-oServerAliveInterval=5",
-                                      "-L" + socket + ":" + address.target};
-  if (!options.interactive) command.emplace_back("-oBatchMode=yes");
-  if (!address.port.empty()) command.push_back("-p" + address.port);
-  command.insert(command.end(),
-                 {"--", address.destination, "echo " + std::string(kLoginMark) + "; exec cat"});
+  std::vector<std::string> more = {"-oControlPath=none", "-oClearAllForwardings=no",
+                                   "-oLogLevel=INFO", "-L" + socket + ":" + address.target};
+  if (!options.interactive) more.emplace_back("-oBatchMode=yes");
+  auto command = SshCommand(address, more, "echo " + std::string(kLoginMark) + "; exec cat");
   std::vector<std::string> variables;
   for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
   child_ = base::Spawn({.command = std::move(command),

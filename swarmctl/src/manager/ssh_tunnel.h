@@ -8,6 +8,7 @@
 #include <string>
 #include <string_view>
 
+#include <vector>
 #include "base/fd.h"
 #include "run.h"
 #include "swarm/status.h"
@@ -27,6 +28,13 @@ struct SshAddress {
 // Reads "ssh://[USER@]HOST[:PORT][/TARGET]". A grant goes to the manager's port, and everybody else
 // to its control socket.
 Result<SshAddress> ParseSshAddress(const std::string& text, bool with_grant);
+
+// The words that run `remote` there, without a terminal.
+std::vector<std::string> SshCommand(const SshAddress& address,
+                                    const std::vector<std::string>& options,
+                                    const std::string& remote);
+// "check that `ssh HOST true` works"
+std::string SshHint(const SshAddress& address);
 
 struct SshOptions {
   std::function<bool()> timed_out = [] { return false; };  // ends the wait for the login

@@ -41,13 +41,13 @@ def tar(files):
 class Image:
     """Its containers print `version` and wait. One layer is larger than any message."""
 
-    def __init__(self, version):
+    def __init__(self, version, architecture=ARCHITECTURE):
         filler = random.Random(1).randbytes(5 << 20)
         self.layers = [tar({"busybox": Path("/bin/busybox").read_bytes()}),
                        tar({"version": version.encode() + b"\n", "filler": filler})]
         script = "/busybox cat /version; trap exit TERM; /busybox sleep 300 & wait"
         self.config = json.dumps({
-            "architecture": ARCHITECTURE, "os": "linux", "created": "2024-01-02T03:04:05Z",
+            "architecture": architecture, "os": "linux", "created": "2024-01-02T03:04:05Z",
             "config": {"Cmd": ["/busybox", "sh", "-c", script]},
             "rootfs": {"type": "layers", "diff_ids": [digest(layer) for layer in self.layers]}}).encode()
         self.id = digest(self.config)
@@ -146,12 +146,17 @@ class ImageClusterTest(unittest.TestCase):
         if "cannot run containers" in self.first.log.read_text():
             self.skipTest("this machine forbids containers")
 
-    def add(self, name):
+    def add(self, name, architecture=None):
         flags = []
         if self.nodes:
             tokens = self.first.json("cluster", "inspect", "default")["root_ca"]["join_tokens"]
             flags = ["--join-addr", self.first.address,
                      "--join-token", tokens["manager" if name.startswith("m") else "worker"]]
+        if architecture:
+            config = self.folder / f"{name}.yaml"
+            config.write_text(json.dumps({"plugins": {"components": [
+                {"use": "defaults"}, {"use": "images", "platform": f"linux/{architecture}"}]}}))
+            flags += ["-c", config]
         self.nodes.append(Node(self.folder, name, len(self.nodes) + 1, *flags))
         self.nodes[-1].await_ready()
         return self.nodes[-1]
@@ -205,6 +210,20 @@ class ImageClusterTest(unittest.TestCase):
         self.first.await_ready()
         self.first.ctl("image", "load", "-", data=old.saved("marker:1"))
         until(lambda: "app:1" not in second.holders(), "the removal from the manager that was away")
+
+    def test_each_node_gets_its_platform_from_the_copy_of_another_manager(self):
+        second, worker = self.add("m2", "riscv64"), self.add("w1", "s390x")
+        second.ctl("image", "load", "-", data=Image("for-others", "s390x").saved("app:1"))
+        said = second.run("image", "load", "-", data=Image("for-us").saved("app:1")).stderr
+        self.assertIn(b"keeps linux/s390x from an earlier load", said)
+        self.first.ctl("node", "demote", "m2")
+        until(lambda: b"it is a worker" in second.run("--timeout", "2s", "image", "ls").stderr, "the demotion")
+        second.stop()
+        self.first.ctl("image", "prune")
+        self.expect_output(self.first, "one", "app:1", worker, "for-others")
+        self.expect_output(self.first, "two", "app:1", self.first, "for-us")
+        said = self.first.run("image", "load", "-", data=Image("newer").saved("app:1")).stderr
+        self.assertIn(b"lacks linux/s390x", said)
 
     def test_nodes_get_the_next_image_before_the_update_reaches_them(self):
         self.add("w1"), self.add("w2")

@@ -4,11 +4,12 @@
 #include <cstdlib>
 #include <filesystem>
 #include <system_error>
+#include "base/bundled.h"
 
 namespace swarm::cron {
 namespace {
 
-constexpr std::string_view kDatabase = "/usr/share/zoneinfo";
+constexpr const char* kDatabase = "/usr/share/zoneinfo";
 constexpr std::size_t kLongestName = 64;
 
 // Names of the database consist of these. So nobody can name another file by one.
@@ -21,14 +22,13 @@ bool IsName(std::string_view text) {
          std::all_of(text.begin(), text.end(), allowed);
 }
 
-// Names that are unknown must not reach the library, because it remembers each that it was asked
-// for.
-bool IsInDatabase(std::string_view name) {
+// The machine's database comes before the archive's, because it gets updates.
+std::filesystem::path FileOfZone(std::string_view name) {
   const char* folder = std::getenv("TZDIR");
   std::error_code error;
-  return std::filesystem::is_regular_file(
-      std::filesystem::path(folder != nullptr && *folder != '\0' ? folder : kDatabase) / name,
-      error);
+  if (folder != nullptr && *folder != '\0') return std::filesystem::absolute(folder, error) / name;
+  const std::filesystem::path file = std::filesystem::path(kDatabase) / name;
+  return exists(file, error) ? file.string() : base::Bundled(file);
 }
 
 }  // namespace
@@ -36,9 +36,12 @@ bool IsInDatabase(std::string_view name) {
 Result<Zone> Zone::Find(std::string_view name) {
   if (name == "UTC") return Zone();
   // It would mean another time on each manager.
-  const bool known = IsName(name) && name != "localtime" && IsInDatabase(name);
+  const std::string file = IsName(name) && name != "localtime" ? FileOfZone(name) : "";
+  // Unknown names must not reach the library, because it remembers each that it was asked for.
+  std::error_code error;
+  const bool known = std::filesystem::is_regular_file(file, error);
   absl::TimeZone zone;
-  if (known && absl::LoadTimeZone(std::string(name), &zone)) return Zone(std::string(name), zone);
+  if (known && absl::LoadTimeZone(file, &zone)) return Zone(std::string(name), zone);
   return Status(Code::kInvalidArgument,
                 "time zone \"" + std::string(name.substr(0, kLongestName)) +
                     "\" is unknown; use a name such as Europe/Berlin, and install the package "

@@ -1,6 +1,7 @@
 #include "decompressor.h"
 
 #include <archive.h>
+#include <isa-l/crc.h>
 #include <isa-l/igzip_lib.h>
 #include <unistd.h>
 #include <zstd.h>
@@ -72,6 +73,9 @@ class Gzip final : public Decompressor {
       const std::size_t before = std::exchange(filled, out.size() - state_.avail_out);
       in_member_ = state_.block_state != ISAL_BLOCK_FINISH;
       if (in_member_ && ended && filled == before) CutOff();
+      crc_ = crc32_gzip_refl(crc_, reinterpret_cast<std::uint8_t*>(&out[before]), filled - before);
+      size_ += static_cast<std::uint32_t>(filled - before);
+      if (!in_member_) CheckTrailer();
     }
     return filled;
   }
@@ -103,13 +107,36 @@ class Gzip final : public Decompressor {
       result = Step([&] { return isal_read_gzip_header(&state_, &header); });
     }
     if (result != ISAL_DECOMP_OK) Damaged();
-    state_.crc_flag = ISAL_GZIP_NO_HDR_VER;
+    crc_ = size_ = 0;
     return true;
+  }
+
+  // With crc_flag, ISA-L would do this. But before 2.32 it then ends a member too early on arm64,
+  // if a block ends just behind the output buffer.
+  void CheckTrailer() {
+    // ISA-L has read up to 64 bits ahead. The first of them pad the last block.
+    std::uint64_t trailer = 0;
+    for (int byte = 0; byte < 8; ++byte) {
+      std::uint8_t next = 0;
+      if (byte < state_.read_in_length / 8) {
+        next =
+            static_cast<std::uint8_t>(state_.read_in >> ((state_.read_in_length % 8) + (8 * byte)));
+      } else {
+        if (file_.Peek().empty()) CutOff();
+        next = static_cast<std::uint8_t>(file_.Peek().front());
+        file_.Consume(1);
+      }
+      trailer |= std::uint64_t{next} << (8 * byte);
+    }
+    if (trailer != ((std::uint64_t{size_} << 32) | crc_)) Damaged();
   }
 
   CompressedFile file_;
   inflate_state state_{};
   bool in_member_ = false;
+  // Of the member's content so far.
+  std::uint32_t crc_ = 0;
+  std::uint32_t size_ = 0;
 };
 
 class Zstd final : public Decompressor {

@@ -12,6 +12,7 @@
 #include <system_error>
 #include <utility>
 
+#include "base/strings.h"
 #include "registry/reference.h"
 
 namespace swarm::images {
@@ -98,6 +99,33 @@ Result<ImagePtr> ReadImage(const Blobs& blobs, const std::string& manifest) {
   return std::make_shared<const Image>(std::move(out));
 }
 
+Contents ReadContents(const Blobs& blobs, const std::string& digest) {
+  Contents out;
+  const auto is_here = [&blobs](const Descriptor& blob) { return blobs.Has(blob.digest); };
+  std::vector<Descriptor> found = {Descriptor{digest}};
+  std::set<std::string> seen;
+  for (std::size_t i = 0; i < found.size() && out.platforms.size() < kMostPlatforms; ++i) {
+    const Descriptor next = found[i];
+    if (!seen.insert(next.digest).second) continue;
+    const auto text = blobs.ReadDocument(next.digest);
+    const auto manifest = ParseManifest(text.ok() ? *text : "");
+    if (!manifest.ok()) continue;
+    if (manifest->is_index) {
+      out.blobs.insert(next.digest);
+      std::ranges::copy_if(manifest->manifests, std::back_inserter(found), is_here);
+      continue;
+    }
+    const auto image = ReadImage(blobs, next.digest);
+    if (!image.ok() || !std::ranges::all_of((*image)->layers, is_here)) continue;
+    // Nodes choose by what the index says.
+    const std::string name = ListedName(
+        next.platform.architecture.empty() ? (*image)->configuration.platform : next.platform);
+    if (name.empty() || !out.platforms.emplace(name, *image).second) continue;
+    for (std::string& blob : (*image)->Digests()) out.blobs.insert(std::move(blob));
+  }
+  return out;
+}
+
 Status Catalog::Open() {
   FileSystem& files = disk_.files();
   for (const auto& [part, open] :
@@ -134,7 +162,9 @@ Status Catalog::OpenImage(const std::string& file) {
   SWARM_ASSIGN_OR_RETURN(const std::string text, ReadFile(disk_.files(), RecordOf(manifest)));
   std::istringstream words(text);
   for (std::string index; words >> index;) {
-    if (registry::IsDigest(index)) entry.indexes.push_back(index);
+    if (!registry::IsDigest(index)) continue;
+    entry.indexes.push_back(index);
+    entry.contents[index] = ReadContents(Blobs(disk_), index);
   }
   struct stat status{};
   stat(RecordOf(manifest).c_str(), &status);
@@ -161,20 +191,29 @@ Status Catalog::OpenName(const std::string& file) {
   return Status::Ok();
 }
 
-ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, const Name* name) {
+ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, const Name& name) {
   const Image& image = *entry.image;
   ImageInfo out;
   out.name = full_name;
-  out.digest = name ? name->digest : entry.indexes.empty() ? image.manifest : entry.indexes.front();
+  out.digest = name.digest;
   out.manifest = image.manifest;
   out.id = image.config.digest;
-  out.size = image.config.size;
-  for (const Descriptor& layer : image.layers) out.size += layer.size;
-  if (name) {
-    out.loaded = name->loaded;
-    out.loaded_here = name->loaded_here;
-    out.named_at = name->named_at;
+  const auto add_size = [&out](const Image& one) {
+    out.size += one.config.size;
+    for (const Descriptor& layer : one.layers) out.size += layer.size;
+  };
+  add_size(image);
+  if (const auto index = entry.contents.find(name.digest); index != entry.contents.end()) {
+    for (const auto& [platform, other] : index->second.platforms) {
+      out.platforms.push_back(platform);
+      if (other->manifest != image.manifest) add_size(*other);
+    }
+  } else if (std::string own = ListedName(image.configuration.platform); !own.empty()) {
+    out.platforms.push_back(std::move(own));
   }
+  out.loaded = name.loaded;
+  out.loaded_here = name.loaded_here;
+  out.named_at = name.named_at;
   out.created = image.configuration.created;
   out.volumes = image.configuration.container.volumes;
   out.last_used = entry.last_used;
@@ -182,35 +221,45 @@ ImageInfo Catalog::Describe(const Entry& entry, const std::string& full_name, co
   return out;
 }
 
+ImageInfo Catalog::DescribeNameless(const Entry& entry, const std::string& digest) {
+  return Describe(entry, "", {digest, entry.image->manifest, false, false, {}});
+}
+
 std::vector<ImageInfo> Catalog::List() const {
   const std::lock_guard lock(mutex_);
   std::set<std::string> named;
-  for (const auto& [full_name, name] : names_) named.insert(name.manifest);
+  for (const auto& [full_name, name] : names_) named.insert({name.manifest, name.digest});
   std::vector<ImageInfo> out;
   for (const auto& [manifest, entry] : images_) {
-    if (!named.contains(manifest)) out.push_back(Describe(entry, "", nullptr));
+    const auto has_several = [](const auto& index) { return index.second.platforms.size() > 1; };
+    if (std::ranges::any_of(entry.contents, has_several)) {
+      // Its indexes differ for other nodes, and a release may need any of them.
+      for (const std::string& index : entry.indexes) {
+        if (!named.contains(index)) out.push_back(DescribeNameless(entry, index));
+      }
+    } else if (!named.contains(manifest)) {
+      out.push_back(DescribeNameless(entry, entry.indexes.empty() ? manifest : entry.indexes[0]));
+    }
   }
   for (const auto& [full_name, name] : names_)
-    out.push_back(Describe(images_.at(name.manifest), full_name, &name));
+    out.push_back(Describe(images_.at(name.manifest), full_name, name));
   return out;
 }
 
 std::optional<ImageInfo> Catalog::Find(const std::string& full_name) const {
   const std::lock_guard lock(mutex_);
   if (const auto found = names_.find(full_name); found != names_.end()) {
-    return Describe(images_.at(found->second.manifest), full_name, &found->second);
+    return Describe(images_.at(found->second.manifest), full_name, found->second);
   }
   const std::size_t at = full_name.find('@');
   if (at == std::string::npos) return std::nullopt;
   const std::string digest = full_name.substr(at + 1);
   for (const auto& [other, name] : names_) {
-    if (name.digest == digest) return Describe(images_.at(name.manifest), other, &name);
+    if (name.digest == digest) return Describe(images_.at(name.manifest), other, name);
   }
   for (const auto& [manifest, entry] : images_) {
-    if (manifest != digest && !Contains(entry.indexes, digest)) continue;
-    ImageInfo out = Describe(entry, "", nullptr);
-    out.digest = digest;
-    return out;
+    if (manifest == digest || Contains(entry.indexes, digest))
+      return DescribeNameless(entry, digest);
   }
   return std::nullopt;
 }
@@ -227,12 +276,21 @@ std::vector<std::string> Catalog::IndexesOf(const std::string& manifest) const {
   return found == images_.end() ? std::vector<std::string>() : found->second.indexes;
 }
 
+std::set<std::string> Catalog::BlobsOfIndex(const ImageInfo& info) const {
+  const std::lock_guard lock(mutex_);
+  const auto found = images_.find(info.manifest);
+  if (found == images_.end() || !found->second.contents.contains(info.digest)) return {};
+  return found->second.contents.at(info.digest).blobs;
+}
+
 std::set<std::string> Catalog::Needed() const {
   const std::lock_guard lock(mutex_);
   std::set<std::string> out;
   for (const auto& [manifest, entry] : images_) {
     for (const auto& list : {entry.image->Digests(), entry.image->chain_ids, entry.indexes})
       out.insert(list.begin(), list.end());
+    for (const auto& [index, held] : entry.contents)
+      out.insert(held.blobs.begin(), held.blobs.end());
   }
   return out;
 }
@@ -245,6 +303,9 @@ Status Catalog::Add(const ImagePtr& image, const std::vector<std::string>& index
   for (const std::string& index : before) {
     if (!Contains(all, index) && all.size() < kMostIndexesOfImage) all.push_back(index);
   }
+  std::map<std::string, Contents> contents;
+  for (const std::string& index : all) contents[index] = ReadContents(Blobs(disk_), index);
+  const bool several = contents.contains(name.digest) && contents[name.digest].platforms.size() > 1;
   const bool new_image = !Get(image->manifest) ||
                          !std::is_permutation(all.begin(), all.end(), before.begin(), before.end());
   bool new_name = true;
@@ -259,11 +320,7 @@ Status Catalog::Add(const ImagePtr& image, const std::vector<std::string>& index
                          (present->second.loaded_here && present->second.manifest == name.manifest);
     }
   }
-  if (new_image) {
-    std::string text;
-    for (const std::string& index : all) text.append(index).append("\n");
-    SWARM_RETURN_IF_ERROR(Write(RecordOf(image->manifest), text));
-  }
+  if (new_image) SWARM_RETURN_IF_ERROR(Write(RecordOf(image->manifest), base::Join(all, "\n")));
   Status named;
   if (new_name) {
     std::ostringstream text;
@@ -279,11 +336,12 @@ Status Catalog::Add(const ImagePtr& image, const std::vector<std::string>& index
     Entry& entry = images_[image->manifest];
     entry.image = image;
     entry.indexes = std::move(all);
+    entry.contents = std::move(contents);
     entry.last_used = clock_.Now();
     if (new_name && named.ok()) names_[full_name] = std::move(name);
   }
   writing.unlock();
-  if (new_image || new_name) Notify();
+  if (new_image || new_name || several) Notify();
   return named;
 }
 
@@ -296,6 +354,22 @@ Status Catalog::RemoveName(const std::string& full_name) {
   }
   Notify();
   return disk_.files().SyncDirectory(disk_.Path("names"));
+}
+
+Status Catalog::RemoveIndex(const std::string& manifest, const std::string& index) {
+  std::unique_lock writing(writing_);
+  std::vector<std::string> rest = IndexesOf(manifest);
+  const auto found = Find("@" + index);
+  if (!found || !found->name.empty() || std::erase(rest, index) == 0) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(Write(RecordOf(manifest), base::Join(rest, "\n")));
+  {
+    const std::lock_guard lock(mutex_);
+    images_.at(manifest).indexes = std::move(rest);
+    images_.at(manifest).contents.erase(index);
+  }
+  writing.unlock();
+  Notify();
+  return Status::Ok();
 }
 
 Status Catalog::Remove(const std::string& manifest, bool even_loaded, Removed& removed) {

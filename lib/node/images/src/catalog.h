@@ -4,6 +4,8 @@
 //   images/<manifest>  the digests of the indexes that lead to it; its time is that of the last use
 //   names/<hash>       a name, and what it means
 //   leases/<task>      a symbolic link that names a manifest
+//
+// The other platforms of an index have no records. They stay as long as the index does.
 #pragma once
 
 #include <cstdint>
@@ -39,6 +41,14 @@ using ImagePtr = std::shared_ptr<const Image>;
 // [blocking] From the blobs of the manifest and its configuration.
 Result<ImagePtr> ReadImage(const Blobs& blobs, const std::string& manifest);
 
+// What a node has of an index or a manifest.
+struct Contents {
+  std::map<std::string, ImagePtr> platforms;  // the complete ones, by their ListedName
+  std::set<std::string> blobs;                // of those, and the indexes
+};
+// [blocking]
+Contents ReadContents(const Blobs& blobs, const std::string& digest);
+
 struct Name {
   std::string digest;
   std::string manifest;
@@ -60,6 +70,8 @@ class Catalog {
   std::optional<ImageInfo> Find(const std::string& full_name) const;
   ImagePtr Get(const std::string& manifest) const;
   std::vector<std::string> IndexesOf(const std::string& manifest) const;
+  // The blobs of all platforms, if the image has an index.
+  std::set<std::string> BlobsOfIndex(const ImageInfo& info) const;
   // The digests of all blobs and the chain ids that images need.
   std::set<std::string> Needed() const;
 
@@ -68,6 +80,8 @@ class Catalog {
   Status Add(const ImagePtr& image, const std::vector<std::string>& indexes,
              const std::string& full_name, Name name);
   Status RemoveName(const std::string& full_name);
+  // Gives up the other platforms of an index of the image, unless a name means that index.
+  Status RemoveIndex(const std::string& manifest, const std::string& index);
   // Removes the image and its names. FailedPrecondition if a task uses it, or if it was loaded here
   // and `even_loaded` is false.
   Status Remove(const std::string& manifest, bool even_loaded, Removed& removed);
@@ -84,6 +98,7 @@ class Catalog {
   struct Entry {
     ImagePtr image;
     std::vector<std::string> indexes;
+    std::map<std::string, Contents> contents;  // of each of them
     WallTime last_used;
     std::size_t tasks = 0;
   };
@@ -95,7 +110,8 @@ class Catalog {
     return disk_.Path("images", HexOf(manifest));
   }
   std::string FileOfName(const std::string& full_name) const;
-  static ImageInfo Describe(const Entry& entry, const std::string& full_name, const Name* name);
+  static ImageInfo Describe(const Entry& entry, const std::string& full_name, const Name& name);
+  static ImageInfo DescribeNameless(const Entry& entry, const std::string& digest);
   void Notify();
 
   Disk& disk_;

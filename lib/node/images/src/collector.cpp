@@ -75,11 +75,15 @@ Result<Removed> Collector::Remove(const std::string& image, bool force) {
       if (!force || gone.code() != Code::kFailedPrecondition)
         return gone.WithContext("image " + image + " cannot be removed");
     }
-    if (row.name.empty()) continue;
+    if (row.name.empty()) {
+      if (std::ranges::count_if(all, same) > 1)
+        SWARM_RETURN_IF_ERROR(catalog_.RemoveIndex(row.manifest, row.digest));
+      continue;
+    }
     SWARM_RETURN_IF_ERROR(catalog_.RemoveName(row.name));
     removed.names.push_back(row.name);
   }
-  if (!removed.ids.empty()) removed.bytes = Sweep();
+  if (!removed.ids.empty() || rows[0].name.empty()) removed.bytes = Sweep();
   return removed;
 }
 

@@ -184,6 +184,15 @@ Result<Platform> ParsePlatform(std::string_view text) {
                      slash == text.npos ? "" : std::string(text.substr(slash + 1))});
 }
 
+std::string ListedName(Platform platform) {
+  // All platforms of an image must fit into a node's report.
+  constexpr std::size_t kLongestName = 20;
+  if (platform.os != "linux" || platform.architecture.empty()) return "";
+  if (platform.architecture == "arm64" && platform.variant == "v8") platform.variant.clear();
+  const std::string name = platform.ToString();
+  return name.size() <= kLongestName ? name : "";
+}
+
 std::optional<int> RankOn(const Platform& machine, const Platform& image) {
   if (!image.os.empty() && image.os != machine.os) return std::nullopt;
   if (image.architecture.empty()) return 100;
@@ -242,6 +251,18 @@ std::string WriteManifest(const Descriptor& config, const std::vector<Descriptor
               {"config", ToJson({config.digest, config.size, kOciConfig})},
               {"layers", Json::array()}};
   for (const Descriptor& layer : layers) out["layers"].push_back(ToJson(layer));
+  return Dump(out);
+}
+
+std::string WriteIndex(const std::vector<Descriptor>& manifests) {
+  Json out = {{"schemaVersion", 2}, {"mediaType", "application/vnd.oci.image.index.v1+json"}};
+  for (const Descriptor& manifest : manifests) {
+    Json entry = ToJson(manifest);
+    const auto& [os, architecture, variant] = manifest.platform;
+    entry["platform"] = {{"os", os}, {"architecture", architecture}};
+    if (!variant.empty()) entry["platform"]["variant"] = variant;
+    out["manifests"].push_back(std::move(entry));
+  }
   return Dump(out);
 }
 

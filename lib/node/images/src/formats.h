@@ -18,6 +18,7 @@ inline constexpr std::size_t kLargestDocument = 4 << 20;
 inline constexpr std::size_t kMostLayers = 256;
 // How many indexes may lead to a manifest.
 inline constexpr std::size_t kDeepestIndex = 4;
+inline constexpr std::size_t kMostPlatforms = 16;
 
 struct Platform {
   std::string os;
@@ -29,6 +30,9 @@ struct Platform {
 Platform MachinePlatform();
 // "linux/arm/v7".
 Result<Platform> ParsePlatform(std::string_view text);
+// The one spelling under which a node lists the platform. Empty if no node can have it, as for
+// Windows and for attestations.
+std::string ListedName(Platform platform);
 // Lower is better; none if the machine cannot run it. What an image leaves out fits.
 std::optional<int> RankOn(const Platform& machine, const Platform& image);
 // For an image without a rank: its architecture may be a wrong label, or emulated by the kernel.
@@ -55,6 +59,8 @@ struct Manifest {
 Result<Manifest> ParseManifest(std::string_view text);
 // An OCI manifest. The same arguments give the same bytes on every node.
 std::string WriteManifest(const Descriptor& config, const std::vector<Descriptor>& layers);
+// The same for an index.
+std::string WriteIndex(const std::vector<Descriptor>& manifests);
 // The entry of an index that suits the machine best. FailedPrecondition names what there is.
 Result<Descriptor> ChooseManifest(const std::vector<Descriptor>& entries, const Platform& machine);
 

@@ -15,6 +15,8 @@ constexpr std::size_t kMostNamesOfArchive = 1000;
 
 Status BadArchive(const std::string& why) { return {Code::kInvalidArgument, why}; }
 
+bool IsForNodes(const Descriptor& entry) { return !ListedName(entry.platform).empty(); }
+
 class Importer {
  public:
   Importer(Parts& parts, std::string folder) : parts_(parts), folder_(std::move(folder)) {}
@@ -45,19 +47,28 @@ class Importer {
       if (taken.contains(digest)) continue;
       SWARM_RETURN_IF_ERROR(
           Take(digest, taken[digest]).WithContext("image " + ShortName(full_name)));
+      SWARM_RETURN_IF_ERROR(TakeOtherPlatforms(taken[digest]));
     }
     std::vector<ImageInfo> out;
     for (const auto& [full_name, digest] : roots) {
-      const auto& [image, indexes] = taken[digest];
+      // Two archives for one tag may come at once.
+      const auto lock = parts_.downloading.Lock(full_name, stop);
+      if (!lock) return Stopped();
+      Taken whole = taken[digest];
+      SWARM_ASSIGN_OR_RETURN(auto kept, AddEarlierPlatforms(full_name, whole));
       SWARM_RETURN_IF_ERROR(parts_.catalog.Add(
-          image, indexes, full_name, {digest, image->manifest, true, true, parts_.clock.Now()}));
-      if (auto info = parts_.catalog.Find(full_name)) out.push_back(std::move(*info));
+          whole.image, whole.indexes, full_name,
+          {whole.digest(), whole.image->manifest, true, true, parts_.clock.Now()}));
+      if (auto info = parts_.catalog.Find(full_name))
+        out.emplace_back(std::move(*info)).kept_platforms = std::move(kept);
     }
     return out;
   }
 
  private:
   struct Taken {
+    const std::string& digest() const { return indexes.empty() ? image->manifest : indexes[0]; }
+
     ImagePtr image;
     std::vector<std::string> indexes;
   };
@@ -79,6 +90,14 @@ class Importer {
     SWARM_ASSIGN_OR_RETURN(const auto file, parts_.disk.files().Open(PathOf(digest), {}));
     SWARM_ASSIGN_OR_RETURN(const std::uint64_t size, file->Size());
     return file->Read(0, std::min<std::uint64_t>(size, most));
+  }
+
+  // Adds a document to the files of the archive.
+  Result<Descriptor> Write(const std::string& text) const {
+    Descriptor out{registry::DigestOf(text), text.size()};
+    SWARM_RETURN_IF_ERROR(parts_.disk.Explain(
+        WriteFileAtomically(parts_.disk.files(), PathOf(out.digest), text, 0600)));
+    return out;
   }
 
   Status ReadIndex() {
@@ -107,10 +126,7 @@ class Importer {
         if (magic == "\x28\xb5\x2f\xfd") layer.media_type += "+zstd";
         layers.push_back(std::move(layer));
       }
-      const std::string manifest = WriteManifest(config, layers);
-      Descriptor entry{registry::DigestOf(manifest), manifest.size()};
-      SWARM_RETURN_IF_ERROR(parts_.disk.Explain(
-          WriteFileAtomically(parts_.disk.files(), PathOf(entry.digest), manifest, 0600)));
+      SWARM_ASSIGN_OR_RETURN(Descriptor entry, Write(WriteManifest(config, layers)));
       if (image.names.empty()) entries_.push_back(entry);
       for (const std::string& name : image.names) {
         entry.name = name;
@@ -126,7 +142,10 @@ class Importer {
     std::erase_if(entries, [this](const Descriptor& entry) { return !Has(entry.digest); });
     if (entries.empty()) return BadArchive("the archive lacks its manifest");
     auto suited = ChooseManifest(entries, parts_.platform);
-    return suited.ok() || entries.size() > 1 ? suited : entries[0];
+    if (suited.ok()) return suited;
+    const auto other = std::ranges::find_if(entries, IsForNodes);
+    if (other != entries.end()) return *other;
+    return entries.size() > 1 ? suited : entries[0];
   }
 
   // Returns digests by full name.
@@ -142,7 +161,7 @@ class Importer {
         "it holds several images, so one name is not enough; save them with their names");
     for (const auto& [name, entries] : by_name) {
       if (name.empty() && given.empty()) return BadArchive("its image has no name; give it one");
-      SWARM_ASSIGN_OR_RETURN(const Descriptor chosen, Choose(entries));
+      SWARM_ASSIGN_OR_RETURN(Descriptor chosen, Choose(entries));
       // Entries that share a name are one image only if they are for different platforms.
       for (const Descriptor& entry : entries) {
         if (name.empty() && entry.digest != chosen.digest &&
@@ -152,6 +171,10 @@ class Importer {
       SWARM_ASSIGN_OR_RETURN(const std::string full_name, FullName(given.empty() ? name : given));
       if (full_name.find('@') != std::string::npos && !full_name.ends_with(chosen.digest)) {
         return BadArchive("the image " + full_name + " has another digest, " + chosen.digest);
+      }
+      if (full_name.find('@') == std::string::npos &&
+          std::ranges::count_if(entries, IsForNodes) > 1) {
+        SWARM_ASSIGN_OR_RETURN(chosen, Write(WriteIndex(entries)));
       }
       if (out.emplace(full_name, chosen.digest).first->second != chosen.digest) return several;
     }
@@ -195,6 +218,53 @@ class Importer {
       }
     }
     return Status::Ok();
+  }
+
+  Status TakeOtherPlatforms(const Taken& first) {
+    for (const std::string& digest : first.indexes) {
+      SWARM_ASSIGN_OR_RETURN(const std::string text, parts_.blobs.ReadDocument(digest));
+      SWARM_ASSIGN_OR_RETURN(const Manifest index, ParseManifest(text));
+      for (const Descriptor& entry : index.manifests) {
+        if (!IsForNodes(entry) || adopted_.contains(entry.digest)) continue;
+        Taken other;
+        const Status status = Take(entry.digest, other);
+        // An engine saves only the layers that it has pulled.
+        if (status.code() != Code::kInvalidArgument) SWARM_RETURN_IF_ERROR(status);
+      }
+    }
+    return Status::Ok();
+  }
+
+  // Joins an image of one platform with those that the tag has, and returns their names. Another
+  // image for an architecture of the tag is a new version, beside which the rest would be old code.
+  Result<std::vector<std::string>> AddEarlierPlatforms(const std::string& full_name, Taken& taken) {
+    const std::vector<std::string> none;
+    const auto present = parts_.catalog.Find(full_name);
+    if (!present || !present->loaded || full_name.find('@') != std::string::npos) return none;
+    auto all = ReadContents(parts_.blobs, taken.digest()).platforms;
+    if (all.size() != 1) return none;
+    const Contents earlier = ReadContents(parts_.blobs, present->digest);
+    std::vector<std::string> kept;
+    for (const auto& [platform, image] : earlier.platforms) {
+      if (image->config.digest == taken.image->config.digest) continue;
+      if (image->configuration.platform.architecture ==
+          taken.image->configuration.platform.architecture)
+        return none;
+      if (all.emplace(platform, image).second) kept.push_back(platform);
+    }
+    if (kept.empty() || all.size() > kMostPlatforms) return none;
+    pins_.push_back(parts_.collector.Pin({earlier.blobs.begin(), earlier.blobs.end()}));
+    adopted_.insert(earlier.blobs.begin(), earlier.blobs.end());
+    std::vector<Descriptor> entries;
+    for (const auto& [name, image] : all) {
+      SWARM_ASSIGN_OR_RETURN(const Platform platform, ParsePlatform(name));
+      entries.push_back({image->manifest, parts_.blobs.BytesOf(image->manifest),
+                         "application/vnd.oci.image.manifest.v1+json", platform});
+    }
+    SWARM_ASSIGN_OR_RETURN(const Descriptor index, Write(WriteIndex(entries)));
+    taken = {};
+    SWARM_RETURN_IF_ERROR(Take(index.digest, taken));
+    return kept;
   }
 
   Parts& parts_;

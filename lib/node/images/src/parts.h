@@ -42,7 +42,7 @@ struct Parts {
   Catalog catalog;
   Collector collector;
   Remote remote;
-  KeyedLocks downloading;  // by digest
+  KeyedLocks downloading;  // by digest; imports lock full names
   Workers downloads;
 };
 

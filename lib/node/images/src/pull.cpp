@@ -114,7 +114,8 @@ Result<std::string> Pull::AskRegistry(bool patiently) {
 
 Result<ImagePtr> Pull::Obtain(Target target) {
   std::vector<std::string> indexes;
-  SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, indexes));
+  SWARM_ASSIGN_OR_RETURN(const Platform wanted, FetchPlatforms(target));
+  SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, wanted, indexes));
   const Platform& platform = image->configuration.platform;
   const bool foreign = request_.unpack && !RankOn(parts_.platform, platform);
   const auto refusal = [&] {
@@ -129,7 +130,7 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   // An image that the catalog has under this digest needs no further name.
   const bool recorded = !target.name.manifest.empty() && parts_.catalog.Get(image->manifest);
   target.name.manifest = image->manifest;
-  if (!recorded)
+  if (!recorded || request_.platforms.size() > 1)
     SWARM_RETURN_IF_ERROR(parts_.catalog.Add(image, indexes, request_.full_name, target.name));
   // The image stays, so that the next task does not download it again.
   if (foreign) {
@@ -139,7 +140,24 @@ Result<ImagePtr> Pull::Obtain(Target target) {
   return image;
 }
 
-Result<ImagePtr> Pull::FetchDocuments(const Target& target, std::vector<std::string>& indexes) {
+Result<Platform> Pull::FetchPlatforms(Target target) {
+  if (request_.platforms.empty()) return parts_.platform;
+  target.name.manifest.clear();
+  std::vector<Descriptor> fetched;
+  for (const std::string& name : request_.platforms) {
+    SWARM_ASSIGN_OR_RETURN(const Platform platform, ParsePlatform(name));
+    std::vector<std::string> indexes;
+    SWARM_ASSIGN_OR_RETURN(const ImagePtr image, FetchDocuments(target, platform, indexes));
+    Pin(image->Digests());
+    SWARM_RETURN_IF_ERROR(FetchAndUnpackLayers(*image, target.sources));
+    fetched.push_back({.digest = image->manifest, .platform = platform});
+  }
+  const auto suited = ChooseManifest(fetched, parts_.platform);
+  return suited.ok() ? suited->platform : fetched.front().platform;
+}
+
+Result<ImagePtr> Pull::FetchDocuments(const Target& target, const Platform& platform,
+                                      std::vector<std::string>& indexes) {
   Descriptor next{target.name.digest, kLargestDocument};
   for (;;) {
     Pin({next.digest});
@@ -161,7 +179,7 @@ Result<ImagePtr> Pull::FetchDocuments(const Target& target, std::vector<std::str
       next = {target.name.manifest, kLargestDocument};
       continue;
     }
-    SWARM_ASSIGN_OR_RETURN(next, ChooseManifest(manifest->manifests, parts_.platform));
+    SWARM_ASSIGN_OR_RETURN(next, ChooseManifest(manifest->manifests, platform));
     next.size = std::min<std::uint64_t>(next.size, kLargestDocument);
   }
 }

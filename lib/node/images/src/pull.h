@@ -31,6 +31,8 @@ class Pull : public std::enable_shared_from_this<Pull> {
     bool registry_is_silent = false;
     // Neither other nodes nor an earlier pull stand in for the registry.
     bool registry_only = false;
+    // Not empty: these are fetched, whether or not the node has one of them.
+    std::vector<std::string> platforms = {};
   };
 
   Pull(Parts& parts, Request request) : parts_(parts), request_(std::move(request)) {}
@@ -58,8 +60,11 @@ class Pull : public std::enable_shared_from_this<Pull> {
   Result<Target> Resolve();
   Result<std::string> AskRegistry(bool patiently);
   Result<ImagePtr> Obtain(Target target);
+  // Fetches the request's platforms, and returns the one that suits this node best.
+  Result<Platform> FetchPlatforms(Target target);
   // Follows indexes, which it adds to `indexes`, and fetches the configuration.
-  Result<ImagePtr> FetchDocuments(const Target& target, std::vector<std::string>& indexes);
+  Result<ImagePtr> FetchDocuments(const Target& target, const Platform& platform,
+                                  std::vector<std::string>& indexes);
   Status FetchAndUnpackLayers(const Image& image, const std::vector<Source>& sources);
   Result<std::unique_ptr<Layers::Unpacking>> BeginLayer(const Image& image, std::size_t index);
   // `early`: the layer was begun before its blob was complete and checked.

@@ -6,6 +6,7 @@
 #include <optional>
 #include <utility>
 
+#include "base/strings.h"
 #include "companion/program.h"
 #include "export.h"
 #include "helper_protocol.h"
@@ -35,6 +36,7 @@ struct Waiter {
   bool unpack = true;
   bool registry_only = false;
   bool prefetch = false;
+  std::vector<std::string> platforms;
   Function<void(std::string)> progress;
   Function<void(Result<UnpackedImage>)> done;
   std::atomic<bool> cancelled = false;
@@ -100,6 +102,12 @@ class DiskStore final : public Store {
                    std::move(done));
   }
 
+  std::shared_ptr<void> AcquireCopy(ImageRequest request, std::vector<std::string> platforms,
+                                    Function<void(Result<UnpackedImage>)> done) noexcept override {
+    return Enqueue(std::move(request), Acquisition::kPacked, nullptr, std::move(done),
+                   std::move(platforms));
+  }
+
   void Prefetch(ImageRequest request, Function<void(Status)> done) noexcept override {
     loop_->Post([this, request = std::move(request), done = std::move(done)]() mutable {
       const ImagePtr present = parts_.catalog.LeasedBy(request.task_id);
@@ -144,6 +152,9 @@ class DiskStore final : public Store {
     std::vector<std::string> out = parts_.catalog.IndexesOf(info.manifest);
     if (const ImagePtr found = parts_.catalog.Get(info.manifest)) {
       for (std::string& digest : found->Digests()) out.push_back(std::move(digest));
+    }
+    for (const std::string& digest : parts_.catalog.BlobsOfIndex(info)) {
+      if (std::ranges::find(out, digest) == out.end()) out.push_back(digest);
     }
     return out;
   }
@@ -215,8 +226,10 @@ class DiskStore final : public Store {
 
   std::shared_ptr<void> Enqueue(ImageRequest request, Acquisition how,
                                 Function<void(std::string)> progress,
-                                Function<void(Result<UnpackedImage>)> done) {
+                                Function<void(Result<UnpackedImage>)> done,
+                                std::vector<std::string> platforms = {}) {
     const auto waiter = std::make_shared<Waiter>();
+    waiter->platforms = std::move(platforms);
     waiter->request = std::move(request);
     waiter->unpack = how == Acquisition::kUnpacked;
     waiter->registry_only = how == Acquisition::kFromRegistry;
@@ -239,19 +252,22 @@ class DiskStore final : public Store {
     const auto full_name = FullName(request.image);
     if (!full_name.ok()) return Finish(*waiter, full_name.status());
     const ImagePtr leased = parts_.catalog.LeasedBy(request.task_id);
-    const ImagePtr image = leased || waiter->registry_only ? leased : WithoutAsking(*full_name);
+    const bool asks = waiter->registry_only || waiter->platforms.size() > 1;
+    const ImagePtr image = leased || asks ? leased : WithoutAsking(*full_name);
     if (image && IsReady(*image, waiter->unpack)) return Deliver(waiter, image);
 
     Pull::Request wanted{*full_name, request.registry_auth, waiter->unpack,
                          leased ? leased->manifest : ""};
     wanted.registry_only = waiter->registry_only;
+    if (!leased) wanted.platforms = waiter->platforms;
     // Such a pull says nothing about what other nodes have under the name.
     const std::string answers = leased || waiter->registry_only ? "" : *full_name;
     const auto silent = silent_until_.find(*full_name);
     wanted.registry_is_silent =
         silent != silent_until_.end() && parts_.clock.SteadyNow() < silent->second;
     const std::string key = wanted.full_name + (wanted.unpack ? " 1 " : " 0 ") + wanted.manifest +
-                            (wanted.registry_only ? " 1 " : " 0 ") + wanted.registry_auth;
+                            (wanted.registry_only ? " 1 " : " 0 ") +
+                            base::Join(wanted.platforms, ",") + " " + wanted.registry_auth;
     Job& job = jobs_[key];
     job.waiters.push_back(waiter);
     if (job.pull) return AskPeers(job);

@@ -47,6 +47,42 @@ TEST_F(ArchivesTest, TakesThePlatformThatIsThere) {
   EXPECT_EQ(loaded->front().manifest, own.digest);
 }
 
+BuiltImage WebFor(const std::string& architecture, const std::string& version) {
+  return BuildImage(
+      {.name = "web", .layers = {Tar({{architecture, version}})}, .architecture = architecture});
+}
+
+TEST_F(ArchivesTest, ATagGathersThePlatformsOfOneVersion) {
+  const auto load = [this](const std::string& architecture, const std::string& version) {
+    return node_.Load(DockerArchive({WebFor(architecture, version)})).value().front();
+  };
+  load("arm64", "1");
+  const ImageInfo both = load("amd64", "1");
+  EXPECT_THAT(both.platforms, ElementsAre("linux/amd64", "linux/arm64"));
+  EXPECT_THAT(both.kept_platforms, ElementsAre("linux/arm64"));
+  ASSERT_EQ(node_.Open(), Status::Ok());
+  ASSERT_THAT(node_.Prune(false), Succeeds());
+  EXPECT_EQ(load("arm64", "1").digest, both.digest);
+  EXPECT_THAT(load("amd64", "2").platforms, ElementsAre("linux/amd64"));
+  EXPECT_EQ(node_.store->Find("web@" + both.digest)->platforms, both.platforms);
+  ASSERT_THAT(node_.Prune(true), Succeeds());
+  EXPECT_THAT(NamesIn(node_.folder + "/blobs"), IsEmpty());
+}
+
+TEST_F(ArchivesTest, VersionsThatDifferOnlyForOtherNodesAreKeptApart) {
+  const BuiltImage old = WebFor("s390x", "1");
+  const BuiltImage first = BuildIndex("web", {WebFor("riscv64", "1"), old});
+  ASSERT_THAT(node_.Load(OciArchive({first})), Succeeds());
+  ASSERT_THAT(
+      node_.Load(OciArchive({BuildIndex("web", {WebFor("riscv64", "1"), WebFor("s390x", "2")})})),
+      Succeeds());
+  EXPECT_THAT(node_.Names(), ElementsAre("", "web:latest"));
+  EXPECT_THAT(*node_.store->BlobsOf("web@" + first.digest), testing::Contains(old.layers[0]));
+  ASSERT_THAT(node_.Remove(first.digest), Succeeds());
+  EXPECT_THAT(node_.Names(), ElementsAre("web:latest"));
+  EXPECT_FALSE(node_.store->ReadBlob(old.layers[0], 0, 1).ok());
+}
+
 TEST_F(ArchivesTest, NamesAnImage) {
   const BuiltImage nameless = ImageWith("", "1");
   EXPECT_THAT(node_.Load(OciArchive({nameless})), FailsWith(Code::kInvalidArgument, "no name"));

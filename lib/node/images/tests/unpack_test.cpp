@@ -266,6 +266,25 @@ TEST_F(UnpackTest, ReadsEveryMemberOfGzipAndRefusesDamage) {
   EXPECT_THAT(unpack(packed + std::string(100, '\0')), Succeeds());
 }
 
+// On arm64, ISA-L before 2.32 takes that block for the last one if it is to check the trailer.
+TEST_F(UnpackTest, ReadsGzipWhoseBlockEndsJustBehindTheBuffer) {
+  const std::string noise = Noise(20'000, 1);
+  const std::string content = std::string(256 << 10, '\0') + "x" + noise;
+  // What zlib writes at level 6 up to a sync flush after the "x".
+  const std::string flushed = std::string(
+                                  "\x1f\x8b\x08\x00\x00\x00\x00\x00\x00\x03\xec\xc1\x21\x01\x00\x00"
+                                  "\x00\x02\x20\x67\x3b\xdf\xec\x07\x20\x01",
+                                  26) +
+                              std::string(253, '\0') +
+                              std::string("\x78\x1d\x00\x00\x00\xff\xff", 7);
+  const std::string stored_block = "\x01\x20\x4e\xdf\xb1" + noise;
+  BuiltImage image = BuildImage({.name = "app.invalid/app", .layers = {content}});
+  std::string& blob = image.blobs[image.layers[0]];
+  blob = flushed + stored_block + blob.substr(blob.size() - 8);
+  ASSERT_THAT(node_.Load(DockerArchive({image})), Succeeds());
+  EXPECT_THAT(node_.Unpack("t", image.name), Succeeds());
+}
+
 TEST_F(UnpackTest, WhiteoutsOfAFolderThatALinkReplacesLeaveItsTargetAlone) {
   ASSERT_NO_FATAL_FAILURE(
       Mount({Tar({{"a/d/x"}, {"b/d/x"}, {"c/d/x"}}), Tar({{"a", "c", kSymbolicLink},

@@ -10,6 +10,8 @@
 #include <sstream>
 #include <utility>
 
+#include "base/strings.h"
+#include "supervisor/controllers.h"
 #include "supervisor/proc_stat.h"
 #include "supervisor/system.h"
 
@@ -76,16 +78,14 @@ void AddPids(const ResourceLimits& limits, Files* files) {
   if (limits.pids > 0) files->push_back({"pids.max", std::to_string(limits.pids)});
 }
 
-}  // namespace
+struct Hierarchy {
+  std::string mount;
+  int version = 0;
+  std::string options;  // those of version 1 name the controllers
+};
 
-ControlGroups ControlGroups::Detect(std::string_view mountinfo, std::string_view parent) {
-  ControlGroups out;
-  if (parent.empty()) {
-    out.why_not_ = "the setting cgroup_parent is empty";
-    return out;
-  }
-  out.why_not_ = "this machine has no control groups mounted";
-  std::string second;
+std::vector<Hierarchy> HierarchiesIn(std::string_view mountinfo) {
+  std::vector<Hierarchy> out;
   std::istringstream lines{std::string(mountinfo)};
   for (std::string line; std::getline(lines, line);) {
     std::istringstream words(line);
@@ -94,8 +94,49 @@ ControlGroups ControlGroups::Detect(std::string_view mountinfo, std::string_view
     while (words >> word && word != "-") {
     }
     words >> type >> source >> options;
-    if (type == "cgroup") out.AddFirst(options, mount, parent);
-    if (type == "cgroup2" && second.empty()) second = mount;
+    if (type == "cgroup" || type == "cgroup2")
+      out.push_back({mount, type == "cgroup" ? 1 : 2, options});
+  }
+  return out;
+}
+
+}  // namespace
+
+std::optional<std::set<std::string>> WritableControllers(std::string_view mountinfo) {
+  std::optional<std::set<std::string>> out;
+  for (const auto& [mount, version, options] : HierarchiesIn(mountinfo)) {
+    if (::access(mount.c_str(), W_OK) != 0) continue;
+    const auto names = base::SplitNonEmpty(
+        version == 1 ? options : ReadProcFile(mount + "/cgroup.controllers"), ", \n");
+    if (!out) out.emplace();
+    out->insert(names.begin(), names.end());
+  }
+  return out;
+}
+
+std::string LacksController(const std::string& name) {
+  const std::string lack = "the control groups of this machine lack the controller " + name;
+  if (name == "memory") {
+    return lack +
+           "; add cgroup_enable=memory to the kernel's command line (Raspberry Pi OS: "
+           "/boot/firmware/cmdline.txt) and reboot";
+  }
+  return lack + "; boot a kernel with " +
+         (name == "cpu" ? "CONFIG_CFS_BANDWIDTH" : "CONFIG_CGROUP_PIDS");
+}
+
+ControlGroups ControlGroups::Detect(std::string_view mountinfo, std::string_view parent) {
+  ControlGroups out;
+  if (parent.empty()) {
+    out.why_not_ = "the setting cgroup_parent is empty";
+    return out;
+  }
+  const std::vector<Hierarchy> hierarchies = HierarchiesIn(mountinfo);
+  if (hierarchies.empty()) out.why_not_ = "this machine has no control groups mounted";
+  std::string second;
+  for (const auto& [mount, version, controllers] : hierarchies) {
+    if (version == 1) out.AddFirst(controllers, mount, parent);
+    if (version == 2 && second.empty()) second = mount;
   }
   if (!second.empty()) out.AddSecond(second, parent);
   return out;
@@ -153,7 +194,9 @@ std::vector<std::string> ControlGroups::Apply(const std::string& name, const Res
     return nullptr;
   };
   std::vector<std::string> missing;
-  const auto miss = [&](const char* what) { missing.push_back(what + (": " + why_not_)); };
+  const auto miss = [&](const char* what, const char* controller) {
+    missing.push_back(what + (": " + (why_not_.empty() ? LacksController(controller) : why_not_)));
+  };
   int version = 0;
   if (Files* files = files_of("memory", &version)) {
     AddMemory(limits, version, files);
@@ -165,17 +208,17 @@ std::vector<std::string> ControlGroups::Apply(const std::string& name, const Res
           "not applied: memory swappiness, which control groups of version 2 lack");
     }
   } else if (limits.memory > 0) {
-    miss("the memory limit");
+    miss("the memory limit", "memory");
   }
   if (Files* files = files_of("cpu", &version)) {
     AddCpu(limits, version, files);
   } else if (limits.nano_cpus > 0) {
-    miss("the CPU limit");
+    miss("the CPU limit", "cpu");
   }
   if (Files* files = files_of("pids", &version)) {
     AddPids(limits, files);
   } else if (limits.pids > 0) {
-    miss("the limit of processes");
+    miss("the limit of processes", "pids");
   }
   return missing;
 }
@@ -242,7 +285,8 @@ std::string ControlGroups::Describe() const {
   for (const auto& [name, controller] : controllers_) {
     out += (out.empty() ? "" : ", ") + name + " (v" + std::to_string(controller.version) + ")";
   }
-  return out.empty() ? why_not_ : out;
+  if (!out.empty()) return out;
+  return why_not_.empty() ? "those of this machine have no controllers" : why_not_;
 }
 
 }  // namespace swarm::supervisor

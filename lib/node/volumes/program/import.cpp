@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <sys/file.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -11,6 +12,7 @@
 #include <filesystem>
 #include <vector>
 
+#include "base/bundled.h"
 #include "base/child_process.h"
 #include "base/strings.h"
 #include "operations.h"
@@ -62,8 +64,11 @@ bool HasMountBelow(const std::filesystem::path& path) {
 void DeleteTree(const std::string& path) {
   if (HasMountBelow(path)) return;
   const pid_t rm =
-      base::Spawn({.command = {"rm", "-rf", "--one-file-system", "--", path}, .search_path = true});
-  if (rm > 0) base::WaitForChild(rm);
+      base::Spawn({.command = {base::BundledProgram("rm"), "-rf", "--one-file-system", "--", path},
+                   .search_path = true});
+  // swarmd does not wait for this, so only the system's log can tell. The next sweep tries again.
+  if (rm < 0 || base::WaitForChild(rm) != 0)
+    syslog(LOG_WARNING, "rm has not deleted %s; delete it, and run `swarmd check`", path.c_str());
 }
 
 void Import(const std::string& parent, const std::string& target) {

@@ -36,6 +36,7 @@
 #include <sys/resource.h>
 #include <climits>
 #include <csignal>
+#include "base/bundled.h"
 #include "base/child_process.h"
 #include "freezer.h"
 #include "operations.h"
@@ -50,18 +51,23 @@ void Export(const std::string& folder) {
   if (chdir(folder.c_str()) != 0) Fail(errno, "read " + folder);
   const base::Fd errors = base::MemoryFile();
   const pid_t tar = base::Spawn(
-      {.command = {"tar", "--create", "--file=-", "--format=posix", "--numeric-owner", "--sparse",
-                   "--xattrs", "--xattrs-include=*", "--pax-option=delete=atime,delete=ctime",
-                   "--blocking-factor=128", "--warning=none", "--sort=name", "."},
+      {.command = {base::BundledProgram("tar"), "--create", "--file=-", "--format=posix",
+                   "--numeric-owner", "--sparse", "--xattrs", "--xattrs-include=*",
+                   "--pax-option=delete=atime,delete=ctime", "--blocking-factor=128",
+                   "--warning=none", "--sort=name", "--totals", "."},
        .descriptors = {base::kDevNull, 1, errors.get()},
        .search_path = true});
   if (tar < 0) Exit(Code::kFailedPrecondition, "cannot run GNU tar; install it on the node");
   const int status = base::WaitForChild(tar);
-  // With 1, tar says that files have changed meanwhile, as they do in a volume that is in use.
-  if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) return;
-  const std::string said = base::ReadMemoryFile(errors, kLongestPacket);
-  Exit(Code::kUnknown, "cannot read " + folder + ": " +
-                           (said.empty() ? "tar was killed" : said.substr(0, said.find('\n'))));
+  const std::string said = base::ReadMemoryFile(errors, std::size_t{16} << 20);
+  // With 1, GNU tar says that files have changed meanwhile, as they do in a volume that is in use.
+  // Others fail with 1. Only GNU tar prints the totals, after the end of the archive.
+  if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) {
+    if (said.find("Total bytes written") != std::string::npos) return;
+    Exit(Code::kFailedPrecondition, "tar has written no archive; install GNU tar on the node");
+  }
+  const std::string first = said.substr(0, std::min<std::size_t>(said.find('\n'), kLongestPacket));
+  Exit(Code::kUnknown, "cannot read " + folder + ": " + (said.empty() ? "tar was killed" : first));
 }
 
 // A record is NUL, "+", "-" or "=STACK", the path, and a newline, which a torn write lacks.

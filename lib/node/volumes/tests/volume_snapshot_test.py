@@ -32,14 +32,14 @@ def until(condition):
 
 
 class Operation:
-    def __init__(self, name, *arguments, typed=b""):
+    def __init__(self, name, *arguments, typed=b"", env=None):
         self.control, theirs = socket.socketpair(type=socket.SOCK_SEQPACKET)
         with theirs, tempfile.TemporaryFile() as file:
             file.write(typed)
             file.seek(0)
             script = f'exec "$0" "$@" 3>&{theirs.fileno()}-'
             self.process = subprocess.Popen(
-                ["bash", "-c", script, PROGRAM, name, os.getcwd(), *arguments],
+                ["bash", "-c", script, PROGRAM, name, os.getcwd(), *arguments], env=env,
                 stdin=file, stdout=subprocess.PIPE, pass_fds=[theirs.fileno()], start_new_session=True)
         self.output = self.process.stdout
 
@@ -111,6 +111,13 @@ class SnapshotTest(unittest.TestCase):
             edit(root, chance, 150, links)
         self.let_files_age()
         return trees
+
+    def test_only_a_whole_archive_is_an_export(self):
+        for tar, whole in (shutil.which("tar") + ' "$@"; exit 1', True), ("exit 1", False), (":", False):
+            Path("tar").write_text(f"#!/bin/sh\n{tar}\n")
+            os.chmod("tar", 0o755)
+            export = Operation("export", env={"PATH": os.getcwd() + ":/bin"})
+            self.assertEqual((bool(export.output.read()), export.packet() == OK), (whole, whole), tar)
 
     def test_edits_and_writes_through_mmap(self):
         Path("data/file").write_bytes(bytes(4096))

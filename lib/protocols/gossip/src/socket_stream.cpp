@@ -35,7 +35,7 @@ void SocketStream::Fail(const char* what, const error_code& error) {
 
 void SocketStream::Close() {
   error_code ignored;
-  limit_.cancel(ignored);
+  limit_.cancel();
   socket_.close(ignored);
 }
 

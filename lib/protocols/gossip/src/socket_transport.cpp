@@ -149,7 +149,7 @@ void Sockets::Close() {
   error_code ignored;
   acceptor_.close(ignored);
   packets_.close(ignored);
-  pause_.cancel(ignored);
+  pause_.cancel();
   waiting_.clear();
   for (const auto& stream : std::exchange(streams_, {})) stream->Close();
   work_.reset();

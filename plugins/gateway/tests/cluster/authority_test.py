@@ -80,6 +80,13 @@ class AuthorityTest(GatewayRig):
 
         self.ctl("service", "update", "shop_web", "--label-add", f"swarm.domain={SHOP}:8000,{LOST}:8000")
         until(lambda: "port 80" in self.listed())
+        self.ctl("access", "grant", "shop", "--role", "deployer", "--stack", "shop", "--out", "grant")
+        until(lambda: LOST in self.ctl("-s", "tcp://10.77.0.2", "--credentials", "grant", "problem", "ls"))
+
+        challenge = f"http://{SHOP}/.well-known/acme-challenge/token"
+        self.assertRegex(curl(1, SHOP, challenge).stdout, r"^token\.")
+        self.ctl("service", "update", "shop_web", "--label-add", "swarm.domain.own-challenges=true")
+        until(lambda: '"shop"' in curl(1, SHOP, challenge).stdout)
 
 
 if __name__ == "__main__":

@@ -13,6 +13,8 @@
 
 #include "../../fake_manager.h"
 #include "builder/build_names.h"
+#include "builder/build_platforms.h"
+#include "builder/dockerfile.h"
 #include "cli/programs.h"
 #include "registry/login.h"
 #include "registry/pinning.h"
@@ -38,6 +40,9 @@ class StackImagesTest : public testing::Test {
     setenv("PATH", folder_.c_str(), 1);
     setenv("DOCKER_CONFIG", "/docker", 1);
     std::ofstream(folder_ + "/Dockerfile") << "FROM scratch\n";
+    manager_->answers["ListNodes"] = [this](const Payload&) {
+      return Payload::Of(pb::ListNodesResponse(nodes_));
+    };
     manager_->answers["ListImages"] = [this](const Payload&) {
       return Payload::Of(swarmd::v1::ListImagesResponse(images_));
     };
@@ -140,6 +145,7 @@ class StackImagesTest : public testing::Test {
   Duration registry_timeout_ = std::chrono::minutes(1);
   std::string config_ = "{}";
   swarmd::v1::ListImagesResponse images_;
+  pb::ListNodesResponse nodes_;
   convert::Stack file_;
   pb::ListServicesResponse stored_;
 };
@@ -334,6 +340,70 @@ TEST_F(StackImagesTest, AServiceThatIsAContextIsBuiltFirst) {
   EXPECT_THAT(Calls(), HasSubstr("--build-context=base=docker-image://s-base:latest"));
   base.additional_contexts = {{"web", "service:web"}};
   EXPECT_THAT(Deploy(), HasSubstr("form a cycle"));
+}
+
+TEST_F(StackImagesTest, ABuildIsForThePlatformsOfItsNodes) {
+  const std::string own = ArchitectureIn(ThisMachinesPlatform());
+  for (const std::string& architecture : {own, std::string("s390x")}) {
+    pb::Platform& platform = *nodes_.add_nodes()->mutable_description()->mutable_platform();
+    platform.set_os("linux");
+    platform.set_architecture(architecture);
+  }
+  const auto install = [&](const std::string& emulator) {
+    Install("podman", "cd " + folder_ + "; case $* in build*s390x*) " + emulator + " && echo " +
+                          std::string(64, 'd') + " linux s390x > last;; build*) echo " + kBuiltId +
+                          " linux " + own + " > last;; image*) /bin/cat last;; *push*) echo " +
+                          kPushedDigest + ";; esac");
+  };
+  registry_timeout_ = Duration::zero();
+  AddBuilt("web", "r.test/app:1");
+  install("false");
+  EXPECT_THAT(Deploy(), testing::AllOf(HasSubstr("qemu-user-static"), Not(HasSubstr("Error"))));
+  EXPECT_EQ(StoredTask().placement().platforms_size(), 1);
+  install("true");
+  EXPECT_THAT(Deploy(), Not(HasSubstr("Warning")));
+  EXPECT_EQ(StoredTask().placement().platforms_size(), 2);
+  EXPECT_THAT(Calls(), HasSubstr("manifest push"));
+  file_.services[0].second.spec.mutable_task()->mutable_placement()->add_constraints(
+      "node.platform.arch == s390x");
+  Deploy();
+  ASSERT_EQ(StoredTask().placement().platforms_size(), 1);
+  EXPECT_EQ(StoredTask().placement().platforms(0).architecture(), "s390x");
+  file_.services[0].second.spec.mutable_task()->clear_placement();
+  install("false");
+  EXPECT_THAT(Deploy(), HasSubstr("Error: ")) << "the service would lose its nodes";
+}
+
+TEST_F(StackImagesTest, BuildahsCacheSeesMountedFiles) {
+  const convert::Build& build = AddBuilt("web", "");
+  const auto adapt = [&build](const std::string& mount) {
+    return AdaptToBuildah("FROM a\nrun \\\n# why\n --mount=" + mount + " make\n", build, "").text;
+  };
+  const std::string all = adapt("target=/s");
+  const std::string one = adapt("type=bind,src=Dockerfile,target=/s");
+  EXPECT_EQ(adapt("target=/s"), all);
+  std::ofstream(folder_ + "/main.c") << "new";
+  EXPECT_NE(adapt("target=/s"), all);
+  EXPECT_EQ(adapt("type=bind,src=Dockerfile,target=/s"), one);
+  EXPECT_NE(adapt("from=b,target=/s"), adapt("from=b,target=/s"));
+  EXPECT_THAT(adapt("type=cache,target=/s"), Not(HasSubstr("LABEL")));
+}
+
+TEST_F(StackImagesTest, ADockerfileIsAdaptedOnlyWhereBuildahNeedsIt) {
+  convert::Build build;
+  const std::string script = "RUN python3 <<-'END'\nfrom a import b\nEND\n";
+  const AdaptedDockerfile same = AdaptToBuildah("FROM a\n" + script, build, "");
+  EXPECT_EQ(same.text, "FROM a\n" + script);
+  EXPECT_THAT(same.hints, HasSubstr("line 2 of the Dockerfile has a here-document"));
+  EXPECT_EQ(AdaptToBuildah("FROM a\n" + script, build, "linux/s390x").text,
+            "FROM a\n\nLABEL swarmd.platform=linux/s390x\n" + script);
+  const AdaptedDockerfile cross =
+      AdaptToBuildah("FROM a AS b\nFROM --platform=$BUILDPLATFORM c\nFROM b", build, "linux/s390x");
+  EXPECT_THAT(cross.text, HasSubstr("--platform=" + ThisMachinesPlatform()));
+  EXPECT_EQ(cross.base, "a");
+  build.labels["k"] = "v";
+  EXPECT_EQ(AdaptToBuildah("FROM a AS b\nFROM b\nCOPY --link c /", build, "").text,
+            "FROM a AS b\n\nLABEL swarmd.stage=empty\nFROM b\nCOPY  c /");
 }
 
 }  // namespace

@@ -41,7 +41,7 @@ struct ImageInfo {
   std::string manifest;
   // The digest of the configuration.
   std::string id;
-  // The bytes of the manifest's blobs, as they are transferred.
+  // The bytes of the blobs of all its platforms, as they are transferred.
   std::uint64_t size = 0;
   // Whether the name comes from an archive, on this node or on the one that it was taken from.
   bool loaded = false;
@@ -57,6 +57,10 @@ struct ImageInfo {
   WallTime last_used;
   // The number of leases.
   std::size_t tasks = 0;
+  // The platforms of `digest` that the node has, as "linux/arm64". Sorted.
+  std::vector<std::string> platforms;
+  // Only from Import: those of them that come from earlier archives.
+  std::vector<std::string> kept_platforms;
 };
 
 // What a name means on another node. The fields are those of ImageInfo.
@@ -148,6 +152,10 @@ class Store : public Images {
   virtual std::shared_ptr<void> AcquireFromRegistry(
       ImageRequest request, Function<void(std::string)> progress,
       Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // As AcquirePacked, but it gets these platforms, so that other nodes can take them from this one.
+  virtual std::shared_ptr<void> AcquireCopy(
+      ImageRequest request, std::vector<std::string> platforms,
+      Function<void(Result<UnpackedImage>)> done) noexcept = 0;
   // Gets and unpacks the image that the successor of a task will need, and leaves no lease. It does
   // nothing unless the task runs an image that this store has unpacked.
   virtual void Prefetch(ImageRequest request, Function<void(Status)> done) noexcept = 0;
@@ -158,7 +166,7 @@ class Store : public Images {
   virtual std::vector<ImageInfo> List() const noexcept = 0;
   // The image that a name means on this node. A name with a digest matches by the digest alone.
   virtual Result<ImageInfo> Find(std::string_view image) const noexcept = 0;
-  // The digests of all that belongs to that image: index, manifest, configuration and layers.
+  // The digests of all that belongs to that image: index, manifests, configurations and layers.
   virtual Result<std::vector<std::string>> BlobsOf(std::string_view image) const noexcept = 0;
   // [blocking] At most `size` bytes of a blob, a manifest or an index. Empty at the end.
   virtual Result<std::string> ReadBlob(std::string_view digest, std::uint64_t offset,
@@ -171,7 +179,7 @@ class Store : public Images {
   virtual Status CheckRoom(std::uint64_t bytes) const noexcept = 0;
   // Loads the images of an archive of `docker save` or in the OCI layout, plain or compressed.
   // `name` may be empty; else the archive must hold one image, which gets that name instead of its
-  // own.
+  // own. An image for one architecture is added to a loaded tag that has only others.
   virtual void Import(std::string path, std::string name,
                       Function<void(Result<std::vector<ImageInfo>>)> done) noexcept = 0;
   // Writes the image that the task has leased as an archive for `docker load`. If `tag` is not

@@ -6,6 +6,9 @@
 #include <cerrno>
 #include <utility>
 
+#include <fcntl.h>
+#include "base/bundled.h"
+#include "base/fd.h"
 #include "base/strings.h"
 #include "connection_options.h"
 
@@ -103,12 +106,18 @@ void SetTlsOptions(CURL* easy, const ClientTls& tls, std::function<bool(ssl_ctx_
   if (tls.configure || !tls.authorities.empty()) {
     curl_easy_setopt(easy, CURLOPT_CAINFO, tls.configure ? nullptr : tls.authorities.c_str());
     curl_easy_setopt(easy, CURLOPT_CAPATH, static_cast<const char*>(nullptr));
+  } else if (const std::string file = base::AuthoritiesFile(); file != base::kDefaultAuthorities) {
+    curl_easy_setopt(easy, CURLOPT_CAINFO, file.c_str());
   }
   if (!tls.more_authorities.empty()) {
-    // This replaces the machine's bundle. libcurl still looks into the machine's folder of
-    // authorities, which holds the same certificates.
-    curl_blob pem{const_cast<char*>(tls.more_authorities.data()), tls.more_authorities.size(),
-                  CURL_BLOB_NOCOPY};
+    // This replaces the machine's file. On Debian, libcurl finds the same certificates in a folder.
+    std::string all(tls.more_authorities);
+    if (tls.authorities.empty() && !tls.configure &&
+        access("/etc/ca-certificates.conf", F_OK) != 0) {
+      const base::Fd file(open(base::AuthoritiesFile().c_str(), O_RDONLY | O_CLOEXEC));
+      all += "\n" + base::ReadAll(file.get());
+    }
+    curl_blob pem{all.data(), all.size(), CURL_BLOB_COPY};
     curl_easy_setopt(easy, CURLOPT_CAINFO_BLOB, &pem);
   }
   if (!tls.certificate.empty()) {

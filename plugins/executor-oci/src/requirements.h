@@ -1,0 +1,19 @@
+// What containers need of this machine. Errors say what is missing. Threading: [blocking].
+#pragma once
+
+#include <string>
+
+#include "machine_check/check.h"
+
+namespace swarm::executor_oci {
+
+// `key`: the setting that names the program.
+Result<std::string> FindInstalled(const std::string& name, const std::string& key);
+Status CheckRights();
+// The folder need not exist yet.
+Status CheckStateFolder(const std::string& folder);
+Result<std::string> ReadSeccompProfile(const std::string& file);
+
+void CheckMachine(const Settings& settings, machine_check::Report& report);
+
+}  // namespace swarm::executor_oci

@@ -1,0 +1,22 @@
+// Chooses the platforms for which a service's image is built. They are spelled as "linux/arm64".
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "manager/client.h"
+
+namespace swarm::ctl {
+
+std::string ThisMachinesPlatform();
+// "arm" of "linux/arm/v7", and "amd64" of "x86_64".
+std::string ArchitectureIn(const std::string& platform);
+
+// The platforms of the nodes that `placement` allows. If the file has `listed` some, those of them
+// that such a node has. It may be empty.
+std::set<std::string> PlatformsToBuild(const std::vector<std::string>& listed,
+                                       const pb::Placement& placement,
+                                       const pb::ListNodesResponse& nodes);
+
+}  // namespace swarm::ctl

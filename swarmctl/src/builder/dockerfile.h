@@ -1,0 +1,23 @@
+// Works around the faults of buildah, and so of podman, by changes to a copy of the Dockerfile.
+#pragma once
+
+#include <string>
+
+#include "convert/stack.h"
+
+namespace swarm::ctl {
+
+struct AdaptedDockerfile {
+  std::string text;
+  // For the error of a failed build: what older versions cannot do. Each begins with a line break.
+  std::string hints;
+  // The image on which the result is built. Empty if a later stage may give its name another
+  // platform.
+  std::string base;
+};
+
+// `foreign_platform` is empty if the build is for this machine. Reads the times of mounted files.
+AdaptedDockerfile AdaptToBuildah(const std::string& text, const convert::Build& build,
+                                 const std::string& foreign_platform);
+
+}  // namespace swarm::ctl

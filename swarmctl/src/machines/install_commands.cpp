@@ -1,0 +1,228 @@
+#include "machines/install_commands.h"
+
+#include <algorithm>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+#include "cli/errors.h"
+
+#include "access/remote.h"
+#include "cluster/join_command.h"
+#include "cluster/membership_commands.h"
+#include "contexts/contexts.h"
+#include "machines/remote_machine.h"
+#include "machines/saved_machines.h"
+
+namespace swarm::ctl {
+namespace {
+
+Status OfAnotherCluster(const RemoteMachine& machine) {
+  return machine.Error(
+      "it belongs to another cluster (" + machine.facts().cluster_id +
+      "), so nothing was changed\nhint: to use that cluster, run `swarmctl context create NAME " +
+      machine.address() +
+      "` if this is a manager. To give it up, run `sudo swarmctl leave --force` on the machine");
+}
+
+// Nothing if the machine has swarmd already.
+Result<std::optional<ReleaseFiles>> FilesToInstall(const RemoteMachine& machine,
+                                                   ReleaseFolder& folder) {
+  if (machine.facts().in_docker_swarm) {
+    return machine.Error(
+        "its Docker Engine belongs to a swarm, so nothing was changed\nhint: run `docker swarm "
+        "leave` on the machine");
+  }
+  if (machine.facts().kind != MachineFacts::Kind::kEmpty) return std::optional<ReleaseFiles>();
+  SWARM_ASSIGN_OR_RETURN(ReleaseFiles files, machine.FilesIn(folder));
+  return std::optional(std::move(files));
+}
+
+Status InstallOrStart(RemoteMachine& machine, ReleaseFolder& folder) {
+  SWARM_ASSIGN_OR_RETURN(const auto files, FilesToInstall(machine, folder));
+  if (!files) {
+    machine.Say("It keeps the swarmd that it has" +
+                (machine.facts().release.empty() ? "." : ", " + machine.facts().release + "."));
+    return machine.Start();
+  }
+  SWARM_RETURN_IF_ERROR(machine.Upload(*files));
+  return machine.Install(*files);
+}
+
+// The context is saved before the cluster is founded. So it tells a second run from a foreign
+// cluster.
+Result<std::string> ContextToFound(Invocation& run, const Contexts& contexts,
+                                   const RemoteMachine& machine) {
+  const std::string& cluster = machine.facts().cluster_id;
+  const std::string given = run.flags.String("context");
+  for (const auto& [name, context] : contexts.by_name) {
+    const bool fits = context.cluster_id.empty() || context.cluster_id == cluster;
+    if (fits && (given.empty() || given == name) &&
+        std::ranges::count(context.managers, machine.address()) > 0)
+      return name;
+  }
+  if (!cluster.empty()) return OfAnotherCluster(machine);
+  const std::string name = given.empty() ? machine.host() : given;
+  if (!contexts.CheckHas(name).ok()) return name;
+  return Bad("the context " + name +
+             " exists, and is that of another cluster\nhint: name a new one with --context, or run "
+             "`swarmctl context rm " +
+             name + "`");
+}
+
+// Runs `init` with the user's flags, against the machine's control socket.
+Status FoundOn(Invocation& run, const RemoteMachine& machine, const std::string& context) {
+  Flags flags = run.flags;
+  std::vector<std::string> socket = {"--socket=" + machine.address()};
+  SWARM_RETURN_IF_ERROR(flags.Parse(socket));
+  Client client([&] { return run.environment.connect(machine.address()); },
+                {.timeout = run.client.TimeLeft(), .clock = run.environment.steady});
+  Invocation there(client, run.environment, std::move(flags), {});
+  const Status founded = FoundOrFinish(there);
+  run.out += there.out.Take();
+  run.err += there.err.Take();
+  SWARM_RETURN_IF_ERROR(founded);
+  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(client));
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  SWARM_RETURN_IF_ERROR(contexts.CheckHas(context));
+  contexts.by_name[context].cluster_id = cluster.id();
+  contexts.current = context;
+  return WriteContexts(run.environment, contexts);
+}
+
+Status InitThroughSsh(Invocation& run) {
+  if (run.arguments.size() > 1)
+    return run.Misused("name one machine; `swarmctl node add` adds the others");
+  for (const char* flag : {"socket", "credentials", "force-new-cluster"}) {
+    if (run.flags.Given(flag))
+      return run.Misused(std::string("give either a machine to install, or --") + flag);
+  }
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  std::string password;
+  SWARM_ASSIGN_OR_RETURN(RemoteMachine machine,
+                         RemoteMachine::Open(run, run.arguments[0], &password));
+  SWARM_ASSIGN_OR_RETURN(const std::string name, ContextToFound(run, contexts, machine));
+  ReleaseFolder folder(run);
+  SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
+  SWARM_RETURN_IF_ERROR(machine.AllowUser());
+  SWARM_ASSIGN_OR_RETURN(contexts, ReadContexts(run.environment));
+  contexts.by_name.try_emplace(name, SavedContext{{machine.address()}, ""});
+  SWARM_RETURN_IF_ERROR(WriteContexts(run.environment, contexts));
+  if (const Status founded = FoundOn(run, machine, name); !founded.ok())
+    return machine.Error(RemoteErrorText(founded, machine.address()).value_or(founded.message()));
+  run.out += "\n" + machine.host() +
+             " is the cluster's manager. Your commands now go there, through the context " + name +
+             ".\nTo add machines, run `swarmctl node add ssh://HOST`.\n";
+  const std::string& overriding = run.environment.default_context;
+  if (!overriding.empty() && overriding != name)
+    run.Warn("the context has no effect until you unset SWARM_SOCKET and SWARM_CONTEXT");
+  return {};
+}
+
+Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const std::string& token) {
+  SWARM_ASSIGN_OR_RETURN(const std::string manager, AddressToJoin(run.client));
+  std::vector<std::string> call = {"join_cluster", token, manager};
+  for (const FlagSpec& flag : JoinClusterCommand().flags) {
+    if (run.flags.Given(flag.name))
+      call.push_back("--" + flag.name + "=" + run.flags.String(flag.name));
+  }
+  SWARM_RETURN_IF_ERROR(machine.Run(call));
+  return machine.ReadFacts();
+}
+
+Result<pb::Node> NodeOfMachine(Invocation& run, const RemoteMachine& machine) {
+  if (machine.facts().node_id.empty())
+    return machine.Error("it has joined, but its state folder has no certificate");
+  pb::GetNodeRequest request;
+  request.set_node_id(machine.facts().node_id);
+  const auto found = run.client.Call<pb::GetNodeResponse>("GetNode", request);
+  if (found.ok()) return found->node();
+  if (found.status().code() != Code::kNotFound) return found.status();
+  return machine.Error(
+      "it was removed from this cluster\nhint: run `sudo swarmctl leave --force` on the machine, "
+      "and add it again");
+}
+
+Status AddMachine(Invocation& run, RemoteMachine& machine, const std::string& token) {
+  const bool is_member = !machine.facts().cluster_id.empty();
+  if (!is_member) SWARM_RETURN_IF_ERROR(JoinThroughSsh(run, machine, token));
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, NodeOfMachine(run, machine));
+  if (is_member) SWARM_RETURN_IF_ERROR(machine.Run({"await_ready", ""}));
+  const std::string role = node.role() == pb::MANAGER ? "manager" : "worker";
+  if (role == "manager") SWARM_RETURN_IF_ERROR(machine.AllowUser());
+  SWARM_RETURN_IF_ERROR(
+      SaveMachines(run, machine.facts().cluster_id, {{node.id(), machine.address()}}));
+  machine.Say("It is a " + role + " of the cluster (" + node.id() + ").");
+  if (run.flags.Given("role") && role != run.flags.String("role"))
+    run.Warn(machine.host() +
+             " keeps its role; change it with `swarmctl node promote` or `demote`");
+  return {};
+}
+
+Status AddMachines(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("name a machine, as ssh://USER@HOST");
+  const std::string role = run.flags.String("role");
+  if (role != "worker" && role != "manager") return run.Misused("--role is worker or manager");
+  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run.client));
+  const pb::JoinTokens& tokens = cluster.root_ca().join_tokens();
+  if (tokens.worker().empty())
+    return {Code::kPermissionDenied, "only the role admin may add machines"};
+  // A mistake in the last address shows before the first machine is changed.
+  std::vector<RemoteMachine> machines;
+  ReleaseFolder folder(run);
+  std::string password;
+  for (const std::string& address : run.arguments) {
+    if (std::ranges::count(machines, address, &RemoteMachine::address) > 0) continue;
+    SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run, address, &password));
+    const std::string& id = machine.facts().cluster_id;
+    if (!id.empty() && id != cluster.id()) return OfAnotherCluster(machine);
+    if (!id.empty()) SWARM_RETURN_IF_ERROR(NodeOfMachine(run, machine).status());
+    SWARM_RETURN_IF_ERROR(FilesToInstall(machine, folder).status());
+    machines.push_back(std::move(machine));
+  }
+  for (RemoteMachine& machine : machines) {
+    SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
+    SWARM_RETURN_IF_ERROR(
+        AddMachine(run, machine, role == "manager" ? tokens.manager() : tokens.worker()));
+  }
+  return {};
+}
+
+}  // namespace
+
+Command InitAnywhereCommand() {
+  Command command = InitCommand();
+  command.arguments = "[ssh://USER@HOST]";
+  command.about =
+      "With an address, it checks that machine, installs swarmd, and founds the cluster there. It "
+      "then\n"
+      "saves a context and uses it; --context names that. A second run finishes the first.";
+  command.flags.push_back(ReleaseFolderFlag());
+  command.run = [here = std::move(command.run)](Invocation& run) {
+    if (!run.arguments.empty()) return InitThroughSsh(run);
+    return run.flags.Given("packages") ? run.Misused("--packages needs a machine to install")
+                                       : here(run);
+  };
+  return command;
+}
+
+Command NodeAddCommand() {
+  std::vector<FlagSpec> flags = JoinClusterCommand().flags;
+  flags.push_back({.name = "role",
+                   .default_text = "worker",
+                   .help = "worker or manager",
+                   .choices = {"worker", "manager"}});
+  flags.push_back(ReleaseFolderFlag());
+  return {
+      "add",
+      {},
+      "ssh://USER@HOST...",
+      "Install swarmd on machines, and join them",
+      std::move(flags),
+      {},
+      AddMachines,
+      Completes::kNothing,
+      "It uses your own ssh, and sudo unless the user is root. A second run finishes the first."};
+}
+
+}  // namespace swarm::ctl

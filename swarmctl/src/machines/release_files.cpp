@@ -1,0 +1,94 @@
+#include "machines/release_files.h"
+
+#include <absl/strings/str_cat.h>
+#include <cstring>
+#include <filesystem>
+#include "cli/errors.h"
+#include "cli/programs.h"
+#include "output/words.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::string NumbersOf(const std::string& release) {
+  return release.substr(0, release.find_first_not_of("0123456789."));
+}
+
+// Of all kinds and processors together, so that no node gets another version than the rest.
+Result<std::string> HighestVersionIn(const std::filesystem::path& folder) {
+  std::string highest;
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(folder, error), end; !error && at != end;
+       at.increment(error)) {
+    const std::string name = at->path().filename();
+    const bool archive = name.starts_with("swarmd-") && name.ends_with(".tar.gz");
+    if (!archive && !(name.starts_with("swarmd_") && name.ends_with(".deb"))) continue;
+    const std::string version = NumbersOf(name.substr(std::strlen("swarmd-")));
+    if (!version.ends_with('.') && IsEarlierRelease(highest, version)) highest = version;
+  }
+  if (!error) return highest.empty() ? SWARM_VERSION : highest;
+  return Bad("cannot read the folder " + folder.string() + ": " + ToLower(error.message()) +
+             "\nhint: --packages names the folder that has the release's files");
+}
+
+}  // namespace
+
+FlagSpec ReleaseFolderFlag() {
+  return {
+      .name = "packages",
+      .default_text = "",
+      .help = "Folder with the archives or Debian packages to install (default: the current one)",
+      .completes = Completes::kFiles};
+}
+
+bool IsEarlierRelease(const std::string& release, const std::string& than) {
+  const auto numbers = [](const std::string& text) {
+    return text.substr(0, text.find_first_not_of("0123456789.-"));
+  };
+  return strverscmp(numbers(release).c_str(), numbers(than).c_str()) < 0;
+}
+
+Result<ReleaseFiles> ReleaseFolder::Find(const std::string& architecture, bool packages) {
+  std::error_code error;
+  const auto folder = run_.flags.Given("packages")
+                          ? std::filesystem::absolute(run_.flags.String("packages"), error)
+                          : std::filesystem::current_path(error);
+  SWARM_ASSIGN_OR_RETURN(const std::string version, HighestVersionIn(folder));
+  ReleaseFiles files{packages, version, {}};
+  if (packages) {
+    for (const char* name : {"swarmctl_", "swarmd_", "swarmd-dev_"})
+      files.paths.push_back(folder / absl::StrCat(name, version, "_", architecture, ".deb"));
+    // Only the machines of plugin authors need it.
+    if (!std::filesystem::exists(files.paths.back(), error)) files.paths.pop_back();
+  } else {
+    files.paths.push_back(folder /
+                          absl::StrCat("swarmd-", version, "-linux-", architecture, ".tar.gz"));
+  }
+  for (const std::string& path : files.paths) {
+    if (!std::filesystem::is_regular_file(path, error)) {
+      return Bad("it needs " + path +
+                 ", which is missing\nhint: download that file or make it with tools/packages, or "
+                 "name its folder with --packages");
+    }
+  }
+  if (!packages) {
+    SWARM_ASSIGN_OR_RETURN(files.release, ReleaseOfArchive(files.paths[0]));
+  }
+  return files;
+}
+
+Result<std::string> ReleaseFolder::ReleaseOfArchive(const std::string& path) {
+  std::string& release = releases_[path];
+  if (!release.empty()) return release;
+  const ProgramOutput listed = CaptureProgram(run_, {.command = {"tar", "-tzf", path}});
+  if (listed.err.empty()) SWARM_RETURN_IF_ERROR(listed.status);
+  const std::string top = listed.out.substr(0, listed.out.find('/'));
+  if (!listed.status.ok() || !top.starts_with("swarmd-")) {
+    return Bad(Trim(path + " is damaged, or is no archive of swarmd\n" + Trim(listed.err)) +
+               "\nhint: download it again, and compare it with SHA256SUMS");
+  }
+  release = top.substr(std::strlen("swarmd-"));
+  return release;
+}
+
+}  // namespace swarm::ctl

@@ -1,0 +1,38 @@
+// The archives and Debian packages of a release, in a folder of this machine.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+#include "cli/command.h"
+
+namespace swarm::ctl {
+
+struct ReleaseFiles {
+  bool packages = false;  // else an archive
+  // "0.4.0" of packages; "0.4.0-20300131120000-amd64" of an archive, with the time at which it was
+  // made.
+  std::string release;
+  std::vector<std::string> paths;
+};
+
+FlagSpec ReleaseFolderFlag();
+
+// Compares the numbers at the start of two releases.
+bool IsEarlierRelease(const std::string& release, const std::string& than);
+
+class ReleaseFolder {
+ public:
+  explicit ReleaseFolder(Invocation& run) : run_(run) {}
+
+  // The files of the highest version in the folder. A damaged archive is an error.
+  Result<ReleaseFiles> Find(const std::string& architecture, bool packages);
+
+ private:
+  Result<std::string> ReleaseOfArchive(const std::string& path);
+
+  Invocation& run_;
+  std::map<std::string, std::string> releases_;  // by the path of the archive
+};
+
+}  // namespace swarm::ctl

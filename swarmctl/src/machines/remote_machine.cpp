@@ -1,0 +1,194 @@
+#include "machines/remote_machine.h"
+
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_replace.h>
+#include <chrono>
+#include <filesystem>
+#include <map>
+#include "cli/credentials.h"
+#include "cli/errors.h"
+#include "output/words.h"
+#include "pki/certificate.h"
+
+namespace swarm::ctl {
+namespace {
+
+constexpr const char* kRemoteScript =
+#include "remote_script.inc"
+    ;
+// In the user's home, where nobody else can replace the files.
+constexpr const char* kUploadFolder = ".swarmd-upload";
+// Tells a command that has failed from a connection that has. Login scripts may print before it.
+constexpr std::string_view kBeginMark = "swarmctl-begins\n";
+constexpr std::string_view kEndMark = "swarmctl-ends-with-";
+
+std::string QuotedForSh(const std::string& word) {
+  return "'" + absl::StrReplaceAll(word, {{"'", R"('\'')"}}) + "'";
+}
+
+std::map<std::string, std::string> FactLines(const std::string& text) {
+  std::map<std::string, std::string> values;
+  for (const std::string& line : Split(text, '\n')) {
+    const std::size_t equals = line.find('=');
+    if (equals != std::string::npos) values[line.substr(0, equals)] = line.substr(equals + 1);
+  }
+  return values;
+}
+
+}  // namespace
+
+Result<RemoteMachine> RemoteMachine::Open(Invocation& run, const std::string& address,
+                                          std::string* password) {
+  auto ssh = ParseSshAddress(address, false);
+  if (!ssh.ok() || address.find('/', kSshScheme.size()) < address.size() - 1)
+    return Bad(address + " is no address of a machine\nwrite ssh://[USER@]HOST[:PORT]");
+  RemoteMachine machine(run, address, *std::move(ssh));
+  SWARM_RETURN_IF_ERROR(machine.BecomeRoot(password));
+  SWARM_RETURN_IF_ERROR(machine.ReadFacts());
+  return machine;
+}
+
+void RemoteMachine::Say(const std::string& text) const {
+  run_->out += Escaped(host() + ": " + text) + "\n";
+  run_->Flush();
+}
+
+Status RemoteMachine::Error(const std::string& text) const {
+  return {Code::kFailedPrecondition, address_ + ": " + text};
+}
+
+Result<std::string> RemoteMachine::Ssh(const std::string& command, Program program) const {
+  program.command =
+      SshCommand(ssh_, {"-oClearAllForwardings=yes"},
+                 absl::StrCat("sh -c 'echo ", Trim(std::string(kBeginMark)), "; (", command,
+                              ") 2>&1; echo ", std::string(kEndMark), "$?'"));
+  const ProgramOutput done = CaptureProgram(*run_, program);
+  if (done.status.code() == Code::kNotFound)
+    return Bad("ssh is not installed\ninstall the package openssh-client");
+  if (done.status.code() == Code::kDeadlineExceeded) return done.status.WithContext(address_);
+  const std::size_t begin = done.out.find(kBeginMark);
+  const std::size_t end = done.out.rfind(kEndMark);
+  if (begin == std::string::npos || end == std::string::npos) {
+    const std::string said = Trim(done.err + (begin == std::string::npos ? done.out : ""));
+    return Status(Code::kAborted,
+                  absl::StrCat(address_, ": ", said.empty() ? done.status.message() : said,
+                               "\nhint: ", SshHint(ssh_), ", and run this command again"));
+  }
+  std::string said = Trim(done.out.substr(0, end).substr(begin + kBeginMark.size()));
+  const std::string code = Trim(done.out.substr(end + kEndMark.size()));
+  if (code.starts_with('0')) return said;
+  if (said.starts_with("Error: ")) said.erase(0, said.find(' ') + 1);
+  return Error(said.empty() ? "a command there ended with exit code " + code : said);
+}
+
+Status RemoteMachine::BecomeRoot(std::string* password) {
+  SWARM_ASSIGN_OR_RETURN(
+      const std::string said,
+      Ssh("echo uid=$(id -u); echo user=$(id -un); echo sudo=$(command -v sudo); "
+          "[ $(id -u) = 0 ] || echo free=$(sudo -n -k sh -c \"echo yes\" 2> /dev/null)",
+          {}));
+  auto login = FactLines(said);
+  if (login["uid"] == "0") return {};
+  user_ = login["user"];
+  if (login["sudo"].empty())
+    return Error("the user " + user_ +
+                 " is not root, and there is no sudo\nhint: log in as root, with ssh://root@HOST");
+  root_shell_ = "sudo -n sh";
+  if (login["free"] == "yes") return {};
+  // With -k, sudo always reads the line, so the shell never gets it.
+  root_shell_ = R"(sudo -S -k -p "" sh)";
+  const auto attempt = [&] {
+    password_line_ = *password + "\n";
+    return Ssh(root_shell_ + " -c true", {.command = {}, .input = password_line_}).status();
+  };
+  if (!password->empty() && attempt().ok()) return {};
+  const std::string prompt = "Password for sudo at " + ssh_.destination + ": ";
+  SWARM_ASSIGN_OR_RETURN(*password, ReadSecret(*run_, prompt.c_str()));
+  *password = password->substr(0, password->find('\n'));
+  Status status = password->empty() ? Error("sudo needs a password") : attempt();
+  if (status.code() != Code::kFailedPrecondition) return status;
+  return {status.code(), status.message() + "\nhint: the user " + user_ +
+                             " must be allowed to use sudo. Type the password at a terminal, or "
+                             "give it on standard input"};
+}
+
+// The braces keep the shell from running a text of which only a part has arrived.
+Result<std::string> RemoteMachine::Call(const std::vector<std::string>& call) const {
+  std::string script = password_line_ + "{\n" + kRemoteScript;
+  for (const std::string& word : call) script += QuotedForSh(word) + " ";
+  return Ssh(root_shell_, {.command = {}, .input = script + "\n} < /dev/null\n"});
+}
+
+Status RemoteMachine::Run(const std::vector<std::string>& call) {
+  SWARM_ASSIGN_OR_RETURN(const std::string said, Call(call));
+  for (const std::string& line : Split(said, '\n')) {
+    if (!line.empty() && shown_.insert(line).second) Say(line);
+  }
+  return {};
+}
+
+Status RemoteMachine::ReadFacts() {
+  using Kind = MachineFacts::Kind;
+  SWARM_ASSIGN_OR_RETURN(const std::string said, Call({"facts", kUploadFolder}));
+  auto values = FactLines(said);
+  facts_ = {};
+  if (values["system"] == "Linux x86_64") facts_.architecture = "amd64";
+  if (values["system"] == "Linux aarch64") facts_.architecture = "arm64";
+  if (facts_.architecture.empty())
+    return Error("it runs " + values["system"] +
+                 ", but swarmd needs a 64-bit Linux on amd64 or arm64");
+  if (values["kind"] == "archive") facts_.kind = Kind::kArchive;
+  if (values["kind"] == "packages") facts_.kind = Kind::kPackages;
+  if (values["kind"] == "other") facts_.kind = Kind::kOther;
+  facts_.release = values["release"];
+  facts_.runs_release = values.contains("runs");
+  facts_.stop_ends_tasks = values["on_stop"] == "leave";
+  facts_.has_options = values.contains("options");
+  facts_.in_docker_swarm = values.contains("docker_swarm");
+  const std::size_t pem = said.find("-----BEGIN");
+  if (pem == std::string::npos) return {};
+  const auto chain = pki::ParseCertificates(said.substr(pem) + "\n");
+  if (!chain.ok()) return Error("its node's certificate is damaged: " + chain.status().message());
+  facts_.node_id = chain->front().subject().common_name;
+  facts_.cluster_id = chain->front().subject().organization;
+  return {};
+}
+
+Result<ReleaseFiles> RemoteMachine::FilesIn(ReleaseFolder& folder) const {
+  if (facts_.kind == MachineFacts::Kind::kOther)
+    return Error(
+        "its swarmd comes from neither the archive nor the Debian packages, so upgrade it by hand");
+  auto files = folder.Find(facts_.architecture, facts_.kind == MachineFacts::Kind::kPackages);
+  if (!files.ok()) return Error(files.status().message());
+  return files;
+}
+
+Status RemoteMachine::Upload(const ReleaseFiles& files) {
+  std::string prepare =
+      absl::StrCat("rm -rf ", kUploadFolder, " && mkdir -m 700 ", kUploadFolder, " && ");
+  for (const std::string& path : files.paths) {
+    const std::string name = std::filesystem::path(path).filename();
+    Say("Sending " + name);
+    SWARM_RETURN_IF_ERROR(Ssh(absl::StrCat(std::exchange(prepare, ""), "cat > ", kUploadFolder, "/",
+                                           name, " || { rm -rf ", kUploadFolder, "; false; }"),
+                              {.command = {}, .input_file = path})
+                              .status());
+  }
+  return {};
+}
+
+std::string RemoteMachine::Clock() const {
+  return std::to_string(
+      std::chrono::floor<std::chrono::seconds>(run_->environment.now().time_since_epoch()).count());
+}
+
+Status RemoteMachine::Install(const ReleaseFiles& files, const std::string& unlock_key) {
+  return Run({"install_release", files.packages ? "packages" : "archive", kUploadFolder, Clock(),
+              unlock_key});
+}
+
+Status RemoteMachine::Start() { return Run({"start", Clock()}); }
+
+Status RemoteMachine::AllowUser() { return user_.empty() ? Status() : Run({"allow", user_}); }
+
+}  // namespace swarm::ctl

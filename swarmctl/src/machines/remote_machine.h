@@ -1,0 +1,78 @@
+// Installs and controls swarmd on another machine, through the user's ssh and sudo.
+#pragma once
+
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+#include "cli/command.h"
+#include "cli/programs.h"
+#include "machines/release_files.h"
+#include "manager/ssh_tunnel.h"
+
+namespace swarm::ctl {
+
+struct MachineFacts {
+  enum class Kind : unsigned char { kEmpty, kArchive, kPackages, kOther };
+
+  std::string architecture;  // amd64 or arm64
+  Kind kind = Kind::kEmpty;
+  std::string release;  // as in ReleaseFiles
+  bool runs_release = false;
+  bool stop_ends_tasks = false;
+  bool has_options = false;  // flags of swarmd, which may override its configuration
+  bool in_docker_swarm = false;
+  std::string node_id;  // both are empty outside of a cluster
+  std::string cluster_id;
+};
+
+// Threading: [blocking]. Errors name the machine.
+class RemoteMachine {
+ public:
+  // Logs in and reads the facts. It changes nothing. `password` is the last one that sudo has
+  // accepted on any machine; the user is asked if it does not fit.
+  static Result<RemoteMachine> Open(Invocation& run, const std::string& address,
+                                    std::string* password);
+
+  const std::string& address() const { return address_; }
+  std::string host() const { return ssh_.destination.substr(ssh_.destination.rfind('@') + 1); }
+  const MachineFacts& facts() const { return facts_; }
+  Status ReadFacts();
+
+  // The files that fit this machine, and the way in which swarmd is installed there.
+  Result<ReleaseFiles> FilesIn(ReleaseFolder& folder) const;
+  Status Upload(const ReleaseFiles& files);
+  // Checks the machine, installs what was uploaded, and starts or restarts swarmd.
+  // It unlocks a manager also if the connection is lost, because the key may exist nowhere else.
+  Status Install(const ReleaseFiles& files, const std::string& unlock_key = "");
+  // Checks the machine, and starts the swarmd that it has.
+  Status Start();
+  // Lets the user reach the control socket without sudo, as a context needs it.
+  Status AllowUser();
+  // Runs a function of remote.sh, and shows what it prints.
+  Status Run(const std::vector<std::string>& call);
+
+  void Say(const std::string& text) const;
+  Status Error(const std::string& text) const;
+
+ private:
+  RemoteMachine(Invocation& run, std::string address, SshAddress ssh)
+      : run_(&run), address_(std::move(address)), ssh_(std::move(ssh)) {}
+
+  // The login shell reads `command`, so it must be valid in any shell.
+  Result<std::string> Ssh(const std::string& command, Program program) const;
+  Result<std::string> Call(const std::vector<std::string>& call) const;
+  Status BecomeRoot(std::string* password);
+  std::string Clock() const;
+
+  Invocation* run_;
+  std::string address_;
+  SshAddress ssh_;
+  std::string user_;  // empty for root
+  std::string root_shell_ = "sh";
+  std::string password_line_;
+  MachineFacts facts_;
+  std::set<std::string> shown_;  // the installer and `swarmctl join` give the same warnings
+};
+
+}  // namespace swarm::ctl
