@@ -122,7 +122,7 @@ jobs:
           curl --fail --retry 10 --retry-all-errors http://127.0.0.1:8080/ | grep hello
       - if: failure()
         run: sudo journalctl --unit swarmd
-      - run: sudo /opt/swarmd/current/uninstall --purge
+      - run: sudo /opt/swarmd/current/uninstall --purge --force
 
   release:
     if: github.event_name == 'push' && github.ref_type == 'tag'

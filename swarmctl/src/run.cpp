@@ -297,7 +297,9 @@ class Session {
       }
       return Bad(command +
                  " concerns one machine, but a cluster's managers are selected\nname the machine "
-                 "with -s, or add --context default for this one");
+                 "with -s, or add --context default for this one" +
+                 (command == "init" ? "\nto install another one, run `swarmctl init ssh://HOST`"
+                                    : "\nor log in to it, and run the command there with sudo"));
     }
     return check;
   }

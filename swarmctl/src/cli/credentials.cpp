@@ -1,14 +1,38 @@
 #include "cli/credentials.h"
 
+#include <termios.h>
 #include <unistd.h>
+#include <algorithm>
+#include "base/fd.h"
 
 namespace swarm::ctl {
+namespace {
+
+// Ctrl-C ends the line instead of the program, so that the terminal gets its echo back.
+Result<std::string> ReadWithoutEcho(const char* prompt) {
+  termios before{};
+  tcgetattr(STDIN_FILENO, &before);
+  termios hidden = before;
+  hidden.c_lflag &= ~static_cast<tcflag_t>(ECHO | ISIG);
+  hidden.c_cc[VEOL] = before.c_cc[VINTR];
+  tcsetattr(STDIN_FILENO, TCSAFLUSH, &hidden);
+  (void)base::WriteAll(STDERR_FILENO, prompt);
+  std::string line(4096, '\0');
+  line.resize(
+      static_cast<std::size_t>(std::max<ssize_t>(read(STDIN_FILENO, line.data(), line.size()), 0)));
+  tcsetattr(STDIN_FILENO, TCSANOW, &before);
+  (void)base::WriteAll(STDERR_FILENO, "\n");
+  if (line.ends_with(static_cast<char>(before.c_cc[VINTR])))
+    return Status(Code::kAborted, "interrupted");
+  return line;
+}
+
+}  // namespace
 
 Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
   std::string text;
   if (run.environment.runs_programs && isatty(STDIN_FILENO) != 0) {
-    const char* typed = getpass(prompt);
-    text = typed != nullptr ? typed : "";
+    SWARM_ASSIGN_OR_RETURN(text, ReadWithoutEcho(prompt));
   } else {
     SWARM_ASSIGN_OR_RETURN(text, run.environment.read(""));
   }

@@ -7,12 +7,14 @@
 #include <vector>
 #include "cli/errors.h"
 
+#include <set>
 #include "access/remote.h"
 #include "cluster/join_command.h"
 #include "cluster/membership_commands.h"
 #include "contexts/contexts.h"
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
+#include "nodes/node_summary.h"
 
 namespace swarm::ctl {
 namespace {
@@ -55,12 +57,20 @@ Result<std::string> ContextToFound(Invocation& run, const Contexts& contexts,
                                    const RemoteMachine& machine) {
   const std::string& cluster = machine.facts().cluster_id;
   const std::string given = run.flags.String("context");
+  std::string known_as;
   for (const auto& [name, context] : contexts.by_name) {
-    const bool fits = context.cluster_id.empty() || context.cluster_id == cluster;
-    if (fits && (given.empty() || given == name) &&
+    const bool fits = context.cluster_id.empty()
+                          ? std::ranges::count(context.managers, machine.address()) > 0
+                          : context.cluster_id == cluster;
+    if (!fits) continue;
+    if ((given.empty() || given == name) &&
         std::ranges::count(context.managers, machine.address()) > 0)
       return name;
+    known_as = name;
   }
+  if (!cluster.empty() && !known_as.empty())
+    return machine.Error("it is a node of your cluster already\nhint: run `swarmctl context use " +
+                         known_as + "`");
   if (!cluster.empty()) return OfAnotherCluster(machine);
   const std::string name = given.empty() ? machine.host() : given;
   if (!contexts.CheckHas(name).ok()) return name;
@@ -93,7 +103,10 @@ Status FoundOn(Invocation& run, const RemoteMachine& machine, const std::string&
 Status InitThroughSsh(Invocation& run) {
   if (run.arguments.size() > 1)
     return run.Misused("name one machine; `swarmctl node add` adds the others");
-  for (const char* flag : {"socket", "credentials", "force-new-cluster"}) {
+  if (run.flags.Given("force-new-cluster"))
+    return Bad("that needs no installation; run `swarmctl -s " + run.arguments[0] +
+               " init --force-new-cluster`");
+  for (const char* flag : {"socket", "credentials"}) {
     if (run.flags.Given(flag))
       return run.Misused(std::string("give either a machine to install, or --") + flag);
   }
@@ -139,7 +152,8 @@ Result<pb::Node> NodeOfMachine(Invocation& run, const RemoteMachine& machine) {
   if (found.ok()) return found->node();
   if (found.status().code() != Code::kNotFound) return found.status();
   return machine.Error(
-      "it was removed from this cluster\nhint: run `sudo swarmctl leave --force` on the machine, "
+      "it was removed from this cluster\nhint: start swarmd if it is stopped, run `sudo swarmctl "
+      "leave --force` on the machine, "
       "and add it again");
 }
 
@@ -159,11 +173,29 @@ Status AddMachine(Invocation& run, RemoteMachine& machine, const std::string& to
   return {};
 }
 
+void WarnOfMixedVersions(Invocation& run) {
+  const auto found = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  if (!found.ok()) return;
+  std::set<std::string> versions;
+  for (const pb::Node& node : found->nodes()) versions.insert(SwarmdVersionOf(node));
+  versions.erase("");
+  if (versions.size() > 1)
+    run.Warn(
+        "the nodes have different versions of swarmd; see `swarmctl node ls` and `swarmctl cluster "
+        "upgrade`");
+}
+
 Status AddMachines(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("name a machine, as ssh://USER@HOST");
   const std::string role = run.flags.String("role");
   if (role != "worker" && role != "manager") return run.Misused("--role is worker or manager");
-  SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run.client));
+  const auto found = TheCluster(run.client);
+  if (found.status().code() == Code::kUnavailable && !run.flags.Given("socket"))
+    return Bad(
+        "no manager answers on this machine\nhint: found a cluster with `swarmctl init "
+        "ssh://HOST`, or choose one with `swarmctl context use`");
+  SWARM_RETURN_IF_ERROR(found.status());
+  const pb::Cluster& cluster = *found;
   const pb::JoinTokens& tokens = cluster.root_ca().join_tokens();
   if (tokens.worker().empty())
     return {Code::kPermissionDenied, "only the role admin may add machines"};
@@ -185,6 +217,7 @@ Status AddMachines(Invocation& run) {
     SWARM_RETURN_IF_ERROR(
         AddMachine(run, machine, role == "manager" ? tokens.manager() : tokens.worker()));
   }
+  WarnOfMixedVersions(run);
   return {};
 }
 

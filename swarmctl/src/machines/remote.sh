@@ -79,6 +79,7 @@ install_release() {
     [ -L $lock ] || { echo "cannot write $lock"; return 1; }
     await_installation
   done
+  [ -d "$2" ] || { rm $lock; echo "another command has just installed it; run this one again when that has ended"; return 1; }
   trap '' HUP PIPE
   set +e
   said=$(exec 2>&1; set -e; cd "$2"; "install_$1" $offset; [ -z "$4" ] || await_ready "$4")

@@ -69,7 +69,8 @@ Result<std::string> RemoteMachine::Ssh(const std::string& command, Program progr
   const std::size_t begin = done.out.find(kBeginMark);
   const std::size_t end = done.out.rfind(kEndMark);
   if (begin == std::string::npos || end == std::string::npos) {
-    const std::string said = Trim(done.err + (begin == std::string::npos ? done.out : ""));
+    const std::string said = Trim(absl::StrReplaceAll(done.err, {{"\r", ""}}) +
+                                  (begin == std::string::npos ? done.out : ""));
     return Status(Code::kAborted,
                   absl::StrCat(address_, ": ", said.empty() ? done.status.message() : said,
                                "\nhint: ", SshHint(ssh_), ", and run this command again"));
@@ -77,7 +78,10 @@ Result<std::string> RemoteMachine::Ssh(const std::string& command, Program progr
   std::string said = Trim(done.out.substr(0, end).substr(begin + kBeginMark.size()));
   const std::string code = Trim(done.out.substr(end + kEndMark.size()));
   if (code.starts_with('0')) return said;
-  if (said.starts_with("Error: ")) said.erase(0, said.find(' ') + 1);
+  // Warnings would hide the cause.
+  std::vector<std::string> lines = Split(said, '\n');
+  std::erase_if(lines, [](const std::string& line) { return line.starts_with("Warning: "); });
+  said = absl::StrReplaceAll(Join(lines, "\n"), {{"Error: ", ""}});
   return Error(said.empty() ? "a command there ended with exit code " + code : said);
 }
 

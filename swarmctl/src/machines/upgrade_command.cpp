@@ -195,7 +195,11 @@ class ClusterUpgrade {
           !skipped.contains(node.id()))
         node.mutable_manager_status()->set_reachability(pb::RaftMemberStatus::REACHABLE);
     }
-    if (!due_.empty() && std::ranges::count_if(nodes_, &pb::Node::has_manager_status) < 3)
+    const auto is_due_manager = [this](const pb::Node& node) {
+      return node.has_manager_status() && due_.contains(node.id());
+    };
+    if (std::ranges::any_of(nodes_, is_due_manager) &&
+        std::ranges::count_if(nodes_, &pb::Node::has_manager_status) < 3)
       run_.out +=
           "With fewer than three managers, the cluster takes no commands while one restarts. Tasks "
           "keep running.\n";
