@@ -16,7 +16,7 @@ target_include_directories(swarm_core
   PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/src)
 target_link_libraries(swarm_core
   PUBLIC swarm::api PkgConfig::absl
-  PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp
+  PRIVATE swarm_basics swarm_warnings gRPC::grpc++ PkgConfig::absl_sync PkgConfig::nghttp2 spdlog::spdlog yaml-cpp::yaml-cpp
           OpenSSL::SSL OpenSSL::Crypto Boost::boost Boost::filesystem Threads::Threads ${CMAKE_DL_LIBS})
 target_compile_features(swarm_core PUBLIC cxx_std_20)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
