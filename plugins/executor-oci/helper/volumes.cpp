@@ -152,7 +152,7 @@ bool RemoveMarker(const std::string& marker) {
 // copy after that would overwrite its data.
 std::string AbandonCopy(const PlanMount& volume) {
   const std::string marker = FileBeside(volume, ".incomplete");
-  if (access(marker.c_str(), F_OK) != 0) return {};
+  if (::access(marker.c_str(), F_OK) != 0) return {};
   base::Fd lock;
   if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
   return RemoveMarker(marker) ? "" : WithErrno("cannot remove " + marker);
@@ -167,7 +167,7 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   const std::string marker = FileBeside(volume, ".incomplete");
   std::error_code error;
   const bool empty = std::filesystem::is_empty(path, error);
-  if (!empty && access(marker.c_str(), F_OK) != 0) return {};
+  if (!empty && ::access(marker.c_str(), F_OK) != 0) return {};
   if (!durable) return CopyTree(image, path);
   if (!supervisor::WriteAtomically(marker, "", true)) return WithErrno("cannot write " + marker);
   if (std::string why = CopyTree(image, path); !why.empty()) return why;
@@ -204,7 +204,7 @@ std::string MountFromHolder(pid_t holder, const std::string& path) {
 // their supervisors holds a read lock, by which the kernel names it to the next one.
 std::string MountSharedTmpfs(const PlanMount& volume, const std::string& path) {
   // The task may mount it twice.
-  if (access(path.c_str(), F_OK) == 0) return {};
+  if (::access(path.c_str(), F_OK) == 0) return {};
   base::Fd lock;
   if (std::string why = LockVolume(volume, &lock); !why.empty()) return why;
   const std::string name = FileBeside(volume, ".holders");
@@ -244,7 +244,7 @@ std::string PrepareVolume(const std::string& task_folder, supervisor::Place* pla
     path = place->target + ".device";
     if (std::string why = MountDevice(volume, path); !why.empty()) return why;
   }
-  if (volume.copy_image && volume.subpath.empty() && access(path.c_str(), W_OK) == 0) {
+  if (volume.copy_image && volume.subpath.empty() && ::access(path.c_str(), W_OK) == 0) {
     const bool named = !volume.source.starts_with(task_folder + "/");
     if (std::string why = FillFromImage(volume, path, named); !why.empty()) return why;
   }

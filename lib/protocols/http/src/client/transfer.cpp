@@ -113,7 +113,7 @@ void SetTlsOptions(CURL* easy, const ClientTls& tls, std::function<bool(ssl_ctx_
     // This replaces the machine's file. On Debian, libcurl finds the same certificates in a folder.
     std::string all(tls.more_authorities);
     if (tls.authorities.empty() && !tls.configure &&
-        access("/etc/ca-certificates.conf", F_OK) != 0) {
+        ::access("/etc/ca-certificates.conf", F_OK) != 0) {
       const base::Fd file(open(base::AuthoritiesFile().c_str(), O_RDONLY | O_CLOEXEC));
       all += "\n" + base::ReadAll(file.get());
     }

@@ -7,6 +7,7 @@
 #include <charconv>
 #include <limits>
 
+#include <boost/version.hpp>
 #include "base/strings.h"
 
 namespace swarm::http {
@@ -80,6 +81,13 @@ class BeastParser final : public Parser, private beast::http::basic_parser<kIsRe
     if (head_size_ > largest_head_) error = beast::http::error::header_limit;
     if (state_ == State::kInHead) head.headers.emplace_back(std::string(name), std::string(value));
   }
+
+#if BOOST_VERSION >= 109000
+  void on_trailer_field_impl(beast::http::field field, Text name, Text value,
+                             Error& error) override {
+    on_field_impl(field, name, value, error);
+  }
+#endif
   void on_header_impl(Error&) override {}
   void on_body_init_impl(const boost::optional<std::uint64_t>&, Error&) override {}
   std::size_t on_body_impl(Text bytes, Error&) override {
