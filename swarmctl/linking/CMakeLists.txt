@@ -26,6 +26,14 @@ foreach(name ${names} address_sorting upb protobuf re2 yaml-cpp boost_filesystem
   list(APPEND archives ${SWARM_STATIC_${name}})
 endforeach()
 
+# A newer RE2 needs more of Abseil than gRPC names. The linker takes only what is used.
+cmake_path(GET SWARM_STATIC_re2 PARENT_PATH folder)
+file(GLOB abseil ${folder}/libabsl_*.a)
+list(FILTER abseil EXCLUDE REGEX "test|mock|matchers")
+if(abseil MATCHES log_internal_message)
+  list(APPEND archives ${abseil})
+endif()
+
 set(lazy lazy_archive.cpp ${PROJECT_SOURCE_DIR}/lib/protocols/http/src/client/lazy_curl.cpp)
 target_sources(swarmctl PRIVATE ${lazy} $<TARGET_OBJECTS:swarm_core> $<TARGET_OBJECTS:swarm_api>)
 set_source_files_properties(${lazy} TARGET_DIRECTORY swarmctl PROPERTIES SKIP_UNITY_BUILD_INCLUSION ON)

@@ -86,7 +86,8 @@ class AuthorityTest(GatewayRig):
         challenge = f"http://{SHOP}/.well-known/acme-challenge/token"
         self.assertRegex(curl(1, SHOP, challenge).stdout, r"^token\.")
         self.ctl("service", "update", "shop_web", "--label-add", "swarm.domain.own-challenges=true")
-        until(lambda: '"shop"' in curl(1, SHOP, challenge).stdout)
+        # An authority follows the redirect to HTTPS, with any certificate.
+        until(lambda: '"shop"' in curl(1, SHOP, "-kL", challenge).stdout)
 
 
 if __name__ == "__main__":
