@@ -217,7 +217,8 @@ class ImageClusterTest(unittest.TestCase):
         said = second.run("image", "load", "-", data=Image("for-us").saved("app:1")).stderr
         self.assertIn(b"keeps linux/s390x from an earlier load", said)
         self.first.ctl("node", "demote", "m2")
-        until(lambda: b"it is a worker" in second.run("--timeout", "2s", "image", "ls").stderr, "the demotion")
+        until(lambda: b"it is a worker" in second.run("--timeout", "2s", "image", "ls").stderr,
+              "the demotion")
         second.stop()
         self.first.ctl("image", "prune")
         self.expect_output(self.first, "one", "app:1", worker, "for-others")
