@@ -167,6 +167,10 @@ Status AddMachine(Invocation& run, RemoteMachine& machine, const std::string& to
   SWARM_RETURN_IF_ERROR(
       SaveMachines(run, machine.facts().cluster_id, {{node.id(), machine.address()}}));
   machine.Say("It is a " + role + " of the cluster (" + node.id() + ").");
+  for (const FlagSpec& flag : JoinClusterCommand().flags) {
+    if (is_member && run.flags.Given(flag.name))
+      run.Warn(machine.host() + " had joined already, so --" + flag.name + " changes nothing now");
+  }
   if (run.flags.Given("role") && role != run.flags.String("role"))
     run.Warn(machine.host() +
              " keeps its role; change it with `swarmctl node promote` or `demote`");

@@ -20,6 +20,7 @@
 #include "nodes/node_summary.h"
 #include "output/words.h"
 #include "pki/text_keys.h"
+#include "plugin_list/plugin_list.h"
 #include "swarmkit/v1/ca.pb.h"
 
 namespace swarm::ctl {
@@ -65,10 +66,6 @@ class ClusterUpgrade {
   }
 
  private:
-  static std::string NameOf(const pb::Node& node) {
-    return node.description().hostname().empty() ? node.id() : node.description().hostname();
-  }
-
   // Calls fail for a moment after the manager that answers them has restarted.
   Status Retry(const std::function<Status()>& attempt) {
     const SteadyTime end = run_.environment.steady() + std::chrono::minutes(1);
@@ -179,15 +176,15 @@ class ClusterUpgrade {
     for (pb::Node& node : expected) {
       const auto line = skipped.contains(node.id()) ? std::string("left out") : PlanNode(node);
       if (!line.ok()) {
-        return Bad(absl::StrCat("cannot upgrade ", NameOf(node),
+        return Bad(absl::StrCat("cannot upgrade ", plugin_list::NameOf(node),
                                 ", so no node was changed: ", line.status().message(),
-                                "\nhint: --skip ", NameOf(node), " leaves it out"));
+                                "\nhint: --skip ", plugin_list::NameOf(node), " leaves it out"));
       }
-      if (line->starts_with("left out")) left_out_.push_back(NameOf(node));
+      if (line->starts_with("left out")) left_out_.push_back(plugin_list::NameOf(node));
       const char* role = node.has_manager_status() ? " (manager): " : " (worker): ";
-      run_.out +=
-          Escaped(NameOf(node) + (node.manager_status().leader() ? " (leader): " : role) + *line) +
-          "\n";
+      run_.out += Escaped(plugin_list::NameOf(node) +
+                          (node.manager_status().leader() ? " (leader): " : role) + *line) +
+                  "\n";
       run_.Flush();
       if (due_.contains(node.id())) SWARM_RETURN_IF_ERROR(CheckMajorityWithout(node, expected));
       // It is back before the next one restarts.
