@@ -71,6 +71,9 @@ Result<WallTime> SaveVolumes(Job& job, const Repository& repository, const Items
   for (const Item& item : group) {
     if (item.copy.state() == api::LocalVolume::MISSING)
       return Status(Code::kFailedPrecondition, "the node no longer has " + item.name());
+    if (item.copy.partly_restored())
+      return Status(Code::kFailedPrecondition,
+                    "the restore of " + item.name() + " was cut off; repeat it");
   }
   job.Begin("copying " + group.front().Describe(), 0, &group.front().copy.stack());
   auto snapshot = TakeSnapshot(job, group);

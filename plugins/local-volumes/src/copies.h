@@ -60,6 +60,9 @@ void SetReported(const NodeVolume& reported, Copy* copy);
 
 inline const std::string& NameOf(const Copy& copy) { return copy.volume().name(); }
 inline bool Counts(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
+inline bool HoldsTasks(const Copy& copy) {
+  return !copy.operation().empty() || (copy.partly_restored() && Counts(copy));
+}
 inline bool HasExisted(const Copy& copy) {
   return copy.state() == Copy::PRESENT || copy.state() == Copy::MISSING;
 }

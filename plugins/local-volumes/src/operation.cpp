@@ -98,6 +98,7 @@ void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
       Add([this, &target] { WaitForUsers(target); });
       if (!target.volume().preexisting()) Add([this, &target] { Provide(target); });
     }
+    if (plan_.targets.size() > 1) Add([this] { MarkTargets(); });
     for (const std::string& node : nodes) Add([this, node] { Exchange(node, false); });
     for (Copy& target : plan_.targets) Add([this, &target] { Measure(target); });
     Add([this, request] {
@@ -297,6 +298,17 @@ void Operation::Provide(const Copy& target) {
              }));
 }
 
+// No switch of several folders is atomic, so the store says that one is under way.
+void Operation::MarkTargets() {
+  for (const Copy& target : plan_.targets) {
+    const auto stored = GetCopy(*context_.Read(), NameOf(target), target.node_id());
+    if (stored && !stored->partly_restored()) to_unmark_.push_back(target);
+  }
+  context_.Update(
+      [targets = plan_.targets](Transaction& tx) { return SetPartlyRestored(tx, targets, true); },
+      InStep([this](const Status& status) { Next(status); }));
+}
+
 void Operation::Exchange(const std::string& node_id, bool undoes) {
   // From here on, a staged copy may have the only files of its target.
   cancellable_ = false;
@@ -316,9 +328,11 @@ void Operation::Exchange(const std::string& node_id, bool undoes) {
                const bool refused = code == Code::kFailedPrecondition ||
                                     code == Code::kResourceExhausted ||
                                     code == Code::kUnimplemented;
-               if (!done.ok() && (undoes || !refused))
+               if (!done.ok() && (undoes || !refused)) {
+                 to_unmark_.clear();
                  Report(progress_.step(),
                         "one node may have the restored files already; repeat the restore");
+               }
                // The node's staged copies have the archives' files again, or still.
                for (const Copy& staged : plan_.staged) {
                  if (undoes && done.ok() && staged.node_id() == node_id)
@@ -407,8 +421,9 @@ void Operation::Delete(const Copy& copy, bool may_fail) {
 
 void Operation::End() {
   cancellable_ = false;
-  auto unlock = [plan = plan_, deleted = deleted_](Transaction& tx) {
+  auto unlock = [plan = plan_, deleted = deleted_, whole = to_unmark_](Transaction& tx) {
     if (!plan.locked) return Status::Ok();
+    SWARM_RETURN_IF_ERROR(SetPartlyRestored(tx, whole, false));
     for (const Copy& copy : deleted) SWARM_RETURN_IF_ERROR(DeleteCopy(tx, copy));
     for (const Copy& copy : plan.sources) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
     for (const Copy& copy : plan.targets) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));

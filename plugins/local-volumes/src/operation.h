@@ -62,6 +62,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void AwaitSnapshot(const std::string& consequence);
   void SendChanges(const Copy& source, const Copy& target);
   void Provide(const Copy& target);
+  void MarkTargets();
   void Exchange(const std::string& node_id, bool undoes);
   void KeepReplaced(const Copy& staged, const Copy& target);
   void Stream(const Copy* source, const Copy* target, bool replace,
@@ -86,6 +87,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   bool cancellable_ = false;  // from the first transaction until the switch
   Copies unfinished_;         // what a move or a restore has written, until the switch
   Copies deleted_;
+  Copies to_unmark_;  // what this restore has marked, while it knows what each node has
   std::vector<std::string> exchanged_;  // the nodes of a restore, until the switch
   std::string snapshot_id_;             // empty: there is none
   std::shared_ptr<ClientStream> snapshot_;

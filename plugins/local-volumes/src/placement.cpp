@@ -315,7 +315,7 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
   }
   for (const Copy& copy : candidates) {
     const bool elsewhere = !task.node_id.empty() && task.node_id != copy.node_id();
-    if (!copy.operation().empty() && !elsewhere) return copy;
+    if (HoldsTasks(copy) && !elsewhere) return copy;
   }
   return std::nullopt;
 }
@@ -392,6 +392,12 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   }
   const bool may_leave = IsJob(*service) || IsDisposable(*service);
   if (const auto locked = LockedCopy(task, store, may_leave ? Copies() : own, mounts)) {
+    if (locked->operation().empty()) {
+      return Nowhere("waiting for volume " + NameOf(*locked) +
+                     ", whose restore was cut off; repeat `swarmctl backup restore " +
+                     (locked->stack().empty() ? NameOf(*locked) : "--stack " + locked->stack()) +
+                     "`, with the same --at");
+    }
     return Nowhere("waiting for volume " + NameOf(*locked) + ", which is being " +
                    locked->operation());
   }

@@ -105,7 +105,8 @@ Status CheckUnused(const Copy& copy, const std::vector<TaskPtr>& tasks, const st
 constexpr char kScaleHint[] = "remove the service or scale it to 0, and let its tasks end";
 
 Status CheckUnlocked(const Reader& store, const std::string& name) {
-  const Copies locked = FindCopies(store, Locked(name), 1);
+  Copies locked = FindCopies(store, Locked(name));
+  std::erase_if(locked, [](const Copy& copy) { return copy.operation().empty(); });
   if (locked.empty()) return Status::Ok();
   return Refused("volume " + name + " is being " + locked.front().operation() +
                  "\nhint: try again when that has ended");
@@ -498,6 +499,7 @@ Status Switch(Transaction& tx, const Plan& plan) {
     target.clear_volume();
     target.clear_recreated_index();
     target.clear_expires_at();
+    target.clear_partly_restored();
     SetReported(written.volume(), &target);
     target.set_state(Copy::PRESENT);
     auto source = i < plan.sources.size() && !plan.keeps_sources
@@ -506,6 +508,7 @@ Status Switch(Transaction& tx, const Plan& plan) {
     if (source) {
       SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, *source));
       if (source->operation() == "moved") {
+        target.set_partly_restored(source->partly_restored());
         SWARM_RETURN_IF_ERROR(CheckUnused(*source, UsersOf(tx, *source), kScaleHint));
       }
       for (const Copy::Claim& claim : target.claims()) {

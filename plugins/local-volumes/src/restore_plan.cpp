@@ -145,6 +145,16 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
   return Lock(tx, std::move(plan), "restored");
 }
 
+Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly) {
+  for (const Copy& copy : copies) {
+    auto stored = GetCopy(tx, NameOf(copy), copy.node_id());
+    if (!stored) continue;
+    stored->set_partly_restored(partly);
+    SWARM_RETURN_IF_ERROR(PutCopy(tx, *stored));
+  }
+  return Status::Ok();
+}
+
 Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                       const Plan& plan) {
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {

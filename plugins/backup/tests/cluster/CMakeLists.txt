@@ -4,6 +4,7 @@ swarm_add_namespace_test(backup_executors_test day_test.py backups ExecutorsTest
 swarm_add_namespace_test(backup_recovery_test recovery_test.py backups)
 swarm_add_namespace_test(backup_databases_test databases_test.py backups)
 swarm_add_namespace_test(backup_kills_test faults_test.py backups KillsTest)
+swarm_add_namespace_test(backup_switch_test faults_test.py backups SwitchTest)
 swarm_add_namespace_test(backup_storage_test faults_test.py backups StorageTest)
 if(SWARM_TESTS)
   set_tests_properties(backup_databases_test backup_kills_test PROPERTIES TIMEOUT 3600)

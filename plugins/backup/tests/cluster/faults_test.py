@@ -5,7 +5,7 @@ import subprocess
 from pathlib import Path
 
 from backup_rig import SECRET, BackupRig, fetched, kill, ledger, processes, service
-from namespace_cluster import HUB, main, shell, until
+from namespace_cluster import BIN, HUB, main, shell, until
 
 
 class KillsTest(BackupRig):
@@ -37,6 +37,8 @@ class KillsTest(BackupRig):
         client.wait(300)
         until(lambda: not self.frozen())
         until(lambda: not any(copy["operation"] for copy in self.volumes().values()))
+        if any(copy["partly_restored"] for copy in self.volumes().values()):
+            until(lambda: self.attempt("backup", "restore", "--stack", "shop").returncode == 0)
         self.inside("true")
 
     def test(self):
@@ -69,6 +71,33 @@ class KillsTest(BackupRig):
         self.ctl("backup", "verify")
         self.assertEqual(list(self.home.glob("n4/executor-oci/volumes/*swarm-*")), [])
         self.expect_no_credentials()
+
+
+class SwitchTest(BackupRig):
+    """The node dies when one of two volumes has switched."""
+
+    def test(self):
+        self.make_cluster(1)
+        self.deploy({"ledger": service("sleep 9999", ["a:/a", "b:/b"])})
+        self.inside("echo saved | tee /a/row /b/row")
+        self.ctl("backup", "enable", self.home / "repo", "--schedule", "0 0 29 2 *")
+        self.ctl("backup", "run")
+        self.inside("echo later | tee /a/row /b/row")
+        Path("dying").write_text(f"""#!/bin/sh
+            [ "$1" = exchange ] || exec {self.home}/swarm-volume "$@"
+            kill -9 {self.nodes[1].pid}; exec {self.home}/swarm-volume "$1" "$2" "$3" "$4"
+            """)
+        shell(f"chmod +x dying; cp {BIN}/swarm-volume .; mount --bind dying {BIN}/swarm-volume")
+        self.ctl("backup", "restore", "--stack", "shop", code=255)
+        self.kill_node(1)
+        shell(f"umount --lazy {BIN}/swarm-volume")
+        self.start_node(1)
+        until(lambda: b"backup restore --stack shop" in self.attempt("service", "ps", "shop_ledger").stdout)
+        self.assertEqual({(self.folder_of(name) / "row").read_text() for name in ("shop_a", "shop_b")},
+                         {"saved\n", "later\n"})
+        self.assertIn("was cut off", self.ctl("backup", "run", "shop_a", code=255))
+        self.ctl("backup", "restore", "--stack", "shop")
+        self.assertEqual(self.inside("cat /a/row /b/row"), "saved\nsaved")
 
 
 class StorageTest(BackupRig):
