@@ -14,6 +14,7 @@
 #include <string_view>
 #include <utility>
 
+#include "base/child_process.h"
 #include "builder/build_platforms.h"
 #include "builder/dockerfile.h"
 #include "image/calls.h"
@@ -112,6 +113,22 @@ Status RunBuilder(Invocation& run, const Program& command) {
   return FinishProgram(run, command, child);
 }
 
+// buildah's cache misses changes under a mount, and only its output shows such a Dockerfile's
+// steps.
+Status BuildRemoteContext(Invocation& run, Program command) {
+  const base::Fd steps = base::MemoryFile();
+  SWARM_ASSIGN_OR_RETURN(const pid_t child, StartProgram(run, command, steps.get(), STDERR_FILENO));
+  Status status = FinishProgram(run, command, child);
+  constexpr std::size_t kMaxBytes = std::size_t{64} << 20;
+  const std::string printed = base::ReadMemoryFile(steps, kMaxBytes);
+  (void)base::WriteAll(STDERR_FILENO, printed);
+  const bool mounts_from_cache =
+      printed.find("Using cache", printed.find("--mount")) != std::string::npos;
+  if (!status.ok() || (!mounts_from_cache && printed.size() < kMaxBytes)) return status;
+  command.command.insert(command.command.end() - 1, "--no-cache");
+  return RunBuilder(run, command);
+}
+
 // Returns the base image of a build for another platform, if it is known.
 Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build build,
                                const std::string& name) {
@@ -127,10 +144,6 @@ Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build 
   if (text.empty() && (foreign || run.flags.Bool("build") ||
                        ContentOrNothing(build.dockerfile).find("--mount") != std::string::npos))
     build.no_cache = true;
-  if (text.empty() && !build.no_cache && !build.context.starts_with('/'))
-    run.Warn(
-        "this builder's cache misses changes under `RUN --mount=type=bind` in a remote context; if "
-        "the Dockerfile has that, add --build");
   Program command = BuildCommand(builder, build, name);
   for (const char* ending : {".containerignore", ".dockerignore"}) {
     const std::string file = build.dockerfile + ending;
@@ -147,7 +160,8 @@ Result<std::string> RunBuildah(Invocation& run, Builder builder, convert::Build 
   };
   if (file && write(file.get(), registries.data(), registries.size()) == std::ssize(registries))
     command.variables.push_back("CONTAINERS_REGISTRIES_CONF=" + path);
-  const Status status = RunBuilder(run, command);
+  const bool unknown = text.empty() && !build.no_cache && !build.context.starts_with('/');
+  const Status status = unknown ? BuildRemoteContext(run, command) : RunBuilder(run, command);
   if (!status.ok()) return Status(status.code(), status.message() + adapted.hints);
   return foreign ? adapted.base : "";
 }
