@@ -155,7 +155,7 @@ class DocsTest(unittest.TestCase):
                          "plugins/README.md needs one row for each plugin")
 
     def test_the_page_lists_every_label(self) -> None:
-        page = (ROOT / "docs/labels.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
         cells = "".join(re.findall(r"^\|[^|]*", page, re.MULTILINE))
         listed = set(re.findall(f"`({LABEL})`", cells))
         used = labels_of_the_product()
@@ -164,11 +164,11 @@ class DocsTest(unittest.TestCase):
         for prefix in [label for label in used if label.endswith(".")]:
             if members := {label for label in listed if label.startswith(prefix)}:
                 used = used - {prefix} | members
-        self.assertEqual(used, listed, "docs/labels.md needs one row for each label of the sources")
+        self.assertEqual(used, listed, "docs/reference/labels.md needs one row for each label of the sources")
 
     def test_the_table_of_labels_agrees_with_the_page(self) -> None:
         table = re.findall(r'\{"(swarm\.[^"]+)"(.*)\},', LABEL_TABLE.read_text(encoding="utf-8"))
-        page = (ROOT / "docs/labels.md").read_text(encoding="utf-8")
+        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
         for text, by_users in zip(page.split("## Written by swarmd"), (True, False)):
             cells = "".join(re.findall(r"^\|[^|]*", text, re.MULTILINE))
             listed = set(re.findall(r"`(swarm\.[^`]+)`", cells))

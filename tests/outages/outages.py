@@ -1,4 +1,4 @@
-"""The rows of the table in docs/outages.md, and the sweep over short outages."""
+"""The rows of the table in docs/reference/outages.md, and the sweep over short outages."""
 import contextlib
 import re
 import signal

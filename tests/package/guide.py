@@ -15,7 +15,7 @@ from machines import SOURCE
 Step = collections.namedtuple("Step", "heading event machine text")
 
 
-def read(page="operating.md"):
+def read(page="reference/operating.md"):
     """Its steps, and its files by name."""
     with open(SOURCE + "/docs/" + page, encoding="utf-8") as file:
         text = file.read()

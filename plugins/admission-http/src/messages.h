@@ -1,4 +1,4 @@
-// The JSON that a server gets, and what its answer means: see docs/admission.md.
+// The JSON that a server gets, and what its answer means: see docs/reference/admission.md.
 // Threading: [any]; pure functions.
 #pragma once
 

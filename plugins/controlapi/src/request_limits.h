@@ -1,4 +1,4 @@
-// The limits that the control API applies to requests. docs/limits.md lists them.
+// The limits that the control API applies to requests. docs/reference/limits.md lists them.
 #pragma once
 
 #include <google/protobuf/message.h>

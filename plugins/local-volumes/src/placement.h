@@ -1,4 +1,5 @@
-// The rules by which a task stays with its data. docs/volumes.md states them for operators.
+// The rules by which a task stays with its data. docs/reference/volumes.md states them for
+// operators.
 #pragma once
 
 #include "tie_cache.h"

@@ -1,4 +1,4 @@
-// The limits of a project. docs/compose.md states them.
+// The limits of a project. docs/reference/compose.md states them.
 #pragma once
 
 #include <cstddef>

@@ -1,4 +1,4 @@
-// Adapts the bind mounts of a Compose project to a cluster. docs/stacks.md has the rules.
+// Adapts the bind mounts of a Compose project to a cluster. docs/reference/stacks.md has the rules.
 #pragma once
 
 #include <string>

@@ -145,7 +145,8 @@ class FirewallsTest : public ::testing::Test {
   std::optional<Process> machine_;
   std::optional<Process> server_;
   std::optional<Process> firewalld_;
-  // Debian 12 has version 1 and Debian 13 version 2. docs/networks.md says how they differ.
+  // Debian 12 has version 1 and Debian 13 version 2. docs/reference/networks.md says how they
+  // differ.
   bool firewalld2_ = false;
   TestNode node_;
 };

@@ -142,7 +142,7 @@ TEST_F(MonitoringTest, AServiceThatFailsInALoopShowsInWhatTheRulesRead) {
   const Finished checked = Promtool("check metrics < " + (manager.folder() / "page"));
   EXPECT_EQ(checked.code, 0) << checked.err << checked.out;
 
-  const std::string page = ReadText(SourceDirectory() + "/docs/monitoring.md");
+  const std::string page = ReadText(SourceDirectory() + "/docs/reference/monitoring.md");
   const std::regex rule("expr: [a-z]+\\((swarm_[a-z_]+)");
   for (std::sregex_iterator it(page.begin(), page.end(), rule), end; it != end; ++it) {
     EXPECT_THAT(text, HasSubstr("# TYPE " + (*it)[1].str() + " "));
@@ -244,7 +244,7 @@ TEST_F(MonitoringTest, AddressesThatCannotBeServedKeepNoNodeFromItsWork) {
 }
 
 TEST_F(MonitoringTest, TheDocumentedConfigurationIsRight) {
-  const std::string page = ReadText(SourceDirectory() + "/docs/monitoring.md");
+  const std::string page = ReadText(SourceDirectory() + "/docs/reference/monitoring.md");
   const TemporaryFolder folder;
   int checked = 0;
   for (const auto& [fence, command] :

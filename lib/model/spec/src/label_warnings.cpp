@@ -174,7 +174,7 @@ class LabelJudge {
              std::string(other.how);
     }
     if (own != nullptr && own->places == OwnLabel::kElsewhere) {
-      return " on " + std::string(here.noun) + "; docs/labels.md says where it belongs";
+      return " on " + std::string(here.noun) + "; docs/reference/labels.md says where it belongs";
     }
     const std::string nearest = Nearest(key);
     return ": no loaded plugin knows such a label; " +

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Deploys the Traefik stack of docs/domains.md, with pebble as its authority. tools/traefik fetches it."""
+"""Deploys the Traefik stack of docs/reference/domains.md, with pebble as its authority. tools/traefik fetches it."""
 import json
 import re
 import subprocess
@@ -19,7 +19,7 @@ class TraefikHttpsTest(GatewayRig):
     def test_the_documented_stack(self):
         self.make_cluster(2)
         self.start_pebble(3600, {SHOP: "10.77.0.2"})
-        page = (ROOT / "docs/domains.md").read_text()
+        page = (ROOT / "docs/reference/domains.md").read_text()
         stack = yaml.safe_load(re.findall(r"```yaml\n(.*?)```", page, re.S)[-1])
         # No registry has the images, so the programs are mounted.
         traefik, web = stack["services"]["traefik"], stack["services"]["web"]

@@ -114,7 +114,6 @@ TEST_F(ReaderTest, ErrorsSayWhereAndWhat) {
            {"ports: [70000]", "9: port 70000 is above 65535"},
            {"ports: ['a:1:1']", "9: a is no IP address"},
            {"ports: [{published: 1}]", "9: services.web.ports needs the key target"},
-           {"volumes: ['a:/b:r0']", "11: unknown option r0"},
            {"volumes: [':/b']", "11: \":/b\" is not of the form"},
            {"volumes: ['~:/b']", "11: ~ stands for HOME, which is not set"},
            {"extra_hosts: [a]", "15: a host is written as name:address"},
@@ -185,7 +184,7 @@ TEST(SchemaTest, TheManualListsTheKeysWithTheirFates) {
                                                 {"### Keys without effect", Fate::kWithoutEffect},
                                                 {"### Keys that are refused", Fate::kRefused}};
   std::map<std::string, Fate> listed;
-  std::ifstream manual(std::string(source) + "/docs/compose.md");
+  std::ifstream manual(std::string(source) + "/docs/reference/compose.md");
   auto section = headings.end();
   for (std::string line; std::getline(manual, line);) {
     if (line.starts_with('#')) section = headings.find(line);

@@ -1,4 +1,4 @@
-// Which set of defaults a cluster has. docs/compatibility.md lists the differences.
+// Which set of defaults a cluster has. docs/reference/compatibility.md lists the differences.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -1,5 +1,5 @@
-// The product's own labels with the prefix `swarm.`. A test compares the table with docs/labels.md.
-// Threading: [any]; pure functions.
+// The product's own labels with the prefix `swarm.`. A test compares the table with
+// docs/reference/labels.md. Threading: [any]; pure functions.
 #pragma once
 
 #include <span>

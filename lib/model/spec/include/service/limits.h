@@ -1,6 +1,6 @@
 // How many tasks a service may have, and how large they may be. The control API refuses services
 // beyond these limits. Components also apply them to what is stored, because another manager may
-// have accepted anything. docs/limits.md lists all limits.
+// have accepted anything. docs/reference/limits.md lists all limits.
 // Threading: [any].
 #pragma once
 

@@ -1,4 +1,4 @@
-// The conditions that a node can have. docs/monitoring.md explains them.
+// The conditions that a node can have. docs/reference/monitoring.md explains them.
 #pragma once
 
 #include <array>
