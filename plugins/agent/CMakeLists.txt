@@ -10,12 +10,13 @@ swarm_add_plugin(agent
           src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
           src/local_calls.cpp src/local_stream.cpp src/own_tasks_unit.cpp src/port_check.cpp
+          src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp
   LINK swarm::api swarm_attachment swarm_conditions swarm_constraint swarm_csi swarm_base swarm_task_link swarm_template
-       swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_domains)
+       swarm_volume_mounts swarm_task_io swarm_own_tasks swarm_plugin_list swarm_domains swarm_task_output)
 
 swarm_add_test(agent_parts_test LABEL unit
   SOURCES tests/bolt_tasks_test.cpp tests/state_machine_test.cpp tests/task_log_test.cpp tests/dependencies_test.cpp
-          tests/own_tasks_test.cpp
+          tests/own_tasks_test.cpp tests/kept_output_test.cpp
   LINK agent_lib)
 swarm_add_test(agent_test LABEL unit
   SOURCES tests/logs_test.cpp tests/networks_test.cpp tests/session_test.cpp tests/tasks_test.cpp tests/volumes_test.cpp

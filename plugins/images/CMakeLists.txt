@@ -4,7 +4,7 @@ swarm_add_plugin(images
           src/catalog.cpp src/directory.cpp src/relay.cpp src/cache_service.cpp src/removal.cpp
           src/node_logins.cpp src/node_registries.cpp
           src/client_images.cpp src/prefetcher.cpp
-  LINK swarm::api swarm_attachment swarm_constraint swarm_spec swarm_image_store swarm_registry swarm_restore_record)
+  LINK swarm_conditions swarm::api swarm_attachment swarm_constraint swarm_spec swarm_image_store swarm_registry swarm_restore_record)
 swarm_add_test(node_logins_test LABEL unit TSAN SOURCES tests/node_logins_test.cpp
   LINK images_lib swarm_test_support swarm_core_internal)
 swarm_add_test(images_sharing_test LABEL simulation SOURCES tests/sharing_test.cpp

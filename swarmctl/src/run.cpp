@@ -64,6 +64,7 @@ Command CompiledCommands(const std::string& program) {
                 ServiceCommands(),
                 StackCommands(),
                 StatsCommand(),
+                StatusCommand(),
                 TaskCommands(),
                 TopCommand(),
                 UnlockCommand(),
@@ -76,12 +77,13 @@ Command CompiledCommands(const std::string& program) {
       "(/var/run/docker/swarm/control.sock). Set SWARM_SOCKET to change the default socket.\n"
       "From another machine, use -s ssh://USER@HOST, or -s tcp://HOST:4242 with --credentials.\n"
       "Refer to an object by its name, its ID, or at least the first four characters of its ID.";
-  root.sections = {{"Application Commands",
-                    {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
-                   {"Troubleshooting Commands",
-                    {"top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
-                   {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
-                   {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
+  root.sections = {
+      {"Application Commands",
+       {"stack", "service", "task", "image", "volume", "network", "secret", "config"}},
+      {"Troubleshooting Commands",
+       {"status", "top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
+      {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
+      {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
   AddCommand(GroupOf(root, "node"), NodeAddCommand());
   AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
   AddCompiledCommands(root);

@@ -3,6 +3,7 @@
 
 #include "fake_manager.h"
 #include "objects.h"
+#include "output/words.h"
 #include "swarmkit/v1/watch.pb.h"
 
 namespace swarm::ctl {
@@ -109,7 +110,24 @@ TEST(LogOptionsTest, ReadsTimesAndDistances) {
   EXPECT_EQ(ParseSince("10m", now)->seconds(), 400);
   EXPECT_EQ(ParseSince("77", now)->seconds(), 77);
   EXPECT_EQ(ParseSince("2020-09-13T12:26:40Z", now)->seconds(), 1'600'000'000);
-  EXPECT_FALSE(ParseSince("yesterday", now).ok());
+  const WallTime noon = ToWallTime(*ParseSince("2030-03-01T12:00:00Z", now));
+  for (const auto& [text, meant] :
+       std::map<std::string, std::string>{{"1d", "02-28T12:00"},
+                                          {"2 Days ago", "02-27T12:00"},
+                                          {"1w1h", "02-22T11:00"},
+                                          {"5 minutes ago", "03-01T11:55"},
+                                          {"3:10 UTC", "03-01T03:10"},
+                                          {"23:50Z", "02-28T23:50"},
+                                          {"yesterday utc", "02-28T00:00"},
+                                          {"2030-01-31 12:00 +02:00", "01-31T10:00"}}) {
+    const auto time = ParseSince(text, noon);
+    ASSERT_TRUE(time.ok()) << text;
+    EXPECT_EQ(AbsoluteTime(*time), "2030-" + meant + ":00Z") << text;
+  }
+  EXPECT_EQ(ParseSince("2030-01-31", now, "--until")->seconds(),
+            ParseSince("2030-02-01", now)->seconds());
+  for (const char* wrong : {"soon", "", "utc", "2030-02-30", "25:00", "12:61", "99999w"})
+    EXPECT_FALSE(ParseSince(wrong, now).ok()) << wrong;
 }
 
 }  // namespace

@@ -124,7 +124,7 @@ TEST_F(RunTest, SaysWhatIsMissingWithTheUsageLineAlone) {
             "Usage: swarmctl service create [image [argument...]] [flags]\n"
             "See also: swarmctl service create --help\n");
   EXPECT_EQ(Run({"service", "rm"}).err,
-            "Error: service ID missing\nUsage: swarmctl service remove <service ID...> [flags]\n"
+            "Error: service ID missing\nUsage: swarmctl service remove <service...> [flags]\n"
             "See also: swarmctl service remove --help\n");
 }
 

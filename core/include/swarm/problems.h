@@ -1,5 +1,5 @@
 // How a plugin says that something is wrong. A problem reaches the chat, the web view, the metrics
-// and `swarmctl info`. It is found in the store, so every leader finds the same:
+// and `swarmctl status`. It is found in the store, so every leader finds the same:
 //
 //   Result<std::unique_ptr<Instance>> CreateCheck(InstanceContext&) {
 //     return DeclareProblems([](const View& view, WallTime now, std::vector<Problem>* out) { ...
@@ -20,6 +20,12 @@
 
 namespace swarm {
 
+enum class Severity : unsigned char {
+  kWarning,   // nothing fails yet
+  kDegraded,  // something fails, but users may not notice
+  kOutage,    // an application does not serve
+};
+
 // It reads "SUBJECT NAME SUMMARY: DETAIL". Viewers see it, so it has no secret. What users or other
 // programs wrote belongs into `name` and `detail`, which a chat shows without markup.
 struct Problem {
@@ -32,8 +38,11 @@ struct Problem {
   // "has recovered". If it is empty, the end is not told, and the key must not be used again.
   std::string recovery = {};
   Duration notify_after = {};  // the chat is told once it has lasted so long
-  bool urgent = false;         // comes first
+  bool urgent = false;         // it concerns all stacks, and comes first among its severity
   std::string stack = {};      // a grant that is limited to stacks sees only their problems
+  Severity severity = Severity::kWarning;
+  WallTime since = {};       // zero: not known
+  std::string command = {};  // what to type next. Empty: the first `swarmctl ...` in `summary`
 };
 
 class ProblemCheck {

@@ -23,10 +23,13 @@ void FindEndingGrants(const View& view, WallTime now, std::vector<Problem>* out)
     const std::int64_t life = end - std::clamp<std::int64_t>(grant.created_at().seconds(), 0, end);
     // Whoever makes a grant for a day knows that it ends. Its end was rounded up to a second.
     if (life <= kShortGrant.count() + 1) continue;
-    if (end - seconds > std::min<std::int64_t>(kWarning.count(), life / 4)) continue;
+    const std::int64_t warn_at = end - std::min<std::int64_t>(kWarning.count(), life / 4);
+    if (seconds < warn_at) continue;
     out->push_back({"grant/" + id + "/ends", "Grant", grant.name(),
                     "ends at " + kit::DateText(ToWallTime(grant.expires_at())) +
-                        ": `swarmctl access revoke` and `swarmctl access grant` replace it"});
+                        ": `swarmctl access renew " + grant.name() + " --out " + grant.name() +
+                        "-renewed` renews it"});
+    out->back().since = WallTime(std::chrono::seconds(warn_at));
   }
 }
 

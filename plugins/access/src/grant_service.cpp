@@ -76,14 +76,17 @@ Status CheckStacks(const api::CreateGrantRequest& request) {
   return Status::Ok();
 }
 
-// Returns the grant's lifetime.
-Result<Duration> CheckRequest(const api::CreateGrantRequest& request) {
+Status CheckRequest(const api::CreateGrantRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
   if (request.role() == api::Grant::UNKNOWN || !api::Grant::Role_IsValid(request.role())) {
     return Invalid("a grant's role is viewer, deployer or admin");
   }
-  SWARM_RETURN_IF_ERROR(CheckStacks(request));
-  if (request.csr().size() > kMaxCsrSize) return Invalid("the certificate request is over 16 KiB");
+  return CheckStacks(request);
+}
+
+Result<Duration> LifetimeOf(const api::CreateGrantRequest& request, const api::Grant& former) {
+  const Duration before = ToWallTime(former.expires_at()) - ToWallTime(former.created_at());
+  if (!request.has_lifetime() && before > Duration::zero()) return std::min(before, kMaxLifetime);
   const Duration lifetime =
       request.has_lifetime() ? ToDuration(request.lifetime()) : kDefaultLifetime;
   if (lifetime < std::chrono::seconds(1) || lifetime > kMaxLifetime) {
@@ -93,10 +96,12 @@ Result<Duration> CheckRequest(const api::CreateGrantRequest& request) {
 }
 
 Status Exists(const std::string& name) {
-  return {Code::kAlreadyExists, "the grant " + name +
-                                    " exists already\nhint: to replace it, first run `swarmctl "
-                                    "access revoke " +
-                                    name + "`"};
+  return {Code::kAlreadyExists,
+          "the grant " + name +
+              " exists already\nhint: `swarmctl access renew` gives it new credentials and keeps "
+              "its rights; to replace it, first run `swarmctl "
+              "access revoke " +
+              name + "`"};
 }
 
 Status Missing(const std::string& name) {
@@ -143,6 +148,7 @@ Status GrantService::Register(Router& router) {
   SWARM_RETURN_IF_ERROR(Serve(router, "ListGrants", &GrantService::List));
   SWARM_RETURN_IF_ERROR(Serve(router, "GetGrant", &GrantService::Get));
   SWARM_RETURN_IF_ERROR(Serve(router, "UpdateGrant", &GrantService::Update));
+  SWARM_RETURN_IF_ERROR(Serve(router, "RenewGrant", &GrantService::Renew));
   return Serve(router, "RevokeGrant", &GrantService::Revoke);
 }
 
@@ -153,27 +159,13 @@ void GrantService::Stop() {
 }
 
 Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& request) {
-  SWARM_ASSIGN_OR_RETURN(const Duration lifetime, CheckRequest(request));
+  SWARM_RETURN_IF_ERROR(CheckRequest(request));
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
-  const auto cluster = ClusterOf(*view);
-  if (!cluster)
-    return {Code::kUnavailable, "this manager is still starting: try again in a moment"};
-  if (cluster->root_ca().has_root_rotation()) {
-    return {Code::kFailedPrecondition,
-            "the cluster's root certificate is being rotated, which ends all grants\nhint: make "
-            "the grant once `swarmctl cluster inspect` no longer shows the rotation"};
-  }
   SWARM_ASSIGN_OR_RETURN(const auto all, view->Find<pb::Resource>(By::OfKind(kGrantKind)));
   if (all.size() >= kMaxGrants) {
     return {Code::kResourceExhausted,
             "the cluster has 10000 grants\nhint: revoke those that ended"};
   }
-  const WallTime now = std::chrono::floor<std::chrono::seconds>(clock_.Now());
-  SWARM_ASSIGN_OR_RETURN(const pki::RootCa signer, SignerOf(*cluster, clock_.Now()));
-
-  api::CreateGrantResponse response;
-  response.set_token(std::string(kTokenPrefix) + request.name() + "-" + RandomHex(kSecretBytes));
-  response.set_roots(signer.roots_pem());
   api::Grant grant;
   grant.set_name(request.name());
   grant.set_role(request.role());
@@ -184,21 +176,7 @@ Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& 
   *rights.mutable_disallow() = request.disallow();
   *rights.mutable_limits() = request.limits();
   SWARM_RETURN_IF_ERROR(ChangeRights(rights, &grant));
-  SetTimestamp(now, grant.mutable_created_at());
-  SetTimestamp(std::chrono::ceil<std::chrono::seconds>(clock_.Now() + lifetime),
-               grant.mutable_expires_at());
-  grant.set_created_by(call->caller.Text());
-  grant.set_serial(RandomHex(kSerialBytes));
-  grant.set_token_digest(pki::Sha256Digest(response.token()));
-  grant.set_root_digest(signer.Digest());
-  const pki::NodeSubject subject{grant.name() + ":" + grant.serial(), std::string(kGrantUnit),
-                                 cluster->id()};
-  SWARM_ASSIGN_OR_RETURN(
-      std::string certificate,
-      signer.SignClient(request.csr(), subject, now + lifetime + kCertificateMargin, now));
-  response.set_certificate(std::move(certificate));
-  *response.mutable_grant() = WithoutDigests(grant);
-  const Payload answer = Payload::Of(std::move(response));
+  SWARM_ASSIGN_OR_RETURN(const Payload answer, Issue(call, request, grant));
 
   SWARM_ASSIGN_OR_RETURN(const auto kinds, view->Find<pb::Extension>(By::Name(kGrantKind)));
   if (!kinds.empty()) {
@@ -214,6 +192,43 @@ Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& 
         Save(call, grant, answer);
       });
   return Status::Ok();
+}
+
+Result<Payload> GrantService::Issue(const CallPtr& call, const api::CreateGrantRequest& request,
+                                    api::Grant& grant) {
+  if (request.csr().size() > kMaxCsrSize) return Invalid("the certificate request is over 16 KiB");
+  SWARM_ASSIGN_OR_RETURN(const Duration lifetime, LifetimeOf(request, grant));
+  SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
+  const auto cluster = ClusterOf(*view);
+  if (!cluster)
+    return Status(Code::kUnavailable, "this manager is still starting: try again in a moment");
+  if (cluster->root_ca().has_root_rotation()) {
+    return Status(
+        Code::kFailedPrecondition,
+        "the cluster's root certificate is being rotated, which ends all grants\nhint: make "
+        "the grant once `swarmctl cluster inspect` no longer shows the rotation");
+  }
+  const WallTime now = std::chrono::floor<std::chrono::seconds>(clock_.Now());
+  SWARM_ASSIGN_OR_RETURN(const pki::RootCa signer, SignerOf(*cluster, clock_.Now()));
+
+  api::CreateGrantResponse response;
+  response.set_token(std::string(kTokenPrefix) + request.name() + "-" + RandomHex(kSecretBytes));
+  response.set_roots(signer.roots_pem());
+  SetTimestamp(now, grant.mutable_created_at());
+  SetTimestamp(std::chrono::ceil<std::chrono::seconds>(clock_.Now() + lifetime),
+               grant.mutable_expires_at());
+  grant.set_created_by(call->caller.Text());
+  grant.set_serial(RandomHex(kSerialBytes));
+  grant.set_token_digest(pki::Sha256Digest(response.token()));
+  grant.set_root_digest(signer.Digest());
+  const pki::NodeSubject subject{grant.name() + ":" + grant.serial(), std::string(kGrantUnit),
+                                 cluster->id()};
+  SWARM_ASSIGN_OR_RETURN(
+      std::string certificate,
+      signer.SignClient(request.csr(), subject, now + lifetime + kCertificateMargin, now));
+  response.set_certificate(std::move(certificate));
+  *response.mutable_grant() = WithoutDigests(grant);
+  return Payload::Of(std::move(response));
 }
 
 void GrantService::Save(const CallPtr& call, const api::Grant& grant, const Payload& answer) {
@@ -292,38 +307,48 @@ Status GrantService::Get(const CallPtr& call, const api::GetGrantRequest& reques
 }
 
 Status GrantService::Update(const CallPtr& call, const api::UpdateGrantRequest& request) {
-  SWARM_RETURN_IF_ERROR(CheckGrantName(request.name()));
-  AskForGrant(call, request.name(), [this, call, request](const pb::Resource& resource) {
-    if (const Status bad = Change(call, request, resource); !bad.ok()) call->reply(bad);
+  return Edit(call, request.name(), [request](api::Grant& grant) -> Result<Payload> {
+    SWARM_RETURN_IF_ERROR(ChangeRights(request, &grant));
+    api::UpdateGrantResponse response;
+    *response.mutable_grant() = WithoutDigests(grant);
+    return Payload::Of(std::move(response));
+  });
+}
+
+Status GrantService::Renew(const CallPtr& call, const api::CreateGrantRequest& request) {
+  return Edit(call, request.name(), std::bind_front(&GrantService::Issue, this, call, request));
+}
+
+Status GrantService::Edit(const CallPtr& call, const std::string& name, const EditFn& edit) {
+  SWARM_RETURN_IF_ERROR(CheckGrantName(name));
+  AskForGrant(call, name, [this, call, name, edit](const pb::Resource& resource) {
+    if (const Status bad = Change(call, name, edit, resource); !bad.ok()) call->reply(bad);
   });
   return Status::Ok();
 }
 
-Status GrantService::Change(const CallPtr& call, const api::UpdateGrantRequest& request,
+Status GrantService::Change(const CallPtr& call, const std::string& name, const EditFn& edit,
                             const pb::Resource& resource) {
   auto grant = GrantIn(resource);
-  if (!grant) return Missing(request.name());
-  SWARM_RETURN_IF_ERROR(ChangeRights(request, &*grant));
+  if (!grant) return Missing(name);
+  SWARM_ASSIGN_OR_RETURN(const Payload answer, edit(*grant));
   pb::UpdateResourceRequest update;
   update.set_resource_id(resource.id());
   *update.mutable_resource_version() = resource.meta().version();
   *update.mutable_annotations() = resource.annotations();
   update.mutable_payload()->PackFrom(*grant);
-  api::UpdateGrantResponse response;
-  *response.mutable_grant() = WithoutDigests(*std::move(grant));
   const auto stored = [id = resource.id(),
                        old = resource.meta().version().index()](const Reader& objects) {
     const auto now = objects.Get<pb::Resource>(id);
     return now && now->meta().version().index() > old;
   };
   Ask(call, "UpdateResource", Payload::Of(std::move(update)),
-      [this, call, request, stored,
-       answer = Payload::Of(std::move(response))](const Result<Payload>& written) {
+      [this, call, name, edit, stored, answer](const Result<Payload>& written) {
         if (written.ok()) return AnswerWhenStored(call, stored, answer);
         // Another administrator was faster, whose change must stay.
         const bool again = store_errors::Is(written.status(), store_errors::kSequenceConflict) &&
                            ++call->conflicts < kMaxConflicts;
-        if (!again || !Update(call, request).ok()) call->reply(written);
+        if (!again || !Edit(call, name, edit).ok()) call->reply(written);
       });
   return Status::Ok();
 }

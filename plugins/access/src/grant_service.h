@@ -40,12 +40,19 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   Status List(const CallPtr& call, const api::ListGrantsRequest& request);
   Status Get(const CallPtr& call, const api::GetGrantRequest& request);
   Status Update(const CallPtr& call, const api::UpdateGrantRequest& request);
+  Status Renew(const CallPtr& call, const api::CreateGrantRequest& request);
   Status Revoke(const CallPtr& call, const api::RevokeGrantRequest& request);
 
   // `found` gets the leader's copy of a grant. If there is none, the call is answered.
   void AskForGrant(const CallPtr& call, const std::string& name,
                    Function<void(const pb::Resource&)> found);
-  Status Change(const CallPtr& call, const api::UpdateGrantRequest& request,
+  // Changes a grant, and returns the call's answer. After a conflict it runs again.
+  using EditFn = std::function<Result<Payload>(api::Grant&)>;
+  Status Edit(const CallPtr& call, const std::string& name, const EditFn& edit);
+  // Gives the grant new credentials, and returns the answer that has them.
+  Result<Payload> Issue(const CallPtr& call, const api::CreateGrantRequest& request,
+                        api::Grant& grant);
+  Status Change(const CallPtr& call, const std::string& name, const EditFn& edit,
                 const pb::Resource& resource);
   void Save(const CallPtr& call, const api::Grant& grant, const Payload& answer);
   void Remove(const CallPtr& call, const pb::Resource& resource, const std::string& name);

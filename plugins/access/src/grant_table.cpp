@@ -20,7 +20,7 @@ constexpr std::size_t kMaxServerCertificates = 16;
 Status Ended(const std::string& name, std::string_view how) {
   return {Code::kUnauthenticated, "the grant " + name + " " + std::string(how) +
                                       "\nhint: ask an administrator for a new one, which "
-                                      "`swarmctl access grant` makes"};
+                                      "`swarmctl access renew` or `grant` makes"};
 }
 
 // Somebody may have written the resource by hand.
@@ -134,7 +134,9 @@ Result<Caller> GrantTable::WithRights(Caller caller, const Reader& objects) cons
   if (!cluster) return NotManaging();
   const auto grant = FindGrant(objects, caller.name);
   const auto role = grant ? RoleOf(*grant) : std::nullopt;
-  if (!role || grant->serial() != caller.serial) return Ended(caller.name, "was revoked");
+  if (!role) return Ended(caller.name, "was revoked");
+  if (grant->serial() != caller.serial)
+    return Ended(caller.name, "was revoked or renewed, and has other credentials now");
   const api::Grant::State state = StateOf(*grant, *cluster, clock_.Now());
   if (state == api::Grant::EXPIRED) return Ended(caller.name, "has expired");
   if (state != api::Grant::VALID) {

@@ -17,6 +17,7 @@
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/control.pb.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "task_output/query.h"
 #include "validation/writes.h"
 #include "volume_checks.h"
 
@@ -60,6 +61,19 @@ Status CheckNew(const Lookups& lookups, const std::string& kind, const pb::Annot
   if (rival.empty()) return Status::Ok();
   return Denied(subject + ": names that begin with " + rival +
                 "_ belong to another stack\nhint: choose another name");
+}
+
+// Without a label, a secret or config belongs to the stack that its name begins with, as a volume
+// does.
+template <class Request>
+Request WithStackOfName(const Lookups& lookups, Request request, Payload* payload) {
+  pb::Annotations& object = *request.mutable_spec()->mutable_annotations();
+  const std::string stack =
+      StackOf(object).empty() ? lookups.names.StackOfVolume(object.name()) : "";
+  if (stack.empty()) return request;
+  (*object.mutable_labels())[kStackLabel] = stack;
+  *payload = Payload::Of(Request(request));
+  return request;
 }
 
 Status CheckStays(const std::string& kind, const pb::Annotations& from, const pb::Annotations& to) {
@@ -243,7 +257,8 @@ Status Check(Lookups& lookups, const pb::RemoveNetworkRequest& request, Payload*
   return CheckOwned(lookups, "network", id, lookups.Current<pb::Network>(id));
 }
 
-Status Check(Lookups& lookups, const pb::CreateSecretRequest& request, Payload* /*payload*/) {
+Status Check(Lookups& lookups, const pb::CreateSecretRequest& given, Payload* payload) {
+  const auto request = WithStackOfName(lookups, given, payload);
   SWARM_RETURN_IF_ERROR(CheckNew(lookups, "secret", request.spec().annotations()));
   SWARM_RETURN_IF_ERROR(CheckFields(lookups.from, "secret " + request.spec().annotations().name(),
                                     request.spec(), nullptr));
@@ -275,7 +290,8 @@ Status Check(Lookups& lookups, const pb::RemoveSecretRequest& request, Payload* 
   return CheckOwned(lookups, "secret", id, lookups.Current<pb::Secret>(id));
 }
 
-Status Check(Lookups& lookups, const pb::CreateConfigRequest& request, Payload* /*payload*/) {
+Status Check(Lookups& lookups, const pb::CreateConfigRequest& given, Payload* payload) {
+  const auto request = WithStackOfName(lookups, given, payload);
   SWARM_RETURN_IF_ERROR(CheckNew(lookups, "config", request.spec().annotations()));
   SWARM_RETURN_IF_ERROR(CheckFields(lookups.from, "config " + request.spec().annotations().name(),
                                     request.spec(), nullptr));
@@ -299,8 +315,11 @@ Status Check(Lookups& lookups, const pb::RemoveConfigRequest& request, Payload* 
 
 Status Check(Lookups& lookups, const pb::SubscribeLogsRequest& request, Payload* /*payload*/) {
   const pb::LogSelector& selector = request.selector();
+  // The output of removed tasks carries its stack, which the nodes compare with the grant.
+  const auto query = task_output::Attached<task_output::LogQuery>(request.options());
   if (!selector.node_ids().empty() ||
-      (selector.service_ids().empty() && selector.task_ids().empty())) {
+      (selector.service_ids().empty() && selector.task_ids().empty() &&
+       (!query || query->service_names().empty()))) {
     return Denied("the logs of a whole node are not limited to " + StacksText(lookups) +
                   "\nhint: name services or tasks");
   }

@@ -130,6 +130,7 @@ constexpr Rule kRules[] = {
     {"swarmd.v1.Backups/CreateBackup", kAdmin},
     {"swarmd.v1.Backups/CreateLocalBackup", kAdmin},
     {"swarmd.v1.Grants/CreateGrant", kAdmin},
+    {"swarmd.v1.Grants/RenewGrant", kAdmin},
     {"swarmd.v1.Grants/ListGrants", kAdmin},
     {"swarmd.v1.Grants/RevokeGrant", kAdmin},
     {"swarmd.v1.Grants/UpdateGrant", kAdmin},

@@ -135,9 +135,28 @@ pb::ServiceSpec WithoutChangeable(pb::ServiceSpec spec, bool templates_read_labe
   return spec;
 }
 
-bool ChangesOnlyChangeable(const pb::ServiceSpec& spec, const pb::ServiceSpec& stored) {
-  const bool reads_labels =
-      stored.task().container().SerializeAsString().find(".Labels") != std::string::npos;
+// A template can reach the labels without naming them, as {{.}} does, and through another payload.
+// So every payload with templates counts, except for the empty file of a project.
+template <class Object>
+bool IsTemplate(Lookups& lookups, const std::string& id) {
+  const auto object = lookups.Find<Object>(id);
+  return object && !object->spec().templating().name().empty() &&
+         object->spec().data() != R"({{""}})";
+}
+
+bool MayReadLabels(Lookups& lookups, const pb::ContainerSpec& container) {
+  return container.SerializeAsString().find(".Labels") != std::string::npos ||
+         std::ranges::any_of(
+             container.secrets(),
+             [&](const auto& use) { return IsTemplate<pb::Secret>(lookups, use.secret_id()); }) ||
+         std::ranges::any_of(container.configs(), [&](const auto& use) {
+           return IsTemplate<pb::Config>(lookups, use.config_id());
+         });
+}
+
+bool ChangesOnlyChangeable(Lookups& lookups, const pb::ServiceSpec& spec,
+                           const pb::ServiceSpec& stored) {
+  const bool reads_labels = MayReadLabels(lookups, stored.task().container());
   // Docker's client adds empty messages.
   return google::protobuf::util::MessageDifferencer::Equivalent(
       WithoutChangeable(spec, reads_labels), WithoutChangeable(stored, reads_labels));
@@ -196,14 +215,15 @@ Status CheckSize(const pb::ServiceSpec& spec) {
 }
 
 Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored) {
-  if (stored == nullptr || ChangesOnlyChangeable(spec, *stored)) {
+  if (stored == nullptr || ChangesOnlyChangeable(lookups, spec, *stored)) {
     return CheckBeyond(lookups, spec, stored);
   }
   const Status anew = CheckBeyond(lookups, spec, nullptr);
   if (anew.ok() || !CheckBeyond(lookups, spec, stored).ok()) return anew;
   return anew.WithContext(
       "an administrator has given this service more, so a deployer can change only its replicas, "
-      "limits, plain labels and its settings for updates and restarts; ask an administrator for "
+      "limits, plain labels that no template can read, and its settings for updates and restarts; "
+      "ask an administrator for "
       "other changes");
 }
 

@@ -45,13 +45,19 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       departures.push_back(static_cast<own_tasks::Departure*>(provider));
     }
   }
+  // A simulated machine has no /proc, and must not depend on the real one's free space.
+  const bool keeps_output = own_machine_ && !parameters.state_dir.empty() &&
+                            context.runtime().files().Exists("/proc/self");
   core_ = std::make_shared<Core>(Core::Parts{
       *loop_, loop_, context_.runtime(), context_.logger().With("node.id", parameters.node_id),
       Options::From(context_.settings()), parameters_, std::move(plugins), FindMetrics(context),
       observer, dial, own_machine_,
       own_machine_ ? std::make_shared<NodeMonitor>(context, parameters, loop_) : nullptr,
       own_machine_ ? dynamic_cast<OwnTasksUnit*>(context.Find<own_tasks::OwnTasks>()) : nullptr,
-      std::move(departures), own_machine_ ? context.Find<base::NodePlugins>() : nullptr});
+      std::move(departures), own_machine_ ? context.Find<base::NodePlugins>() : nullptr,
+      keeps_output
+          ? std::make_unique<OutputArchive>(context, parameters.state_dir + "/output", loop_)
+          : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

@@ -98,7 +98,8 @@ void Core::Start(Function<void(Status)> done) {
                     parts_.metrics.GetGauge({"swarm_agent_tasks", "Tasks that this node has"}),
                     parts_.observer,
                     ReadProc(parts_.runtime.files(), "sys/kernel/random/boot_id"),
-                    parts_.own_tasks});
+                    parts_.own_tasks,
+                    parts_.archive.get()});
   const LogSubscriptions::Parts log_parts{parts_.loop,    parts_.weak_loop, parts_.log,
                                           parts_.options, p.node_id,        *worker_};
   logs_ = std::make_shared<LogSubscriptions>(log_parts);

@@ -50,6 +50,7 @@ class Core : public std::enable_shared_from_this<Core> {
     OwnTasksUnit* own_tasks = nullptr;               // null for a guest
     std::vector<own_tasks::Departure*> departures = {};
     const base::NodePlugins* plugins = nullptr;  // null for a guest
+    std::unique_ptr<OutputArchive> archive = nullptr;
   };
   explicit Core(Parts parts);
 

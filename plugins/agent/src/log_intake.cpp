@@ -12,12 +12,11 @@ std::size_t SizeOf(const LogLine& line) { return line.data.size() + sizeof(LogLi
 
 }  // namespace
 
-LogIntake::LogIntake(std::shared_ptr<LogRoom> room, LogMark from, bool out, bool error,
-                     Function<void()> news)
+LogIntake::LogIntake(std::shared_ptr<LogRoom> room, LogMark from,
+                     Function<bool(const LogLine&)> wants, Function<void()> news)
     : room_(std::move(room)),
       from_(from),
-      out_(out),
-      error_(error),
+      wants_(std::move(wants)),
       news_(std::move(news)),
       to_skip_(from.lines),
       mark_(from) {}
@@ -34,11 +33,11 @@ bool LogIntake::Read(const LogLine& line) {
 }
 
 void LogIntake::Line(LogLine line) {
+  const bool wanted = wants_(line);
   bool wake = false;
   {
     const std::lock_guard lock(mutex_);
     if (closed_ || overflown_ || Read(line)) return;
-    const bool wanted = line.standard_error ? error_ : out_;
     const std::size_t pieces = line.data.size() / kPiece;
     if (wanted && !room_->Take(SizeOf(line) + pieces * sizeof(LogLine))) {
       overflown_ = true;

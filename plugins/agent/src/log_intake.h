@@ -46,7 +46,7 @@ class LogIntake {
  public:
   // Lines up to `from` have been read before and are left out. `news` is called, on any thread,
   // when there is something to take after there was nothing.
-  LogIntake(std::shared_ptr<LogRoom> room, LogMark from, bool out, bool error,
+  LogIntake(std::shared_ptr<LogRoom> room, LogMark from, Function<bool(const LogLine&)> wants,
             Function<void()> news);
   ~LogIntake();
 
@@ -73,8 +73,7 @@ class LogIntake {
 
   const std::shared_ptr<LogRoom> room_;
   const LogMark from_;
-  const bool out_;
-  const bool error_;
+  Function<bool(const LogLine&)> wants_;
   Function<void()> news_;
 
   std::mutex mutex_;  // guards the rest; nothing is called while it is held

@@ -5,6 +5,7 @@
 
 #include "base/task_times.h"
 #include "swarm/task.h"
+#include "swarm/times.h"
 
 namespace swarm::agent {
 
@@ -12,6 +13,8 @@ LogRequest LogRequest::From(const pb::LogSubscriptionOptions& options) {
   LogRequest out;
   out.follow = options.follow();
   out.tail = options.tail();
+  // Clients and the leader have refused a wrong pattern.
+  if (auto filter = task_output::LineFilter::From(options); filter.ok()) out.filter = *filter;
   if (options.has_since()) {
     out.since = base::BoundedTime(options.since()).time_since_epoch().count();
   }
@@ -24,6 +27,15 @@ LogRequest LogRequest::From(const pb::LogSubscriptionOptions& options) {
     out.error = has(pb::LOG_STREAM_STDERR);
   }
   return out;
+}
+
+void AddLogLine(const pb::LogContext& context, LogLine line, pb::PublishLogsMessage* out) {
+  pb::LogMessage* message = out->add_messages();
+  *message->mutable_context() = context;
+  if (line.unix_nanos != 0)
+    SetTimestamp(WallTime(Duration(line.unix_nanos)), message->mutable_timestamp());
+  message->set_stream(line.standard_error ? pb::LOG_STREAM_STDERR : pb::LOG_STREAM_STDOUT);
+  message->set_data(std::move(line.data));
 }
 
 LogReader::LogReader(Parts parts, std::string task_id, std::string service_id, bool early)
@@ -50,7 +62,7 @@ void LogReader::Open(const LogTask& task) {
   state_ = State::kOpen;
   final_ = IsTerminal(task.state);
   intake_ = std::make_shared<LogIntake>(
-      parts_.room, mark_, parts_.request.out, parts_.request.error,
+      parts_.room, mark_, std::bind_front(&LogRequest::Wants, parts_.request),
       Bind(parts_.weak_loop, weak_from_this(), [this] { parts_.news(); }));
   const bool again = mark_.time != 0;
   source_ = task.source->Logs(

@@ -14,6 +14,7 @@
 #include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "task_output/query.h"
 
 namespace swarm::agent {
 
@@ -24,9 +25,15 @@ struct LogRequest {
   bool error = true;
   std::int64_t tail = 0;
   std::int64_t since = 0;
+  task_output::LineFilter filter;
 
   static LogRequest From(const pb::LogSubscriptionOptions& options);
+  bool Wants(const LogLine& line) const {
+    return (line.standard_error ? error : out) && filter.Matches(line.unix_nanos, line.data);
+  }
 };
+
+void AddLogLine(const pb::LogContext& context, LogLine line, pb::PublishLogsMessage* out);
 
 class LogReader : public std::enable_shared_from_this<LogReader> {
  public:

@@ -3,17 +3,18 @@
 #include <algorithm>
 #include <utility>
 
+#include "task_output/folder.h"
+
 namespace swarm::agent {
 namespace {
 
 constexpr std::size_t kMessageBytes = 64 << 10;
-constexpr std::int64_t kNanosASecond = 1'000'000'000;
 
 }  // namespace
 
 LogSubscription::LogSubscription(Parts parts, const pb::SubscriptionMessage& message)
     : parts_(std::move(parts)),
-      id_(message.id()),
+      message_(message),
       request_(LogRequest::From(message.options())),
       services_(message.selector().service_ids().begin(), message.selector().service_ids().end()),
       tasks_(message.selector().task_ids().begin(), message.selector().task_ids().end()),
@@ -35,12 +36,25 @@ bool LogSubscription::Selects(const LogTask& task) const {
 void LogSubscription::Begin(std::shared_ptr<ClientStream> stream) {
   stream_ = std::move(stream);
   AwaitReply();
+  OutputArchive* const archive = task_output::Attached<task_output::LogQuery>(message_.options())
+                                     ? parts_.tasks.archive()
+                                     : nullptr;
+  std::deque<OutputScan::Source> present;
   for (const std::string& id : parts_.tasks.TaskIds()) {
     if (!MaySelect(id)) continue;
     const auto task = parts_.tasks.FindTask(id);
-    if (task && Selects(*task)) Add(*task, task->state < pb::STARTING);
+    if (!task || !Selects(*task)) continue;
+    const auto* folder = dynamic_cast<task_output::OutputFolder*>(task->source);
+    if (archive != nullptr && folder != nullptr && !request_.follow) {
+      present.insert(task->state > pb::RUNNING ? present.begin() : present.end(),
+                     {ContextOf(id, task->service_id), folder->OutputPath()});
+    } else {
+      Add(*task, task->state < pb::STARTING);
+    }
   }
-  FinishIfDone();
+  if (archive != nullptr)
+    scan_ = archive->BeginScan(message_, parts_.node_id, request_, std::move(present));
+  Pump();
 }
 
 void LogSubscription::Add(const LogTask& task, bool early) {
@@ -81,11 +95,27 @@ void LogSubscription::OnNews(const std::string& id) {
 
 void LogSubscription::Pump() {
   if (!stream_ || busy_ || closing_) return;
+  if (scan_) return ContinueScan();
   pb::PublishLogsMessage message = NextMessage();
   if (message.messages().empty()) {
     if (!FeedStarved()) FinishIfDone();
     return;
   }
+  Send(std::move(message));
+}
+
+void LogSubscription::ContinueScan() {
+  busy_ = true;
+  const auto scanned = [this](pb::PublishLogsMessage message, bool ended) {
+    if (ended) scan_.reset();
+    if (!stream_ || message.messages().empty()) return OnSent(true);
+    message.set_subscription_id(message_.id());
+    Send(std::move(message));
+  };
+  parts_.tasks.archive()->Continue(scan_, Bind(parts_.weak_loop, weak_from_this(), scanned));
+}
+
+void LogSubscription::Send(pb::PublishLogsMessage message) {
   busy_ = true;
   stream_->Send(Payload::Of(std::move(message)),
                 Bind(parts_.weak_loop, weak_from_this(), [this](bool sent) { OnSent(sent); }));
@@ -93,7 +123,7 @@ void LogSubscription::Pump() {
 
 pb::PublishLogsMessage LogSubscription::NextMessage() {
   pb::PublishLogsMessage out;
-  out.set_subscription_id(id_);
+  out.set_subscription_id(message_.id());
   std::size_t bytes = 0;
   while (!ready_.empty() && bytes < kMessageBytes) {
     const std::string id = std::move(ready_.front());
@@ -103,9 +133,10 @@ pb::PublishLogsMessage LogSubscription::NextMessage() {
     if (found == readers_.end()) continue;
     const std::shared_ptr<LogReader> reader = found->second;
     std::vector<LogLine> lines = reader->Take(kMessageBytes - bytes);
+    const pb::LogContext context = ContextOf(id, reader->service_id());
     for (LogLine& line : lines) {
       bytes += line.data.size() + sizeof(LogLine);
-      AddLine(*reader, std::move(line), &out);
+      AddLogLine(context, std::move(line), &out);
     }
     if (reader->ended() && reader->released()) readers_.erase(id);
     // There may be more of it; the others come first.
@@ -114,19 +145,13 @@ pb::PublishLogsMessage LogSubscription::NextMessage() {
   return out;
 }
 
-void LogSubscription::AddLine(const LogReader& reader, LogLine line,
-                              pb::PublishLogsMessage* out) const {
-  pb::LogMessage* message = out->add_messages();
-  message->mutable_context()->set_service_id(reader.service_id());
-  message->mutable_context()->set_node_id(parts_.node_id);
-  message->mutable_context()->set_task_id(reader.task_id());
-  if (line.unix_nanos != 0) {
-    message->mutable_timestamp()->set_seconds(line.unix_nanos / kNanosASecond);
-    message->mutable_timestamp()->set_nanos(
-        static_cast<std::int32_t>(line.unix_nanos % kNanosASecond));
-  }
-  message->set_stream(line.standard_error ? pb::LOG_STREAM_STDERR : pb::LOG_STREAM_STDOUT);
-  message->set_data(std::move(line.data));
+pb::LogContext LogSubscription::ContextOf(const std::string& task_id,
+                                          const std::string& service_id) const {
+  pb::LogContext out;
+  out.set_service_id(service_id);
+  out.set_node_id(parts_.node_id);
+  out.set_task_id(task_id);
+  return out;
 }
 
 void LogSubscription::OnSent(bool sent) {
@@ -151,7 +176,7 @@ void LogSubscription::FinishIfDone() {
   if (!std::all_of(readers_.begin(), readers_.end(), ended)) return;
   closing_ = true;
   pb::PublishLogsMessage last;
-  last.set_subscription_id(id_);
+  last.set_subscription_id(message_.id());
   last.set_close(true);
   stream_->Send(Payload::Of(std::move(last)), [](bool) {});
   stream_->CloseSend();
@@ -170,7 +195,7 @@ void LogSubscription::OnReply(const Status& status) {
     parts_.log.Warn("The manager refuses logs", {{"error", status.ToString()}});
   } else if (!status.ok()) {
     parts_.log.Debug("Publishing logs has ended",
-                     {{"subscription", id_}, {"error", status.ToString()}});
+                     {{"subscription", message_.id()}, {"error", status.ToString()}});
   }
   Close();
   parts_.ended(status);

@@ -10,6 +10,7 @@
 #include <unordered_set>
 
 #include "log_reader.h"
+#include "output_archive.h"
 #include "swarm/rpc.h"
 
 namespace swarm::agent {
@@ -47,7 +48,9 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   void Pump();
   // Lines of the readers that have some, in turn, up to a message's size.
   pb::PublishLogsMessage NextMessage();
-  void AddLine(const LogReader& reader, LogLine line, pb::PublishLogsMessage* out) const;
+  pb::LogContext ContextOf(const std::string& task_id, const std::string& service_id) const;
+  void ContinueScan();
+  void Send(pb::PublishLogsMessage message);
   void OnSent(bool sent);
   // Readers that had to stop go on; whether there are any.
   bool FeedStarved();
@@ -56,7 +59,7 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   void OnReply(const Status& status);
 
   Parts parts_;
-  const std::string id_;
+  const pb::SubscriptionMessage message_;
   const LogRequest request_;
   const std::unordered_set<std::string> services_;
   const std::unordered_set<std::string> tasks_;
@@ -66,6 +69,7 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   std::unordered_map<std::string, std::shared_ptr<LogReader>> readers_;  // by task
   std::deque<std::string> ready_;  // tasks whose readers have something
   std::unordered_set<std::string> in_ready_;
+  std::shared_ptr<OutputScan> scan_;  // its lines come before those of the readers
   bool busy_ = false;
   bool closing_ = false;
 };

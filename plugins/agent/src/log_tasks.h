@@ -9,6 +9,8 @@
 
 namespace swarm::agent {
 
+class OutputArchive;
+
 struct LogTask {
   std::string id;
   std::string service_id;
@@ -22,6 +24,8 @@ class LogTasks {
   virtual ~LogTasks() = default;
   virtual std::vector<std::string> TaskIds() const = 0;
   virtual std::optional<LogTask> FindTask(const std::string& id) const = 0;
+  // Null if this agent keeps no output of removed tasks.
+  virtual OutputArchive* archive() const = 0;
 };
 
 }  // namespace swarm::agent

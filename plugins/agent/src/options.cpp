@@ -57,6 +57,12 @@ constexpr SettingDescriptor kSettings[] = {
      "Task output that may wait to be sent, for each client that reads it. Reading pauses while "
      "this is full",
      4 << 10, std::int64_t{1} << 30},
+    {"output_max_age", SettingType::kDuration, "168h",
+     "How long the output of a removed task is kept after the task's end. 0s: it is not kept", 0,
+     100'000 * kHour},
+    {"output_max_size", SettingType::kBytes, "1GiB",
+     "Size of all such output. It also takes at most a tenth of the disk's free space", 1 << 20,
+     std::int64_t{1} << 36},
     {"csi_plugins", SettingType::kStringMap, "{}",
      "CSI plugins that mount cluster volumes on this node, each with the path of its socket. Their "
      "names are the drivers that volumes name"},

@@ -249,6 +249,11 @@ void TaskRunner::ContinueClosing() {
 
 void TaskRunner::RemoveTraces(int attempts_left) {
   running_ = Operation::kShutdown;  // not to be interrupted
+  if (before_removal_) {
+    return std::exchange(before_removal_, nullptr)(
+        *controller_,
+        Bind(weak_from_this(), [this, attempts_left] { RemoveTraces(attempts_left); }));
+  }
   controller_->Remove(
       Bind(parts_.weak_loop, weak_from_this(), [this, attempts_left](const StepResult& result) {
         OnRemoved(attempts_left, result.status);

@@ -55,6 +55,9 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   // Cancels what is under way and lets go of the task, after removing its traces if `remove`.
   // `done` runs once, later. Further calls do nothing.
   void Close(bool remove, Function<void()> done);
+  // The traces stay until `hook` has called `done`.
+  using RemovalHook = Function<void(Controller&, Function<void()> done)>;
+  void BeforeRemoval(RemovalHook hook) { before_removal_ = std::move(hook); }
 
   const pb::TaskStatus& status() const { return status_; }
   // Null when the task's output cannot be read. Not to be used any more once Close was called.
@@ -109,6 +112,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   bool closing_ = false;
   bool remove_ = false;
   Function<void()> closed_;
+  RemovalHook before_removal_;
 };
 
 }  // namespace swarm::agent

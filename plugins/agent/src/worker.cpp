@@ -8,6 +8,7 @@
 #include "attachment/service_names.h"
 #include "base/canonical_bytes.h"
 #include "constraint/one_off.h"
+#include "output_archive.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "task_io/attachable.h"
@@ -547,6 +548,12 @@ void Worker::Remove(const std::string& id) {
     return;
   }
   parts_.writer->Append({TaskRecord::Kind::kReleased, id, ""});
+  if (parts_.archive && !refusing_) {
+    pb::Task task = entry.mapped().Parse();
+    *task.mutable_status() = entry.mapped().status;
+    entry.mapped().runner->BeforeRemoval(
+        std::bind_front(&OutputArchive::Keep, parts_.archive, std::move(task)));
+  }
   EndRunner(id, std::move(entry.mapped().runner), true);
 }
 

@@ -61,6 +61,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     attachment::TaskObserver* observer = nullptr;
     std::string boot_id;  // empty: not known
     OwnTasksUnit* own_tasks = nullptr;
+    OutputArchive* archive = nullptr;
   };
   explicit Worker(Parts parts);
 
@@ -103,6 +104,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
 
   std::vector<std::string> TaskIds() const override;
   std::optional<LogTask> FindTask(const std::string& id) const override;
+  OutputArchive* archive() const override { return parts_.archive; }
 
  private:
   struct Restarts {

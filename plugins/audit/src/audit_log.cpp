@@ -139,6 +139,7 @@ bool AuditLog::WriteQueued(bool all_losses) {
     lost_->Add(taken[series].lost);
     WriteSeries(outputs_[series], taken[series].entries, all_losses);
   }
+  if (!taken[kDone].entries.empty() && options_.on_changes) options_.on_changes();
   return any;
 }
 
@@ -256,16 +257,12 @@ void AuditLog::Search(api::ListRecordsRequest request, Found done) {
 Result<std::vector<api::AuditRecord>> AuditLog::ReadMatching(const api::ListRecordsRequest& request,
                                                              const UnwrittenLines& unwritten) {
   const LineFilter filter(request);
-  const auto since = std::pair(request.since().seconds(), request.since().nanos());
   std::vector<api::AuditRecord> out;
   for (const Series series : {kDone, kRejected}) {
     if (series == kDone ? request.refused() : request.changes()) continue;
     const std::size_t enough = out.size() + request.limit();
     const auto take = [&](std::string_view line) {
-      auto record = filter.Matches(line) ? ParseLine(line) : std::nullopt;
-      if (record && std::pair(record->time().seconds(), record->time().nanos()) >= since) {
-        out.push_back(*std::move(record));
-      }
+      if (auto record = filter.Read(line)) out.push_back(*std::move(record));
       return out.size() < enough;
     };
     if (!unwritten[series].empty()) take(unwritten[series]);

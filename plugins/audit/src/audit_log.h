@@ -38,7 +38,8 @@ class AuditLog {
   struct Options {
     std::string folder;
     std::uint64_t max_bytes = 0;
-    std::string node;  // its host name
+    std::string node;                            // its host name
+    std::function<void()> on_changes = nullptr;  // [any] their files may have grown
   };
   using Entry = std::variant<FinishedCall, AutomaticChange, api::AuditRecord>;
   using Found = Function<void(Result<std::vector<api::AuditRecord>>)>;

@@ -1,6 +1,7 @@
 #include "lines.h"
 
 #include <google/protobuf/util/json_util.h>
+#include <google/protobuf/util/time_util.h>
 
 #include <algorithm>
 #include <vector>
@@ -8,6 +9,7 @@
 #include "field_changes.h"
 #include "kit/caller.h"
 #include "shares.h"
+#include "swarm/times.h"
 #include "text/json.h"
 
 namespace swarm::audit {
@@ -203,6 +205,24 @@ bool LineFilter::IsVisible(std::string_view line) const {
     if (image) return access::MatchesStack(pattern + "*", name);
     return !stack.empty() && access::MatchesStack(pattern, stack);
   });
+}
+
+std::optional<api::AuditRecord> LineFilter::Read(std::string_view line) const {
+  auto record = Matches(line) ? ParseLine(line) : std::nullopt;
+  const auto order = [](const auto& time) { return std::pair(time.seconds(), time.nanos()); };
+  if (record && order(record->time()) < order(wanted_.since())) record.reset();
+  return record;
+}
+
+bool IsWholeLine(std::string_view line) {
+  return line.starts_with(R"({"time":")") && line.ends_with('}') && line.size() < kLongestLine;
+}
+
+WallTime TimeOfLine(std::string_view line) {
+  google::protobuf::Timestamp time;
+  const bool valid = google::protobuf::util::TimeUtil::FromString(
+      std::string(RawValue(line, R"("time":")")), &time);
+  return valid ? ToWallTime(time) : WallTime();
 }
 
 }  // namespace swarm::audit

@@ -7,6 +7,7 @@
 #include <string>
 #include <string_view>
 
+#include "swarm/runtime.h"
 #include "swarmd/v1/audit.pb.h"
 
 namespace swarm::audit {
@@ -22,6 +23,9 @@ inline constexpr char kLost[] = "lost";
 void AppendLine(const api::AuditRecord& record, std::string* out);
 // ShareOf for the line's user.
 std::string ShareOfLine(std::string_view line);
+// These two do not parse the line. The time is zero if there is none.
+bool IsWholeLine(std::string_view line);
+WallTime TimeOfLine(std::string_view line);
 // Nothing if the line is damaged.
 std::optional<api::AuditRecord> ParseLine(std::string_view line);
 
@@ -32,6 +36,8 @@ class LineFilter {
   explicit LineFilter(const api::ListRecordsRequest& request);
   // It compares `since` in whole seconds only.
   bool Matches(std::string_view line) const;
+  // The record, if it meets all conditions.
+  std::optional<api::AuditRecord> Read(std::string_view line) const;
 
  private:
   bool MatchesUser(std::string_view line) const;

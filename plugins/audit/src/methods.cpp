@@ -528,6 +528,7 @@ Rules MakeRules() {
       {validation::kValidateDeployment, validated},
       {validation::kCheckRights, validated},
       {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
+      {"/swarmd.v1.Grants/RenewGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
       {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
       {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},
       {"/swarmd.v1.Images/LoadImages",

@@ -31,7 +31,8 @@ void RecordService::List(api::ListRecordsRequest request, bool ask_others, Unary
   }
   if (request.limit() == 0) request.set_limit(kDefaultLimit);
   const std::uint64_t id = ++last_id_;
-  searches_[id].limit = request.limit();
+  searches_[id].request = request;
+  searches_[id].needs_copies = ask_others;
   searches_[id].reply = std::move(reply);
   for (const Member& member : ask_others ? manager_.Members() : std::vector<Member>()) {
     if (!member.self) AskManager(id, member, request);
@@ -64,6 +65,7 @@ void RecordService::AskManager(std::uint64_t id, const Member& member,
                const Result<std::shared_ptr<const api::ListRecordsResponse>>& answer) {
              Search& waiting = searches_.at(id);
              if (answer.ok()) {
+               waiting.answered.insert(node_id);
                const auto& records = (*answer)->records();
                waiting.records.insert(waiting.records.end(), records.rbegin(), records.rend());
              } else {
@@ -91,14 +93,38 @@ void RecordService::AddUnread(Search& search, const std::string& node_id, const 
   }
 }
 
+void RecordService::SearchCopies(std::uint64_t id) {
+  Search& search = searches_.at(id);
+  ++search.awaited;
+  const auto add = [this, id, &search](Result<RecordCopies::Found> found) {
+    if (!found.ok()) search.own_error = found.status();
+    if (!found.ok() || found->empty()) return OnPart(id);
+    for (api::UnreadManager& unread : *search.response.mutable_unread())
+      unread.set_copied(found->contains(unread.node_id()));
+    // A machine that joins again has another ID, but still its former records.
+    std::set<std::string> seen;
+    for (const api::AuditRecord& record : search.records) seen.insert(record.SerializeAsString());
+    for (auto& [node_id, records] : *found) {
+      for (api::AuditRecord& record : records) {
+        if (seen.insert(record.SerializeAsString()).second)
+          search.records.push_back(std::move(record));
+      }
+    }
+    OnPart(id);
+  };
+  copies_.Search(search.request, search.answered, Bind(loop_, weak_from_this(), add));
+}
+
 void RecordService::OnPart(std::uint64_t id) {
   if (--searches_.at(id).awaited > 0) return;
+  if (std::exchange(searches_.at(id).needs_copies, false)) return SearchCopies(id);
   Search search = std::move(searches_.extract(id).mapped());
   if (!search.own_error.ok()) return search.reply(search.own_error);
   std::ranges::stable_sort(search.records, std::greater(), [](const api::AuditRecord& record) {
     return std::pair(record.time().seconds(), record.time().nanos());
   });
-  for (std::size_t i = std::min(search.records.size(), search.limit); i > 0; --i) {
+  for (std::size_t i = std::min<std::size_t>(search.records.size(), search.request.limit()); i > 0;
+       --i) {
     *search.response.add_records() = std::move(search.records[i - 1]);
   }
   search.reply(Payload::Of(std::move(search.response)));

@@ -8,6 +8,7 @@
 
 #include "audit_log.h"
 #include "manager_link.h"
+#include "replicator.h"
 #include "swarm/network.h"
 
 namespace swarm::audit {
@@ -16,14 +17,16 @@ namespace swarm::audit {
 class RecordService : public std::enable_shared_from_this<RecordService> {
  public:
   RecordService(const std::shared_ptr<Loop>& loop, Network& network, AuditLog& log,
-                const ManagerLink& manager)
-      : loop_(loop), network_(network), log_(log), manager_(manager) {}
+                const ManagerLink& manager, Replicator& copies)
+      : loop_(loop), network_(network), log_(log), manager_(manager), copies_(copies) {}
 
   void List(api::ListRecordsRequest request, bool ask_others, UnaryReply reply);
 
  private:
   struct Search {
-    std::size_t limit = 0;
+    api::ListRecordsRequest request;
+    bool needs_copies = false;
+    std::set<std::string> answered;  // the IDs of managers
     UnaryReply reply;
     std::size_t awaited = 1;
     Status own_error;
@@ -34,12 +37,15 @@ class RecordService : public std::enable_shared_from_this<RecordService> {
 
   void AskManager(std::uint64_t id, const Member& member, const api::ListRecordsRequest& request);
   void AddUnread(Search& search, const std::string& node_id, const Status& why) const;
+  // For former managers, and those that have not answered.
+  void SearchCopies(std::uint64_t id);
   void OnPart(std::uint64_t id);
 
   const std::shared_ptr<Loop> loop_;
   Network& network_;
   AuditLog& log_;
   const ManagerLink& manager_;
+  Replicator& copies_;
   std::map<std::uint64_t, Search> searches_;
   std::uint64_t last_id_ = 0;
 };

@@ -12,19 +12,23 @@
 namespace swarm::audit {
 namespace {
 
-AuditLog::Options LogOptionsOf(const InstanceContext& context) {
+AuditLog::Options LogOptionsOf(const InstanceContext& context,
+                               std::function<void()> on_changes = nullptr) {
   const std::string& folder = context.settings().GetString("folder");
   return {folder.empty() ? context.node().state_dir + "/audit" : folder,
           static_cast<std::uint64_t>(context.settings().GetInteger("max_size")),
-          context.node().hostname};
+          context.node().hostname, std::move(on_changes)};
 }
 
 class NodeUnit final : public Provides<Recorder> {
  public:
   explicit NodeUnit(InstanceContext& context)
       : context_(context),
-        log_(std::make_shared<AuditLog>(context.runtime(), context.logger(), FindMetrics(context),
-                                        LogOptionsOf(context))),
+        copy_loop_(context.runtime().NewLoop("audit-copies", LoopKind::kBlocking)),
+        log_(std::make_shared<AuditLog>(
+            context.runtime(), context.logger(), FindMetrics(context),
+            LogOptionsOf(context, Bind(copy_loop_, std::weak_ptr(copy_loop_),
+                                       [this] { replicator_->AnswerWaiting(); })))),
         // Merging the largest answers takes too long for a shared loop.
         loop_(context.runtime().NewLoop("audit-service", LoopKind::kBlocking)) {}
   ~NodeUnit() override {
@@ -35,8 +39,10 @@ class NodeUnit final : public Provides<Recorder> {
   void Stop(Function<void()> done) noexcept override {
     registrations_.clear();
     loop_->Stop();
+    copy_loop_->Stop();
     log_->Stop();
     service_.reset();
+    replicator_.reset();
     done();
   }
 
@@ -47,11 +53,30 @@ class NodeUnit final : public Provides<Recorder> {
   }
   void RecordChange(AutomaticChange change) noexcept override { log_->Add(std::move(change)); }
 
-  ManagerLink& manager() { return *manager_; }
+  void BeginManaging(const NodeInfo& node, Store& store, Consensus& consensus) {
+    manager_->Set(&store, &consensus);
+    const AuditLog::Options own = LogOptionsOf(context_);
+    const RecordCopies::Options options{own.folder, node.cluster_id, node.node_id,
+                                        own.max_bytes / 4 * 3};
+    copy_loop_->Post([this, options] { replicator_->Begin(options); });
+  }
+  void EndManaging() {
+    manager_->Set(nullptr, nullptr);
+    copy_loop_->Post([this] { replicator_->End(); });
+  }
 
  private:
   Status Register() {
-    service_ = std::make_shared<RecordService>(loop_, context_.network(), *log_, *manager_);
+    service_ =
+        std::make_shared<RecordService>(loop_, context_.network(), *log_, *manager_, *replicator_);
+    const auto copy = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
+      replicator_->Serve(*request, std::move(reply));
+    };
+    SWARM_ASSIGN_OR_RETURN(
+        registrations_.emplace_back(),
+        context_.router().Register("/swarmd.v1.AuditPeers/CopyRecords",
+                                   MakeUnaryHandler<api::CopyRecordsRequest>(
+                                       Bind(copy_loop_, std::weak_ptr(replicator_), copy))));
     SWARM_ASSIGN_OR_RETURN(
         auto filter, AddCallFilter(context_.router(), MakeRecordingFilter(log_, manager_, loop_)));
     registrations_.push_back(std::move(filter));
@@ -73,30 +98,34 @@ class NodeUnit final : public Provides<Recorder> {
   }
 
   InstanceContext& context_;
+  const std::shared_ptr<Loop> copy_loop_;
   // Calls under way keep these two after the unit has gone.
   const std::shared_ptr<AuditLog> log_;
   const std::shared_ptr<ManagerLink> manager_ = std::make_shared<ManagerLink>();
   const std::shared_ptr<Loop> loop_;
+  std::shared_ptr<Replicator> replicator_ =
+      std::make_shared<Replicator>(context_, copy_loop_, *manager_);
   std::shared_ptr<RecordService> service_;
   std::vector<std::unique_ptr<Registration>> registrations_;
 };
 
 class ManagerUnit final : public Provides<void> {
  public:
-  ManagerUnit(ManagerLink& link, Store& store, Consensus& consensus)
-      : link_(link), store_(store), consensus_(consensus) {}
+  ManagerUnit(NodeUnit& unit, const InstanceContext& context, Store& store, Consensus& consensus)
+      : unit_(unit), context_(context), store_(store), consensus_(consensus) {}
 
   void Start(Function<void(Status)> done) noexcept override {
-    link_.Set(&store_, &consensus_);
+    unit_.BeginManaging(context_.node(), store_, consensus_);
     done(Status::Ok());
   }
   void Stop(Function<void()> done) noexcept override {
-    link_.Set(nullptr, nullptr);
+    unit_.EndManaging();
     done();
   }
 
  private:
-  ManagerLink& link_;
+  NodeUnit& unit_;
+  const InstanceContext& context_;
   Store& store_;
   Consensus& consensus_;
 };
@@ -113,7 +142,7 @@ Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context) {
   for (void* provider : context.FindAll(Recorder::kRole)) {
     if (auto* node = dynamic_cast<NodeUnit*>(static_cast<Recorder*>(provider))) {
       return std::unique_ptr<Instance>(
-          std::make_unique<ManagerUnit>(node->manager(), *store, *consensus));
+          std::make_unique<ManagerUnit>(*node, context, *store, *consensus));
     }
   }
   return Status(Code::kFailedPrecondition, "the node's unit of the plugin audit does not run");

@@ -8,6 +8,16 @@
 namespace swarm::backup {
 namespace {
 
+struct BackupFaults {
+  void Add(std::string text, WallTime time) {
+    since = texts.empty() ? time : std::min(since, time);
+    texts.push_back(std::move(text));
+  }
+
+  std::vector<std::string> texts;
+  WallTime since = {};
+};
+
 std::string FirstAndCount(const std::vector<std::string>& texts) {
   const std::string first = base::Join(base::Split(texts.front(), '\n'), "; ");
   return texts.size() == 1
@@ -27,40 +37,44 @@ std::string OverdueText(const Item& item) {
 
 void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   const auto add = [out](const std::string& stack, const char* what, const char* summary,
-                         const char* recovery, const std::vector<std::string>& texts) {
+                         const char* recovery, const BackupFaults& faults,
+                         const std::string& command) {
     out->push_back({.key = "backup/" + stack + "/" + what,
                     .subject = stack.empty() ? "The cluster" : "Stack",
                     .name = stack,
                     .summary = summary,
-                    .detail = FirstAndCount(texts),
+                    .detail = FirstAndCount(faults.texts),
                     .recovery = recovery,
                     .notify_after = std::chrono::minutes(5),
-                    .stack = stack});
+                    .stack = stack,
+                    .since = faults.since,
+                    .command = "swarmctl backup " + command});
   };
   if (IsOnStandby(view)) {
     return add("", "standby", "makes no backups and runs no scheduled jobs", "makes backups again",
-               {"it was recovered from a backup; once the former cluster is gone, run `swarmctl "
-                "backup resume`"});
+               {{"it was recovered from a backup; once the former cluster is gone, run `swarmctl "
+                 "backup resume`"}},
+               "ls");
   }
   const auto settings = kSettings.Get(view, kOnlyKey);
   if (!settings) return;
-  std::map<std::string, std::vector<std::string>> overdue;
-  std::map<std::string, std::vector<std::string>> unverified;
+  std::map<std::string, BackupFaults> overdue;
+  std::map<std::string, BackupFaults> unverified;
   for (const Item& item : CoverageOf(view, *settings, now)) {
     if (!item.not_covered.empty()) continue;
-    if (item.overdue_at <= now) overdue[item.copy.stack()].push_back(OverdueText(item));
+    if (item.overdue_at <= now) overdue[item.copy.stack()].Add(OverdueText(item), item.overdue_at);
     if (item.status.verified().has_failed_at())
-      unverified[item.copy.stack()].push_back(item.Describe() + ": " +
-                                              item.status.verified().error());
+      unverified[item.copy.stack()].Add(item.Describe() + ": " + item.status.verified().error(),
+                                        ToWallTime(item.status.verified().failed_at()));
     if (item.status.pruned().has_failed_at())
       add("", "prune", "cannot remove old backups", "removes old backups again",
-          {item.status.pruned().error()});
+          {{item.status.pruned().error()}, ToWallTime(item.status.pruned().failed_at())}, "ls");
   }
-  for (const auto& [stack, texts] : overdue)
-    add(stack, "overdue", "lacks a recent backup", "has recent backups", texts);
-  for (const auto& [stack, texts] : unverified)
+  for (const auto& [stack, faults] : overdue)
+    add(stack, "overdue", "lacks a recent backup", "has recent backups", faults, "run");
+  for (const auto& [stack, faults] : unverified)
     add(stack, "verify", "has a backup that failed its verification", "has verified backups",
-        texts);
+        faults, "verify");
 }
 
 }  // namespace swarm::backup

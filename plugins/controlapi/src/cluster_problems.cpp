@@ -14,6 +14,7 @@
 #include "kit/text.h"
 #include "pki/certificate.h"
 #include "plugin_list/plugin_list.h"
+#include "service_advice.h"
 #include "swarm/times.h"
 
 namespace swarm::controlapi {
@@ -63,7 +64,7 @@ std::string WhyUpdateStopped(const pb::Service& service, const TaskPtr& failed) 
   return access::ErrorWithoutValues(service.update_status().message(), service.spec().task());
 }
 
-void LookAtService(const Verdict& verdict, ProblemList* out) {
+void LookAtService(const Verdict& verdict, const View& view, WallTime now, ProblemList* out) {
   const pb::Service& service = *verdict.service;
   const std::string object = "service/" + service.id();
   const bool job = task_counts::IsJob(service.spec());
@@ -71,15 +72,28 @@ void LookAtService(const Verdict& verdict, ProblemList* out) {
     Problem& problem = AddProblem(service, object + "/fails", "fails", verdict.reason, out);
     problem.recovery = job ? "has completed" : "has recovered";
     problem.notify_after = kServicePatience;
+    if (verdict.task) AddAdvice(verdict, *verdict.task, view, &problem);
   } else if (verdict.state == State::kStarting || verdict.state == State::kUpdating ||
              verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {
     out->undecided.insert(object);
+    if (const TaskPtr stuck = StuckTaskOf(service, view, now)) {
+      Problem& problem = AddProblem(service, object + "/waits", "cannot start a task",
+                                    access::ErrorWithoutValues(stuck->status.err, *stuck), out);
+      problem.recovery = "no longer waits";
+      problem.notify_after = std::chrono::minutes(5);
+      AddAdvice(verdict, *stuck, view, &problem);
+    }
   }
   const auto update = service.update_status().state();
   if (update == pb::UpdateStatus::PAUSED || update == pb::UpdateStatus::ROLLBACK_PAUSED) {
-    AddProblem(service, UpdateKey(service),
-               update == pb::UpdateStatus::PAUSED ? "has a paused update" : "has a paused rollback",
-               WhyUpdateStopped(service, verdict.task), out);
+    Problem& problem = AddProblem(
+        service, UpdateKey(service),
+        update == pb::UpdateStatus::PAUSED ? "has a paused update" : "has a paused rollback",
+        WhyUpdateStopped(service, verdict.task), out);
+    problem.since = ToWallTime(service.update_status().started_at());
+    problem.command = update == pb::UpdateStatus::PAUSED
+                          ? RollbackCommand(problem)
+                          : "swarmctl service restart " + problem.name;
   }
 }
 
@@ -88,27 +102,44 @@ std::string NodeName(const pb::Node& node) {
   return hostname.empty() ? node.id() : hostname;
 }
 
-void AddUrgent(Problem problem, ProblemList* out) {
+Problem& AddUrgent(Problem problem, WallTime since, ProblemList* out) {
   problem.urgent = true;
-  out->problems.push_back(std::move(problem));
+  problem.since = since;
+  return out->problems.emplace_back(std::move(problem));
+}
+
+void AddAdviceOnCondition(std::string_view name, const pb::Node& node, Problem* problem) {
+  const bool short_of_room = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
+  const bool stops_tasks = name == conditions::kDiskFull || name == conditions::kDiskStalled ||
+                           name == conditions::kGatewayFailed;
+  if (!short_of_room) problem->severity = stops_tasks ? Severity::kOutage : Severity::kDegraded;
+  problem->command = short_of_room || name == conditions::kDiskFull
+                         ? "swarmctl image prune; swarmctl volume ls --node " + node.id()
+                         : "swarmctl node inspect " + node.id();
 }
 
 void LookAtNode(const pb::Node& node, ProblemList* out) {
   const std::string object = "node/" + node.id();
   const auto state = node.status().state();
+  // A node's object has no time for its state, but rarely changes for another reason.
+  const WallTime since = ToWallTime(node.meta().updated_at());
   // A new leader does not know yet which nodes live, and only those that do report conditions.
   if (state != pb::NodeStatus::READY) out->undecided.insert(object);
   if (state == pb::NodeStatus::DOWN) {
-    AddUrgent({object + "/down", "Node", NodeName(node), "is down", node.status().message(),
-               "is ready again"},
-              out);
+    Problem& problem = AddUrgent({object + "/down", "Node", NodeName(node), "is down",
+                                  node.status().message(), "is ready again"},
+                                 since, out);
+    problem.severity = Severity::kDegraded;
+    problem.command = "swarmctl node inspect " + node.id();
   }
   for (const auto& [name, message] : conditions::Of(node)) {
     // A node can send any labels.
     if (std::ranges::count(conditions::kNames, name) == 0) continue;
-    AddUrgent({absl::StrCat(object, "/", name), "Node", NodeName(node), "has the condition " + name,
-               message, "no longer has the condition " + name},
-              out);
+    Problem& problem =
+        AddUrgent({absl::StrCat(object, "/", name), "Node", NodeName(node),
+                   "has the condition " + name, message, "no longer has the condition " + name},
+                  since, out);
+    AddAdviceOnCondition(name, node, &problem);
   }
 }
 
@@ -135,7 +166,7 @@ void LookAtRoot(const pb::Cluster& cluster, WallTime now, ProblemList* out) {
       {"cluster/root/ends", "The cluster's root certificate", "",
        "ends at " + kit::DateText(end) + ": run `swarmctl cluster update default --rotate-ca`", "",
        "was replaced"},
-      out);
+      end - kRootWarning, out);
 }
 
 }  // namespace
@@ -178,7 +209,7 @@ ProblemList ClusterProblems::Look(const View& view, WallTime now) {
                         [&](const pb::Cluster& cluster) { LookAtRoot(cluster, now, &out); });
   LookAtManagers(view, &out);
   LookAtRollbacks(now, &out);
-  for (const auto& one : verdicts_) LookAtService(one.second, &out);
+  for (const auto& one : verdicts_) LookAtService(one.second, view, now, &out);
   return out;
 }
 
@@ -187,8 +218,11 @@ void ClusterProblems::LookAtRollbacks(WallTime now, ProblemList* out) {
     const pb::Service& service = *rollback.service;
     const auto verdict = verdicts_.find(id);
     const TaskPtr failed = verdict != verdicts_.end() ? verdict->second.task : nullptr;
-    AddProblem(service, UpdateKey(service), "is rolled back, because its update has failed",
-               WhyUpdateStopped(service, failed), out);
+    Problem& problem =
+        AddProblem(service, UpdateKey(service), "is rolled back, because its update has failed",
+                   WhyUpdateStopped(service, failed), out);
+    problem.since = rollback.seen_at;
+    problem.command = "swarmctl service ps --all " + problem.name;
   }
   std::erase_if(rollbacks_,
                 [now](const auto& one) { return now - one.second.seen_at >= kRollbackTtl; });
@@ -229,7 +263,8 @@ bool ClusterProblems::LookAtCertificate(const pb::Node& node, bool may_parse, Wa
                "ends at " + kit::DateText(known.end) +
                    ", and the node has not renewed it: start the node, or see its log",
                "", "was renewed"},
-              out);
+              known.warn_at, out)
+        .command = "swarmctl node inspect " + node.id();
   }
   return parse;
 }

@@ -4,7 +4,7 @@
 #include <chrono>
 #include <utility>
 
-#include "kit/text.h"
+#include "problem_listing.h"
 #include "swarm/rpc_typed.h"
 #include "swarmd/v1/problems.pb.h"
 
@@ -13,23 +13,6 @@ namespace {
 
 constexpr Duration kProblemWatchTtl = std::chrono::seconds(30);
 constexpr Duration kProblemGaugeInterval = std::chrono::seconds(10);
-
-swarmd::v1::ListProblemsResponse ResponseOf(ProblemList list) {
-  constexpr std::size_t kLongestText = 600;
-  std::ranges::stable_partition(list.problems, &Problem::urgent);
-  swarmd::v1::ListProblemsResponse response;
-  for (const Problem& problem : list.problems) {
-    swarmd::v1::ListedProblem& out = *response.add_problems();
-    out.set_key(problem.key);
-    out.set_text(kit::PrintableLine(
-        problem.subject + (problem.name.empty() ? "" : " " + problem.name) + " " + problem.summary +
-            (problem.detail.empty() ? "" : ": " + problem.detail),
-        kLongestText));
-    out.set_urgent(problem.urgent);
-    out.set_stack(problem.stack);
-  }
-  return response;
-}
 
 }  // namespace
 
@@ -46,8 +29,8 @@ void ProblemService::Start(Function<void(Status)> done) noexcept {
   checks_ = host_.FindAll(ProblemCheck::kRole);
   if (FindMetrics(host_).shown()) loop_->Post([this] { Measure(); });
   const auto list = [this](const CallContextPtr&, const auto& /*request*/, UnaryReply reply) {
-    List([reply = std::move(reply)](ProblemList found) mutable {
-      reply(Payload::Of(ResponseOf(std::move(found))));
+    List([this, reply = std::move(reply)](ProblemList found) mutable {
+      reply(Payload::Of(ListingOf(std::move(found.problems), *store_.Read())));
     });
   };
   const auto discard = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {

@@ -151,14 +151,15 @@ TEST_F(LogsTest, FollowingGoesAcrossFilesAndOldOnesAreRemoved) {
   const auto reading = Read(true);
   ASSERT_TRUE(rig_.Until(
       [&] { return !reading->lines.empty() && reading->lines.back().data == "done\n"; }));
-  const auto numbers = ListLogFiles(rig_.runtime().files(), rig_.TaskFile("log"));
+  const auto numbers = task_output::ListLogFiles(rig_.runtime().files(), rig_.TaskFile("log"));
   EXPECT_EQ(numbers.size(), 3u);
   EXPECT_GT(numbers.front(), 5u);
   EXPECT_EQ(ReadAll(-3)->text(), "line 3999\ndone\n");
   const std::string all = ReadAll()->text();
   EXPECT_TRUE(all.ends_with("line 3998\nline 3999\ndone\n"));
   for (const std::uint64_t number : numbers) {
-    const auto file = rig_.runtime().files().Open(LogFilePath(rig_.TaskFile("log"), number), {});
+    const auto file =
+        rig_.runtime().files().Open(task_output::LogFilePath(rig_.TaskFile("log"), number), {});
     EXPECT_LE(*(*file)->Size(), 16u * 1024);
   }
 }
@@ -169,7 +170,7 @@ TEST_F(LogsTest, ATaskMaySizeItsOwnOutputOrKeepNone) {
   (*driver.mutable_options())["max-size"] = "2k";
   (*driver.mutable_options())["max-file"] = "2";
   EXPECT_NE(OutputOf("i=0; while [ $i -lt 500 ]; do echo $i; i=$((i+1)); done"), "");
-  EXPECT_EQ(ListLogFiles(rig_.runtime().files(), rig_.TaskFile("log")).size(), 2u);
+  EXPECT_EQ(task_output::ListLogFiles(rig_.runtime().files(), rig_.TaskFile("log")).size(), 2u);
   EXPECT_TRUE(Run(&Controller::Remove).status.ok());
   Close();
   driver.set_name("none");

@@ -9,9 +9,9 @@
 #include <functional>
 #include <random>
 
-#include "supervisor/log_records.h"
 #include "supervisor/plan.h"
 #include "supervisor/task_folder.h"
+#include "task_output/log_records.h"
 
 namespace swarm::executor_process {
 namespace {
@@ -257,7 +257,7 @@ TEST(RecordsTest, DamagedRecordsAreNoRecords) {
 }
 
 TEST(RecordsTest, DamagedOutputIsLeftOut) {
-  const auto line = ParseLogRecord("2026-11-21T12:00:00.000000001Z stderr P text  F");
+  const auto line = task_output::ParseLogRecord("2026-11-21T12:00:00.000000001Z stderr P text  F");
   ASSERT_TRUE(line);
   EXPECT_EQ(line->unix_nanos, 1795262400000000001);
   EXPECT_TRUE(line->standard_error);
@@ -265,7 +265,7 @@ TEST(RecordsTest, DamagedOutputIsLeftOut) {
   for (const char* wrong :
        {"", "2026", "2026-11-21T12:00:00.000000001Z", "2026-11-21T12:00:00.000000001Z stdin F x",
         "2026-11-21T12:00:00.000000001Z stdout X x", "2026-11-21 12:00:00.000000001Z stdout F x"}) {
-    EXPECT_FALSE(ParseLogRecord(wrong)) << wrong;
+    EXPECT_FALSE(task_output::ParseLogRecord(wrong)) << wrong;
   }
 }
 

@@ -15,6 +15,21 @@ std::string SecretId(const std::string& name) {
   return digest.substr(digest.size() - kIdLength);
 }
 
+void DateAlerts(const View& view, WallTime now, api::CertificateAlerts* alerts) {
+  const auto date = [now](auto* fresh, const auto& stored, auto key_of) {
+    for (auto& one : *fresh) {
+      const auto same = std::ranges::find(stored, std::invoke(key_of, one), key_of);
+      one.set_since(same != stored.end() ? same->since()
+                                         : now.time_since_epoch() / std::chrono::milliseconds(1));
+    }
+  };
+  const auto stored = kAlertsRecord.Get(view, "").value_or(api::CertificateAlerts());
+  date(alerts->mutable_failing(), stored.failing(), &api::CertificateAlerts::Failing::host);
+  date(alerts->mutable_alerts(), stored.alerts(), [](const auto& alert) {
+    return std::tuple(alert.host(), alert.secret_name(), alert.untrusted());
+  });
+}
+
 void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
   // The proxies start with the first domain, and find a new leader, within this time.
   constexpr Duration kProxyDelay = std::chrono::minutes(1);
@@ -26,13 +41,18 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
                     .summary = "answers most requests with an error",
                     .detail = "see `swarmctl gateway logs " + failing.host() + " --failed`",
                     .recovery = "no longer answers with errors",
-                    .stack = failing.stack()});
+                    .stack = failing.stack(),
+                    // A failing service has the cause, and comes first.
+                    .severity = Severity::kDegraded,
+                    .since = WallTime(std::chrono::milliseconds(failing.since())),
+                    .command = "swarmctl gateway logs '" + failing.host() + "' --failed"});
   }
   for (const auto& alert : found.alerts()) {
     if (!alert.secret_name().empty()) {
       out->push_back({"secret/" + alert.secret_name() + "/ends", "The certificate in the secret",
                       alert.secret_name(), "must be replaced", alert.text(),
                       "is no longer needed"});
+      out->back().urgent = alert.untrusted();
     } else if (!alert.host().empty()) {
       out->push_back({"domain/" + alert.host() + "/order", "Domain", alert.host(),
                       "gets no new certificate", alert.text(),
@@ -42,6 +62,9 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
       out->push_back({"gateway/orders/wait", "The gateway", "", "cannot order certificates",
                       alert.text(), "no longer waits to order certificates", kProxyDelay});
     }
+    if (alert.untrusted()) out->back().severity = Severity::kOutage;
+    out->back().since = WallTime(std::chrono::milliseconds(alert.since()));
+    out->back().command = "swarmctl gateway ls";
   }
 }
 

@@ -49,6 +49,8 @@ Status PutOrRemove(Transaction& tx, const kit::Records<T>& records, const std::s
 }
 
 void FindCertificateProblems(const View& view, WallTime now, std::vector<Problem>* out);
+// Those that are stored already keep their beginning.
+void DateAlerts(const View& view, WallTime now, api::CertificateAlerts* alerts);
 
 // An old manager may join after the labels were written.
 void FindUnprotectedSites(const View& view, WallTime now, std::vector<Problem>* out);

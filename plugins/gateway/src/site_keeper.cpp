@@ -400,9 +400,12 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
         auto& saved = *alerts->add_alerts() = alert;
         if (table_.hosts().contains(alert.host()))
           saved.set_stack(OwnerOf(table_.hosts().at(alert.host())));
+        saved.set_untrusted(hosts_.contains(host) &&
+                            hosts_.at(host).shown.certificate() == api::Domain::LOCAL);
       }
     }
   }
+  if (alerts) DateAlerts(*context_.Read(), context_.Now(), &*alerts);
   auto write = [records, alerts, state = state_](Transaction& tx) -> Status {
     // A record that cannot be read is reported as a problem, and holds up no other.
     const auto put = [&tx](const auto& kind, const std::string& key, const auto& value) {

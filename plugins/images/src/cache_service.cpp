@@ -11,6 +11,7 @@
 
 #include "base/strings.h"
 #include "catalog.h"
+#include "conditions/labels.h"
 #include "directory.h"
 #include "prefetcher.h"
 #include "registry/reference.h"
@@ -118,7 +119,24 @@ class CacheService final : public ComponentLogic {
     }
     for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
+    MakeRoom();
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
+  }
+
+  // Every manager holds every loaded image. One goes at a time, until their conditions have ended.
+  void MakeRoom() {
+    const ViewPtr view = context_.Read();
+    const auto is_short = [&view](const std::string& id) {
+      const auto node = view->Get<pb::Node>(id);
+      const auto held = node ? conditions::Of(*node) : conditions::Messages();
+      return held.contains(conditions::kLowDiskSpace) || held.contains(conditions::kDiskFull);
+    };
+    if (std::ranges::none_of(directory_.managers(), is_short)) return;
+    Removal removal = PlanOldestTag(catalog_, directory_, *view);
+    if (removal.withdrawn.empty()) return;
+    context_.logger().Warn("removing an old loaded image, because a manager is short of disk space",
+                           {{"image", removal.withdrawn.front()}});
+    CarryOut(std::move(removal), [](const Result<Payload>&) {});
   }
 
   // --- copies on managers ---

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "service/releases.h"
+#include "swarm/times.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -156,6 +157,29 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
       if (!needed) OrderRemoval(node, image, &out);
     }
   }
+  return out;
+}
+
+Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const Reader& reader) {
+  const ServicesByImage services = ImagesOfServices(reader, true);
+  std::vector<api::Image> all = ListAll(catalog, directory);
+  std::ranges::sort(all, std::greater(),
+                    [](const api::Image& image) { return ToWallTime(image.named_at()); });
+  std::set<std::string> superseded;
+  const api::Image* oldest = nullptr;
+  for (const api::Image& image : all) {
+    if (!IsInCatalog(catalog, image)) continue;
+    const std::string repository = image.name().substr(0, image.name().rfind(':'));
+    if (ServiceWith(services, image) != nullptr) {
+      superseded.insert(repository);
+    } else if (superseded.contains(repository)) {
+      oldest = &image;
+    }
+  }
+  Removal out;
+  if (oldest == nullptr) return out;
+  out.withdrawn.push_back(oldest->name());
+  for (const std::string& node : oldest->nodes()) OrderRemoval(node, *oldest, &out);
   return out;
 }
 

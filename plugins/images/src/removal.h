@@ -26,4 +26,8 @@ Removal PlanPrune(const api::PruneImagesRequest& request, const Catalog& catalog
 // The full names of the images of a node's tasks, each with one of those tasks.
 std::map<std::string, TaskPtr> ImagesOfTasks(const std::string& node, const Reader& reader);
 
+// Removes the oldest loaded tag that no service or kept release needs, if they need a later tag of
+// its repository.
+Removal PlanOldestTag(const Catalog& catalog, const Directory& directory, const Reader& reader);
+
 }  // namespace swarm::image_sharing

@@ -2,6 +2,8 @@
 
 #include <utility>
 
+#include "constraint/needs.h"
+#include "kit/caller.h"
 #include "swarm/ids.h"
 
 namespace swarm::logbroker {
@@ -74,8 +76,9 @@ Status Broker::CheckRequest(const pb::SubscribeLogsRequest& request) const {
   if (stopped_) return NotRunning();
   if (!request.has_selector()) return {Code::kInvalidArgument, "log selector must be provided"};
   const auto& selector = request.selector();
-  if (selector.service_ids().empty() && selector.node_ids().empty() &&
-      selector.task_ids().empty()) {
+  const auto query = task_output::Attached<task_output::LogQuery>(request.options());
+  if (selector.service_ids().empty() && (!query || query->service_names().empty()) &&
+      selector.node_ids().empty() && selector.task_ids().empty()) {
     return {Code::kInvalidArgument, "log selector must not be empty"};
   }
   if (request.options().tail() > 0) {
@@ -83,7 +86,7 @@ Status Broker::CheckRequest(const pb::SubscribeLogsRequest& request) const {
             "tail relative to start of logs is not supported: give 0 for all lines, or -n-1 for "
             "the last n"};
   }
-  return Status::Ok();
+  return task_output::LineFilter::From(request.options()).status();
 }
 
 void Broker::Subscribe(ServerStreamPtr stream, const pb::SubscribeLogsRequest& request) {
@@ -93,6 +96,7 @@ void Broker::Subscribe(ServerStreamPtr stream, const pb::SubscribeLogsRequest& r
   *message.mutable_selector() = request.selector();
   // Agents expect both to be set.
   *message.mutable_options() = request.options();
+  const CallContextPtr call = stream->context();
   auto outlet =
       std::make_shared<Outlet>(parts_.weak_loop, parts_.options.buffer, std::move(stream));
   auto subscription = std::make_shared<Subscription>(std::move(message), outlet);
@@ -100,8 +104,25 @@ void Broker::Subscribe(ServerStreamPtr stream, const pb::SubscribeLogsRequest& r
   subscriptions_.emplace(id, subscription);
   outlet->Begin([this, id] { End(id); });
   subscription->selection.Load(*parts_.store.Read());
+  AddKeptOutput(*call, subscription.get());
   parts_.log.Debug("logs are asked for", {{"subscription", id}});
   Reach(subscription);
+}
+
+// The store does not say where removed tasks ran, so every swarmd that is up is asked.
+void Broker::AddKeptOutput(const CallContext& call, Subscription* subscription) const {
+  const pb::SubscriptionMessage& wanted = subscription->message;
+  const auto query = task_output::Attached<task_output::LogQuery>(wanted.options());
+  if (!query || (query->service_names().empty() && wanted.selector().service_ids().empty())) return;
+  const access::Caller caller = access::CallerOf(call);
+  subscription->kept.emplace().mutable_stacks()->Assign(caller.stacks.begin(), caller.stacks.end());
+  (void)parts_.store.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    if ((node.status().state() == pb::NodeStatus::READY || ListenerOf(node.id()) != nullptr) &&
+        node.description().engine().labels().contains(std::string(constraint::kAgentVersionLabel)))
+      subscription->selection.AddNode(node.id());
+    return true;
+  });
 }
 
 // Tells the nodes concerned; without follow, those out of reach count as done.
@@ -135,8 +156,11 @@ void Broker::GiveUpWaiting(const SubscriptionPtr& subscription) {
 }
 
 void Broker::Tell(const SubscriptionPtr& subscription, Listener& listener) {
-  subscription->rounds.try_emplace(listener.node_id(), 0);
+  const bool first = subscription->rounds.try_emplace(listener.node_id(), 0).second;
   pb::SubscriptionMessage message = subscription->message;
+  // A node that comes back would send the output of removed tasks twice.
+  if (subscription->kept && (first || !subscription->selection.follow()))
+    task_output::Attach(*subscription->kept, &message);
   message.set_id(subscription->IdFor(listener.node_id()));
   ContinueWhereItWas(subscription.get(), listener.node_id(), message.mutable_options());
   listener.Tell(std::move(message));

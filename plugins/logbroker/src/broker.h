@@ -19,6 +19,7 @@
 #include "swarm/plugin.h"
 #include "swarm/rpc.h"
 #include "swarm/store.h"
+#include "task_output/query.h"
 
 namespace swarm::logbroker {
 
@@ -35,8 +36,9 @@ struct Subscription {
 
   const pb::SubscriptionMessage message;  // as agents are told
   Selection selection;
-  Progress progress;                            // follow only
-  std::unordered_map<std::string, int> rounds;  // of the nodes told, how often they came back
+  std::optional<task_output::KeptOutputAccess> kept;  // set if removed tasks are wanted too
+  Progress progress;                                  // follow only
+  std::unordered_map<std::string, int> rounds;        // of the nodes told, how often they came back
   const std::shared_ptr<Outlet> outlet;
   std::unique_ptr<Timer> wait;  // for nodes that do not listen yet
   bool finished = false;        // its outcome is settled; its last lines may be on their way
@@ -68,6 +70,7 @@ class Broker : public std::enable_shared_from_this<Broker> {
   // broker.cpp
   Result<std::string> CallerOf(const CallContext& context) const;
   Status CheckRequest(const pb::SubscribeLogsRequest& request) const;
+  void AddKeptOutput(const CallContext& call, Subscription* subscription) const;
   void Reach(const SubscriptionPtr& subscription);
   void Tell(const SubscriptionPtr& subscription, Listener& listener);
   // The same for a node that may have been told over an earlier connection.

@@ -20,6 +20,8 @@ class Selection {
 
   // The nodes of what is selected now. Without follow, a service's tasks count from RUNNING on.
   void Load(const Reader& reader);
+  // Whether the node is new here.
+  bool AddNode(const std::string& node_id);
   // Follow only: a task was made or changed. The node that is concerned by it for the first time.
   std::optional<std::string> OnTask(const Task& task);
 
@@ -43,8 +45,6 @@ class Selection {
   Status Outcome() const;
 
  private:
-  // Whether the node is new here.
-  bool AddNode(const std::string& node_id);
   bool AddTask(const std::string& task_id, const std::string& node_id);
 
   const bool follow_;

@@ -128,8 +128,12 @@ NameAnswer Names::Find(const std::vector<std::string>& networks, std::string_vie
   std::string wanted = base::ToLower(name);
   if (wanted.ends_with('.')) wanted.pop_back();
   if (const auto self = std::ranges::find(own, wanted, &OwnName::name); self != own.end()) {
-    NameAnswer others = self->last_resort ? Find(networks, name, stack) : NameAnswer();
-    if (others.known) return others;
+    const auto is_other = [&self](const std::string& address) {
+      return std::ranges::count(self->addresses, address) == 0;
+    };
+    if (self->last_resort &&
+        std::ranges::any_of(Find(networks, "tasks." + wanted, stack).addresses, is_other))
+      return Find(networks, name, stack);
     return {.known = true, .addresses = self->addresses, .pointer = {}, .changes_soon = true};
   }
   // The services of a stack are named "STACK_SERVICE".

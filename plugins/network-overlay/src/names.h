@@ -22,7 +22,7 @@ struct NameAnswer {
 struct OwnName {
   std::string name;  // in lower case
   std::vector<std::string> addresses;
-  bool last_resort = false;  // only while it leads nowhere else
+  bool last_resort = false;  // only while no other task has it
 };
 
 // Threading: one user at a time.

@@ -43,8 +43,10 @@ std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting) {
   std::vector<OwnName> out;
   for (const PlannedNetwork& planned : plan.networks) {
     const Endpoint& self = planned.endpoint;
-    // It is ready at once, so chance would decide whether its first lookup gets the virtual IP.
-    if (!has_check && !self.virtual_ip.empty()) continue;
+    // Without a check it is ready at once, so chance would decide whether its first lookup gets the
+    // virtual IP.
+    const bool awaits_readiness = starting && (has_check || self.virtual_ip.empty());
+    const bool may_be_alone = !plan.stack.empty() && self.name.starts_with(self.service + ".1.");
     std::vector<std::string> addresses = {self.address};
     if (!self.address6.empty()) addresses.push_back(self.address6);
     const auto add = [&](const std::string& plain) {
@@ -52,8 +54,11 @@ std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting) {
       for (const std::string& name :
            {base::ToLower(plain), base::ToLower(plain + "." + planned.network.name)}) {
         const bool checked = NamesHost(plan.health_command, name);
-        if (checked || starting)
+        if (checked || awaits_readiness) {
           out.push_back({name, addresses, !checked && self.virtual_ip.empty()});
+        } else if (may_be_alone) {
+          out.push_back({name, addresses, true});
+        }
       }
     };
     add(self.service);

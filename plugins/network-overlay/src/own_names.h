@@ -1,4 +1,4 @@
-// The names with which a health check reaches its own task. Pure.
+// The names that lead a task to itself. Pure.
 #pragma once
 
 #include <string_view>
@@ -15,7 +15,8 @@ bool NamesHost(std::string_view command, std::string_view name);
 
 // The names of its service that the task's health check calls. While it is `starting` the others
 // too, because the check may be a script. Without a virtual IP those are only the last resort: new
-// members find their peers by them.
+// members find their peers by them. The only task of a stack's service has them all the time, as
+// under Compose, so that a server can listen at its name.
 std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting);
 
 }  // namespace swarm::network_overlay

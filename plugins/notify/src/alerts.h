@@ -29,6 +29,7 @@ struct Alert {
   std::string recovery = {};
   Duration patience = {};  // how long the problem is seen before it counts
   bool urgent = false;     // comes first in a message
+  WallTime since = {};     // zero: not known
 };
 using AlertPtr = std::shared_ptr<const Alert>;
 

@@ -36,7 +36,8 @@ Alert AlertOf(const Problem& problem) {
               (problem.detail.empty() ? "" : ": " + Literal(problem.detail, kLongestReason)),
           Harmless(problem.recovery),
           problem.notify_after,
-          problem.urgent};
+          problem.urgent,
+          problem.since};
 }
 
 std::string HowItEnded(const View& view, const std::string& key, const std::string& recovery) {
@@ -52,7 +53,7 @@ std::string HowItEnded(const View& view, const std::string& key, const std::stri
   return of_node && !view.Get<pb::Node>(parts[1]) ? "was removed" : recovery;
 }
 
-std::string MessageText(const std::string& heading, const News& news) {
+std::string MessageText(const std::string& heading, const News& news, WallTime now) {
   std::string text = heading;
   const auto add = [&text](const std::string& line) {
     if (text.size() + line.size() + kRoomForCounts > kLongestMessage) return false;
@@ -63,7 +64,11 @@ std::string MessageText(const std::string& heading, const News& news) {
   std::ranges::stable_partition(begun, [](const AlertPtr& alert) { return alert->urgent; });
   std::size_t more_problems = 0;
   for (const AlertPtr& alert : begun) {
-    if (!add("🔴 " + alert->subject + " " + alert->problem)) ++more_problems;
+    // The chat shows the time of the message itself.
+    const bool late = alert->since != WallTime() && alert->since < now - std::chrono::minutes(1);
+    if (!add("🔴 " + alert->subject + " " + alert->problem +
+             (late ? " (since " + kit::DateText(alert->since) + ")" : "")))
+      ++more_problems;
   }
   std::size_t more_ends = 0;
   for (const auto& [key, ended] : news.ended) {

@@ -25,6 +25,6 @@ Alert AlertOf(const Problem& problem);
 std::string HowItEnded(const View& view, const std::string& key, const std::string& recovery);
 
 // One line for each piece of news after `heading`. What does not fit is counted.
-std::string MessageText(const std::string& heading, const News& news);
+std::string MessageText(const std::string& heading, const News& news, WallTime now = {});
 
 }  // namespace swarm::notify

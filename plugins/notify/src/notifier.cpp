@@ -182,7 +182,7 @@ void Notifier::OnProblems(ProblemList list) {
 
 void Notifier::Deliver(const std::string& id, News news, const View& view) {
   for (auto& [key, ended] : news.ended) ended.recovery = HowItEnded(view, key, ended.recovery);
-  const std::string text = MessageText(heading_, news);
+  const std::string text = MessageText(heading_, news, context_.Now());
   Post(id, text, [this, news = std::move(news)](Receiver* receiver, Duration retry_after) {
     if (receiver == nullptr) return;
     if (receiver->shown.failing())

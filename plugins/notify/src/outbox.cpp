@@ -32,7 +32,12 @@ std::optional<News> Outbox::Step(const Firing& firing, SteadyTime now) {
     return std::nullopt;
   }
   if (!waiting_since_) waiting_since_ = now;
-  if (now - *waiting_since_ < kGather || (not_before_ && now < *not_before_)) return std::nullopt;
+  // A node that is down does not wait behind the messages about a service that comes and goes.
+  const bool urgent =
+      retries_.failures() == 0 && now >= urgent_not_before_ &&
+      std::ranges::any_of(queue_, [](const auto& one) { return one.second->urgent; });
+  if (now - *waiting_since_ < kGather || (not_before_ && now < *not_before_ && !urgent))
+    return std::nullopt;
 
   News news;
   for (const auto& [key, alert] : queue_) {
@@ -57,6 +62,8 @@ void Outbox::Delivered(const News& news, SteadyTime now) {
   waiting_since_.reset();
   retries_.Reset();
   not_before_ = now + pauses_.Next();
+  if (std::ranges::any_of(news.begun, [](const AlertPtr& alert) { return alert->urgent; }))
+    urgent_not_before_ = *not_before_;
 }
 
 void Outbox::Failed(Duration retry_after, SteadyTime now) {

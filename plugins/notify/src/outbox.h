@@ -52,6 +52,7 @@ class Outbox {
   bool sending_ = false;
   std::optional<SteadyTime> waiting_since_;
   std::optional<SteadyTime> not_before_;
+  SteadyTime urgent_not_before_ = SteadyTime::min();
   Backoff pauses_{std::chrono::seconds(10), std::chrono::minutes(2)};
   Backoff retries_{std::chrono::seconds(5), std::chrono::minutes(5)};
 };

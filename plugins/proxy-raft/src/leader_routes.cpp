@@ -37,13 +37,17 @@ std::string NamesOf(const std::vector<Member>& members) {
 // elect anybody.
 Route NobodyLeads(std::vector<Member> members) {
   const std::size_t all = members.size();
+  std::string answering;
+  for (const Member& member : members) {
+    if (!IsGone(member)) answering += (answering.empty() ? "" : ", ") + member.address;
+  }
   std::erase_if(members, [](const Member& member) { return !IsGone(member); });
   std::string text = kNoLeader;
   if (members.empty()) {
     return Route::Later({Code::kUnknown, text + "\nan election is under way; try again"});
   }
   text += "\n" + std::to_string(members.size()) + " of " + std::to_string(all) +
-          " managers unreachable: " + NamesOf(members) +
+          " managers unreachable: " + NamesOf(members) + "\nmanagers that answer: " + answering +
           "\nstart them again; if they are lost for good, start this manager once with "
           "--force-new-cluster";
   const bool can_elect = all - members.size() > all / 2;

@@ -31,7 +31,10 @@ Problem ProblemOf(const pb::Service& job, WallTime begun) {
                     " has not ended; `swarmctl service restart " + annotations.name() +
                     "` replaces it",
           .recovery = "follows its schedule again",
-          .stack = stack == annotations.labels().end() ? "" : stack->second};
+          .stack = stack == annotations.labels().end() ? "" : stack->second,
+          .severity = Severity::kDegraded,
+          .since = begun,
+          .command = "swarmctl service logs " + annotations.name() + " --tail 20"};
 }
 
 }  // namespace

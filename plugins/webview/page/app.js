@@ -2,7 +2,7 @@
 
 import {say} from './dialog.js';
 import {domainsView} from './domains.js';
-import {callout, make, number, replace} from './elements.js';
+import {callout, make, number, replace, timestamp} from './elements.js';
 import {directions, loginForm} from './entrance.js';
 import {networksView, nodesView, nodeView} from './nodes.js';
 import {decode, get, hasToken, listen, setToken, stayConnected, takeTokenFromLink} from './server.js';
@@ -55,6 +55,15 @@ function showBanner() {
   replace(byId('connection'), text);
 }
 
+function problemCallout(problem) {
+  const title = problem.severity.toUpperCase() + (problem.since ? ' since ' + timestamp(problem.since) : '') +
+      (problem.release ? ', after release ' + problem.release + ' of ' + problem.stack : '');
+  const element = callout(title, problem.text);
+  element.classList.toggle('warning', problem.severity === 'warning');
+  if (problem.command) element.append(make('p', {}, make('code', {}, problem.command)));
+  return element;
+}
+
 // Nobody waits for the leader, so the rest of the page works without one.
 async function showProblems() {
   byId('problems').hidden = !state.view.hasSummary;
@@ -62,8 +71,11 @@ async function showProblems() {
   state.askingProblems = true;
   const {items, total} = await get('/problems').catch(() => ({items: [], total: 0}));
   state.askingProblems = false;
-  if (total > items.length) items.push('and ' + number(total - items.length) + ' more: see swarmctl problem ls');
-  replace(byId('problems'), state.view && total > 0 ? callout('Problems', items.join('\n')) : null);
+  const list = items.map(problemCallout);
+  if (total > items.length) list.push(make('p', {}, 'and ' + number(total - items.length) + ' more: see swarmctl status'));
+  // Drawing it again would end the selection of a command.
+  const box = make('div', {}, ...(state.view ? list : []));
+  if (box.textContent !== byId('problems').textContent) replace(byId('problems'), ...box.children);
 }
 
 function showOverview(overview) {

@@ -4,6 +4,7 @@ import {button, make, replace, timestamp} from './elements.js';
 import {listen, stayConnected} from './server.js';
 
 const kMostLines = 2000;
+const kMostFound = 10000;
 const kLongestLine = 16384;
 // After a break, the output is asked for from this many seconds before its newest line, because the
 // lines of some nodes come later than those of others.
@@ -45,8 +46,9 @@ class Output {
     this.newest = new Map();  // by task: the time of its last line, and how many lines have that time
     this.log = make('div', {id: 'log', class: 'console', role: 'log', 'aria-live': 'off', tabindex: '0',
                             'aria-label': 'Output'});
-    this.search = make('input', {type: 'search', placeholder: 'Search the output',
+    this.search = make('input', {type: 'search', placeholder: 'Filter, or Enter to search',
                                  'aria-label': 'Search the output', oninput: () => this.filter()});
+    this.searching = false;
     this.status = make('span', {class: 'quiet grow', role: 'status'});
     this.element = make('section', {},
         make('div', {class: 'tools'}, this.search, this.status, button('Download', () => this.download())),
@@ -89,12 +91,40 @@ class Output {
     const time = line.at ? timestamp(line.at) : '';
     line.plain = line.name + ' ' + content.textContent;
     line.element = make('div', {class: line.error && 'stderr'},
-        make('time', {title: time}, time.slice(11)), make('span', {class: 'source'}, line.name), content);
+        make('time', {title: time}, time.slice(this.searching ? 0 : 11)), make('span', {class: 'source'}, line.name), content);
     line.element.hidden = !this.matches(line);
     const place = this.lines.findLastIndex((other) => !line.at || compareTimes(other, line) <= 0) + 1;
     this.log.insertBefore(line.element, this.lines[place]?.element ?? null);
     this.lines.splice(place, 0, line);
     if (this.lines.length > kMostLines) this.lines.shift().element.remove();
+  }
+
+  reset(searching) {
+    Object.assign(this, {searching, lines: [], newest: new Map()});
+    replace(this.log);
+  }
+
+  // The nodes search all that they keep.
+  async searchNodes(selector, signal) {
+    replace(this.status, 'Searching');
+    const enough = new AbortController();
+    signal.addEventListener('abort', () => enough.abort());
+    const query = {...selector, search: this.search.value};
+    let found = 0;
+    let note = '';
+    await listen('/logs', {query, signal: enough.signal}, (name, data) => {
+      const content = JSON.parse(data);
+      if (name === 'end') note = content;
+      if (name !== 'lines' || enough.signal.aborted) return;
+      for (const line of content) this.add(line);
+      found += content.length;
+      if (found > kMostFound) enough.abort();
+    }).catch((error) => note = error.message);
+    if (signal.aborted) return;
+    if (found > kMostLines) note ||= 'only the last are shown';
+    if (found > kMostFound) note = 'the search has stopped there, so use a longer text';
+    replace(this.status, 'Lines found: ' + found + (note && '; ' + note.split('\n')[0]));
+    this.filter();
   }
 
   async connect(selector, signal) {
@@ -127,6 +157,17 @@ class Output {
 // `selector`: {service: ID} or {task: ID}.
 export function outputPanel(selector, name, signal) {
   const output = new Output(name);
-  stayConnected(signal, (attempt) => output.connect(selector, attempt));
+  let mode = null;
+  const begin = () => {
+    mode?.abort();
+    mode = new AbortController();
+    output.reset(output.search.value !== '');
+    if (output.searching) return output.searchNodes(selector, mode.signal);
+    stayConnected(mode.signal, (attempt) => output.connect(selector, attempt));
+  };
+  signal.addEventListener('abort', () => mode.abort());
+  output.search.addEventListener('keydown', (event) => event.key === 'Enter' && begin());
+  output.search.addEventListener('input', () => output.searching && !output.search.value && begin());
+  begin();
   return {element: output.element};
 }

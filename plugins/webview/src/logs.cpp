@@ -1,10 +1,13 @@
 #include "logs.h"
 
+#include <re2/re2.h>
+
 #include <charconv>
 #include <utility>
 
 #include "event_stream.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "task_output/query.h"
 
 namespace swarm::webview {
 namespace {
@@ -15,16 +18,19 @@ constexpr std::int64_t kLinesAfterBreak = 2000;
 constexpr std::int64_t kLastLines = 10;
 constexpr std::size_t kMostFollowedTasks = 100;
 
-Result<std::string> LinesEvent(const StoreHandle& store, const Payload& payload) {
+Result<std::string> LinesEvent(const StoreHandle& store, const task_output::LineFilter& filter,
+                               const Payload& payload) {
   SWARM_ASSIGN_OR_RETURN(const auto message, payload.As<pb::SubscribeLogsMessage>());
   const ViewPtr view = store.Read();
   if (!view) return Status(Code::kUnavailable, "this manager is stopping");
   Json lines = Json::array();
   for (const pb::LogMessage& line : message->messages()) {
+    if (!filter.Matches(line)) continue;
+    const auto removed = task_output::Attached<task_output::RemovedTask>(line.context());
     const std::string& id = line.context().task_id();
     const TaskPtr task = view->GetTask(id);
     lines.push_back({{"task", id},
-                     {"name", task ? ShortName(*view, *task) : id},
+                     {"name", task ? ShortName(*view, *task) : (removed ? removed->name() : id)},
                      {"at", line.timestamp().seconds()},
                      {"nanos", line.timestamp().nanos()},
                      {"error", line.stream() == pb::LOG_STREAM_STDERR},
@@ -44,7 +50,7 @@ Result<pb::LogSelector> SelectorOf(const Snapshot& cluster, const http::ServerRe
   const auto service = FindService(cluster, std::string(request.Query("service")));
   if (!service) return Status(Code::kNotFound, "there is no such service");
   const task_counts::Counts tasks = VerdictOn(cluster, *service).counts;
-  if (tasks.running + tasks.waiting <= kMostFollowedTasks) {
+  if (!request.Query("search").empty() || tasks.running + tasks.waiting <= kMostFollowedTasks) {
     selector.add_service_ids(service->id());
     return selector;
   }
@@ -60,6 +66,7 @@ Result<pb::LogSelector> SelectorOf(const Snapshot& cluster, const http::ServerRe
 
 void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, const Snapshot& cluster,
                 const ExchangePtr& exchange) {
+  const std::string wanted(exchange->request().Query("search"));
   Result<pb::LogSelector> selector = SelectorOf(cluster, exchange->request());
   if (!selector.ok()) return exchange->Reply(ErrorResponse(selector.status()));
   const std::string_view text = exchange->request().Query("since");
@@ -75,17 +82,24 @@ void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, cons
   *request.mutable_selector() = *std::move(selector);
   pb::LogSubscriptionOptions& options = *request.mutable_options();
   const bool last = exchange->request().query.contains("last");
-  options.set_follow(!last);
+  options.set_follow(!last && wanted.empty());
   const std::int64_t lines = since == 0 ? kLinesBefore : kLinesAfterBreak;
   // One more, since -1 stands for no lines.
-  options.set_tail(-(last ? kLastLines : lines) - 1);
+  if (wanted.empty()) options.set_tail(-(last ? kLastLines : lines) - 1);
   if (since != 0) options.mutable_since()->set_seconds(since);
+  task_output::LogQuery query;
+  if (!wanted.empty()) query.set_pattern("(?i)" + RE2::QuoteMeta(wanted));
+  task_output::Attach(query, &options);
+  const auto filter = task_output::LineFilter::From(options);
+  if (!filter.ok()) return exchange->Reply(ErrorResponse(filter.status()));
   auto call = channel.Open("/docker.swarmkit.v1.Logs/SubscribeLogs", {});
   call->Send(Payload::Of(std::move(request)), [](bool) {});
   call->CloseSend();
   SendAsEvents(
       std::move(call), exchange,
-      [store = std::move(store)](const Payload& payload) { return LinesEvent(*store, payload); },
+      [store = std::move(store), filter = *filter](const Payload& payload) {
+        return LinesEvent(*store, filter, payload);
+      },
       begin);
 }
 

@@ -32,6 +32,7 @@ class StoreHandle {
 
 // The request has `service` or `task`. The output begins with the last lines of each task, or at
 // `since`, in seconds since 1970. Of a large service only the first tasks are followed.
+// With `search`, it is all lines on the nodes that have this text, and nothing is followed.
 void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, const Snapshot& cluster,
                 const ExchangePtr& exchange);
 

@@ -120,9 +120,15 @@ Json DomainsToJson(const api::ListDomainsResponse& response) {
 
 Json ProblemsToJson(const api::ListProblemsResponse& response) {
   constexpr std::size_t kShown = 5;
-  std::vector<std::string> items;
+  Json items = Json::array();
   for (const api::ListedProblem& problem : response.problems()) {
-    if (items.size() < kShown) items.push_back(problem.text());
+    if (items.size() == kShown) break;
+    items.push_back({{"text", problem.text()},
+                     {"severity", problem.severity()},
+                     {"since", problem.since().seconds()},
+                     {"stack", problem.stack()},
+                     {"release", problem.release()},
+                     {"command", problem.command()}});
   }
   return {{"items", items}, {"total", response.problems_size()}};
 }

@@ -23,6 +23,10 @@ template <class Response, class Request>
 Result<Response> CallGrants(Invocation& run, const std::string& method, const Request& request) {
   auto answer = run.client.CallService<Response>("/swarmd.v1.Grants/" + method, request);
   if (answer.status().code() != Code::kUnimplemented) return answer;
+  if (method == "RenewGrant")
+    return Bad(
+        "this node renews no grants\nrun the command on a swarmd manager of release 0.4.0 or "
+        "later");
   if (method == "GetGrant" || method == "UpdateGrant") {
     return Status(Code::kFailedPrecondition,
                   "this node keeps no permissions and limits\nrun the command on a swarmd manager "
@@ -73,21 +77,21 @@ Result<swarmd::v1::CreateGrantRequest> RequestOfFlags(Invocation& run) {
     return run.Misused("--role must be viewer, deployer or admin");
   }
   request.set_role(role);
-  if (!run.flags.Given("out"))
-    return run.Misused("--out must name a new folder for the grant's files");
   for (const std::string& pattern : run.flags.Strings("stack")) request.add_stacks(pattern);
   SWARM_RETURN_IF_ERROR(ReadRights(run, &request));
-  if (run.flags.Given("expires")) {
-    SWARM_ASSIGN_OR_RETURN(const Duration lifetime, ParseLifetime(run.flags.String("expires")));
-    SetDuration(lifetime, request.mutable_lifetime());
-  }
   return request;
 }
 
 std::string RoleText(const Grant& grant) { return ToLower(Grant::Role_Name(grant.role())); }
 
-Status CreateGrant(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(auto request, RequestOfFlags(run));
+Status IssueCredentials(Invocation& run, swarmd::v1::CreateGrantRequest request, bool renews) {
+  if (!run.flags.Given("out"))
+    return run.Misused("--out must name a new folder for the grant's files");
+  if (run.flags.Given("expires")) {
+    SWARM_ASSIGN_OR_RETURN(const Duration lifetime, ParseLifetime(run.flags.String("expires")));
+    SetDuration(lifetime, request.mutable_lifetime());
+  }
+
   SWARM_ASSIGN_OR_RETURN(const pki::PrivateKey key, pki::PrivateKey::Generate());
   SWARM_ASSIGN_OR_RETURN(*request.mutable_csr(), pki::MakeCsr(key));
   // The key is written first, so that no grant is made for a folder that cannot be written.
@@ -95,9 +99,9 @@ Status CreateGrant(Invocation& run) {
   GrantFolder folder(path);
   SWARM_RETURN_IF_ERROR(folder.Create());
   SWARM_RETURN_IF_ERROR(folder.Write(kKeyFile, key.Pkcs8Pem()));
-  SWARM_ASSIGN_OR_RETURN(const auto made,
-                         CallGrants<swarmd::v1::CreateGrantResponse>(run, "CreateGrant", request));
-  if (ChangesRights(run) && !made.grant().has_permissions()) {
+  SWARM_ASSIGN_OR_RETURN(const auto made, CallGrants<swarmd::v1::CreateGrantResponse>(
+                                              run, renews ? "RenewGrant" : "CreateGrant", request));
+  if (!renews && ChangesRights(run) && !made.grant().has_permissions()) {
     return Bad(
         "this manager is too old for permissions and limits, and has made the grant without "
         "them\nrun `swarmctl access revoke " +
@@ -108,19 +112,33 @@ Status CreateGrant(Invocation& run) {
   if (written.ok()) written = folder.Write(kTokenFile, made.token() + "\n");
   if (!written.ok()) {
     return Bad(written.message() +
-               "\nthe grant exists without its files: run `swarmctl access revoke " +
-               request.name() + "`, and grant it again");
+               "\nthe grant exists without its files: run `swarmctl access renew " +
+               request.name() + "` with another --out");
   }
   folder.Keep();
   const Grant& grant = made.grant();
-  run.out += "granted " + grant.name() + ": " + RoleText(grant) +
+  run.out += (renews ? "renewed " : "granted ") + grant.name() + ": " + RoleText(grant) +
              (grant.stacks().empty() ? "" : " of " + Join(grant.stacks(), ", ")) + ", until " +
              AbsoluteTime(grant.expires_at()) + "\n";
   run.out +=
       "Give the folder " + Escaped(path) + " to its holder, and keep no copy. It is used so:\n";
   run.out += "  swarmctl -s tcp://MANAGER:4242 --credentials " + Escaped(path) + " service ls\n";
   run.out += "It is also a DOCKER_CERT_PATH, and its file `token` logs in to the web view.\n";
+  if (renews) run.out += "The former folder no longer works.\n";
   return Status::Ok();
+}
+
+Status CreateGrant(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(auto request, RequestOfFlags(run));
+  return IssueCredentials(run, std::move(request), false);
+}
+
+Status RenewGrant(Invocation& run) {
+  swarmd::v1::CreateGrantRequest request;
+  SWARM_ASSIGN_OR_RETURN(
+      *request.mutable_name(),
+      run.OneArgument("the grant's name is missing", "renew takes exactly 1 argument"));
+  return IssueCredentials(run, std::move(request), true);
 }
 
 Status UpdateGrant(Invocation& run) {
@@ -256,47 +274,58 @@ std::vector<FlagSpec> GrantFlags() {
 }  // namespace
 
 Command AccessCommands() {
-  return {"access",
-          {},
-          "",
-          "Give people and jobs access to the cluster",
-          {},
-          {{"grant",
-            {},
-            "<name>",
-            "Make a grant, and write its credentials",
-            WithRightsFlags(GrantFlags()),
-            {},
-            CreateGrant,
-            Completes::kNothing,
-            "A viewer changes nothing, and sees no secret values. A deployer sees and changes its\n"
-            "stacks only, and cannot become root on a node. An admin may do everything."},
-           {"update",
-            {},
-            "<name>",
-            "Change a deployer's permissions and limits",
-            WithRightsFlags(),
-            {},
-            UpdateGrant,
-            Completes::kNothing,
-            "The limits are tasks, cpus, memory, addresses, images and streams. Services that run\n"
-            "keep what they have."},
-           {"inspect",
-            {},
-            "[name]",
-            "Show a grant, by default your own, with use and limits",
-            {FormatFlag()},
-            {},
-            InspectGrant},
-           {"ls", {}, "", "List grants", ListFlags(""), {}, ListGrants},
-           {"revoke",
-            {"rm"},
-            "<name>...",
-            "End grants at once, and their open streams",
-            {},
-            {},
-            RevokeGrants}},
-          nullptr};
+  return {
+      "access",
+      {},
+      "",
+      "Give people and jobs access to the cluster",
+      {},
+      {{"grant",
+        {},
+        "<name>",
+        "Make a grant, and write its credentials",
+        WithRightsFlags(GrantFlags()),
+        {},
+        CreateGrant,
+        Completes::kNothing,
+        "A viewer changes nothing, and sees no secret values. A deployer sees and changes its\n"
+        "stacks only, and cannot become root on a node. An admin may do everything."},
+       {"renew",
+        {},
+        "<name>",
+        "Give a grant new credentials and a new end",
+        {{"expires", 0, FlagKind::kString, "", "How long it lasts (default: as long as before)"},
+         GrantFlags().back()},
+        {},
+        RenewGrant,
+        Completes::kNothing,
+        "It keeps its role, stacks, permissions and limits. The former credentials end at once."},
+       {"update",
+        {},
+        "<name>",
+        "Change a deployer's permissions and limits",
+        WithRightsFlags(),
+        {},
+        UpdateGrant,
+        Completes::kNothing,
+        "The limits are tasks, cpus, memory, addresses, images and streams. Services that run\n"
+        "keep what they have."},
+       {"inspect",
+        {},
+        "[name]",
+        "Show a grant, by default your own, with use and limits",
+        {FormatFlag()},
+        {},
+        InspectGrant},
+       {"ls", {}, "", "List grants", ListFlags(""), {}, ListGrants},
+       {"revoke",
+        {"rm"},
+        "<name>...",
+        "End grants at once, and their open streams",
+        {},
+        {},
+        RevokeGrants}},
+      nullptr};
 }
 
 }  // namespace swarm::ctl

@@ -109,7 +109,7 @@ Environment WithCredentials(const Environment& environment, const std::string& f
     }
     if (socket.find(',') == std::string::npos) {
       SWARM_ASSIGN_OR_RETURN(auto channel, connector->Connect(socket));
-      if (check) SWARM_RETURN_IF_ERROR(ProbeManager(*channel, check));
+      if (check) SWARM_RETURN_IF_ERROR(ProbeManager(*channel, socket, check));
       return channel;
     }
     return ConnectToAny(

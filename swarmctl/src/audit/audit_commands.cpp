@@ -41,7 +41,8 @@ Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRe
   for (const api::UnreadManager& manager : found->unread()) {
     run.Warn("the records of manager " +
              (manager.hostname().empty() ? manager.node_id() : manager.hostname()) +
-             " are missing: " + OneLine(manager.reason()));
+             " are missing: " + OneLine(manager.reason()) +
+             (manager.copied() ? "; a copy of its changes is shown instead" : ""));
   }
   return found;
 }
@@ -207,7 +208,7 @@ Command AuditCommand() {
 Command ServiceHistoryCommand() {
   return {"history",
           {},
-          "<service ID>",
+          "<service>",
           "Show the last changes of a service, and who made them",
           {LimitFlag(), FormatFlag(), WholeTextFlag()},
           {},

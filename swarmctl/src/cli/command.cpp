@@ -174,7 +174,14 @@ std::string UnknownCommandText(const std::vector<const Command*>& path, std::str
       "unknown command " + gotext::Quote(name) + " for " + gotext::Quote(PathText(path));
   std::vector<std::string> names;
   for (const Command& child : path.back()->children) names.push_back(child.name);
-  const auto near = NearWords(name, names);
+  std::vector<std::string> near;
+  // Docker and Compose have `logs` and `ps` without a group.
+  for (const char* group : {"stack", "service"}) {
+    const Command* parent = Child(*path.back(), group);
+    if (parent != nullptr && Child(*parent, name) != nullptr)
+      near.push_back(parent->name + " " + std::string(name));
+  }
+  if (near.empty()) near = NearWords(name, names);
   return near.empty() ? out : out + "\n\nDid you mean this?\n\t" + Join(near, "\n\t") + "\n";
 }
 

@@ -104,6 +104,7 @@ Command NodeCommands();
 Command SecretCommands();
 Command ServiceCommands();
 Command StackCommands();
+Command StatusCommand();
 Command TaskCommands();
 Command TopCommand();
 Command VersionCommand();

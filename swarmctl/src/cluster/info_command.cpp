@@ -6,9 +6,9 @@
 #include "cli/command.h"
 #include "cluster/defaults_switch.h"
 #include "constraint/defaults.h"
+#include "monitoring/problem_text.h"
 #include "output/listing.h"
 #include "output/table.h"
-#include "swarmd/v1/problems.pb.h"
 #include "tasks/service_reports.h"
 
 namespace swarm::ctl {
@@ -69,7 +69,7 @@ Status AddServices(Invocation& run, std::vector<Fact>* facts) {
 std::string AddProblems(Invocation& run, std::vector<Fact>* facts) {
   constexpr int kShown = 10;
   const auto found = run.client.CallService<swarmd::v1::ListProblemsResponse>(
-      "/swarmd.v1.Problems/ListProblems", swarmd::v1::ListProblemsRequest());
+      kListProblems, swarmd::v1::ListProblemsRequest());
   if (!found.ok()) {
     if (found.status().code() != Code::kUnimplemented)
       run.Warn("cannot list the problems: " + found.status().message());

@@ -22,7 +22,7 @@ Result<std::vector<std::string>> SplitAtColons(const Node& text, const std::stri
 }
 
 // A later option replaces an earlier one.
-Status ApplyMountOption(const std::string& option, Node* mount, Context* context) {
+void ApplyMountOption(const std::string& option, Node* mount, Context* context) {
   const Place place = mount->place;
   const auto set = [&](const char* group, const char* key, const Node& value) {
     SetDefault(&SetDefault(mount, group, EmptyNode(Kind::kMap, place)), key, value) = value;
@@ -41,11 +41,11 @@ Status ApplyMountOption(const std::string& option, Node* mount, Context* context
   } else if (option == "cached" || option == "delegated" || option == "consistent") {
     context->Warn(place, "the mount option " + option + " has no effect in a swarm");
   } else {
-    return ErrorAt(place,
-                   "unknown option " + option +
-                       "; a mount has ro, rw, nocopy, z, Z and propagations such as rshared");
+    context->Warn(
+        place,
+        "unknown option " + option +
+            " is ignored; a mount has ro, rw, nocopy, z, Z and propagations such as rshared");
   }
-  return Status::Ok();
 }
 
 Status AppendHosts(const std::string& name, std::string_view addresses, const Place& place,
@@ -82,7 +82,7 @@ Result<Node> ParseShortMount(const Node& text, Context* context) {
   if (bind) SetDefault(&mount, "bind", EmptyNode(Kind::kMap, place));
   if (parts.size() < 3) return mount;
   for (const std::string& option : base::SplitNonEmpty(parts[2], ",")) {
-    SWARM_RETURN_IF_ERROR(ApplyMountOption(option, &mount, context));
+    ApplyMountOption(option, &mount, context);
   }
   return mount;
 }

@@ -1,4 +1,4 @@
-// swarmctl context: create, ls, remove, use.
+// swarmctl context: create, ls, remove, update, use.
 #include <filesystem>
 #include <utility>
 
@@ -11,12 +11,20 @@
 namespace swarm::ctl {
 namespace {
 
-Status CreateContext(Invocation& run) {
-  if (run.arguments.size() < 2) return run.Misused("name the context and at least one manager");
+Status SaveContext(bool creates, Invocation& run) {
+  if (run.arguments.size() < (creates || !run.flags.Given("credentials") ? 2U : 1U))
+    return run.Misused("name the context and at least one manager");
   const std::string& name = run.arguments[0];
   if (name.find('/') != std::string::npos) return run.Misused("the context's name must come first");
-  SavedContext context{{run.arguments.begin() + 1, run.arguments.end()},
-                       run.flags.String("credentials")};
+  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
+  const Status exists = contexts.CheckHas(name);
+  if (!creates && name == kDefaultContext) return Bad("the context default cannot be changed");
+  if (!creates) SWARM_RETURN_IF_ERROR(exists);
+  SavedContext& context = contexts.by_name[name];
+  if (run.arguments.size() > 1)
+    context.managers.assign(run.arguments.begin() + 1, run.arguments.end());
+  if (creates || run.flags.Given("credentials"))
+    context.credentials = run.flags.String("credentials");
   std::error_code error;
   if (!context.credentials.empty()) {
     const std::filesystem::path folder = std::filesystem::canonical(context.credentials, error);
@@ -26,9 +34,9 @@ Status CreateContext(Invocation& run) {
   for (const std::string& address : context.managers) {
     SWARM_RETURN_IF_ERROR(CheckRemoteAddress(address, !context.credentials.empty()));
   }
-  SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));
-  if (contexts.CheckHas(name).ok()) return Bad("context " + name + " exists\nchoose another name");
-  contexts.by_name[name] = std::move(context);
+  if (creates && exists.ok())
+    return Bad("context " + name +
+               " exists\nchoose another name, or use `swarmctl context update`");
   SWARM_RETURN_IF_ERROR(WriteContexts(run.environment, contexts));
   run.out += Escaped(name) + "\n";
   return Status::Ok();
@@ -100,13 +108,20 @@ Command ContextCommands() {
             "Save managers under a name; they are tried in turn",
             {},
             {},
-            CreateContext,
+            std::bind_front(SaveContext, true),
             Completes::kNothing,
             "For example:\n"
             "  swarmctl context create shop ssh://root@m1 ssh://root@m2\n"
             "  swarmctl context create ci tcp://m1:4242 tcp://m2:4242 --credentials ci"},
            {"ls", {"list"}, "", "List contexts", ListFlags(""), {}, ListContexts},
            {"remove", {"rm"}, "<name...>", "Remove contexts", {}, {}, RemoveContexts},
+           {"update",
+            {},
+            "<name> [manager...]",
+            "Replace the managers or the --credentials of a context",
+            {},
+            {},
+            std::bind_front(SaveContext, false)},
            {"use", {}, "<name>", "Send later commands to a context", {}, {}, UseContext}},
           nullptr};
 }

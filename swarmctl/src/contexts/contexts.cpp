@@ -13,13 +13,14 @@ namespace swarm::ctl {
 namespace {
 
 // The file may have changed meanwhile, and a job may have one that it cannot write.
-void SaveClusterId(const Environment& environment, const std::string& name,
-                   const SavedContext& context) {
+void SaveAnswer(const Environment& environment, const std::string& name,
+                const SavedContext& context) {
   auto contexts = ReadContexts(environment);
   if (!contexts.ok()) return;
   const auto saved = contexts->by_name.find(name);
   if (saved == contexts->by_name.end() || saved->second.managers != context.managers) return;
   saved->second.cluster_id = context.cluster_id;
+  saved->second.preferred = context.preferred;
   (void)WriteContexts(environment, *contexts);
 }
 
@@ -45,6 +46,7 @@ Result<Contexts> ReadContexts(const Environment& environment) {
       entry.value().at("managers").get_to(context.managers);
       context.credentials = entry.value().value("credentials", "");
       context.cluster_id = entry.value().value("cluster_id", "");
+      context.preferred = entry.value().value("preferred", "");
       context.machines = entry.value().value("machines", context.machines);
       if (context.managers.empty()) error = "context " + entry.key() + " has no managers";
     }
@@ -63,6 +65,7 @@ Status WriteContexts(const Environment& environment, const Contexts& contexts) {
     json["contexts"][name] = {{"managers", context.managers},
                               {"credentials", context.credentials},
                               {"cluster_id", context.cluster_id}};
+    if (!context.preferred.empty()) json["contexts"][name]["preferred"] = context.preferred;
     if (!context.machines.empty()) json["contexts"][name]["machines"] = context.machines;
   }
   std::error_code error;
@@ -83,14 +86,18 @@ Result<CheckCluster> ApplyContext(const Environment& environment, Flags* flags) 
   SWARM_RETURN_IF_ERROR(contexts.CheckHas(name));
   const auto context = std::make_shared<SavedContext>(contexts.by_name[name]);
   if (context->managers.empty()) return CheckCluster();
-  std::vector<std::string> words = {"--socket=" + base::Join(context->managers, ",")};
+  std::vector<std::string> order = context->managers;
+  std::ranges::rotate(order, std::ranges::find(order, context->preferred));
+  std::vector<std::string> words = {"--socket=" + base::Join(order, ",")};
   if (flags->String("credentials").empty())
     words.push_back("--credentials=" + context->credentials);
   SWARM_RETURN_IF_ERROR(flags->Parse(words));
-  return CheckCluster([&environment, name, context](const std::string& id) -> Status {
-    if (context->cluster_id.empty()) {
+  return CheckCluster([&environment, name, context, first = order.front()](
+                          const std::string& id, const std::string& address) -> Status {
+    if (context->cluster_id.empty() || (id == context->cluster_id && address != first)) {
+      if (address != first) context->preferred = address;
       context->cluster_id = id;
-      SaveClusterId(environment, name, *context);
+      SaveAnswer(environment, name, *context);
     }
     if (id == context->cluster_id) return Status::Ok();
     return {Code::kFailedPrecondition, "the manager belongs to another cluster than the context " +

@@ -19,6 +19,7 @@ struct SavedContext {
   std::string cluster_id = {};  // empty until a manager has answered
   // The ssh address of each node that this user has installed or upgraded, by its id.
   std::map<std::string, std::string> machines = {};
+  std::string preferred = {};  // it has answered when one before it did not, and is tried first
 };
 
 struct Contexts {

@@ -1,4 +1,6 @@
 // The process of a service, its surroundings and its health check.
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <utility>
 
@@ -6,6 +8,7 @@
 #include "convert/conversion.h"
 #include "output/words.h"
 #include "services/service_flags.h"
+#include "template/expand.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -34,10 +37,22 @@ Status ConvertCommand(Conversion& all, ServiceDraft& service) {
   return Status::Ok();
 }
 
+// Braces that are no template of ours are meant for the application. A text that names our fields
+// stays a template, so that a mistake in it is reported.
+std::string WithLiteralBraces(const std::string& value) {
+  const auto has = [&value](const char* part) { return value.find(part) != std::string::npos; };
+  if (!has("{{") || has(".Service.") || has(".Node.") || has(".Task.") ||
+      templates::Expand(value, {}).ok())
+    return value;
+  return absl::StrReplaceAll(value, {{"{{", "{{`{{`}}"}});
+}
+
 void ConvertEnvironment(const Fields& environment, pb::ContainerSpec* out) {
   for (const config::Entry& entry : environment.entries()) {
     // A name alone takes the image's variable away.
-    out->add_env(Fields(entry.value).is_text() ? entry.key + "=" + entry.value.scalar : entry.key);
+    out->add_env(Fields(entry.value).is_text()
+                     ? entry.key + "=" + WithLiteralBraces(entry.value.scalar)
+                     : entry.key);
   }
   std::sort(out->mutable_env()->begin(), out->mutable_env()->end());
 }

@@ -1,5 +1,7 @@
 #include "convert/stack.h"
 
+#include <absl/strings/str_replace.h>
+
 #include <algorithm>
 #include <set>
 
@@ -20,7 +22,7 @@ void NoteKeyPlaces(ServiceDraft& service) {
 
 Status ConvertService(Conversion& all, ServiceDraft& service) {
   pb::Annotations* annotations = service.out.spec.mutable_annotations();
-  annotations->set_name(all.stack.name + "_" + service.key);
+  annotations->set_name(all.stack.name + "_" + absl::StrReplaceAll(service.key, {{".", "-"}}));
   service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
   service.SetLabel(kNamespace, all.stack.name);
   NoteKeyPlaces(service);
@@ -121,10 +123,14 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   stack.warnings = project.warnings;
   DeclareObjects(all);
   Drafts drafts;
+  std::set<std::string> names;
   for (const config::Entry& entry : entries) {
     ServiceDraft service{entry.key, Fields(entry.value)};
     service.out.place = entry.place.ToString();
     SWARM_RETURN_IF_ERROR(ConvertService(all, service));
+    if (const std::string& name = service.out.spec.annotations().name(); !names.insert(name).second)
+      return service.fields.Error("two services would be called " + name +
+                                  ", because a dot becomes a hyphen; rename one");
     drafts.emplace(entry.key, std::move(service));
   }
   SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));

@@ -47,19 +47,24 @@ class FailoverChannel final : public Channel {
 
   Status Search() {
     std::string errors;
+    Status leaderless;
     for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
       // The one that is chosen comes last in the next search.
       std::ranges::rotate(addresses_, addresses_.begin() + 1);
       const std::string& address = addresses_.back();
       auto channel = connect_(address);
-      const Status status = channel.ok() ? ProbeManager(**channel, check_) : channel.status();
+      const Status status =
+          channel.ok() ? ProbeManager(**channel, address, check_) : channel.status();
       if (status.ok()) {
         current_ = std::move(*channel);
         *failed_ = false;
         return status;
       }
+      if (status.cause() == Cause::kNoLeader) leaderless = status;
       errors.append("\n  ").append(address).append(": ").append(OneLine(status.message()));
     }
+    // That manager answers, and says which others do.
+    if (!leaderless.ok()) return leaderless;
     return {Code::kUnavailable, "no manager answers:" + errors};
   }
 
@@ -93,7 +98,7 @@ class FailoverChannel final : public Channel {
 }  // namespace
 
 // A worker, and a manager that is cut off from the others, accept a connection too.
-Status ProbeManager(Channel& channel, const CheckCluster& check) {
+Status ProbeManager(Channel& channel, const std::string& address, const CheckCluster& check) {
   CallOptions options;
   options.timeout = std::chrono::seconds(5);
   const auto box = std::make_shared<Mailbox<Result<Payload>>>();
@@ -102,13 +107,13 @@ Status ProbeManager(Channel& channel, const CheckCluster& check) {
                [box](Result<Payload> reply) { box->Put(std::move(reply)); });
   SWARM_ASSIGN_OR_RETURN(const Payload reply, box->Take());
   SWARM_ASSIGN_OR_RETURN(const auto list, reply.As<pb::ListClustersResponse>());
-  return check(list->clusters().empty() ? "" : list->clusters(0).id());
+  return check(list->clusters().empty() ? "" : list->clusters(0).id(), address);
 }
 
 Result<std::shared_ptr<Channel>> ConnectToAny(std::vector<std::string> addresses, ConnectTo connect,
                                               CheckCluster check) {
   if (!check) {
-    check = [first = std::string()](const std::string& id) mutable {
+    check = [first = std::string()](const std::string& id, const std::string&) mutable {
       if (first.empty()) first = id;
       return id == first ? Status::Ok()
                          : Status(Code::kFailedPrecondition, "it belongs to another cluster");

@@ -178,9 +178,14 @@ std::string NameOf(const Object& object) {
 template <class Kind>
 Result<Found<Kind>> ByNameInAnyCase(Client& client, const std::string& name) {
   SWARM_ASSIGN_OR_RETURN(auto all, List<Kind>(client, {}));
-  std::erase_if(all,
-                [wanted = ToLower(name)](const auto& o) { return ToLower(NameOf(o)) != wanted; });
-  return all;
+  std::vector<std::string> of_stacks;
+  std::erase_if(all, [&of_stacks, wanted = ToLower(name)](const auto& o) {
+    if (ToLower(NameOf(o)).ends_with("_" + wanted)) of_stacks.push_back(NameOf(o));
+    return ToLower(NameOf(o)) != wanted;
+  });
+  if (!all.empty() || of_stacks.empty() || !std::is_same_v<Kind, ServiceKind>) return all;
+  return Status(Code::kNotFound, NotFound(Kind::kWord, name).message() + "\nhint: did you mean " +
+                                     Shortened(Join(of_stacks, " or "), 200) + "?");
 }
 
 // Names also come from parts of arguments, as in "--secret source=NAME".

@@ -335,9 +335,27 @@ std::string Board::Summary() const {
          count(services_.size(), "service") + "; " + count(counts().running, "task") + " running";
 }
 
+std::vector<std::string> Board::ProblemLines(FullScreen::Size size, WallTime now) const {
+  constexpr std::size_t kFewestRows = 12;
+  std::vector<std::string> out;
+  if (size.rows < kFewestRows) return out;
+  for (const auto& problem : problems_.problems()) {
+    for (const std::string& line : LinesOfProblem(problem, size.columns, now))
+      out.push_back(Shortened(line, size.columns));
+    if (out.size() <= size.rows / 2) continue;
+    out.resize(size.rows / 2);
+    out.back() = Shortened("`swarmctl status` has all " + std::to_string(problems_.problems_size()),
+                           size.columns);
+    break;
+  }
+  return out;
+}
+
 std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
                                       const std::string& note) {
   constexpr std::size_t kAround = 4;  // lines above and below the rows
+  const std::vector<std::string> problems = ProblemLines(size, now);
+  size.rows -= problems.size();
   const auto view = static_cast<std::size_t>(view_);
   const std::vector<Row> rows = Rows(view_, now);
   page_ = std::max(size.rows, kAround + 1) - kAround;
@@ -381,6 +399,7 @@ std::vector<std::string> Board::Lines(FullScreen::Size size, WallTime now,
   lines.resize(size.rows - 1 - footer.size());
   for (const std::string& line : footer) lines.push_back(Shortened(line, size.columns));
   lines.push_back(Shortened(kHelp, size.columns));
+  lines.insert(lines.begin() + 1, problems.begin(), problems.end());
   return lines;
 }
 

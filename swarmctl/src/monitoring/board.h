@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "manager/feed.h"
+#include "monitoring/problem_text.h"
 #include "output/full_screen.h"
 #include "services/service_summary.h"
 #include "swarm/runtime.h"
@@ -29,6 +30,7 @@ class Board {
   // From the first call on there are columns for CPU and memory.
   void SetUsage(const ::swarmd::v1::GetUsageResponse& usage);
   void SetNotices(const ::swarmd::v1::ListVolumeNoticesResponse& notices) { notices_ = notices; }
+  void SetProblems(const ::swarmd::v1::ListProblemsResponse& problems) { problems_ = problems; }
   // What was typed, perhaps several keys. False: the user wants to leave.
   bool Type(const std::string& keys);
   // `note`: shown in place of the summary.
@@ -74,12 +76,15 @@ class Board {
   bool KnowsDisks() const;
   bool IsUp(const std::string& node) const;
   std::string Summary() const;
+  // They take at most half of the screen.
+  std::vector<std::string> ProblemLines(FullScreen::Size size, WallTime now) const;
 
   std::map<std::string, pb::Node> nodes_;
   std::map<std::string, pb::Service> services_;
   std::map<std::string, pb::Task> tasks_;
   std::optional<::swarmd::v1::GetTaskSummaryResponse> summary_;
   ::swarmd::v1::ListVolumeNoticesResponse notices_;
+  ::swarmd::v1::ListProblemsResponse problems_;
   std::optional<std::map<std::string, Row>> usage_;  // by the ID of any object
   std::map<std::string, ::swarmd::v1::NodeUsage> node_usage_;
 

@@ -208,6 +208,33 @@ class NoticePoller {
   SteadyTime next_ = SteadyTime::min();
 };
 
+// Gives the board what `status` lists. It does not block either.
+class ProblemPoller {
+ public:
+  ProblemPoller(Invocation& run, Board& board) : run_(run), board_(board) {}
+
+  void Poll(Duration patience) {
+    if (!answer_ && run_.environment.steady() >= next_) {
+      next_ = run_.environment.steady() + kPollInterval;
+      const auto begun =
+          run_.client.Begin(kListProblems, Payload::Of(::swarmd::v1::ListProblemsRequest()));
+      if (begun.ok()) answer_ = *begun;
+    }
+    if (!answer_ || !answer_->Wait(patience)) return;
+    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
+    board_.SetProblems({});
+    if (!reply.ok()) return;
+    if (const auto list = reply->As<::swarmd::v1::ListProblemsResponse>(); list.ok())
+      board_.SetProblems(**list);
+  }
+
+ private:
+  Invocation& run_;
+  Board& board_;
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  SteadyTime next_ = SteadyTime::min();
+};
+
 Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("top"));
   const auto steady = [&run] { return run.environment.steady(); };
@@ -224,6 +251,8 @@ Status Top(Invocation& run) {
     run.out += board.Listing(run.Width(), run.now);
     return Status::Ok();
   }
+  ProblemPoller problems(run, board);
+  problems.Poll(kPollInterval);
   const auto rest = [&] {
     return std::max<Duration>(source.listens() ? kRedrawInterval : kPollInterval,
                               (steady() - began) * kRestPerLook);
@@ -240,6 +269,7 @@ Status Top(Invocation& run) {
     if (updated.ok()) {
       usage.Poll(Duration(0));
       notices.Poll(Duration(0));
+      problems.Poll(Duration(0));
     } else if (updated.code() != Code::kUnavailable) {
       return updated;
     }

@@ -225,14 +225,14 @@ Command NetworkCommands() {
            {"create", {}, "[name]", "Create a network", CreateNetworkFlags(), {}, CreateNetwork},
            {"inspect",
             {},
-            "<network ID>",
+            "<network>",
             "Inspect a network",
             {FormatFlag()},
             {},
             InspectNetwork,
             kNames},
            {"ls", {"list"}, "", "List networks", ListFlags(kCommonFilters), {}, ListNetworks},
-           {"remove", {"rm"}, "<network ID...>", "Remove networks", {}, {}, RemoveNetwork, kNames}},
+           {"remove", {"rm"}, "<network...>", "Remove networks", {}, {}, RemoveNetwork, kNames}},
           nullptr};
 }
 

@@ -93,11 +93,29 @@ Status TasksOfService(Invocation& run) {
 Status ServiceLogs(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("missing service IDs");
   pb::LogSelector selector;
+  task_output::LogQuery query;
+  const bool removed = run.flags.Bool("removed");
   for (const std::string& text : run.arguments) {
-    SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, text));
-    selector.add_service_ids(service.id());
+    const Result<pb::Service> service = FindService(run.client, text);
+    if (service.ok()) {
+      selector.add_service_ids(service->id());
+    } else if (service.status().code() != Code::kNotFound) {
+      return service.status();
+    } else if (!removed) {
+      return {Code::kNotFound, service.status().message() +
+                                   "\nhint: --removed shows the output of a service that is gone"};
+    }
+    if (removed)
+      query.add_service_names(service.ok() ? service->spec().annotations().name() : text);
   }
-  return ShowLogs(run, selector);
+  return ShowLogs(run, selector, std::move(query));
+}
+
+std::vector<FlagSpec> ServiceLogFlags() {
+  std::vector<FlagSpec> flags = LogFlags();
+  flags.push_back(
+      {"removed", 0, FlagKind::kBool, "", "Add the output of removed services with this name"});
+  return flags;
 }
 
 // What went wrong in reading flags is about the command line; anything else is not.
@@ -413,7 +431,7 @@ Command ServiceCommands() {
            ServiceHistoryCommand(),
            {"inspect",
             {},
-            "<service ID>",
+            "<service>",
             "Inspect a service",
             {AllTasksFlag(), FormatFlag(), WholeTextFlag()},
             {},
@@ -421,9 +439,9 @@ Command ServiceCommands() {
             kNames},
            {"logs",
             {"log"},
-            "<service ID...>",
+            "<service...>",
             "Obtain log output of services",
-            LogFlags(),
+            ServiceLogFlags(),
             {},
             ServiceLogs,
             kNames,
@@ -437,7 +455,7 @@ Command ServiceCommands() {
             ListServices},
            {"ps",
             {},
-            "<service ID...>",
+            "<service...>",
             "List the tasks of services",
             TaskListFlags(),
             {},
@@ -445,7 +463,7 @@ Command ServiceCommands() {
             kNames},
            {"remove",
             {"rm"},
-            "<service ID...>",
+            "<service...>",
             "Remove services",
             WithWaiting({}),
             {},
@@ -453,7 +471,7 @@ Command ServiceCommands() {
             kNames},
            {"restart",
             {},
-            "<service ID...>",
+            "<service...>",
             "Replace the tasks of services, as their update policies say",
             WithWaiting({}),
             {},
@@ -461,7 +479,7 @@ Command ServiceCommands() {
             kNames},
            {"rollback",
             {},
-            "<service ID>",
+            "<service>",
             "Return a service to its last other version that ran",
             WithWaiting({}),
             {},
@@ -469,7 +487,7 @@ Command ServiceCommands() {
             kNames},
            {"scale",
             {},
-            "<service ID>=<replicas>...",
+            "<service>=<replicas>...",
             "Change the number of replicas of services",
             WithWaiting({}),
             {},
@@ -478,7 +496,7 @@ Command ServiceCommands() {
             kScaleAbout},
            {"update",
             {},
-            "<service ID>",
+            "<service>",
             "Update a service",
             WritingFlags(ServiceVerb::kUpdate),
             {},

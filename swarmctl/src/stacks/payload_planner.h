@@ -130,7 +130,10 @@ class PayloadPlanner {
     if (const auto named = by_name_.find(name); named != by_name_.end()) {
       return Use(key, named->second);
     }
-    Refuse(where, name, "is external and does not exist; create it first");
+    Refuse(where, name,
+           "is external and does not exist; create it first. If it does, a deployer needs the "
+           "permission " +
+               std::string(Kind::kWord) + ":" + name);
   }
 
   bool HasContent(const Object& stored, const std::string& data) const {

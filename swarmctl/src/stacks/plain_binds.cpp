@@ -93,6 +93,12 @@ void AdaptAbsoluteBinds(const MountFacts& facts, convert::Stack* stack, MountRep
     for (const convert::Bind& bind : service.binds) {
       pb::Mount* mount =
           service.spec.mutable_task()->mutable_container()->mutable_mounts(bind.mount);
+      if (compose::IsWithin(compose::CleanPath(mount->source()), "/var/lib/docker")) {
+        report->warnings.push_back(
+            absl::StrCat(bind.place, ": services.", key, ": ", mount->source(),
+                         " exists only on nodes with a Docker Engine, and the others reject the "
+                         "tasks; remove the mount, or create that folder there"));
+      }
       if (!bind.path.empty() || !bind.creates || IsSystemSource(mount->source())) continue;
       const std::string warning = AdaptAbsoluteBind(facts, stack->folder, service.spec, mount);
       if (warning.empty()) continue;

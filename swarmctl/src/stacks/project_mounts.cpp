@@ -241,8 +241,11 @@ class MountPlacer {
       return Refusal("does not exist, and create_host_path is false; create it");
     }
     const bool writable_file = path.kind == SourceKind::kFile && !writers.empty();
-    if (writable_file && (!not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) &&
-        Read(path)) {
+    // A write to the copy fails, so nothing is lost in silence.
+    const bool writable_folder = path.kind == SourceKind::kFolder && !not_here.empty() &&
+                                 writers.size() == 1 && writers.front()->first == path.source;
+    if ((writable_file || writable_folder) &&
+        (!not_here.empty() || mistaken || before.kind == Kind::kShippedWritable) && Read(path)) {
       Warn(path,
            "travels as a read-only copy; add :ro, or keep it in a named volume if it is written");
       return MountLocation{Kind::kShippedWritable};

@@ -20,12 +20,19 @@ bool LogOrder::Add(pb::LogMessage message) {
   source.in_line = !message.data().ends_with('\n');
   bytes_ += message.ByteSizeLong() + sizeof message;
   held_.emplace_back(source.latest, std::move(message));
-  return bytes_ < kMostBytes;
+  if (last_ && held_.size() / 2 > *last_) Sort();
+  return last_ || bytes_ < kMostBytes;
+}
+
+void LogOrder::Sort() {
+  std::stable_sort(held_.begin(), held_.end(),
+                   [](const auto& a, const auto& b) { return a.first < b.first; });
+  if (last_ && held_.size() > *last_)
+    held_.erase(held_.begin(), held_.end() - static_cast<std::ptrdiff_t>(*last_));
 }
 
 std::vector<pb::LogMessage> LogOrder::Take() {
-  std::stable_sort(held_.begin(), held_.end(),
-                   [](const auto& a, const auto& b) { return a.first < b.first; });
+  Sort();
   std::vector<pb::LogMessage> out;
   out.reserve(held_.size());
   for (auto& [time, message] : held_) out.push_back(std::move(message));

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
@@ -17,12 +18,15 @@ namespace swarm::ctl {
 // thread.
 class LogOrder {
  public:
+  void KeepOnlyLast(std::size_t count) { last_ = count; }
   // Whether there is room for more.
   bool Add(pb::LogMessage message);
   // All that is held, the oldest first.
   std::vector<pb::LogMessage> Take();
 
  private:
+  void Sort();
+
   using Time = std::pair<std::int64_t, std::int32_t>;
   struct Source {
     Time latest;
@@ -31,6 +35,7 @@ class LogOrder {
   std::map<std::string, Source> sources_;  // by task and stream
   std::vector<std::pair<Time, pb::LogMessage>> held_;
   std::size_t bytes_ = 0;
+  std::optional<std::size_t> last_;
 };
 
 // The same for all that a task wrote to one stream.

@@ -1,11 +1,8 @@
 #include "tasks/logs.h"
 
-#include <google/protobuf/util/time_util.h>
-
 #include <limits>
 
 #include "cli/errors.h"
-#include "gotext/gotext.h"
 #include "output/words.h"
 #include "tasks/log_order.h"
 #include "tasks/task_names.h"
@@ -39,7 +36,9 @@ std::string Beginning(Client& client, const pb::LogMessage& message, const Style
   std::string out;
   if (style.times) out += AbsoluteTime(message.timestamp()) + " ";
   if (style.prefix) {
-    out += client.TaskName(message.context().task_id()) + "@" +
+    const std::string& id = message.context().task_id();
+    const auto removed = task_output::Attached<task_output::RemovedTask>(message.context());
+    out += (removed ? removed->name() + "." + id.substr(0, 12) : client.TaskName(id)) + "@" +
            client.NodeName(message.context().node_id()) + kMark;
   }
   if (style.details) out += DetailsText(message);
@@ -79,7 +78,7 @@ class LogPrinter {
   std::string unfinished_error_;
 };
 
-Result<pb::LogSubscriptionOptions> Options(Invocation& run) {
+Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuery query) {
   pb::LogSubscriptionOptions out;
   out.set_follow(run.flags.Bool("follow"));
   const auto tail = ParseTail(run.flags.String("tail"));
@@ -90,31 +89,36 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run) {
     if (!since.ok()) return run.Misused(since.status().message());
     *out.mutable_since() = std::move(*since);
   }
+  if (run.flags.Given("until")) {
+    if (out.follow()) return run.Misused("give either --until or --follow");
+    const auto until = ParseSince(run.flags.String("until"), run.now, "--until");
+    if (!until.ok()) return run.Misused(until.status().message());
+    if (until->seconds() < std::max<std::int64_t>(1, out.since().seconds())) {
+      return run.Misused("--until means " + AbsoluteTime(*until) +
+                         ", which is before --since; name the day, as in \"today 12:00\"");
+    }
+    query.set_until(ToWallTime(*until).time_since_epoch().count());
+  }
+  if (run.flags.Given("grep"))
+    query.set_pattern((run.flags.Bool("ignore-case") ? "(?i)" : "") + run.flags.String("grep"));
+  task_output::Attach(query, &out);
   return out;
 }
 
-}  // namespace
-
-Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
-                                               const std::string& flag) {
-  using google::protobuf::util::TimeUtil;
-  google::protobuf::Timestamp out;
-  if (const auto seconds = ParseInt(text, 10, 64); seconds.ok()) {
-    out.set_seconds(*seconds);
-  } else if (const auto ago = gotext::ParseDuration(text); ago.ok()) {
-    out = TimeUtil::NanosecondsToTimestamp(now.time_since_epoch().count()) -
-          TimeUtil::NanosecondsToDuration(ago->count());
-  } else if (!TimeUtil::FromString(text, &out)) {
-    return Bad(flag +
-               " must be a time (2030-01-31T12:00:00Z), seconds since 1970, or how long ago "
-               "(10m): " +
-               text);
+// The leader misses only the nodes of tasks that it still has.
+void WarnOfUnsearchedNodes(Invocation& run) {
+  const auto found = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  if (!found.ok()) return;
+  std::vector<std::string> names;
+  for (const pb::Node& node : found->nodes()) {
+    if (node.status().state() != pb::NodeStatus::READY)
+      names.push_back(node.description().hostname());
   }
-  // Times are compared as nanoseconds in 64 bits.
-  constexpr std::int64_t kMaxSeconds = Duration::max() / 1s - 1;
-  if (out.seconds() >= -kMaxSeconds && out.seconds() <= kMaxSeconds) return out;
-  return Bad(flag + " must be between the years 1678 and 2261: " + text);
+  if (!names.empty())
+    run.Warn("nodes that are not ready are not searched: " + Shortened(Join(names, ", "), 200));
 }
+
+}  // namespace
 
 Result<std::int64_t> ParseTail(const std::string& text) {
   if (text.empty() || text == "all") return 0;
@@ -129,32 +133,46 @@ Result<std::int64_t> ParseTail(const std::string& text) {
 std::vector<FlagSpec> LogFlags() {
   using K = FlagKind;
   return {{"follow", 'f', K::kBool, "", "Follow log output"},
-          {"tail", 0, K::kString, "all", "Number of lines to show from the end of each task's log"},
+          {"tail", 0, K::kString, "all",
+           "Number of lines to show from the end of each task's log, or of a search"},
           {"since", 0, K::kString, "",
-           "Show only lines written since a time (2030-01-31T12:00:00Z) or for the last 10m"},
+           "Show only lines since a time: 10m, 2d, 03:10, yesterday, 2030-01-31 12:00"},
+          {"until", 0, K::kString, "", "Show only lines until such a time"},
+          {"grep", 0, K::kString, "", "Show only lines that match a regular expression"},
+          {"ignore-case", 'i', K::kBool, "", "Let --grep match in any case"},
           {"timestamps", 't', K::kBool, "", "Show the time of each line"},
           {"details", 0, K::kBool, "", "Show the attributes of each line"},
           {"raw", 0, K::kBool, "", "Show only the text, without task and node"}};
 }
 
-Status ShowLogs(Invocation& run, const pb::LogSelector& selector) {
+Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::LogQuery query) {
   const Style style{!run.flags.Bool("raw"), run.flags.Bool("timestamps"),
                     run.flags.Bool("details")};
   pb::SubscribeLogsRequest request;
   *request.mutable_selector() = selector;
-  SWARM_ASSIGN_OR_RETURN(*request.mutable_options(), Options(run));
+  pb::LogSubscriptionOptions& options = *request.mutable_options();
+  SWARM_ASSIGN_OR_RETURN(options, Options(run, std::move(query)));
+  SWARM_ASSIGN_OR_RETURN(const auto filter, task_output::LineFilter::From(options));
+  const bool searches = filter.filters() && !options.follow();
+  LogOrder order;
+  if (searches) {
+    WarnOfUnsearchedNodes(run);
+    // Nodes would take the tail before they filter.
+    if (options.tail() < 0) order.KeepOnlyLast(static_cast<std::size_t>(-(options.tail() + 1)));
+    options.clear_tail();
+  }
   SWARM_ASSIGN_OR_RETURN(Answers answers,
                          run.client.Open("Logs/SubscribeLogs", Payload::Of(std::move(request))));
   // Who follows wants to see what is new at once, once the history has been shown.
   const bool follow = run.flags.Bool("follow");
   TaskNames names(run.client, selector, follow && style.prefix);
   LogPrinter printer(run, style, names);
-  LogOrder order;
   const SteadyTime history_ends = run.environment.steady() + kMostHistory;
   bool live = false;
   bool first = true;
   for (;;) {
-    if (!answers.Wait(kQuiet) || (follow && run.environment.steady() > history_ends)) {
+    if ((!searches && !answers.Wait(kQuiet)) ||
+        (follow && run.environment.steady() > history_ends)) {
       printer.Print(order.Take());
       live = follow;
     }
@@ -172,8 +190,12 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector) {
     if (!*next) return Status::Ok();
     first = false;
     SWARM_ASSIGN_OR_RETURN(const auto batch, (*next)->As<pb::SubscribeLogsMessage>());
-    for (const pb::LogMessage& message : batch->messages()) {
-      if (!order.Add(message)) printer.Print(order.Take());
+    for (pb::LogMessage message : batch->messages()) {
+      if (!filter.Matches(message)) continue;
+      // The other pieces of a long line need not match.
+      if (run.flags.Given("grep") && !message.data().ends_with('\n'))
+        *message.mutable_data() += '\n';
+      if (!order.Add(std::move(message))) printer.Print(order.Take());
     }
     if (live) printer.Print(order.Take());
   }

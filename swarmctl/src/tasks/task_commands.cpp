@@ -132,7 +132,7 @@ Command TaskCommands() {
           {},
           {{"inspect",
             {},
-            "<task ID>",
+            "<task>",
             "Inspect a task",
             {FormatFlag(), WholeTextFlag()},
             {},
@@ -140,7 +140,7 @@ Command TaskCommands() {
             kNames},
            {"logs",
             {"log"},
-            "<task ID...>",
+            "<task...>",
             "Obtain log output of tasks",
             LogFlags(),
             {},
@@ -148,7 +148,7 @@ Command TaskCommands() {
             kNames,
             kLogsAbout},
            {"ls", {"list"}, "", "List tasks", TaskListFlags(), {}, PrintTasks},
-           {"remove", {"rm"}, "<task ID...>", "Remove tasks", {}, {}, RemoveTask, kNames}},
+           {"remove", {"rm"}, "<task...>", "Remove tasks", {}, {}, RemoveTask, kNames}},
           nullptr};
 }
 

@@ -29,6 +29,12 @@ Status PrintLink(Invocation& run) {
             "this manager has no web view: add `{use: webview, listen: \"127.0.0.1:4246\"}` to "
             "plugins.control in its YAML file, and restart it"};
   }
+  if (link.status().code() == Code::kPermissionDenied) {
+    return {Code::kPermissionDenied,
+            "this link has all rights, so only a manager's own socket gets it\nhint: ask an "
+            "administrator for the web view's address, and log in there with the file `token` of "
+            "your grant"};
+  }
   if (!link.ok()) return link.status();
   run.out += link->url() + "/#token=" + PercentEncoded(link->token()) + "\n";
   const std::string address = link->url().substr(link->url().rfind('/') + 1);

@@ -1,5 +1,5 @@
-// The steps of "Start in safe mode" in docs/operating.md. What happens over minutes, and with
-// several managers, is tested in tests/simulation/nodes.
+// The steps of "Start in safe mode" in docs/reference/operating.md. What happens over minutes, and
+// with several managers, is tested in tests/simulation/nodes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -61,7 +61,8 @@ Status Disk::CheckRoom(std::uint64_t bytes) const {
 Status Disk::Full() const {
   return {Code::kResourceExhausted,
           "no space left on the disk of " + folder_ +
-              "; free some, for example with `swarmctl image prune`, or enlarge the disk",
+              "; free some, for example with `swarmctl image prune --all`, which also removes the "
+              "loaded images that no release needs, or enlarge the disk",
           Cause::kDiskFull};
 }
 

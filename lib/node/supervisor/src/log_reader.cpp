@@ -31,10 +31,10 @@ void LogReader::Begin() {
     return End({Code::kNotFound, "task has no output yet: it was not started"});
   }
   if (request_.follow) Watch();
-  const std::vector<std::uint64_t> numbers = ListLogFiles(core_->files(), logs_);
+  const std::vector<std::uint64_t> numbers = task_output::ListLogFiles(core_->files(), logs_);
   if (request_.tail < 0) {
     const auto count = static_cast<std::uint64_t>(-(request_.tail + 1));
-    position_ = FindTail(core_->files(), logs_, numbers, count);
+    position_ = task_output::FindTail(core_->files(), logs_, numbers, count);
   } else {
     skip_ = static_cast<std::uint64_t>(request_.tail);
     position_ = {numbers.empty() ? 0 : numbers.front(), 0};
@@ -65,7 +65,7 @@ void LogReader::Watch() {
 }
 
 bool LogReader::Advance() {
-  for (const std::uint64_t number : ListLogFiles(core_->files(), logs_)) {
+  for (const std::uint64_t number : task_output::ListLogFiles(core_->files(), logs_)) {
     if (number <= position_.number) continue;
     file_.reset();
     partial_.clear();
@@ -81,11 +81,11 @@ void LogReader::Read() {
   const ProcessView view = folder_.Inspect();
   const bool more = request_.follow && MayGrow(view);
   if (!file_ && position_.number > 0) {
-    auto opened = core_->files().Open(LogFilePath(logs_, position_.number), {});
+    auto opened = core_->files().Open(task_output::LogFilePath(logs_, position_.number), {});
     if (opened.ok()) file_ = *std::move(opened);
   }
   // The next file exists only once this one is whole.
-  const std::vector<std::uint64_t> numbers = ListLogFiles(core_->files(), logs_);
+  const std::vector<std::uint64_t> numbers = task_output::ListLogFiles(core_->files(), logs_);
   const bool whole = !numbers.empty() && numbers.back() > position_.number;
   if (file_) {
     const auto piece = file_->Read(position_.offset, kPiece);
@@ -116,7 +116,7 @@ void LogReader::Deliver(std::string_view piece) {
       --skip_;
       continue;
     }
-    auto line = ParseLogRecord(record);
+    auto line = task_output::ParseLogRecord(record);
     if (line && line->unix_nanos >= request_.since) line_(*std::move(line));
   }
 }

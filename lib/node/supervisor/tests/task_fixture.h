@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "supervised_rig.h"
-#include "supervisor/log_records.h"
 #include "supervisor/setup.h"
 #include "supervisor/task_folder.h"
 #include "support/process.h"
+#include "task_output/log_records.h"
 
 namespace swarm::supervisor {
 
@@ -109,12 +109,12 @@ class TaskFixture : public testing::Test {
   std::string Output(bool errors = false) {
     std::string out;
     FileSystem& files = rig_.runtime().files();
-    for (const std::uint64_t number : ListLogFiles(files, rig_.TaskFile("log"))) {
-      const auto text = ReadFile(files, LogFilePath(rig_.TaskFile("log"), number));
+    for (const std::uint64_t number : task_output::ListLogFiles(files, rig_.TaskFile("log"))) {
+      const auto text = ReadFile(files, task_output::LogFilePath(rig_.TaskFile("log"), number));
       if (!text.ok()) continue;
       for (std::size_t at = 0; at < text->size();) {
         const std::size_t end = text->find('\n', at);
-        const auto line = ParseLogRecord(std::string_view(*text).substr(at, end - at));
+        const auto line = task_output::ParseLogRecord(std::string_view(*text).substr(at, end - at));
         if (line && line->standard_error == errors) out += line->data;
         at = end == std::string::npos ? text->size() : end + 1;
       }

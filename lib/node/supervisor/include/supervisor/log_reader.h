@@ -6,9 +6,9 @@
 #include <memory>
 #include <string>
 
-#include "supervisor/log_records.h"
 #include "supervisor/process_core.h"
 #include "swarm/executor.h"
+#include "task_output/log_records.h"
 
 namespace swarm::supervisor {
 
@@ -46,7 +46,7 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
   Function<void(Status)> done_;
   std::atomic<bool> stopped_ = false;
   std::atomic<bool> woken_ = false;
-  LogPosition position_;
+  task_output::LogPosition position_;
   std::unique_ptr<File> file_;
   std::uint64_t skip_ = 0;  // records, from the start
   std::string partial_;     // of a record

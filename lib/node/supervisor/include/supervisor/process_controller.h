@@ -16,6 +16,7 @@
 #include "task_io/processes.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
+#include "task_output/folder.h"
 
 namespace swarm::supervisor {
 
@@ -30,6 +31,7 @@ class ProcessController : public ControllerBase,
                           public task_io::Restartable,
                           public task_io::TaskProcesses,
                           public task_io::UserFiles,
+                          public task_output::OutputFolder,
                           public UsageSource {
  public:
   ProcessController(std::shared_ptr<ProcessCore> core, std::string task_id, TaskSetup setup,
@@ -39,6 +41,7 @@ class ProcessController : public ControllerBase,
   std::shared_ptr<void> Logs(bool follow, std::int64_t tail, std::int64_t since,
                              Function<void(LogLine)> line,
                              Function<void(Status)> done) noexcept override;
+  std::string OutputPath() const noexcept override { return folder_.file("log"); }
   void SetProgressHandler(Function<void(std::string)> report) noexcept override;
   void Exec(ExecOptions options, StreamOpened opened) noexcept override;
   void Attach(TerminalSize size, StreamOpened opened) noexcept override;

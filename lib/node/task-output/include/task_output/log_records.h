@@ -10,10 +10,13 @@
 #include "swarm/executor.h"
 #include "swarm/files.h"
 
-namespace swarm::supervisor {
+namespace swarm::task_output {
 
 // One line of a log file, without its newline; nothing when it is damaged.
 std::optional<LogLine> ParseLogRecord(std::string_view record);
+
+// The reverse, with the newline. A text with several lines gives several records.
+std::string LogRecordOf(const LogLine& line);
 
 // Numbers of the log files in the folder, oldest first.
 std::vector<std::uint64_t> ListLogFiles(FileSystem& files, const std::string& folder);
@@ -27,4 +30,4 @@ struct LogPosition {
 LogPosition FindTail(FileSystem& files, const std::string& folder,
                      const std::vector<std::uint64_t>& numbers, std::uint64_t count);
 
-}  // namespace swarm::supervisor
+}  // namespace swarm::task_output

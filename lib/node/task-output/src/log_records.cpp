@@ -1,11 +1,11 @@
-#include "supervisor/log_records.h"
+#include "task_output/log_records.h"
 
 #include <time.h>
 
 #include <algorithm>
 #include <charconv>
 
-namespace swarm::supervisor {
+namespace swarm::task_output {
 namespace {
 
 constexpr std::uint64_t kBlock = 64 << 10;
@@ -53,6 +53,25 @@ std::optional<LogLine> ParseLogRecord(std::string_view record) {
   return out;
 }
 
+std::string LogRecordOf(const LogLine& line) {
+  constexpr std::size_t kLongestPiece = 16 << 10;
+  constexpr std::int64_t kSecond = 1'000'000'000;
+  const time_t seconds = line.unix_nanos / kSecond;
+  tm parts{};
+  char time[32];
+  std::string head(time, strftime(time, sizeof time, "%FT%T.", gmtime_r(&seconds, &parts)));
+  head += std::to_string(kSecond + line.unix_nanos % kSecond).substr(1);
+  head += line.standard_error ? "Z stderr " : "Z stdout ";
+  std::string out;
+  for (std::string_view rest = line.data; !rest.empty();) {
+    const std::string_view piece = rest.substr(0, std::min(rest.find('\n'), kLongestPiece));
+    const bool whole = rest.substr(piece.size()).starts_with('\n');
+    out.append(head).append(whole ? "F " : "P ").append(piece).append("\n");
+    rest.remove_prefix(piece.size() + (whole ? 1 : 0));
+  }
+  return out;
+}
+
 std::vector<std::uint64_t> ListLogFiles(FileSystem& files, const std::string& folder) {
   std::vector<std::uint64_t> out;
   const auto names = files.List(folder);
@@ -91,4 +110,4 @@ LogPosition FindTail(FileSystem& files, const std::string& folder,
   return {numbers.empty() ? 0 : numbers.front(), 0};
 }
 
-}  // namespace swarm::supervisor
+}  // namespace swarm::task_output

@@ -1,0 +1,45 @@
+// The output of tasks that were removed from this node: one folder for each, by age and size.
+// Threading: [blocking]; one user at a time.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+
+#include "swarm/files.h"
+#include "swarm/runtime.h"
+#include "swarmd/v1/task_output.pb.h"
+
+namespace swarm::agent {
+
+using ::swarmd::v1::KeptOutput;
+
+class KeptOutputs {
+ public:
+  KeptOutputs(FileSystem& files, std::string folder) : files_(files), folder_(std::move(folder)) {}
+
+  void Load();
+  // Takes the task's folder. That fails if it is on another disk.
+  Status Move(KeptOutput task, const std::string& from);
+  Status Write(const KeptOutput& task, std::string_view records);
+  // Removes what has ended before `oldest`, and then what exceeds `max_bytes`. Short-lived tasks
+  // have a quarter of those, and the others the rest. In each part, the largest service loses
+  // first.
+  void Trim(WallTime oldest, std::uint64_t max_bytes);
+
+  // By their tasks' IDs.
+  const std::map<std::string, KeptOutput>& all() const { return all_; }
+  std::uint64_t bytes() const;
+  const std::string& folder() const { return folder_; }
+  std::string PathOf(const std::string& task_id) const { return folder_ + "/" + task_id; }
+
+ private:
+  void TrimPart(bool short_lived, std::uint64_t max_bytes);
+
+  FileSystem& files_;
+  const std::string folder_;
+  std::map<std::string, KeptOutput> all_;
+  std::vector<std::string> unsynced_;
+};
+
+}  // namespace swarm::agent

@@ -1,0 +1,55 @@
+// Takes the output of a task before its executor removes it, and runs scans. The files are touched
+// on a loop of its own.
+// Threading: [loop], the agent's.
+#pragma once
+
+#include <deque>
+#include <memory>
+#include <string>
+
+#include "output_scan.h"
+#include "swarm/plugin.h"
+
+namespace swarm::agent {
+
+class OutputArchive {
+ public:
+  OutputArchive(InstanceContext& context, const std::string& folder, std::weak_ptr<Loop> loop);
+  // [blocking]
+  ~OutputArchive() { disk_->Stop(); }
+
+  // `done` runs once, after some seconds at the latest. `controller` is not used afterwards.
+  void Keep(const pb::Task& task, Controller& controller, Function<void()> done);
+
+  // It sees what Keep has moved before this call.
+  std::shared_ptr<OutputScan> BeginScan(const pb::SubscriptionMessage& subscription,
+                                        const std::string& node_id, LogRequest request,
+                                        std::deque<OutputScan::Source> present);
+  // `done` runs on any thread.
+  void Continue(std::shared_ptr<OutputScan> scan,
+                Function<void(pb::PublishLogsMessage lines, bool ended)> done);
+
+ private:
+  struct Job;
+
+  void Copy(Job& job);
+  void CopyNext();
+  void Finish(Job& job, const Status& status);
+  // [disk]
+  void TrimSoon();
+  void Trim();
+
+  InstanceContext& context_;
+  const Duration max_age_;
+  const std::weak_ptr<Loop> loop_;
+  const std::shared_ptr<Loop> disk_;
+  std::map<const Job*, std::shared_ptr<Job>> jobs_;
+  // Only the first is being copied, because a log source cannot be slowed down.
+  std::deque<std::weak_ptr<Job>> copies_;
+  // [disk]
+  KeptOutputs kept_;
+  std::unique_ptr<Timer> trim_timer_;
+  bool trims_soon_ = false;
+};
+
+}  // namespace swarm::agent

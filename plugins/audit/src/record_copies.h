@@ -1,0 +1,52 @@
+// A manager's copies of the changes that other managers have recorded, also former ones.
+// Threading: [blocking]; one user at a time.
+#pragma once
+
+#include <map>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "file_series.h"
+#include "lines.h"
+#include "swarm/runtime.h"
+
+namespace swarm::audit {
+
+class RecordCopies {
+ public:
+  struct Options {
+    std::string folder;  // of this node's own records
+    std::string cluster_id;
+    std::string node_id;
+    std::uint64_t max_bytes;  // of each copy
+  };
+  RecordCopies(FileSystem& files, const Clock& clock, Options options);
+
+  api::CopyRecordsRequest Request() const;
+  Result<api::CopyRecordsResponse> Answer(const api::CopyRecordsRequest& request) const;
+  // It ignores an answer that another has overtaken.
+  Status Add(const api::CopyRecordsRequest& request, const api::CopyRecordsResponse& answer);
+
+  // By node, the newest first.
+  using Found = std::map<std::string, std::vector<api::AuditRecord>>;
+  Result<Found> Search(const api::ListRecordsRequest& request,
+                       const std::set<std::string>& skipped) const;
+
+ private:
+  struct Copy {
+    FileSeries files;
+    std::string last_line;
+  };
+
+  std::string FolderOf(const std::string& node_id) const;
+  Copy& Open(const std::string& node_id);
+  bool HasExpired(const Copy& copy) const;
+
+  FileSystem& files_;
+  const Clock& clock_;
+  const Options options_;
+  std::map<std::string, Copy> copies_;
+};
+
+}  // namespace swarm::audit

@@ -1,0 +1,59 @@
+// Keeps a manager's copies up to date: it asks each other manager for what it lacks, and answers
+// the same question of the others. So records outlive their manager, and take no room in the store.
+// Threading: [loop], which may block. The destructor runs after the loop has stopped.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <optional>
+
+#include "manager_link.h"
+#include "record_copies.h"
+#include "swarm/backoff.h"
+#include "swarm/plugin.h"
+#include "swarm/rpc.h"
+
+namespace swarm::audit {
+
+class Replicator {
+ public:
+  Replicator(InstanceContext& context, std::shared_ptr<Loop> loop, const ManagerLink& manager)
+      : context_(context), loop_(std::move(loop)), manager_(manager) {}
+
+  // For the time in which the node is a manager.
+  void Begin(RecordCopies::Options options);
+  void End();
+
+  void Serve(api::CopyRecordsRequest request, UnaryReply reply);
+  void AnswerWaiting();
+  // [any]
+  void Search(api::ListRecordsRequest request, std::set<std::string> skipped,
+              Function<void(Result<RecordCopies::Found>)> done);
+
+ private:
+  struct Source {
+    std::string node_id;
+    std::shared_ptr<Channel> channel;
+    std::unique_ptr<Timer> pause;
+    Backoff retries{std::chrono::milliseconds(500), std::chrono::seconds(15)};
+  };
+  struct Waiting {
+    api::CopyRecordsRequest request;
+    UnaryReply reply;
+    SteadyTime deadline;
+  };
+
+  void Tick();
+  void Ask(Source& source);
+  void AskAgain(Source& source, const Status& last);
+
+  InstanceContext& context_;
+  const std::shared_ptr<Loop> loop_;
+  const ManagerLink& manager_;
+  std::optional<RecordCopies> copies_;
+  std::map<std::string, std::shared_ptr<Source>> sources_;
+  std::vector<Waiting> waiting_;
+  std::unique_ptr<Timer> tick_;
+};
+
+}  // namespace swarm::audit

@@ -1,0 +1,80 @@
+#include "problem_listing.h"
+
+#include <algorithm>
+#include <array>
+#include <map>
+
+#include "kit/text.h"
+#include "service/releases.h"
+#include "swarm/times.h"
+#include "swarmd/v1/releases.pb.h"
+
+namespace swarm::controlapi {
+namespace {
+
+void AddReleases(const View& view, swarmd::v1::ListProblemsResponse* list) {
+  // The leader records a write that nobody has announced a moment later.
+  constexpr std::int64_t kRecordingSeconds = 1;
+  std::multimap<std::string, swarmd::v1::ListedProblem*> by_stack;
+  for (auto& problem : *list->mutable_problems()) {
+    if (!problem.stack().empty() && problem.has_since())
+      by_stack.emplace(problem.stack(), &problem);
+  }
+  if (by_stack.empty()) return;
+  (void)view.FindMessages(
+      Table::kResource, By::OfKind(services::kReleaseKind), [&](const MessagePtr& record) {
+        swarmd::v1::Release release;
+        if (!static_cast<const pb::Resource&>(*record).payload().UnpackTo(&release)) return true;
+        for (auto [at, end] = by_stack.equal_range(release.stack()); at != end; ++at) {
+          swarmd::v1::ListedProblem& problem = *at->second;
+          if (release.number() < problem.release() ||
+              release.created_at().seconds() > problem.since().seconds() + kRecordingSeconds)
+            continue;
+          problem.set_release(release.number());
+          *problem.mutable_released_at() = release.created_at();
+          problem.set_released_by(kit::PrintableLine(
+              release.user().starts_with("grant:") || release.client().empty() ? release.user()
+                                                                               : release.client(),
+              100));
+        }
+        return true;
+      });
+}
+
+}  // namespace
+
+std::string QuotedCommand(const std::string& text) {
+  const std::size_t begin = text.find("`swarmctl ");
+  return begin == std::string::npos ? ""
+                                    : text.substr(begin + 1, text.find('`', begin + 1) - begin - 1);
+}
+
+swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const View& view) {
+  constexpr std::size_t kLongestText = 1000;
+  constexpr std::array kSeverities = {"warning", "degraded", "outage"};
+  // Of two alike, the earlier one is more often the cause.
+  std::ranges::stable_sort(problems, std::greater(), [](const Problem& one) {
+    return std::tuple(one.severity, one.urgent, one.since != WallTime(),
+                      -one.since.time_since_epoch());
+  });
+  swarmd::v1::ListProblemsResponse response;
+  for (const Problem& problem : problems) {
+    swarmd::v1::ListedProblem& out = *response.add_problems();
+    out.set_key(problem.key);
+    out.set_text(kit::PrintableLine(
+        problem.subject + (problem.name.empty() ? "" : " " + problem.name) + " " + problem.summary +
+            (problem.detail.empty() ? "" : ": " + problem.detail),
+        kLongestText));
+    out.set_urgent(problem.urgent);
+    out.set_stack(problem.stack);
+    out.set_severity(kSeverities.at(static_cast<std::size_t>(problem.severity)));
+    if (problem.since != WallTime()) SetTimestamp(problem.since, out.mutable_since());
+    // The detail may quote what a task has printed.
+    out.set_command(kit::PrintableLine(
+        problem.command.empty() ? QuotedCommand(problem.summary) : problem.command, kLongestText));
+  }
+  AddReleases(view, &response);
+  return response;
+}
+
+}  // namespace swarm::controlapi

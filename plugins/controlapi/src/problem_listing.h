@@ -1,0 +1,16 @@
+// Problems as clients get them. Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "swarm/problems.h"
+#include "swarmd/v1/problems.pb.h"
+
+namespace swarm::controlapi {
+
+swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const View& view);
+// The first `swarmctl ...` in a text, or "".
+std::string QuotedCommand(const std::string& text);
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,111 @@
+#include "service_advice.h"
+
+#include <algorithm>
+
+#include "base/task_times.h"
+#include "constraint/readiness.h"
+#include "problem_listing.h"
+#include "service/up_to_date.h"
+#include "swarm/times.h"
+
+namespace swarm::controlapi {
+namespace {
+
+WallTime BoundedWallTime(const TaskTime& time) {
+  google::protobuf::Timestamp stamp;
+  stamp.set_seconds(time.seconds);
+  stamp.set_nanos(time.nanos);
+  return base::BoundedTime(stamp);
+}
+
+// The failures of a slot form a series until a task has lived for ten minutes, or was stopped.
+WallTime BeginOfFailures(const Task& last, const pb::Service& service, const View& view) {
+  if (!task_counts::HasFailed(last)) return BoundedWallTime(last.created_at);
+  std::vector<TaskPtr> earlier;
+  (void)view.FindTasks(
+      last.slot == 0 ? By::Node(last.node_id) : By::Slot(last.service_id, last.slot),
+      [&](const TaskPtr& task) {
+        if (task->service_id == last.service_id && !(task->created_at > last.created_at))
+          earlier.push_back(task);
+        return true;
+      });
+  std::ranges::sort(
+      earlier, [](const TaskPtr& a, const TaskPtr& b) { return a->created_at > b->created_at; });
+  WallTime since = BoundedWallTime(TaskTimestamp(last));
+  for (const TaskPtr& task : earlier) {
+    if (!task_counts::HasFailed(*task) || !services::IsUpToDate(service, *task, nullptr)) break;
+    since = BoundedWallTime(TaskTimestamp(*task));
+    if (since - std::chrono::minutes(10) > BoundedWallTime(task->created_at)) break;
+  }
+  return since;
+}
+
+std::string NextCommand(const pb::Service& service, const Task& task, const Problem& problem) {
+  const std::string& error = task.status.err;
+  const pb::TaskState state = task.status.state;
+  const std::string& name = problem.name;
+  if (state <= pb::STARTING && !constraint::IsUnready(state, error) &&
+      (error.find("waiting for volume ") != std::string::npos ||
+       error.find("waiting for folder ") != std::string::npos)) {
+    // The other ways out need a file, or give up the data.
+    std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
+    const bool safe =
+        cure.starts_with("swarmctl node activate") || cure.starts_with("swarmctl backup restore");
+    return safe ? cure : "swarmctl volume ls --local";
+  }
+  const std::int64_t limit = task.spec->resources().limits().memory_bytes();
+  if (state == pb::FAILED && error.find("out of memory") != std::string::npos) {
+    return limit <= 0 ? "swarmctl top"
+                      : "swarmctl service update " + name + " --memory-limit " +
+                            std::to_string((limit >> 20) * 2) + "MiB";
+  }
+  if (state == pb::FAILED || state == pb::COMPLETE ||
+      error.starts_with(constraint::kUnhealthyPrefix))
+    return "swarmctl service logs " + name + " --tail 20";
+  const auto update = service.update_status().state();
+  if (update == pb::UpdateStatus::UPDATING || update == pb::UpdateStatus::PAUSED)
+    return RollbackCommand(problem);
+  if (state == pb::PENDING) return "swarmctl node ls";
+  return "swarmctl service inspect " + name;
+}
+
+}  // namespace
+
+std::string RollbackCommand(const Problem& of_service) {
+  // Only the name was checked to be harmless in a shell.
+  return !of_service.stack.empty() && of_service.name.starts_with(of_service.stack + "_")
+             ? "swarmctl stack rollback " + of_service.stack
+             : "swarmctl service rollback " + of_service.name;
+}
+
+void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View& view,
+               Problem* problem) {
+  const pb::Service& service = *verdict.service;
+  // The only task of a crash loop runs now and then, and so does one whose port is closed.
+  const bool closed = constraint::AwaitsPort(task.status.state, task.status.err);
+  const bool serves = verdict.counts.outdated > 0 ||
+                      (verdict.counts.running > 0 && verdict.counts.wanted > 1 && !closed);
+  problem->severity =
+      serves || task_counts::IsJob(service.spec()) ? Severity::kDegraded : Severity::kOutage;
+  problem->since = BeginOfFailures(task, service, view);
+  problem->command = NextCommand(service, task, *problem);
+  if (const auto node = view.Get<pb::Node>(task.node_id);
+      node && node->status().state() == pb::NodeStatus::DOWN)
+    problem->since = std::max(problem->since, base::BoundedTime(node->meta().updated_at()));
+}
+
+TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) {
+  constexpr int kTasksRead = 100;
+  constexpr Duration kPatience = std::chrono::seconds(15);
+  TaskPtr found;
+  int read = 0;
+  (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    if (task->status.state <= pb::STARTING && task->desired_state <= pb::COMPLETE &&
+        !task->status.err.empty() && BoundedWallTime(TaskTimestamp(*task)) < now - kPatience)
+      found = task;
+    return !found && ++read < kTasksRead;
+  });
+  return found;
+}
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,18 @@
+// Since when a service fails, how badly, and what to type next. Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+
+#include "swarm/problems.h"
+#include "task_counts/verdict.h"
+
+namespace swarm::controlapi {
+
+// `task` is the one that the problem is about.
+void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View& view,
+               Problem* problem);
+std::string RollbackCommand(const Problem& of_service);
+// A task that has been reporting for some time why it does not start, or null.
+TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now);
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,18 @@
+// Times as people type them.
+#pragma once
+
+#include <google/protobuf/timestamp.pb.h>
+#include <string>
+
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// Reads how long ago (10m, 2 days ago), a day (2030-01-31, yesterday), a time of day with or
+// without a day (03:10), RFC 3339, or seconds since 1970. The zone is this machine's unless the
+// text names one. A day alone means its beginning, and for the flag --until its end.
+Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
+                                               const std::string& flag = "--since");
+
+}  // namespace swarm::ctl

@@ -1,0 +1,18 @@
+// The list of problems as `status` and `top` show it.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "swarm/runtime.h"
+#include "swarmd/v1/problems.pb.h"
+
+namespace swarm::ctl {
+
+inline constexpr const char* kListProblems = "/swarmd.v1.Problems/ListProblems";
+
+// `width` is that of the terminal, or 0. The command is never wrapped, so that it can be copied.
+std::vector<std::string> LinesOfProblem(const swarmd::v1::ListedProblem& problem, std::size_t width,
+                                        WallTime now);
+
+}  // namespace swarm::ctl
