@@ -95,10 +95,18 @@ def labels_of_the_product() -> set[str]:
     return found
 
 
-def unlinked_pages(index: Path) -> set[str]:
-    """Returns the names of the other pages in docs/ to which the index has no link."""
+def unlinked_pages(index: Path, folder: str) -> set[str]:
+    """Returns the other pages in and below the folder to which the index has no link."""
     linked = {(index.parent / target.partition("#")[0]).resolve() for _, target in links(index)}
-    return {page.name for page in (ROOT / "docs").glob("*.md") if page not in linked and page != index}
+    return {str(page.relative_to(ROOT)) for page in files(ROOT / folder, (".md",))
+            if page not in linked and page != index}
+
+
+def mentions_of_the_defaults(page: Path) -> list[str]:
+    """Readers take `version: 3` for Compose's key, unless it stands in a node's configuration."""
+    text = "\n".join(line for _, line in prose(page))
+    return (re.findall(r"(?i)defaults\s+3\b", page.read_text(encoding="utf-8"))
+            + re.findall(r"version:\s+3\b", text))
 
 
 def matches(pattern: str, file: str) -> list[str]:
@@ -127,11 +135,23 @@ class DocsTest(unittest.TestCase):
                 "b.md:2: c.svg: no such file",
                 "b.md:3: #twice: no such heading"])
 
-    def test_the_readme_links_every_page(self) -> None:
-        self.assertEqual(unlinked_pages(ROOT / "README.md"), set(), "add these to a group in README.md")
+    def test_the_readme_links_every_page_of_the_guide(self) -> None:
+        self.assertEqual(unlinked_pages(ROOT / "README.md", "docs/guide"), set(), "add these to README.md")
 
     def test_the_index_of_the_docs_links_every_page(self) -> None:
-        self.assertEqual(unlinked_pages(ROOT / "docs/README.md"), set(), "add these to docs/README.md")
+        self.assertEqual(unlinked_pages(ROOT / "docs/README.md", "docs"), set(), "add these to the index")
+
+    def test_only_one_page_names_the_version_of_the_defaults(self) -> None:
+        pages = {ROOT / "README.md", *files(ROOT / "docs", (".md",))}
+        pages.remove(ROOT / "docs/reference/compatibility.md")
+        found = {str(page.relative_to(ROOT)) for page in pages if mentions_of_the_defaults(page)}
+        self.assertEqual(found, set(), "describe a new cluster, and link to compatibility.md")
+
+    def test_mentions_of_the_defaults_are_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            page = Path(folder, "a.md")
+            page.write_text("With `version: 3` or defaults\n3:\n```\nversion: 3\n```\n")
+            self.assertEqual(mentions_of_the_defaults(page), ["defaults\n3", "version: 3"])
 
     def test_the_changelog_begins_with_the_version_of_the_build(self) -> None:
         newest, *earlier = matches(r"^## ([^,\s]+)", "CHANGELOG.md")

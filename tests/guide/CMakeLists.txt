@@ -1,0 +1,6 @@
+# The commands and files of docs/guide, on real nodes.
+if(SWARM_TESTS)
+  add_test(NAME guide_pages_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/guide_pages_test.py)
+  set_tests_properties(guide_pages_test PROPERTIES LABELS "integration;waits" TIMEOUT 900 SKIP_RETURN_CODE 77
+    ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
+endif()
