@@ -1,4 +1,4 @@
-# What backup and volume-move share. They set build, rounds, files and config.
+# What backup, log-search and volume-move share. They set build, rounds, files and config.
 cd "$SWARM_BENCH_FOLDER"
 ip link set lo up
 

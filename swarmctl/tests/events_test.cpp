@@ -65,7 +65,7 @@ TEST_F(EventsTest, ChoosesAndFormats) {
   EXPECT_THAT(shown({"--format", "json"}),
               HasSubstr(R"("Actor":{"Attributes":{"name":"web","replicas.new":"3")"));
   EXPECT_THAT(shown({"--filter", "color=red"}), HasSubstr("unknown filter \"color\""));
-  EXPECT_THAT(shown({"--since", "yesterday"}), HasSubstr("Error: --since must be a time"));
+  EXPECT_THAT(shown({"--since", "soon"}), HasSubstr("Error: --since must be a time"));
 }
 
 // The log names neither times nor what was before; of what was removed only the ID.

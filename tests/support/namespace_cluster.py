@@ -3,10 +3,12 @@
 The test runs in namespaces of its own, so it has no way out, and all that it starts ends with it.
 Node N has the address 10.77.0.N, and the test has HUB.
 """
+import contextlib
 import os
 import re
 import shlex
 import shutil
+import signal
 import subprocess
 import sys
 import tempfile
@@ -28,6 +30,12 @@ def until(condition, limit=120):
 
 def shell(script):
     subprocess.run(["sh", "-ec", script], check=True)
+
+
+def kill(pids):
+    for pid in pids:
+        with contextlib.suppress(ProcessLookupError):
+            os.kill(pid, signal.SIGKILL)
 
 
 def remove_cgroups(prefix):
@@ -78,6 +86,23 @@ class NamespaceCluster(unittest.TestCase):
                   ip addr add {HUB}/24 dev hub; ip link set hub up""")
         for number in range(1, size + 1):
             self.add_node(number)
+
+    def kill_node(self, number):
+        self.nodes[number].kill()
+        self.nodes[number].wait()
+        Path(f"/run/n{number}.sock").unlink()
+
+    def cut_power(self, number):
+        self.kill_node(number)
+        kill(map(int, subprocess.check_output(["ip", "netns", "pids", f"h{number}"]).split()))
+        for root in ("pids/", ""):
+            for file in Path("/sys/fs/cgroup").glob(f"{root}{self.home.name}-{number}/*/cgroup.procs"):
+                kill(map(int, file.read_text().split()))
+        shell(f"ip link set v{number} down")
+
+    def restore_power(self, number):
+        shell(f"ip link set v{number} up")
+        self.start_node(number)
 
     def words(self, *arguments, at=2):
         return [BIN / "swarmctl", "-s", f"/run/n{at}.sock", *arguments]

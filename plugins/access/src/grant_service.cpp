@@ -85,8 +85,11 @@ Status CheckRequest(const api::CreateGrantRequest& request) {
 }
 
 Result<Duration> LifetimeOf(const api::CreateGrantRequest& request, const api::Grant& former) {
-  const Duration before = ToWallTime(former.expires_at()) - ToWallTime(former.created_at());
-  if (!request.has_lifetime() && before > Duration::zero()) return std::min(before, kMaxLifetime);
+  // Its times were rounded outwards.
+  const Duration before =
+      ToWallTime(former.expires_at()) - ToWallTime(former.created_at()) - std::chrono::seconds(1);
+  if (!request.has_lifetime() && former.has_expires_at())
+    return std::clamp<Duration>(before, std::chrono::seconds(1), kMaxLifetime);
   const Duration lifetime =
       request.has_lifetime() ? ToDuration(request.lifetime()) : kDefaultLifetime;
   if (lifetime < std::chrono::seconds(1) || lifetime > kMaxLifetime) {

@@ -252,6 +252,21 @@ TEST_F(DeployerTest, ChangesOnlyListedFieldsOfAServiceThatHasMore) {
   }
 }
 
+TEST_F(DeployerTest, CannotChangeLabelsThatATemplateOfAPrivilegedServiceMayRead) {
+  const std::string payload =
+      "spec { templating { name: 'golang' } data: '{{.}}' annotations { name: 't' } }";
+  Put(Parsed<pb::Config>("id: 'tc' " + payload));
+  Put(Parsed<pb::Secret>("id: 'ts' " + payload));
+  for (const std::string use :
+       {"", " configs { config_id: 'tc' }", " secrets { secret_id: 'ts' }"}) {
+    std::string text = SpecText("shop_web", "shop", "", Volume("/srv", "BIND") + use);
+    Put(Parsed<pb::Service>("id: 'web' spec " + text));
+    EXPECT_EQ(Update(text), "allowed");
+    text.insert(text.find("labels"), "labels { key: 'folder' value: 'b' } ");
+    EXPECT_EQ(Update(text) == "allowed", use.empty()) << use;
+  }
+}
+
 TEST_F(DeployerTest, CannotRedirectWhatAnAdministratorGaveWithLabelsOrLogOptions) {
   const auto spec = [](const std::string& folder, const std::string& socket) {
     auto out = Parsed<pb::Service>(

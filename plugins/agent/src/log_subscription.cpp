@@ -108,7 +108,9 @@ void LogSubscription::ContinueScan() {
   busy_ = true;
   const auto scanned = [this](pb::PublishLogsMessage message, bool ended) {
     if (ended) scan_.reset();
-    if (!stream_ || message.messages().empty()) return OnSent(true);
+    // The first message tells the leader that this node works on it.
+    if (!stream_ || (std::exchange(scan_begun_, true) && message.messages().empty()))
+      return OnSent(true);
     message.set_subscription_id(message_.id());
     Send(std::move(message));
   };

@@ -70,6 +70,7 @@ class LogSubscription : public std::enable_shared_from_this<LogSubscription> {
   std::deque<std::string> ready_;  // tasks whose readers have something
   std::unordered_set<std::string> in_ready_;
   std::shared_ptr<OutputScan> scan_;  // its lines come before those of the readers
+  bool scan_begun_ = false;
   bool busy_ = false;
   bool closing_ = false;
 };

@@ -13,6 +13,7 @@ namespace swarm::agent {
 namespace {
 
 constexpr Duration kKeepTimeout = std::chrono::seconds(10);
+constexpr Duration kCopyQueueTimeout = std::chrono::seconds(45);
 constexpr Duration kTrimInterval = std::chrono::seconds(30);
 constexpr std::int64_t kCopiedLines = 50'000;
 constexpr std::size_t kCopiedBytes = std::size_t{8} << 20;
@@ -56,6 +57,7 @@ KeptOutput KeptOutputOf(const pb::Task& task, WallTime now) {
 struct OutputArchive::Job {
   KeptOutput task;
   LogSource* source;
+  bool has_ended;
   Function<void()> done;
   std::unique_ptr<Timer> timeout = nullptr;
   bool copying = false;
@@ -81,13 +83,10 @@ void OutputArchive::Keep(const pb::Task& task, Controller& controller, Function<
   if (source == nullptr || state < pb::STARTING || state == pb::REJECTED ||
       max_age_ == Duration::zero() || task.id().find_first_of("./") != std::string::npos)
     return done();
-  const auto job = std::make_shared<Job>(
-      Job{KeptOutputOf(task, context_.runtime().clock().Now()), source, std::move(done)});
+  const auto job = std::make_shared<Job>(Job{KeptOutputOf(task, context_.runtime().clock().Now()),
+                                             source, IsTerminal(state), std::move(done)});
   jobs_[job.get()] = job;
-  job->timeout = loop_.lock()->After(kKeepTimeout, [this, own = job.get()] {
-    const auto fired = std::move(own->timeout);
-    Finish(*own, {Code::kDeadlineExceeded, "its executor or the disk is too slow"});
-  });
+  SetTimeout(*job, kKeepTimeout);
   const auto* folder = dynamic_cast<task_output::OutputFolder*>(&controller);
   if (folder == nullptr) return Copy(*job);
   auto moved = Bind(loop_, std::weak_ptr(job), [this, own = job.get()](const Status& status) {
@@ -99,7 +98,14 @@ void OutputArchive::Keep(const pb::Task& task, Controller& controller, Function<
   });
 }
 
+void OutputArchive::SetTimeout(Job& job, Duration timeout) {
+  job.timeout = loop_.lock()->After(timeout, [this, &job] {
+    Finish(job, {Code::kDeadlineExceeded, "its executor or the disk is too slow"});
+  });
+}
+
 void OutputArchive::Copy(Job& job) {
+  if (job.has_ended) SetTimeout(job, kCopyQueueTimeout);
   copies_.emplace_back(jobs_.at(&job));
   CopyNext();
 }
@@ -111,6 +117,7 @@ void OutputArchive::CopyNext() {
     if (job && job->done) break;
   }
   if (copies_.empty() || std::exchange(job->copying, true)) return;
+  SetTimeout(*job, kKeepTimeout);
   const auto records = std::make_shared<LastRecords>();
   auto finish = Bind(loop_, std::weak_ptr(job),
                      [this, own = job.get()](const Status& status) { Finish(*own, status); });

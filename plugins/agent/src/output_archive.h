@@ -18,7 +18,7 @@ class OutputArchive {
   // [blocking]
   ~OutputArchive() { disk_->Stop(); }
 
-  // `done` runs once, after some seconds at the latest. `controller` is not used afterwards.
+  // `done` runs once, within a minute. `controller` is not used afterwards.
   void Keep(const pb::Task& task, Controller& controller, Function<void()> done);
 
   // It sees what Keep has moved before this call.
@@ -32,6 +32,7 @@ class OutputArchive {
  private:
   struct Job;
 
+  void SetTimeout(Job& job, Duration timeout);
   void Copy(Job& job);
   void CopyNext();
   void Finish(Job& job, const Status& status);

@@ -9,6 +9,8 @@ namespace {
 
 constexpr std::size_t kScanPiece = std::size_t{128} << 10;
 constexpr int kPiecesOfStep = 64;
+// A task that was removed while it ran has written until it was killed.
+constexpr Duration kRemovalTime = std::chrono::minutes(1);
 // A tail is meant to be short, and a crash loop leaves thousands of tasks.
 constexpr int kKeptTasksOfTail = 5;
 
@@ -25,7 +27,8 @@ void OutputScan::AddKept(const pb::SubscriptionMessage& subscription, const std:
     const bool selected =
         std::ranges::count(subscription.selector().service_ids(), task.service_id()) > 0 ||
         std::ranges::count(query->service_names(), task.service_name()) > 0;
-    if (selected && caller.Sees(task.stack()) && task.ended_at() >= request_.since)
+    if (selected && caller.Sees(task.stack()) &&
+        task.ended_at() + kRemovalTime.count() >= request_.since)
       found.push_back(&task);
   }
   std::ranges::sort(found, std::greater(), &KeptOutput::ended_at);

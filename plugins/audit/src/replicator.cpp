@@ -9,7 +9,6 @@
 namespace swarm::audit {
 namespace {
 
-constexpr Duration kMembersInterval = std::chrono::seconds(1);
 constexpr Duration kCopyWait = std::chrono::seconds(20);
 // Under load, the records of this time share one call.
 constexpr Duration kCopyPause = std::chrono::milliseconds(50);
@@ -19,6 +18,7 @@ constexpr std::size_t kMostWaitingCopies = 64;
 
 void Replicator::Begin(RecordCopies::Options options) {
   copies_.emplace(context_.runtime().files(), context_.runtime().clock(), std::move(options));
+  ticks_.Reset();
   Tick();
 }
 
@@ -30,7 +30,8 @@ void Replicator::End() {
 }
 
 void Replicator::Tick() {
-  tick_ = loop_->After(kMembersInterval, [this] { Tick(); });
+  // A new manager learns of the others in its first moments, and one of them may be about to leave.
+  tick_ = loop_->After(ticks_.Next(), [this] { Tick(); });
   auto before = std::exchange(sources_, {});
   for (const Member& member : manager_.Members()) {
     if (member.self) continue;
@@ -99,6 +100,7 @@ void Replicator::Search(api::ListRecordsRequest request, std::set<std::string> s
                         Function<void(Result<RecordCopies::Found>)> done) {
   loop_->Post([this, request = std::move(request), skipped = std::move(skipped),
                done = std::move(done)]() mutable {
+    if (copies_) Tick();
     copies_ ? done(copies_->Search(request, skipped)) : done(RecordCopies::Found());
   });
 }

@@ -35,7 +35,7 @@ class Replicator {
     std::string node_id;
     std::shared_ptr<Channel> channel;
     std::unique_ptr<Timer> pause;
-    Backoff retries{std::chrono::milliseconds(500), std::chrono::seconds(15)};
+    Backoff retries{std::chrono::milliseconds(50), std::chrono::seconds(15)};
   };
   struct Waiting {
     api::CopyRecordsRequest request;
@@ -53,6 +53,7 @@ class Replicator {
   std::optional<RecordCopies> copies_;
   std::map<std::string, std::shared_ptr<Source>> sources_;
   std::vector<Waiting> waiting_;
+  Backoff ticks_{std::chrono::milliseconds(10), std::chrono::seconds(1)};
   std::unique_ptr<Timer> tick_;
 };
 

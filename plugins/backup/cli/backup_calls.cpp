@@ -102,7 +102,8 @@ Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
     text += kEnd.substr(std::min(text.size(), kEnd.size()));
     text[10] = 'T';
   }
-  auto time = ParseSince(text, run.now, "--at");
+  auto time = ParseSince(text + " UTC", run.now, "--until");
+  if (!time.ok()) time = ParseSince(text, run.now, "--until");
   if (time.ok() && time->seconds() > 0) return time;
   return Bad(
       "--at must be a day (2030-01-31), a time in UTC (2030-01-31 12:00), or how long ago (36h): " +

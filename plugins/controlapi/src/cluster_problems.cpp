@@ -72,7 +72,7 @@ void LookAtService(const Verdict& verdict, const View& view, WallTime now, Probl
     Problem& problem = AddProblem(service, object + "/fails", "fails", verdict.reason, out);
     problem.recovery = job ? "has completed" : "has recovered";
     problem.notify_after = kServicePatience;
-    if (verdict.task) AddAdvice(verdict, *verdict.task, view, &problem);
+    if (verdict.task) AddAdvice(verdict, *verdict.task, view, now, &problem);
   } else if (verdict.state == State::kStarting || verdict.state == State::kUpdating ||
              verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {
     out->undecided.insert(object);
@@ -81,11 +81,16 @@ void LookAtService(const Verdict& verdict, const View& view, WallTime now, Probl
                                     access::ErrorWithoutValues(stuck->status.err, *stuck), out);
       problem.recovery = "no longer waits";
       problem.notify_after = std::chrono::minutes(5);
-      AddAdvice(verdict, *stuck, view, &problem);
+      AddAdvice(verdict, *stuck, view, now, &problem);
     }
   }
   const auto update = service.update_status().state();
-  if (update == pb::UpdateStatus::PAUSED || update == pb::UpdateStatus::ROLLBACK_PAUSED) {
+  // The task that has paused it may have been restarted, and have been the last to be replaced.
+  const bool over =
+      verdict.state >= State::kRunning &&
+      ToWallTime(service.update_status().started_at()) < now - std::chrono::minutes(1);
+  if (!over &&
+      (update == pb::UpdateStatus::PAUSED || update == pb::UpdateStatus::ROLLBACK_PAUSED)) {
     Problem& problem = AddProblem(
         service, UpdateKey(service),
         update == pb::UpdateStatus::PAUSED ? "has a paused update" : "has a paused rollback",

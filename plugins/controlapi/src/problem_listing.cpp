@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <array>
 #include <map>
+#include <set>
 
 #include "kit/text.h"
 #include "service/releases.h"
@@ -58,7 +59,13 @@ swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const 
                       -one.since.time_since_epoch());
   });
   swarmd::v1::ListProblemsResponse response;
+  std::set<std::string> keys;
+  for (const Problem& problem : problems) keys.insert(problem.key);
   for (const Problem& problem : problems) {
+    // The reason of a failing service says that its update is paused.
+    const std::size_t update = problem.key.find("/update-");
+    if (update != std::string::npos && keys.contains(problem.key.substr(0, update) + "/fails"))
+      continue;
     swarmd::v1::ListedProblem& out = *response.add_problems();
     out.set_key(problem.key);
     out.set_text(kit::PrintableLine(

@@ -11,6 +11,12 @@
 namespace swarm::controlapi {
 namespace {
 
+constexpr Duration kSettleTime = std::chrono::seconds(15);
+
+By SlotOfTask(const Task& task) {
+  return task.slot == 0 ? By::Node(task.node_id) : By::Slot(task.service_id, task.slot);
+}
+
 WallTime BoundedWallTime(const TaskTime& time) {
   google::protobuf::Timestamp stamp;
   stamp.set_seconds(time.seconds);
@@ -22,13 +28,11 @@ WallTime BoundedWallTime(const TaskTime& time) {
 WallTime BeginOfFailures(const Task& last, const pb::Service& service, const View& view) {
   if (!task_counts::HasFailed(last)) return BoundedWallTime(last.created_at);
   std::vector<TaskPtr> earlier;
-  (void)view.FindTasks(
-      last.slot == 0 ? By::Node(last.node_id) : By::Slot(last.service_id, last.slot),
-      [&](const TaskPtr& task) {
-        if (task->service_id == last.service_id && !(task->created_at > last.created_at))
-          earlier.push_back(task);
-        return true;
-      });
+  (void)view.FindTasks(SlotOfTask(last), [&](const TaskPtr& task) {
+    if (task->service_id == last.service_id && !(task->created_at > last.created_at))
+      earlier.push_back(task);
+    return true;
+  });
   std::ranges::sort(
       earlier, [](const TaskPtr& a, const TaskPtr& b) { return a->created_at > b->created_at; });
   WallTime since = BoundedWallTime(TaskTimestamp(last));
@@ -38,6 +42,18 @@ WallTime BeginOfFailures(const Task& last, const pb::Service& service, const Vie
     if (since - std::chrono::minutes(10) > BoundedWallTime(task->created_at)) break;
   }
   return since;
+}
+
+// The verdict remembers a crash loop for minutes after it has ended.
+bool RunsAgain(const Task& failed, const View& view, WallTime now) {
+  bool runs = false;
+  (void)view.FindTasks(SlotOfTask(failed), [&](const TaskPtr& task) {
+    runs = task->service_id == failed.service_id && task->status.state == pb::RUNNING &&
+           task->status.err.empty() && task->created_at > failed.created_at &&
+           BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime;
+    return !runs;
+  });
+  return runs;
 }
 
 std::string NextCommand(const pb::Service& service, const Task& task, const Problem& problem) {
@@ -79,7 +95,7 @@ std::string RollbackCommand(const Problem& of_service) {
 }
 
 void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View& view,
-               Problem* problem) {
+               WallTime now, Problem* problem) {
   const pb::Service& service = *verdict.service;
   // The only task of a crash loop runs now and then, and so does one whose port is closed.
   const bool closed = constraint::AwaitsPort(task.status.state, task.status.err);
@@ -89,6 +105,11 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
       serves || task_counts::IsJob(service.spec()) ? Severity::kDegraded : Severity::kOutage;
   problem->since = BeginOfFailures(task, service, view);
   problem->command = NextCommand(service, task, *problem);
+  if (verdict.counts.missing == 0 && task_counts::HasFailed(task) && RunsAgain(task, view, now)) {
+    problem->severity = Severity::kWarning;
+    problem->detail += "; it runs again now, and this warning ends within ten minutes";
+    problem->command = "swarmctl service ps --all " + problem->name;
+  }
   if (const auto node = view.Get<pb::Node>(task.node_id);
       node && node->status().state() == pb::NodeStatus::DOWN)
     problem->since = std::max(problem->since, base::BoundedTime(node->meta().updated_at()));
@@ -96,12 +117,11 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
 
 TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) {
   constexpr int kTasksRead = 100;
-  constexpr Duration kPatience = std::chrono::seconds(15);
   TaskPtr found;
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     if (task->status.state <= pb::STARTING && task->desired_state <= pb::COMPLETE &&
-        !task->status.err.empty() && BoundedWallTime(TaskTimestamp(*task)) < now - kPatience)
+        !task->status.err.empty() && BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime)
       found = task;
     return !found && ++read < kTasksRead;
   });

@@ -10,7 +10,7 @@ namespace swarm::controlapi {
 
 // `task` is the one that the problem is about.
 void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View& view,
-               Problem* problem);
+               WallTime now, Problem* problem);
 std::string RollbackCommand(const Problem& of_service);
 // A task that has been reporting for some time why it does not start, or null.
 TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now);

@@ -393,10 +393,10 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   const bool may_leave = IsJob(*service) || IsDisposable(*service);
   if (const auto locked = LockedCopy(task, store, may_leave ? Copies() : own, mounts)) {
     if (locked->operation().empty()) {
-      return Nowhere("waiting for volume " + NameOf(*locked) +
-                     ", whose restore was cut off; repeat `swarmctl backup restore " +
-                     (locked->stack().empty() ? NameOf(*locked) : "--stack " + locked->stack()) +
-                     "`, with the same --at");
+      return Nowhere(
+          "waiting for volume " + NameOf(*locked) +
+          ", whose restore was cut off: repeat the same `backup restore`. To keep the present "
+          "files instead, use `volume export`, and `volume import` with --replace");
     }
     return Nowhere("waiting for volume " + NameOf(*locked) + ", which is being " +
                    locked->operation());

@@ -11,6 +11,8 @@ namespace {
 
 constexpr std::int64_t kNanosASecond = 1'000'000'000;
 
+constexpr Duration kOptionalWait = std::chrono::seconds(5);
+
 Status NotRunning() { return {Code::kUnknown, "broker is not running"}; }
 
 // Whether a node that does not listen may be about to.
@@ -104,13 +106,13 @@ void Broker::Subscribe(ServerStreamPtr stream, const pb::SubscribeLogsRequest& r
   subscriptions_.emplace(id, subscription);
   outlet->Begin([this, id] { End(id); });
   subscription->selection.Load(*parts_.store.Read());
-  AddKeptOutput(*call, subscription.get());
+  AddKeptOutput(*call, subscription);
   parts_.log.Debug("logs are asked for", {{"subscription", id}});
   Reach(subscription);
 }
 
 // The store does not say where removed tasks ran, so every swarmd that is up is asked.
-void Broker::AddKeptOutput(const CallContext& call, Subscription* subscription) const {
+void Broker::AddKeptOutput(const CallContext& call, const SubscriptionPtr& subscription) {
   const pb::SubscriptionMessage& wanted = subscription->message;
   const auto query = task_output::Attached<task_output::LogQuery>(wanted.options());
   if (!query || (query->service_names().empty() && wanted.selector().service_ids().empty())) return;
@@ -119,10 +121,18 @@ void Broker::AddKeptOutput(const CallContext& call, Subscription* subscription) 
   (void)parts_.store.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if ((node.status().state() == pb::NodeStatus::READY || ListenerOf(node.id()) != nullptr) &&
-        node.description().engine().labels().contains(std::string(constraint::kAgentVersionLabel)))
-      subscription->selection.AddNode(node.id());
+        node.description().engine().labels().contains(
+            std::string(constraint::kAgentVersionLabel)) &&
+        subscription->selection.AddNode(node.id()) && !subscription->selection.follow())
+      subscription->optional_nodes.insert(node.id());
     return true;
   });
+  subscription->optional_wait =
+      parts_.loop.After(kOptionalWait, [this, weak = std::weak_ptr(subscription)] {
+        const SubscriptionPtr alive = weak.lock();
+        for (const std::string& id : std::set(alive->optional_nodes))
+          NodeDone(alive, id, AboutNode(*parts_.store.Read(), id, "does not answer"));
+      });
 }
 
 // Tells the nodes concerned; without follow, those out of reach count as done.
@@ -135,7 +145,7 @@ void Broker::Reach(const SubscriptionPtr& subscription) {
     } else if (parts_.options.listener_wait > Duration::zero() && MayCome(*view, node_id)) {
       waiting = true;
     } else {
-      subscription->selection.Done(node_id, AboutNode(*view, node_id, "is not available"));
+      NodeDone(subscription, node_id, AboutNode(*view, node_id, "is not available"));
     }
   }
   if (waiting && !subscription->selection.follow()) {
@@ -237,6 +247,9 @@ void Broker::Disconnect(const std::string& node_id, const Status& why) {
 void Broker::NodeDone(const SubscriptionPtr& subscription, const std::string& node_id,
                       std::string why_not) {
   Selection& selection = subscription->selection;
+  if (subscription->optional_nodes.erase(node_id) > 0 && !why_not.empty())
+    subscription->outlet->Push(task_output::WarningLine(
+        "the output of removed tasks may be incomplete: " + std::exchange(why_not, "")));
   selection.Done(node_id, std::move(why_not));
   if (!selection.complete() || std::exchange(subscription->finished, true)) return;
   subscription->wait.reset();

@@ -40,6 +40,10 @@ struct Subscription {
   Progress progress;                                  // follow only
   std::unordered_map<std::string, int> rounds;        // of the nodes told, how often they came back
   const std::shared_ptr<Outlet> outlet;
+  // The nodes that are asked only for removed tasks, until their first message. The request does
+  // not fail for them.
+  std::set<std::string> optional_nodes;
+  std::unique_ptr<Timer> optional_wait;
   std::unique_ptr<Timer> wait;  // for nodes that do not listen yet
   bool finished = false;        // its outcome is settled; its last lines may be on their way
 };
@@ -70,7 +74,7 @@ class Broker : public std::enable_shared_from_this<Broker> {
   // broker.cpp
   Result<std::string> CallerOf(const CallContext& context) const;
   Status CheckRequest(const pb::SubscribeLogsRequest& request) const;
-  void AddKeptOutput(const CallContext& call, Subscription* subscription) const;
+  void AddKeptOutput(const CallContext& call, const SubscriptionPtr& subscription);
   void Reach(const SubscriptionPtr& subscription);
   void Tell(const SubscriptionPtr& subscription, Listener& listener);
   // The same for a node that may have been told over an earlier connection.

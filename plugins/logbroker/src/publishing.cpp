@@ -70,6 +70,7 @@ Result<SubscriptionPtr> Broker::Match(Publisher* publisher,
   }
   publisher->subscription_id = id;
   publisher->subscription = found;
+  found->optional_nodes.erase(publisher->node_id());
   return found;
 }
 

@@ -229,6 +229,26 @@ TEST(TaskPlanTest, ATaskWithoutAHealthCheckGetsTheVirtualIpFromItsStart) {
   EXPECT_TRUE(OwnNamesOf(*PlanTask(request, ""), true).empty());
 }
 
+TEST(TaskPlanTest, TheOnlyTaskOfAStacksServiceIsLedToItself) {
+  TaskPlan plan = *PlanTask(Request(), "");
+  plan.stack = "shop";
+  Endpoint& self = plan.networks.at(0).endpoint;
+  self.name = "web.1.a";
+  self.ready = true;
+  Names names;
+  names.SetNetwork(self.network, "net");
+  names.Set(self);
+  const auto answer = [&] {
+    return names.Find({self.network}, "w", "shop", OwnNamesOf(plan, false)).addresses;
+  };
+  EXPECT_EQ(answer(), std::vector{self.address});
+  Endpoint second = self;
+  second.id = "second";
+  second.address = "10.0.1.99";
+  names.Set(second);
+  EXPECT_EQ(answer(), std::vector{self.virtual_ip});
+}
+
 TEST(TaskPlanTest, AReadyTaskKeepsOnlyTheOwnNamesThatItsHealthCheckCalls) {
   ConnectRequest request = Request();
   request.task.mutable_spec()->mutable_container()->mutable_healthcheck()->add_test("curl W:80");

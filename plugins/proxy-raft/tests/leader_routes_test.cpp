@@ -52,7 +52,7 @@ TEST_F(NobodyLeadsTest, WithoutAMajorityCallersLearnAtOnceWhoIsMissing) {
              "The swarm does not have a leader. It's possible that too few managers are online. "
              "Make sure more than half of the managers are online.\n"
              "2 of 3 managers unreachable: node m2 (m2:4242) since 12 s, node m3 (m3:4242) since "
-             "4 s\n"
+             "4 s\nmanagers that answer: m1:4242\n"
              "start them again; if they are lost for good, start this manager once with "
              "--force-new-cluster"));
 }

@@ -47,7 +47,7 @@ class FailoverChannel final : public Channel {
 
   Status Search() {
     std::string errors;
-    Status leaderless;
+    Cause cause = Cause::kOther;
     for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
       // The one that is chosen comes last in the next search.
       std::ranges::rotate(addresses_, addresses_.begin() + 1);
@@ -60,12 +60,10 @@ class FailoverChannel final : public Channel {
         *failed_ = false;
         return status;
       }
-      if (status.cause() == Cause::kNoLeader) leaderless = status;
+      if (status.cause() == Cause::kNoLeader) cause = Cause::kNoLeader;
       errors.append("\n  ").append(address).append(": ").append(OneLine(status.message()));
     }
-    // That manager answers, and says which others do.
-    if (!leaderless.ok()) return leaderless;
-    return {Code::kUnavailable, "no manager answers:" + errors};
+    return {Code::kUnavailable, "no manager answers:" + errors, cause};
   }
 
   std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,

@@ -14,14 +14,19 @@ namespace {
 using swarmd::v1::ListedProblem;
 
 constexpr std::size_t kProblemsShown = 20;
+constexpr const char* kNoLeaderKey = "cluster/leader/missing";
 
 // The manager's own words say which managers answer.
 ListedProblem NoLeaderProblem(const Status& error) {
   ListedProblem out;
-  out.set_key("cluster/leader/missing");
+  out.set_key(kNoLeaderKey);
   out.set_severity("outage");
   out.set_urgent(true);
-  out.set_text(error.message());
+  // A context's error has one line for each of its managers.
+  const std::string& text = error.message();
+  out.set_text(text.starts_with("no manager answers")
+                   ? "The cluster has no leader:" + text.substr(text.find('\n'))
+                   : text);
   out.set_command("systemctl restart swarmd   # on each manager that does not answer");
   return out;
 }
@@ -68,12 +73,14 @@ Result<std::string> StatesOfServices(Invocation& run, const std::string& stack) 
 Status ShowStatus(Invocation& run) {
   if (run.arguments.size() > 1) return run.Misused("status takes at most one stack");
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
-  if (form == Form::kTemplate) return run.Misused("--format must be json");
+  if (form == Form::kTemplate) return run.Misused("--format must be text or json");
   const std::string stack = run.arguments.empty() ? "" : run.arguments.front();
   SWARM_ASSIGN_OR_RETURN(const auto problems, ProblemsOfStack(run, stack));
-  if (problems.empty()) {
+  // Also to see whether the stack exists.
+  if (problems.empty() || (!stack.empty() && problems.front().key() != kNoLeaderKey)) {
     SWARM_ASSIGN_OR_RETURN(const std::string states, StatesOfServices(run, stack));
-    if (form == Form::kText) run.out += "No problems. Services: " + Escaped(states) + ".\n";
+    if (form == Form::kText && problems.empty())
+      run.out += "No problems. Services: " + Escaped(states) + ".\n";
   }
   run.exit_code = problems.empty() ? 0 : 1;
   if (form == Form::kJson) {
@@ -92,8 +99,8 @@ Status ShowStatus(Invocation& run) {
 }  // namespace
 
 Command StatusCommand() {
-  FlagSpec format{"format", 0, FlagKind::kString, "", "Print the problems as json"};
-  format.choices = {"json"};
+  FlagSpec format{"format", 0, FlagKind::kString, "text", "Output format: text or json"};
+  format.choices = {"text", "json"};
   return {"status",
           {},
           "[stack]",

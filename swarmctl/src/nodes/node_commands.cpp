@@ -224,6 +224,15 @@ Status DrainNodes(Invocation& run) {
   return Status::Ok();
 }
 
+// The user's next command would otherwise run into the change of leaders.
+void AwaitOtherLeader(Invocation& run, const std::string& former) {
+  for (int looks = 0; looks < 50 && run.environment.pause(std::chrono::milliseconds(100));
+       ++looks) {
+    const Result<pb::Node> node = FindNode(run.client, former);
+    if (!node.ok() || !node->manager_status().leader()) return;
+  }
+}
+
 Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
   return run.ForEach("missing node ID", [&](const std::string& text) -> Status {
     return WithNewestVersion([&]() -> Status {
@@ -233,7 +242,9 @@ Status SetRole(Invocation& run, pb::NodeRole role, std::string_view already) {
       }
       pb::NodeSpec spec = node.spec();
       spec.set_desired_role(role);
-      return Write(run, node, spec);
+      SWARM_RETURN_IF_ERROR(Write(run, node, spec));
+      if (node.manager_status().leader()) AwaitOtherLeader(run, node.id());
+      return Status::Ok();
     });
   });
 }

@@ -150,6 +150,7 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
                     run.flags.Bool("details")};
   pb::SubscribeLogsRequest request;
   *request.mutable_selector() = selector;
+  const bool by_name = !query.service_names().empty();
   pb::LogSubscriptionOptions& options = *request.mutable_options();
   SWARM_ASSIGN_OR_RETURN(options, Options(run, std::move(query)));
   SWARM_ASSIGN_OR_RETURN(const auto filter, task_output::LineFilter::From(options));
@@ -179,6 +180,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
     auto next = answers.Next();
     if (!next.ok() || !*next) printer.Print(order.Take());
     if (!next.ok()) {
+      if (by_name && next.status().code() == Code::kInvalidArgument)
+        return next.status().WithContext("--removed needs managers of release 0.4.0 or later");
       // SwarmKit ends so after it has sent what the reachable nodes have.
       constexpr std::string_view kWarning = "warning: ";
       if (const std::string& text = next.status().message(); text.starts_with(kWarning)) {
@@ -191,7 +194,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
     first = false;
     SWARM_ASSIGN_OR_RETURN(const auto batch, (*next)->As<pb::SubscribeLogsMessage>());
     for (pb::LogMessage message : batch->messages()) {
-      if (!filter.Matches(message)) continue;
+      if (task_output::IsWarning(message)) run.Warn(message.data());
+      if (task_output::IsWarning(message) || !filter.Matches(message)) continue;
       // The other pieces of a long line need not match.
       if (run.flags.Given("grep") && !message.data().ends_with('\n'))
         *message.mutable_data() += '\n';

@@ -154,6 +154,7 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   ASSERT_TRUE(page.Shows("failing", "tbody tr"));
   EXPECT_THAT(page.Text("tbody tr"), testing::ContainsRegex("zombie.*exit.*3"));
   EXPECT_TRUE(page.Shows("1 failing", "#summary"));
+  EXPECT_TRUE(page.Shows("swarmctl service logs zombie", "#problems"));
   ExpectNoSidewaysScrolling();
 
   ASSERT_TRUE(page.Press("Stacks") && page.Press("shop") && page.Press("web"));
@@ -168,6 +169,8 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   page.Type("PLAIN");
   EXPECT_THAT(page.Text("#log"), testing::AllOf(HasSubstr("plain"), Not(HasSubstr("red"))));
   ExpectNoSidewaysScrolling();
+  Run("");
+  EXPECT_TRUE(page.Shows("Lines found: 1", ".tools"));
 
   ASSERT_TRUE(page.Press("Scale") && page.Shows("How many", "dialog[open]"));
   Run("3");

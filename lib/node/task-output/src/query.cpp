@@ -35,6 +35,15 @@ bool ReadAttached(const google::protobuf::Message& from, google::protobuf::Messa
   return false;
 }
 
+docker::swarmkit::v1::LogMessage WarningLine(const std::string& text) {
+  docker::swarmkit::v1::LogMessage out;
+  out.set_stream(docker::swarmkit::v1::LOG_STREAM_STDERR);
+  out.set_data(text);
+  return out;
+}
+
+bool IsWarning(const docker::swarmkit::v1::LogMessage& line) { return !line.has_context(); }
+
 struct LineFilter::Patterns {
   explicit Patterns(const std::string& text) : of_line(text, PatternOptions()) {
     // A record has its time before the line, so an anchor would not find the line's beginning.
@@ -70,7 +79,8 @@ bool LineFilter::Matches(std::int64_t time, std::string_view line) const {
 }
 
 bool LineFilter::Matches(const docker::swarmkit::v1::LogMessage& line) const {
-  return Matches(base::BoundedTime(line.timestamp()).time_since_epoch().count(), line.data());
+  return IsWarning(line) ||
+         Matches(base::BoundedTime(line.timestamp()).time_since_epoch().count(), line.data());
 }
 
 std::string_view LineFilter::SkipMismatches(std::string_view records) const {

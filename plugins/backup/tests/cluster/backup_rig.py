@@ -3,13 +3,12 @@ import contextlib
 import json
 import os
 import re
-import signal
 import socket
 import subprocess
 from pathlib import Path
 
 from image_archives import image_archive
-from namespace_cluster import HUB, NamespaceCluster, shell, until
+from namespace_cluster import HUB, NamespaceCluster, until
 
 TOOLS = Path(__file__).resolve().parents[4] / "tools"
 SECRET = "storage-secret-1"
@@ -47,12 +46,6 @@ def processes(text):
         with contextlib.suppress(OSError):
             found += [int(file.parent.name)] if text.encode() in file.read_bytes() else []
     return found
-
-
-def kill(pids):
-    for pid in pids:
-        with contextlib.suppress(ProcessLookupError):
-            os.kill(pid, signal.SIGKILL)
 
 
 class BackupRig(NamespaceCluster):
@@ -106,19 +99,6 @@ class BackupRig(NamespaceCluster):
                   Path("/sys/fs/cgroup").glob(f"{root}{self.home.name}-*/*/*freeze*")]
         with contextlib.suppress(OSError):
             return any(file.read_text() in ("FROZEN\n", "1\n") for file in groups)
-
-    def kill_node(self, number):
-        self.nodes[number].kill()
-        self.nodes[number].wait()
-        Path(f"/run/n{number}.sock").unlink()
-
-    def cut_power(self, number):
-        self.kill_node(number)
-        kill(map(int, subprocess.check_output(["ip", "netns", "pids", f"h{number}"]).split()))
-        for root in ("pids/", ""):
-            for file in Path("/sys/fs/cgroup").glob(f"{root}{self.home.name}-{number}/*/cgroup.procs"):
-                kill(map(int, file.read_text().split()))
-        shell(f"ip link set v{number} down")
 
     def restic(self, *words):
         return ["restic", "--no-cache", "-r", self.home / "store/repo", "-p", "swarm-backup.key", *words]

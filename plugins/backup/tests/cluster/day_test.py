@@ -6,8 +6,8 @@ import subprocess
 import tarfile
 from pathlib import Path
 
-from backup_rig import BALANCED, LEDGER, BackupRig, kill, ledger, processes, service
-from namespace_cluster import main, shell, until
+from backup_rig import BALANCED, LEDGER, BackupRig, ledger, processes, service
+from namespace_cluster import kill, main, shell, until
 
 
 def file_in(archive, name):

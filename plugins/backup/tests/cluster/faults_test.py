@@ -4,8 +4,8 @@ import os
 import subprocess
 from pathlib import Path
 
-from backup_rig import SECRET, BackupRig, fetched, kill, ledger, processes, service
-from namespace_cluster import BIN, HUB, main, shell, until
+from backup_rig import SECRET, BackupRig, fetched, ledger, processes, service
+from namespace_cluster import BIN, HUB, kill, main, shell, until
 
 
 class KillsTest(BackupRig):
@@ -92,10 +92,13 @@ class SwitchTest(BackupRig):
         self.kill_node(1)
         shell(f"umount --lazy {BIN}/swarm-volume")
         self.start_node(1)
-        until(lambda: b"backup restore --stack shop" in self.attempt("service", "ps", "shop_ledger").stdout)
+        until(lambda: b"restore was cut off" in self.attempt("service", "ps", "shop_ledger").stdout)
         self.assertEqual({(self.folder_of(name) / "row").read_text() for name in ("shop_a", "shop_b")},
                          {"saved\n", "later\n"})
         self.assertIn("was cut off", self.ctl("backup", "run", "shop_a", code=255))
+        self.ctl("volume", "export", "shop_a", "a.tar")
+        self.ctl("volume", "import", "shop_a", "a.tar", "--replace")
+        self.assertFalse(self.volumes()["shop_a"]["partly_restored"])
         self.ctl("backup", "restore", "--stack", "shop")
         self.assertEqual(self.inside("cat /a/row /b/row"), "saved\nsaved")
 

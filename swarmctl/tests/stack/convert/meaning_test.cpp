@@ -24,6 +24,18 @@ TEST_F(ConvertTest, ContainerNamesAndLinksAreAliasesFromVersion3On) {
   EXPECT_THAT(warnings_, IsEmpty());
 }
 
+TEST_F(ConvertTest, DotsBracesAndUnknownMountOptionsAreAcceptedAsByCompose) {
+  const pb::ServiceSpec dotted = Convert(Web("", "  a.b: {image: x}")).services.at(1).second.spec;
+  EXPECT_TRUE(dotted.annotations().name().ends_with("_a-b"));
+  EXPECT_THAT(dotted.task().networks(0).aliases(), ElementsAre("a.b"));
+  EXPECT_THAT(ErrorOf(Web("", "  a.b: {image: x}\n  a-b: {image: x}")), HasSubstr("rename one"));
+  EXPECT_THAT(
+      Spec("environment: ['A={{uid}}', 'B={{.Task.Slto}}', 'C={{`{{`}}']").task().container().env(),
+      ElementsAre("A={{`{{`}}uid}}", "B={{.Task.Slto}}", "C={{`{{`}}"));
+  Spec("volumes: ['/a:/b:roz']");
+  EXPECT_THAT(warnings_, ElementsAre(HasSubstr("roz is ignored")));
+}
+
 TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
   follows_compose_ = true;
   EXPECT_THAT(ErrorOf(Web("links: [db]")), HasSubstr("db is not in the stack"));

@@ -24,6 +24,10 @@ std::optional<Addition> Attached(const google::protobuf::Message& from) {
   return ReadAttached(from, &out) ? std::optional(std::move(out)) : std::nullopt;
 }
 
+// What the leader itself tells a client that has sent a query. Every filter passes it.
+docker::swarmkit::v1::LogMessage WarningLine(const std::string& text);
+bool IsWarning(const docker::swarmkit::v1::LogMessage& line);
+
 // Clients apply it too, because Docker Engines and earlier releases send all lines.
 class LineFilter {
  public:

@@ -1,0 +1,62 @@
+#!/usr/bin/python3
+"""Numbered lines outlive releases, a crash loop, a scaling to 0 and a reboot, and stay with their stack."""
+import re
+from datetime import datetime, timezone
+
+from incident_rig import IncidentRig, service
+from namespace_cluster import main, until
+
+COUNT = "n=$(($(cat /data/n 2> /dev/null) + 1)); echo $n > /data/n; echo line $n; "
+
+
+class OutputTest(IncidentRig):
+    def numbers(self, *flags):
+        text = self.attempt("service", "logs", "shop_eu_web", *flags).stdout.decode()
+        return [int(number) for number in re.findall(r"(?m)^shop_eu_web\.1\S*@n4. line (\d+)$", text)]
+
+    def release(self, script):
+        worker = {"placement": {"constraints": ["node.role==worker"]}}
+        self.deploy("shop", {"eu_web": service(COUNT + script, volumes=["data:/data"], deploy=worker)})
+
+    def test(self):
+        self.make_cluster(2)
+        self.add_node(4)
+        self.load()
+        times = []
+        for number in range(1, 21):
+            times.append(datetime.now(timezone.utc).isoformat())
+            self.release(f"sleep 999{number}")
+            until(lambda: number in self.numbers())
+        self.release("[ $n = 30 ] && sleep 9999")
+        until(lambda: 30 in self.numbers())
+        self.ctl("service", "scale", "shop_eu_web=0", "--wait")
+        until(lambda: len(list(self.home.glob("n4/worker/output/*/task"))) == 30)
+        self.assertEqual(self.numbers(), list(range(1, 31)))
+
+        self.cut_power(4)
+        until(lambda: b"not searched: n4" in self.attempt("stack", "logs", "shop", "--grep", "x").stderr)
+        self.kill_node(1)
+        self.start_node(1)
+        self.restore_power(4)
+        until(lambda: self.numbers() == list(range(1, 31)))
+        self.assertEqual(self.numbers("--grep", "^LINE .?7$", "-i", "--since", "yesterday"), [7, 17, 27])
+        self.assertEqual(self.numbers("--since", times[3], "--until", times[6]), [4, 5, 6])
+        self.assertEqual(self.numbers("--until", times[9], "--tail", "2"), [8, 9])
+        self.assertEqual(self.numbers("--tail", "1"), [26, 27, 28, 29, 30])
+        self.assertIn("missing )", self.ctl("stack", "logs", "shop", "--grep", "(", code=255))
+
+        self.grant("first", "shop")
+        self.ctl("stack", "rm", "shop")
+        self.assertIn("--removed", self.ctl("service", "logs", "shop_eu_web", code=255))
+        self.assertEqual(len(self.numbers("--removed")), 30)
+        self.grant("second", "shop_eu")
+        self.deploy("shop_eu", {"web": service("echo theirs; sleep 9999")}, "--wait")
+        for at in 1, 2:
+            first, second = (self.as_team(team, "service", "logs", "--raw", "--removed", "shop_eu_web", at=at)
+                             for team in ("first", "second"))
+            self.assertEqual(first.stdout, "".join(f"line {n}\n" for n in range(1, 31)), first.stderr)
+            self.assertEqual(second.stdout, "theirs\n")
+
+
+if __name__ == "__main__":
+    main("crun", "busybox")
