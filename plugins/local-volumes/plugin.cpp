@@ -7,6 +7,7 @@
 #include "claims.h"
 #include "copies.h"
 #include "placement.h"
+#include "reports.h"
 #include "second_writers.h"
 #include "swarm/fingerprint.h"
 #include "swarm/gateway.h"
@@ -99,7 +100,7 @@ Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(UnreadableCopies());
+  return DeclareProblems(UnreadableCopies(), &FindMissingVolumes);
 }
 
 constexpr UnitDescriptor kUnits[] = {

@@ -6,6 +6,7 @@
 #include "authors.h"
 #include "records.h"
 #include "release_service.h"
+#include "slow_releases.h"
 #include "swarm/fingerprint.h"
 #include "swarm/problems.h"
 
@@ -30,7 +31,8 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable(), kRollouts.Unreadable());
+  return DeclareProblems(kReleases.Unreadable(), kVersions.Unreadable(), kRollouts.Unreadable(),
+                         &FindSlowReleases);
 }
 
 constexpr UnitDescriptor kUnits[] = {

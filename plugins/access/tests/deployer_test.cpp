@@ -260,6 +260,7 @@ TEST_F(DeployerTest, CannotChangeLabelsThatATemplateOfAPrivilegedServiceMayRead)
   for (const std::string use :
        {"", " configs { config_id: 'tc' }", " secrets { secret_id: 'ts' }"}) {
     std::string text = SpecText("shop_web", "shop", "", Volume("/srv", "BIND") + use);
+    if (!use.empty()) Write([](Transaction& tx) { return tx.Remove<pb::Service>("web"); });
     Put(Parsed<pb::Service>("id: 'web' spec " + text));
     EXPECT_EQ(Update(text), "allowed");
     text.insert(text.find("labels"), "labels { key: 'folder' value: 'b' } ");

@@ -83,8 +83,9 @@ void OutputArchive::Keep(const pb::Task& task, Controller& controller, Function<
   if (source == nullptr || state < pb::STARTING || state == pb::REJECTED ||
       max_age_ == Duration::zero() || task.id().find_first_of("./") != std::string::npos)
     return done();
-  const auto job = std::make_shared<Job>(Job{KeptOutputOf(task, context_.runtime().clock().Now()),
-                                             source, IsTerminal(state), std::move(done)});
+  const auto job = std::make_shared<Job>(
+      Job{KeptOutputOf(task, context_.runtime().clock().Now()), source,
+          IsTerminal(state) || task.desired_state() == pb::REMOVE, std::move(done)});
   jobs_[job.get()] = job;
   SetTimeout(*job, kKeepTimeout);
   const auto* folder = dynamic_cast<task_output::OutputFolder*>(&controller);

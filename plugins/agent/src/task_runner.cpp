@@ -128,6 +128,8 @@ bool TaskRunner::IsWithdrawn() {
 void TaskRunner::Launch(const Step& step) {
   if (!IsReady(step)) return;
   if (step.operation == Operation::kShutdown && !IsWithdrawn()) return;
+  if (step.operation == Operation::kShutdown && before_removal_ && update_)
+    return StopAndKeepTraces(step);
   if (step.operation == Operation::kWait && parts_.connection) parts_.connection->Announce();
   if (update_) {
     auto task = std::exchange(update_, nullptr);
@@ -150,6 +152,22 @@ void TaskRunner::Launch(const Step& step) {
     case Operation::kNone:
       break;
   }
+}
+
+// The step itself follows when the hook has ended.
+void TaskRunner::StopAndKeepTraces(const Step& step) {
+  pb::Task kept = *update_;
+  kept.set_desired_state(pb::SHUTDOWN);
+  (void)controller_->Update(kept);
+  running_ = Operation::kShutdown;
+  controller_->Shutdown(Bind(parts_.weak_loop, weak_from_this(), [this, step](StepResult result) {
+    if (!result.status.ok()) return OnDone(step, std::move(result));
+    std::exchange(before_removal_, nullptr)(*controller_, Bind(weak_from_this(), [this] {
+      running_ = Operation::kNone;
+      cancelled_ = false;
+      Run();
+    }));
+  }));
 }
 
 void TaskRunner::OnDone(const Step& step, StepResult result) {

@@ -73,6 +73,7 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
   // Acts on a new version or desired state.
   void Reconsider();
   void Launch(const Step& step);
+  void StopAndKeepTraces(const Step& step);
   bool IsReady(const Step& step);
   // Whether nobody looks for the task here any more. If not, Run follows.
   bool IsWithdrawn();

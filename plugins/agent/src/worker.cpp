@@ -12,6 +12,7 @@
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "task_io/attachable.h"
+#include "task_output/removes_at_stop.h"
 #include "template/expand.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
@@ -265,6 +266,9 @@ void Worker::UpdateRunner(const Entry& entry, const pb::Task& task) {
                      {{"task.id", task.id()}, {"error", localized.ToString()}});
     *copy->mutable_spec() = task.spec();
   }
+  if (task.desired_state() == pb::REMOVE &&
+      dynamic_cast<task_output::RemovesAtStop*>(entry.runner->controller()) != nullptr)
+    KeepOutput(entry);
   entry.runner->Update(std::move(copy));
 }
 
@@ -534,6 +538,14 @@ void Worker::ReportIfMissed(const pb::Task& stored) {
   if (AsReported(status) != AsReported(stored.status())) parts_.report(stored.id(), status);
 }
 
+void Worker::KeepOutput(const Entry& entry) {
+  if (!parts_.archive || refusing_) return;
+  pb::Task task = entry.Parse();
+  *task.mutable_status() = entry.status;
+  entry.runner->BeforeRemoval(
+      std::bind_front(&OutputArchive::Keep, parts_.archive, std::move(task)));
+}
+
 void Worker::Remove(const std::string& id) {
   auto entry = tasks_.extract(id);
   if (entry.empty()) return;
@@ -548,12 +560,7 @@ void Worker::Remove(const std::string& id) {
     return;
   }
   parts_.writer->Append({TaskRecord::Kind::kReleased, id, ""});
-  if (parts_.archive && !refusing_) {
-    pb::Task task = entry.mapped().Parse();
-    *task.mutable_status() = entry.mapped().status;
-    entry.mapped().runner->BeforeRemoval(
-        std::bind_front(&OutputArchive::Keep, parts_.archive, std::move(task)));
-  }
+  KeepOutput(entry.mapped());
   EndRunner(id, std::move(entry.mapped().runner), true);
 }
 

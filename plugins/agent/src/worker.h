@@ -182,6 +182,7 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   void PollLaunches();
   // Unlike a status, progress is not stored: it is worth nothing after a restart.
   void SetProgress(const std::string& id, const pb::TaskStatus& status);
+  void KeepOutput(const Entry& entry);
   void Remove(const std::string& id);
   void EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner, bool remove);
   void OnEnded(const std::string& id, bool remove);

@@ -54,7 +54,7 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
     return add("", "standby", "makes no backups and runs no scheduled jobs", "makes backups again",
                {{"it was recovered from a backup; once the former cluster is gone, run `swarmctl "
                  "backup resume`"}},
-               "ls");
+               "resume   # once the former cluster is gone");
   }
   const auto settings = kSettings.Get(view, kOnlyKey);
   if (!settings) return;
@@ -62,7 +62,12 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   std::map<std::string, BackupFaults> unverified;
   for (const Item& item : CoverageOf(view, *settings, now)) {
     if (!item.not_covered.empty()) continue;
-    if (item.overdue_at <= now) overdue[item.copy.stack()].Add(OverdueText(item), item.overdue_at);
+    if (item.overdue_at <= now) {
+      overdue[item.copy.stack()].Add(OverdueText(item), item.overdue_at);
+    } else if (item.status.saved().has_failed_at()) {
+      overdue[item.copy.stack()].Add(OverdueText(item),
+                                     ToWallTime(item.status.saved().failed_at()));
+    }
     if (item.status.verified().has_failed_at())
       unverified[item.copy.stack()].Add(item.Describe() + ": " + item.status.verified().error(),
                                         ToWallTime(item.status.verified().failed_at()));

@@ -77,8 +77,13 @@ void LookAtService(const Verdict& verdict, const View& view, WallTime now, Probl
              verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {
     out->undecided.insert(object);
     if (const TaskPtr stuck = StuckTaskOf(service, view, now)) {
-      Problem& problem = AddProblem(service, object + "/waits", "cannot start a task",
-                                    access::ErrorWithoutValues(stuck->status.err, *stuck), out);
+      Problem& problem = AddProblem(
+          service, object + "/waits",
+          stuck->status.state == pb::RUNNING ? "does not answer yet" : "cannot start a task",
+          access::ErrorWithoutValues(
+              stuck->status.err.empty() ? std::string(stuck->status.message) : stuck->status.err,
+              *stuck),
+          out);
       problem.recovery = "no longer waits";
       problem.notify_after = std::chrono::minutes(5);
       AddAdvice(verdict, *stuck, view, now, &problem);
@@ -123,7 +128,7 @@ void AddAdviceOnCondition(std::string_view name, const pb::Node& node, Problem* 
                          : "swarmctl node inspect " + node.id();
 }
 
-void LookAtNode(const pb::Node& node, ProblemList* out) {
+void LookAtNode(const pb::Node& node, WallTime now, ProblemList* out) {
   const std::string object = "node/" + node.id();
   const auto state = node.status().state();
   // A node's object has no time for its state, but rarely changes for another reason.
@@ -135,7 +140,20 @@ void LookAtNode(const pb::Node& node, ProblemList* out) {
                                   node.status().message(), "is ready again"},
                                  since, out);
     problem.severity = Severity::kDegraded;
-    problem.command = "swarmctl node inspect " + node.id();
+    problem.command =
+        "systemctl restart swarmd   # on that machine. If it is gone: swarmctl node remove " +
+        node.id();
+  } else if (state == pb::NodeStatus::UNKNOWN && since < now - std::chrono::seconds(10)) {
+    // The leader waits much longer before it takes the node for down.
+    out->problems.push_back({.key = object + "/silent",
+                             .subject = "Node",
+                             .name = NodeName(node),
+                             .summary = "has not reported to the leader",
+                             .recovery = "has a known state again",
+                             .notify_after = std::chrono::days(1),
+                             .severity = Severity::kDegraded,
+                             .since = since,
+                             .command = "swarmctl node ls"});
   }
   for (const auto& [name, message] : conditions::Of(node)) {
     // A node can send any labels.
@@ -239,7 +257,7 @@ void ClusterProblems::LookAtNodes(const View& view, WallTime now, ProblemList* o
                   [&view](const auto& one) { return !view.Get<pb::Node>(one.first); });
   int parsed = 0;
   VisitAll<pb::Node>(view, By::All(), [&](const pb::Node& node) {
-    LookAtNode(node, out);
+    LookAtNode(node, now, out);
     if (LookAtCertificate(node, parsed < kParsesPerLook, now, out)) ++parsed;
   });
 }

@@ -8,7 +8,6 @@
 #include "kit/text.h"
 #include "service/releases.h"
 #include "swarm/times.h"
-#include "swarmd/v1/releases.pb.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -22,24 +21,17 @@ void AddReleases(const View& view, swarmd::v1::ListProblemsResponse* list) {
       by_stack.emplace(problem.stack(), &problem);
   }
   if (by_stack.empty()) return;
-  (void)view.FindMessages(
-      Table::kResource, By::OfKind(services::kReleaseKind), [&](const MessagePtr& record) {
-        swarmd::v1::Release release;
-        if (!static_cast<const pb::Resource&>(*record).payload().UnpackTo(&release)) return true;
-        for (auto [at, end] = by_stack.equal_range(release.stack()); at != end; ++at) {
-          swarmd::v1::ListedProblem& problem = *at->second;
-          if (release.number() < problem.release() ||
-              release.created_at().seconds() > problem.since().seconds() + kRecordingSeconds)
-            continue;
-          problem.set_release(release.number());
-          *problem.mutable_released_at() = release.created_at();
-          problem.set_released_by(kit::PrintableLine(
-              release.user().starts_with("grant:") || release.client().empty() ? release.user()
-                                                                               : release.client(),
-              100));
-        }
-        return true;
-      });
+  for (const services::ReleaseSummary& release : services::KeptReleases(view)) {
+    for (auto [at, end] = by_stack.equal_range(release.stack); at != end; ++at) {
+      swarmd::v1::ListedProblem& problem = *at->second;
+      if (release.number < problem.release() ||
+          release.time.seconds() > problem.since().seconds() + kRecordingSeconds)
+        continue;
+      problem.set_release(release.number);
+      *problem.mutable_released_at() = release.time;
+      problem.set_released_by(kit::PrintableLine(release.author, 100));
+    }
+  }
 }
 
 }  // namespace

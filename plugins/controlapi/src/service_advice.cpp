@@ -65,9 +65,9 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
        error.find("waiting for folder ") != std::string::npos)) {
     // The other ways out need a file, or give up the data.
     std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
-    const bool safe =
-        cure.starts_with("swarmctl node activate") || cure.starts_with("swarmctl backup restore");
-    return safe ? cure : "swarmctl volume ls --local";
+    if (cure.starts_with("swarmctl backup restore"))
+      return cure + "   # only if the data is lost for good";
+    return cure.starts_with("swarmctl node activate") ? cure : "swarmctl volume ls --local";
   }
   const std::int64_t limit = task.spec->resources().limits().memory_bytes();
   if (state == pb::FAILED && error.find("out of memory") != std::string::npos) {
@@ -98,7 +98,7 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
                WallTime now, Problem* problem) {
   const pb::Service& service = *verdict.service;
   // The only task of a crash loop runs now and then, and so does one whose port is closed.
-  const bool closed = constraint::AwaitsPort(task.status.state, task.status.err);
+  const bool closed = constraint::AwaitsPort(task.status.state, task.status.message);
   const bool serves = verdict.counts.outdated > 0 ||
                       (verdict.counts.running > 0 && verdict.counts.wanted > 1 && !closed);
   problem->severity =
@@ -120,8 +120,11 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) 
   TaskPtr found;
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
-    if (task->status.state <= pb::STARTING && task->desired_state <= pb::COMPLETE &&
-        !task->status.err.empty() && BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime)
+    const auto& status = task->status;
+    const bool waits = (status.state <= pb::STARTING && !status.err.empty()) ||
+                       constraint::AwaitsPort(status.state, status.message);
+    if (waits && task->desired_state <= pb::COMPLETE &&
+        BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime)
       found = task;
     return !found && ++read < kTasksRead;
   });

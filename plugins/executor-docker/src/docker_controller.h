@@ -9,11 +9,13 @@
 #include "task_io/attachable.h"
 #include "task_io/restartable.h"
 #include "task_io/user_files.h"
+#include "task_output/removes_at_stop.h"
 
 namespace swarm::executor_docker {
 
 class DockerController final : public ControllerBase,
                                public LogSource,
+                               public task_output::RemovesAtStop,
                                public ProgressSource,
                                public TaskExec,
                                public TaskFiles,

@@ -59,7 +59,10 @@ void AddIndices(const Copy& copy, pb::Annotations* annotations) {
 By AllCopies() { return By::OfKind(volumes::kCopyKind); }
 By Named(const std::string& name) { return By::Custom(volumes::kCopyNameIndex, name); }
 By OnNode(const std::string& node_id) { return By::Custom("volume-node", node_id); }
-By MissingOn(const std::string& node_id) { return By::Custom("volume-missing", node_id); }
+By MissingOn(const std::string& node_id) {
+  return node_id.empty() ? By::CustomPrefix("volume-missing", "")
+                         : By::Custom("volume-missing", node_id);
+}
 By PreexistingOn(const std::string& hostname) { return By::Custom("folder-host", hostname); }
 By OfService(const std::string& service_name) {
   return By::Custom(volumes::kCopyUserIndex, service_name);

@@ -7,6 +7,7 @@
 #include "mount_warnings.h"
 #include "placement.h"
 #include "reports.h"
+#include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
@@ -259,6 +260,30 @@ api::ListVolumeNoticesResponse ListNotices(const Reader& store,
     if (service && seen.insert(id).second && !add(service)) break;
   }
   return out;
+}
+
+void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
+  const auto is_used = [&view](const Copy::Claim& claim) {
+    const ServicePtr service = IsActive(claim) ? FindService(view, claim.service()) : nullptr;
+    return service && !IsDisposable(*service) && !IsJob(*service);
+  };
+  if (!KeepsData(view)) return;
+  const auto records = view.Find<pb::Resource>(MissingOn(""));
+  for (const auto& record : *records) {
+    const auto copy = CopyIn(*record);
+    if (!copy || std::ranges::none_of(copy->claims(), is_used)) continue;
+    out->push_back({.key = "volume/" + record->id() + "/missing",
+                    .subject = IsFolder(*copy) ? "Folder" : "Volume",
+                    .name = NameOf(*copy),
+                    .summary = "is missing",
+                    .detail = "a new task will be " + WaitingText(view, *copy),
+                    .recovery = "is no longer missing",
+                    .notify_after = std::chrono::minutes(1),
+                    .stack = copy->stack(),
+                    .severity = Severity::kOutage,
+                    .since = ToWallTime(record->meta().updated_at()),
+                    .command = "swarmctl volume ls --local"});
+  }
 }
 
 }  // namespace swarm::local_volumes

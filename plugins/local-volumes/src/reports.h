@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "inventory.h"
+#include "swarm/problems.h"
 
 namespace swarm::local_volumes {
 
@@ -19,5 +20,8 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(const Reader& store,
                                                        const api::ListLocalVolumesRequest& request);
 api::ListVolumeNoticesResponse ListNotices(const Reader& store,
                                            const api::ListVolumeNoticesRequest& request);
+
+// Also while a task still runs without its files.
+void FindMissingVolumes(const View& view, WallTime now, std::vector<Problem>* out);
 
 }  // namespace swarm::local_volumes

@@ -46,8 +46,8 @@ Route NobodyLeads(std::vector<Member> members) {
   if (members.empty()) {
     return Route::Later({Code::kUnknown, text + "\nan election is under way; try again"});
   }
-  text += "\n" + std::to_string(members.size()) + " of " + std::to_string(all) +
-          " managers unreachable: " + NamesOf(members) + "\nmanagers that answer: " + answering +
+  text += "\nmanagers that answer: " + answering + "\n" + std::to_string(members.size()) + " of " +
+          std::to_string(all) + " managers unreachable: " + NamesOf(members) +
           "\nstart them again; if they are lost for good, start this manager once with "
           "--force-new-cluster";
   const bool can_elect = all - members.size() > all / 2;

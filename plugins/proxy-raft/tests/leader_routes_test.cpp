@@ -51,8 +51,9 @@ TEST_F(NobodyLeadsTest, WithoutAMajorityCallersLearnAtOnceWhoIsMissing) {
       Status(Code::kUnknown,
              "The swarm does not have a leader. It's possible that too few managers are online. "
              "Make sure more than half of the managers are online.\n"
+             "managers that answer: m1:4242\n"
              "2 of 3 managers unreachable: node m2 (m2:4242) since 12 s, node m3 (m3:4242) since "
-             "4 s\nmanagers that answer: m1:4242\n"
+             "4 s\n"
              "start them again; if they are lost for good, start this manager once with "
              "--force-new-cluster"));
 }

@@ -124,7 +124,10 @@ Status IssueCredentials(Invocation& run, swarmd::v1::CreateGrantRequest request,
       "Give the folder " + Escaped(path) + " to its holder, and keep no copy. It is used so:\n";
   run.out += "  swarmctl -s tcp://MANAGER:4242 --credentials " + Escaped(path) + " service ls\n";
   run.out += "It is also a DOCKER_CERT_PATH, and its file `token` logs in to the web view.\n";
-  if (renews) run.out += "The former folder no longer works.\n";
+  if (renews)
+    run.out +=
+        "The former folder no longer works. For a context, run `swarmctl context update NAME "
+        "--credentials FOLDER`.\n";
   return Status::Ok();
 }
 

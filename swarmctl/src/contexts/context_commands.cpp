@@ -13,7 +13,8 @@ namespace {
 
 Status SaveContext(bool creates, Invocation& run) {
   if (run.arguments.size() < (creates || !run.flags.Given("credentials") ? 2U : 1U))
-    return run.Misused("name the context and at least one manager");
+    return run.Misused(creates ? "name the context and at least one manager"
+                               : "name the context, and managers or --credentials");
   const std::string& name = run.arguments[0];
   if (name.find('/') != std::string::npos) return run.Misused("the context's name must come first");
   SWARM_ASSIGN_OR_RETURN(Contexts contexts, ReadContexts(run.environment));

@@ -60,8 +60,11 @@ class FailoverChannel final : public Channel {
         *failed_ = false;
         return status;
       }
+      // Every manager would say the same of a grant.
+      if (status.code() == Code::kUnauthenticated && tried + 1 == addresses_.size()) return status;
       if (status.cause() == Cause::kNoLeader) cause = Cause::kNoLeader;
-      errors.append("\n  ").append(address).append(": ").append(OneLine(status.message()));
+      errors.append("\n  ").append(address).append(": ").append(
+          Join(Split(status.message(), '\n'), "\n    "));
     }
     return {Code::kUnavailable, "no manager answers:" + errors, cause};
   }

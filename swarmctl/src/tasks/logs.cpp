@@ -100,7 +100,8 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuer
     query.set_until(ToWallTime(*until).time_since_epoch().count());
   }
   if (run.flags.Given("grep"))
-    query.set_pattern((run.flags.Bool("ignore-case") ? "(?i)" : "") + run.flags.String("grep"));
+    query.set_pattern((run.flags.Bool("ignore-case") ? "(?i)" : "") +
+                      Join(run.flags.Strings("grep"), "|"));
   task_output::Attach(query, &out);
   return out;
 }
@@ -132,17 +133,18 @@ Result<std::int64_t> ParseTail(const std::string& text) {
 
 std::vector<FlagSpec> LogFlags() {
   using K = FlagKind;
-  return {{"follow", 'f', K::kBool, "", "Follow log output"},
-          {"tail", 0, K::kString, "all",
-           "Number of lines to show from the end of each task's log, or of a search"},
-          {"since", 0, K::kString, "",
-           "Show only lines since a time: 10m, 2d, 03:10, yesterday, 2030-01-31 12:00"},
-          {"until", 0, K::kString, "", "Show only lines until such a time"},
-          {"grep", 0, K::kString, "", "Show only lines that match a regular expression"},
-          {"ignore-case", 'i', K::kBool, "", "Let --grep match in any case"},
-          {"timestamps", 't', K::kBool, "", "Show the time of each line"},
-          {"details", 0, K::kBool, "", "Show the attributes of each line"},
-          {"raw", 0, K::kBool, "", "Show only the text, without task and node"}};
+  return {
+      {"follow", 'f', K::kBool, "", "Follow log output"},
+      {"tail", 0, K::kString, "all",
+       "Number of lines to show from the end of each task's log, or of a search"},
+      {"since", 0, K::kString, "",
+       "Show only lines since a time: 10m, 2d, 03:10, yesterday, 2030-01-31 12:00"},
+      {"until", 0, K::kString, "", "Show only lines until such a time"},
+      {"grep", 0, K::kRepeated, "", "Show only lines that match one of these regular expressions"},
+      {"ignore-case", 'i', K::kBool, "", "Let --grep match in any case"},
+      {"timestamps", 't', K::kBool, "", "Show the time of each line"},
+      {"details", 0, K::kBool, "", "Show the attributes of each line"},
+      {"raw", 0, K::kBool, "", "Show only the text, without task and node"}};
 }
 
 Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::LogQuery query) {
@@ -156,8 +158,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
   SWARM_ASSIGN_OR_RETURN(const auto filter, task_output::LineFilter::From(options));
   const bool searches = filter.filters() && !options.follow();
   LogOrder order;
+  if (searches || by_name) WarnOfUnsearchedNodes(run);
   if (searches) {
-    WarnOfUnsearchedNodes(run);
     // Nodes would take the tail before they filter.
     if (options.tail() < 0) order.KeepOnlyLast(static_cast<std::size_t>(-(options.tail() + 1)));
     options.clear_tail();
@@ -190,6 +192,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
       return next.status().WithContext(first ? "failed to subscribe to logs"
                                              : "failed receiving stream message");
     }
+    if (!*next && first && by_name && !searches)
+      run.Warn("no node keeps such output; check the name, which begins with that of its stack");
     if (!*next) return Status::Ok();
     first = false;
     SWARM_ASSIGN_OR_RETURN(const auto batch, (*next)->As<pb::SubscribeLogsMessage>());

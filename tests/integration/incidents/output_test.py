@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """Numbered lines outlive releases, a crash loop, a scaling to 0 and a reboot, and stay with their stack."""
+import os
 import re
 from datetime import datetime, timezone
 
@@ -58,5 +59,27 @@ class OutputTest(IncidentRig):
             self.assertEqual(second.stdout, "theirs\n")
 
 
+class DockerTest(IncidentRig):
+    """An engine deletes the output with the container, so the node copies it first."""
+
+    def executor_of(self, number):
+        self.start(1, "engine", "dockerd", "-H", "unix:///run/engine.sock", "--data-root",
+                   self.home / "engine", "--cgroup-parent", f"/{self.home.name}-1", "--bridge", "none")
+        until(lambda: os.path.exists("/run/engine.sock"))
+        return "use: docker, engine: 'unix:///run/engine.sock'"
+
+    def test(self):
+        self.make_cluster(1)
+        self.load()
+        for number in 1, 2:
+            script = f"trap 'echo end {number}; exit' TERM; echo begin {number}; sleep 9999 & wait"
+            self.deploy("shop", {"web": service(script, stop_signal="SIGTERM", network_mode="host")})
+            until(lambda: self.attempt("stack", "logs", "shop", "--grep", f"begin {number}").stdout)
+        self.ctl("stack", "rm", "shop")
+        until(lambda: len(list(self.home.glob("n1/worker/output/[!.]*/task"))) == 2)
+        self.assertEqual(self.ctl("service", "logs", "--raw", "--removed", "shop_web"),
+                         "begin 1\nend 1\nbegin 2\nend 2\n")
+
+
 if __name__ == "__main__":
-    main("crun", "busybox")
+    main("crun", "busybox", "dockerd")

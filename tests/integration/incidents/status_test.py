@@ -31,7 +31,8 @@ class StatusRig(IncidentRig):
         return problem
 
     def follow(self, problem):
-        return "".join(self.ctl(*shlex.split(command)[1:]) for command in problem["command"].split(";"))
+        return "".join(self.ctl(*shlex.split(command, comments=True)[1:])
+                       for command in problem["command"].split(";"))
 
     def expect_well(self, stack):
         until(lambda: self.attempt("status", stack).stdout == b"No problems. Services: 1 running.\n")
@@ -61,11 +62,15 @@ class ServicesTest(StatusRig):
         self.assertEqual(self.ctl("status"), "No problems. Services: 7 running.\n")
         self.ctl("status", "typo", code=255)
         self.grant("team", "crash")
+        needs = {"migrate": {"condition": "service_completed_successfully"}}
+        Path("hung.yaml").write_text(json.dumps(
+            {"services": {"migrate": service("sleep 9999"), "web": service(SERVE, depends_on=needs)}}))
+        self.start(1, "hung", *self.words("stack", "deploy", "-c", "hung.yaml", "hung", at=1))
         for stack, (change, _, _) in faults.items():
             self.deploy(stack, site(stack, **change), "--no-validate")
         until(lambda: "crash_web" in self.as_team("team", "status").stdout)
         for stack, (_, cause, shown) in faults.items():
-            problem = self.expect_first(cause, stack)
+            problem = self.expect_first("(fails|does not answer yet): .*" + cause, stack)
             self.assertEqual(int(problem["release"]), 2)
             self.assertNotIn("tag_web", self.as_team("team", "status").stdout)
             self.assertIn(shown or "", self.follow(problem))
@@ -76,6 +81,9 @@ class ServicesTest(StatusRig):
         self.deploy("crash", site("crash", "echo >> /data/n; [ $(wc -l < /data/n) = 4 ] || exit; " + SERVE,
                                   volumes=["data:/data"]))
         self.assertEqual(self.expect_first("runs again now", "crash")["severity"], "warning")
+        shell("rm -r n1/executor-oci/volumes/crash_data")
+        self.expect_first("crash_data is missing", "crash")
+        self.expect_first("wait for their dependencies: hung_web", "hung")
         self.ctl("service", "scale", "tag_web=0", "--wait")
         self.assertIn("1 stopped (tag_web)", self.ctl("status", "tag"))
 
@@ -130,7 +138,7 @@ class MachinesTest(StatusRig):
 
     def lose_the_majority(self):
         self.kill_node(3)
-        self.expect_first(r"2 of 3 managers unreachable.*managers that answer: 10.77.0.1:4242\n")
+        self.expect_first(r"managers that answer: 10.77.0.1:4242\n2 of 3 managers unreachable")
         self.start_node(3)
         self.restore_power(2)
         self.expect_well("shop")

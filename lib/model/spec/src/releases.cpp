@@ -34,4 +34,18 @@ std::set<std::string> KeptPayloads(const Reader& reader) {
   return out;
 }
 
+std::vector<ReleaseSummary> KeptReleases(const Reader& reader) {
+  std::vector<ReleaseSummary> out;
+  (void)reader.FindMessages(
+      Table::kResource, By::OfKind(kReleaseKind), [&](const MessagePtr& record) {
+        swarmd::v1::Release release;
+        if (!static_cast<const pb::Resource&>(*record).payload().UnpackTo(&release)) return true;
+        const bool by_user = release.user().starts_with("grant:") || release.client().empty();
+        out.push_back({release.stack(), release.number(), release.created_at(),
+                       by_user ? release.user() : release.client()});
+        return true;
+      });
+  return out;
+}
+
 }  // namespace swarm::services

@@ -42,7 +42,9 @@ docker::swarmkit::v1::LogMessage WarningLine(const std::string& text) {
   return out;
 }
 
-bool IsWarning(const docker::swarmkit::v1::LogMessage& line) { return !line.has_context(); }
+bool IsWarning(const docker::swarmkit::v1::LogMessage& line) {
+  return !line.has_context() && line.stream() == docker::swarmkit::v1::LOG_STREAM_STDERR;
+}
 
 struct LineFilter::Patterns {
   explicit Patterns(const std::string& text) : of_line(text, PatternOptions()) {

@@ -206,7 +206,7 @@ TEST_F(PlanTest, LoginsAndOptionsOfDriversAreHidden) {
 TEST_F(PlanTest, AllErrorsAreFoundWithTheirLines) {
   const Plan plan = PlanFor(
       "services:\n"
-      "  a.b: {image: i, networks: [far, odd], secrets: [gone]}\n"
+      "  ab-: {image: i, networks: [far, odd], secrets: [gone]}\n"
       "  one: {image: i, networks: [odd], ports: ['80:80']}\n"
       "  two: {image: i, networks: [odd], ports: ['80:81']}\n"
       "networks:\n"
@@ -225,7 +225,7 @@ TEST_F(PlanTest, AllErrorsAreFoundWithTheirLines) {
                           error("7", "plugin nothing not supported"),
                           error("9", "secret gone is external and does not exist"),
                           error("11", "less than 1024000 bytes"),
-                          error("2", "services.a.b: service s_a.b: name must be valid"),
+                          error("2", "services.ab-: service s_ab-: name must be valid"),
                           error("4", "port 80 is also published by service one")));
 }
 

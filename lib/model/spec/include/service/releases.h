@@ -19,4 +19,13 @@ void ForEachKeptSpec(const Reader& reader,
 // The IDs of their secrets and configs.
 std::set<std::string> KeptPayloads(const Reader& reader);
 
+struct ReleaseSummary {
+  std::string stack;
+  std::uint64_t number = 0;
+  google::protobuf::Timestamp time;
+  std::string author;  // the grant, or else what the client has said of itself
+};
+// Of all stacks, in no order.
+std::vector<ReleaseSummary> KeptReleases(const Reader& reader);
+
 }  // namespace swarm::services

@@ -1,0 +1,14 @@
+// Optional for a Controller whose Shutdown also removes a task with the desired state REMOVE, and
+// so its output. The agent first stops such a task with the desired state SHUTDOWN, and reads that.
+#pragma once
+
+#include "swarm/export.h"
+
+namespace swarm::task_output {
+
+class SWARM_EXPORT RemovesAtStop {
+ public:
+  virtual ~RemovesAtStop() = default;
+};
+
+}  // namespace swarm::task_output
