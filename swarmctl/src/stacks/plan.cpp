@@ -103,10 +103,10 @@ class Planner {
         if (!network.external)
           CompareNetwork(where, *found->second, ForCluster(where, network.spec));
       } else if (network.external) {
-        Refuse(where, "network " + name +
-                          " is external and does not exist; create it first. If it does, a "
-                          "deployer needs the permission network:" +
-                          name);
+        Refuse(where, absl::StrCat("network ", name,
+                                   " is external and does not exist; create it first. If it does, "
+                                   "a deployer needs the permission network:",
+                                   name));
       }
     }
     for (const auto& [key, network] : stack_.networks) {

@@ -82,6 +82,7 @@ class ServicesTest(StatusRig):
                                   volumes=["data:/data"]))
         self.assertEqual(self.expect_first("runs again now", "crash")["severity"], "warning")
         shell("rm -r n1/executor-oci/volumes/crash_data")
+        self.ctl("volume", "ls")
         self.expect_first("crash_data is missing", "crash")
         self.expect_first("wait for their dependencies: hung_web", "hung")
         self.ctl("service", "scale", "tag_web=0", "--wait")
