@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Deploys the Traefik stack of docs/reference/domains.md, with pebble as its authority. tools/traefik fetches it."""
+"""Deploys the Traefik stack of the page on domains, with pebble as its authority. Needs tools/traefik."""
 import json
 import re
 import subprocess
