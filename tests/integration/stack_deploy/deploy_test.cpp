@@ -58,7 +58,7 @@ TEST_F(StackDeployTest, NothingIsWrittenIfTheManagerRefusesAService) {
   const Finished refused = Deploy(R"(services:
   good: {image: 'i:2', networks: [other]}
   old: {image: 'i:1', privileged: true, configs: [c]}
-  braces: {image: 'i:1', environment: {A: '{{ oops'}}
+  braces: {image: 'i:1', environment: {A: '{{.Task.Oops}}'}}
   huge: {image: 'i:1', deploy: {replicas: 1000000}}
   new: {image: 'i:1', privileged: true}
 networks: {other: {}}

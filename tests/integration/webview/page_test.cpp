@@ -170,7 +170,7 @@ TEST_F(PageTest, AnOperatorFindsAFaultAndUndoesIt) {
   EXPECT_THAT(page.Text("#log"), testing::AllOf(HasSubstr("plain"), Not(HasSubstr("red"))));
   ExpectNoSidewaysScrolling();
   Run("");
-  EXPECT_TRUE(page.Shows("Lines found: 1", ".tools"));
+  EXPECT_TRUE(page.Shows("Lines found: 1", "main"));
 
   ASSERT_TRUE(page.Press("Scale") && page.Shows("How many", "dialog[open]"));
   Run("3");
