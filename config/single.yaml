@@ -274,6 +274,12 @@ plugins:
     # Task output that may wait to be sent, for each client that reads it. Reading pauses while this
     # is full. Allowed: 4KiB to 1GiB.
     log_buffer: 1MiB
+    # How long the output of a removed task is kept after the task's end. 0s: it is not kept.
+    # Allowed: 0s to 100000h.
+    output_max_age: 168h
+    # Size of all such output. It also takes at most a tenth of the disk's free space. Allowed: 1MiB
+    # to 64GiB.
+    output_max_size: 1GiB
     # CSI plugins that mount cluster volumes on this node, each with the path of its socket. Their
     # names are the drivers that volumes name.
     csi_plugins: {}

@@ -33,6 +33,9 @@ class LaptopTest(LaptopRig):
         self.ctl("context", "use", "shop")
         self.assertRegex(self.ctl("context", "ls"), r"shop +\* +ssh:")
         self.assertIn("ssh://", self.ctl("info"))
+        self.assertNotIn("refused", self.ctl("info"), "the manager that has answered is asked first")
+        self.ctl("context", "update", "shop", "ssh://127.0.0.1", "ssh://127.0.0.2/run/m2.sock")
+        self.assertNotIn(":23", self.ctl("context", "ls"))
         self.assertNotIn("ssh://", self.ctl("info", SWARM_SOCKET="/run/m3.sock"))
         self.assertIn("one machine", self.ctl("leave", code=255))
         self.assertIn("this node has no plugin",
@@ -64,7 +67,7 @@ class LaptopTest(LaptopRig):
         self.deploy("echo serving; exec sleep 600")
         self.assertIn("serving", self.ctl("stack", "logs", "shop"))
         self.assertIn("42", self.ctl("exec", "shop_web", "--", "expr", "6", "*", "7"))
-        self.assertIn("\n42\n", self.ctl("run", "--entrypoint", "expr", "shop_web", "6", "*", "7"))
+        self.assertIn("42", self.ctl("run", "--entrypoint", "expr", "shop_web", "6", "*", "7").splitlines())
         error = self.deploy("echo no key | tr a-z A-Z; exit 3", code=255)
         self.assertIn("  | NO KEY\n", error)
         self.ctl(*re.search("undo the last update with: swarmctl (.*)", error)[1].split(), "--wait")
