@@ -24,9 +24,9 @@ def check_programs(row: str, contender: str, build: Path) -> None:
         raise NoResult(f"{build} has no bin/swarmd: build it, or name another folder")
     if contender == "crun" and not shutil.which("crun"):
         raise NoResult("crun is not installed: run tools/setup --tests")
-    needs_engine = (contender == "docker" or row == "containers-docker"
+    needs_engine = (contender in ("docker", "compose") or row == "containers-docker"
                     or (row, contender) == ("containers", "nomad"))
-    for tool in ["nomad"] * (contender == "nomad") + ["newer-engine"] * needs_engine:
+    for tool in [contender] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine:
         where = subprocess.run([ROOT / "tools" / tool, "--where"], capture_output=True, text=True)
         if where.returncode:
             raise NoResult(where.stderr.strip())
@@ -34,7 +34,7 @@ def check_programs(row: str, contender: str, build: Path) -> None:
 
 def measure(options: argparse.Namespace, results: Results) -> None:
     image = subprocess.run([ROOT / "tools/busybox-image", IMAGE], check=True, stdout=subprocess.PIPE).stdout
-    if "image" in options.rows:
+    if {"image", "wear"} & set(options.rows):
         make_large_image(image)
     for row, contender in trials(options):
         cell = results.cells.get(row, {}).get(contender, Cell())
@@ -45,7 +45,7 @@ def measure(options: argparse.Namespace, results: Results) -> None:
         begun = time.monotonic()
         try:
             check_programs(row, contender, build)
-            answer = run_trial(request, image, options.limit)
+            answer = run_trial(request, image, options.limit + (row == "wear") * 2 * 60 * options.minutes)
             cell.rounds.append(answer["figures"])
             results.versions[contender] = answer["version"]
             outcome = ", ".join(f"{name} {number(value)}" for name, value in answer["figures"].items())
@@ -69,7 +69,7 @@ def main() -> int:
             sys.exit("bench/against-peers needs root, and the packages of tools/setup --tests")
         for stop in STOP_SIGNALS:
             signal.signal(stop, signal.default_int_handler)
-        results = Results(Sizes(options.containers, options.services, options.tasks))
+        results = Results(Sizes(options.containers, options.services, options.tasks, options.minutes))
         try:
             measure(options, results)
         except KeyboardInterrupt:

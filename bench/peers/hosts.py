@@ -1,4 +1,5 @@
 """The network and the processes of one trial, inside its namespaces."""
+import contextlib
 import os
 import subprocess
 import time
@@ -46,17 +47,26 @@ def wait_for_quiet() -> None:
             return
 
 
-def megabytes(field: str) -> float:
-    """Sums a field of smaps_rollup over the trial's processes, without this one, init and the containers."""
-    kibibytes = 0
+def process_files(name: str) -> list[str]:
+    """Reads a file in /proc for each of the trial's processes, without this one, init and the containers."""
+    texts = []
     for folder in Path("/proc").glob("[0-9]*"):
-        try:
-            if int(folder.name) > os.getpid() and (folder / "comm").read_text() != "sleep\n":
-                lines = (folder / "smaps_rollup").read_text().splitlines()
-                kibibytes += sum(int(line.split()[1]) for line in lines if line.startswith(field + ":"))
-        except (FileNotFoundError, ProcessLookupError):
-            continue
-    return kibibytes * 1024 / 1e6
+        with contextlib.suppress(FileNotFoundError, ProcessLookupError):
+            if int(folder.name) > os.getpid() and (folder / "ns/pid").samefile("/proc/self/ns/pid"):
+                texts.append((folder / name).read_text())
+    return texts
+
+
+def megabytes(field: str) -> float:
+    """Sums a field of smaps_rollup."""
+    lines = "".join(process_files("smaps_rollup")).splitlines()
+    return sum(int(line.split()[1]) for line in lines if line.startswith(field + ":")) * 1024 / 1e6
+
+
+def processor_seconds() -> float:
+    """With the children that have ended, such as health checks."""
+    ticks = [word for text in process_files("stat") for word in text.rpartition(")")[2].split()[11:15]]
+    return sum(map(int, ticks)) / os.sysconf("SC_CLK_TCK")
 
 
 class Host:
@@ -65,6 +75,8 @@ class Host:
     def __init__(self, work: Path, number: int) -> None:
         self.name, self.address = f"host{number}", f"10.212.0.{number}"
         self.folder, self.cgroup, self.image = work / self.name, work.name, work / "image.tar"
+        # The beginning of a command that is to run within the host's limit of memory.
+        self.limiter: list[object] = []
         self.folder.mkdir()
         run("ip", "netns", "add", self.name)
         run("ip", "link", "add", self.name, "up", "master", INTERFACE, "type", "veth",

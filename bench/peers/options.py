@@ -8,7 +8,7 @@ from rows import CONTENDERS, ROWS, Sizes
 
 DESCRIPTION = """Measures swarmd, Docker's swarm and Nomad in turn through their HTTP APIs, prints a table,
 and writes JSON and a plot. Each round starts new servers, in namespaces without a route out. It needs root,
-and the peers of tools/newer-engine and tools/nomad."""
+and the peers of tools/newer-engine, tools/compose and tools/nomad."""
 
 
 def positive(text: str) -> int:
@@ -20,8 +20,8 @@ def positive(text: str) -> int:
 def parse(arguments: list[str]) -> argparse.Namespace:
     parser = argparse.ArgumentParser(prog="bench/against-peers", description=DESCRIPTION, allow_abbrev=False)
     add = parser.add_argument
-    add("--rows", nargs="+", choices=ROWS, default=list(ROWS), metavar="ROW",
-        help="some of: " + ", ".join(ROWS))
+    add("--rows", nargs="+", choices=ROWS, default=[row for row in ROWS if row != "wear"], metavar="ROW",
+        help=f"some of: {', '.join(ROWS)} (all but wear)")
     add("--only", nargs="+", choices=CONTENDERS, metavar="CONTENDER",
         help="some of: " + ", ".join(CONTENDERS))
     add("--rounds", type=positive, metavar="N", help="rounds of each row (3; 5 for create)")
@@ -32,6 +32,7 @@ def parse(arguments: list[str]) -> argparse.Namespace:
     add("--services", type=positive, default=Sizes.services, metavar="N",
         help="to create by 64 clients (%(default)s); one client creates a quarter")
     add("--tasks", type=positive, default=Sizes.tasks, metavar="N", help="to list (%(default)s)")
+    add("--minutes", type=positive, default=Sizes.minutes, metavar="N", help="of wear (%(default)s)")
     add("--limit", type=positive, default=150, metavar="SECONDS",
         help="for one round of one contender, with its start (%(default)s)")
     add("--json", type=Path, default=ROOT / "build/peers.json", metavar="FILE",

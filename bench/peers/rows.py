@@ -2,10 +2,11 @@
 from dataclasses import dataclass
 
 CONTENDERS = {"swarmd": "swarmd", "before": "swarmd before", "docker": "Docker", "nomad": "Nomad",
-              "crun": "bare crun", "tar": "bare tar"}
+              "compose": "Compose", "crun": "bare crun", "tar": "bare tar"}
 OURS = ("swarmd", "before")
 ORCHESTRATORS = (*OURS, "docker", "nomad")
 SWARMS = (*OURS, "docker")
+DEPLOYERS = (*SWARMS, "compose")
 
 
 @dataclass(frozen=True)
@@ -13,6 +14,7 @@ class Sizes:
     containers: int = 50
     services: int = 2000
     tasks: int = 5000
+    minutes: int = 120
 
 
 @dataclass(frozen=True)
@@ -33,7 +35,21 @@ class Row:
 
 
 FAILED_CALLS = Figure("failed", "calls that fail meanwhile, of 100 a second", "", plotted=False)
+WEAR_FIGURES = (("memory", "a manager's own memory", "MB"), ("descriptors", "its descriptors", ""),
+                ("disk", "its state folder", "MB"), ("objects", "stored objects", ""))
 ROWS = {
+    "stack": Row(DEPLOYERS, 3, (
+        Figure("first", "a stack of five services, until its site answers", "s"),
+        Figure("release", "a release of three of them, until the new version answers", "s"),
+        Figure("ended", "until its command ends", "s"),
+        Figure("away", "time without an answer", "s"))),
+    "layer": Row(DEPLOYERS, 3, (
+        Figure("release", "one changed layer, until three nodes serve it", "s"),
+        Figure("rollback", "its rollback", "s"),
+        Figure("failed", "requests that fail in both, of 20 a second", ""))),
+    "idle-stack": Row(DEPLOYERS, 3, (
+        Figure("megabytes", "proportional memory of an idle node with that stack", "MB"),
+        Figure("processor", "its share of a processor", "%"))),
     "containers": Row((*ORCHESTRATORS, "crun"), 3, (
         Figure("seconds", "{containers:,} containers, from the request until all run", "s"),
         Figure("megabytes", "memory that each of them adds", "MB", plotted=False))),
@@ -61,4 +77,8 @@ ROWS = {
     "memory": Row(ORCHESTRATORS, 3, (
         Figure("megabytes", "resident memory of an idle node", "MB"),
         Figure("anonymous", "of that, what is not mapped from files", "MB", plotted=False))),
+    "wear": Row(("swarmd",), 1, (
+        Figure("killed", "{minutes} minutes on machines of 512 MB: kills for memory", "", plotted=False),
+        *(Figure(f"{name}-{when}", f"{title}, {text}", unit) for name, title, unit in WEAR_FIGURES
+          for when, text in (("half", "at half time"), ("end", "at the end"))))),
 }

@@ -11,7 +11,7 @@ from client import CallFailed, Connections, call, encode
 from contender import Server
 from engine import load_image, start_engine
 from hosts import COMMAND, IMAGE, ROOT, Host, Hosts, run, wait_until
-from large_image import LARGE_IMAGE, serve_large_image
+from large_image import LARGE_IMAGE, push_large_image, start_registry
 
 PORT = 2377
 BUSYBOX = "/bin/busybox"
@@ -87,7 +87,8 @@ class Swarm(abc.ABC):
 
     def start_with_registry(self) -> None:
         host = self.hosts.add()
-        serve_large_image(host)
+        start_registry(host)
+        push_large_image(host)
         self.pulls = True
         self.form_cluster([host])
 
@@ -220,7 +221,7 @@ class Swarmd(Swarm):
                 "components": [{"use": "defaults"},
                                {"use": "images", "pull": "always" if self.pulls else "never"}]}}))
         return Server(str(host.folder / "swarmd-docker.sock"), host.start(
-            "swarmd", self.build / "bin/swarmd", "--config", host.folder / "swarmd.yaml"))
+            "swarmd", *host.limiter, self.build / "bin/swarmd", "--config", host.folder / "swarmd.yaml"))
 
     def load_image(self, host: Host, server: Server) -> None:
         if self.executor == "oci":

@@ -9,13 +9,16 @@ from pathlib import Path
 from typing import Callable
 
 import experiments
+import releases
 from contender import Orchestrator
 from crun import Crun
 from hosts import Hosts
 from large_image import Tar
 from nomad import Nomad
 from rows import Sizes
+from stacks import Compose, Deployer, DockerStacks, SwarmdStacks
 from swarms import Docker, Swarm, Swarmd
+from wear import wear
 
 
 def orchestrator(name: str, row: str, hosts: Hosts, build: Path) -> Orchestrator:
@@ -24,6 +27,12 @@ def orchestrator(name: str, row: str, hosts: Hosts, build: Path) -> Orchestrator
     if name == "nomad":
         return Nomad(hosts)
     return Swarmd(hosts, build, "docker" if row == "containers-docker" else "oci")
+
+
+def deployer(name: str, hosts: Hosts, build: Path) -> Deployer:
+    if name == "compose":
+        return Compose(hosts)
+    return DockerStacks(Docker(hosts)) if name == "docker" else SwarmdStacks(Swarmd(hosts, build, "oci"))
 
 
 def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]:
@@ -45,6 +54,7 @@ def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]
             "leader-dies": lambda: experiments.machine_dies(swarm, leader=True),
             "outage": lambda: experiments.outage(swarm),
             "command": lambda: experiments.command(swarm),
+            "wear": lambda: wear(SwarmdStacks(swarm), sizes.minutes),
         }
     return by_row[row]()
 
@@ -70,6 +80,9 @@ def main() -> None:
     elif name == "tar":
         tar = Tar(hosts)
         figures, version = experiments.large_image(tar), tar.version()
+    elif row in releases.EXPERIMENTS:
+        stacks = deployer(name, hosts, Path(request["build"]))
+        figures, version = releases.EXPERIMENTS[row](stacks), stacks.version()
     else:
         contender = orchestrator(name, row, hosts, Path(request["build"]))
         figures = measure(contender, row, sizes)
