@@ -8,4 +8,4 @@ swarm_add_plugin(backup
        swarm_cluster_defaults swarm_consensus swarm_cron swarm_images_role swarm_registry swarm_spec
        swarm_machine_check swarm_task_wire swarm_volume_mounts)
 swarm_add_test(backup_pieces_test LABEL unit SOURCES tests/store_pieces_test.cpp LINK backup_lib)
-swarm_add_test(backup_rules_test LABEL unit SOURCES tests/rules_test.cpp LINK backup_lib)
+swarm_add_test(backup_rules_test LABEL unit SOURCES tests/rules_test.cpp LINK backup_lib swarm_fakes)

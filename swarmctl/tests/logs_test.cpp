@@ -124,8 +124,7 @@ TEST(LogOptionsTest, ReadsTimesAndDistances) {
     ASSERT_TRUE(time.ok()) << text;
     EXPECT_EQ(AbsoluteTime(*time), "2030-" + meant + ":00Z") << text;
   }
-  EXPECT_EQ(ParseSince("2030-01-31", now, "--until")->seconds(),
-            ParseSince("2030-02-01", now)->seconds());
+  EXPECT_EQ(ParseUntil("2030-01-31", now)->seconds(), ParseSince("2030-02-01", now)->seconds());
   for (const char* wrong : {"soon", "", "utc", "2030-02-30", "25:00", "12:61", "99999w"})
     EXPECT_FALSE(ParseSince(wrong, now).ok()) << wrong;
 }

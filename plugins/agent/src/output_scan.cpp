@@ -14,6 +14,10 @@ constexpr Duration kRemovalTime = std::chrono::minutes(1);
 // A tail is meant to be short, and a crash loop leaves thousands of tasks.
 constexpr int kKeptTasksOfTail = 5;
 
+void AddScanError(const pb::LogContext& context, const Status& error, pb::PublishLogsMessage* out) {
+  AddLogLine(context, {0, true, "swarmd: " + error.message() + "\n"}, out);
+}
+
 }  // namespace
 
 void OutputScan::AddKept(const pb::SubscriptionMessage& subscription, const std::string& node_id) {
@@ -46,7 +50,7 @@ void OutputScan::AddKept(const pb::SubscriptionMessage& subscription, const std:
   }
 }
 
-bool OutputScan::OpenNextFile() {
+bool OutputScan::OpenNextFile(pb::PublishLogsMessage* out) {
   // A present task may have been removed since the scan began.
   const std::string& id = sources_.front().context.task_id();
   const std::string folder = kept_.all().contains(id) ? kept_.PathOf(id) : sources_.front().folder;
@@ -60,6 +64,9 @@ bool OutputScan::OpenNextFile() {
   for (const std::uint64_t number : numbers) {
     if (number < position_.number || number > last_file_) continue;
     auto opened = files_.Open(task_output::LogFilePath(folder, number), {});
+    // Rotation may have removed it since it was listed.
+    if (!opened.ok() && opened.status().code() != Code::kNotFound)
+      AddScanError(sources_.front().context, opened.status(), out);
     if (!opened.ok()) continue;
     if (number != position_.number) position_ = {number, 0};
     file_ = *std::move(opened);
@@ -71,14 +78,13 @@ bool OutputScan::OpenNextFile() {
 pb::PublishLogsMessage OutputScan::Next() {
   pb::PublishLogsMessage out;
   for (int i = 0; i < kPiecesOfStep && !ended() && out.ByteSizeLong() < kScanPiece; ++i) {
-    if (!file_ && !OpenNextFile()) {
+    if (!file_ && !OpenNextFile(&out)) {
       EndSource();
       continue;
     }
     const auto read = file_->Read(position_.offset, kScanPiece);
     if (!read.ok()) {
-      AddLogLine(sources_.front().context, {0, true, "swarmd: " + read.status().message() + "\n"},
-                 &out);
+      AddScanError(sources_.front().context, read.status(), &out);
       EndSource();
       continue;
     }

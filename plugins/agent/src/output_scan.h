@@ -29,7 +29,7 @@ class OutputScan {
   bool ended() const { return sources_.empty(); }
 
  private:
-  bool OpenNextFile();
+  bool OpenNextFile(pb::PublishLogsMessage* out);
   // Returns whether later records of the task may be wanted.
   bool AddLines(std::string_view records, pb::PublishLogsMessage* out) const;
   void EndSource();

@@ -321,6 +321,9 @@ void Worker::Begin(const std::string& id) {
   const auto found = tasks_.find(id);
   if (found == tasks_.end() || !found->second.runner) return;
   FollowMachine(found->second);
+  // The node has restarted during the removal, and the task's output is still to be kept.
+  if (found->second.runner->desired() == pb::REMOVE)
+    UpdateRunner(found->second, found->second.Parse());
   found->second.runner->Begin();
   parts_.touched(id);
 }

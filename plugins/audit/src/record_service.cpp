@@ -97,7 +97,7 @@ void RecordService::SearchCopies(std::uint64_t id) {
   Search& search = searches_.at(id);
   ++search.awaited;
   const auto add = [this, id, &search](Result<RecordCopies::Found> found) {
-    if (!found.ok()) AddUnread(search, "copies", found.status());
+    if (!found.ok()) AddUnread(search, /*node_id=*/"", found.status());
     if (!found.ok() || found->empty()) return OnPart(id);
     for (api::UnreadManager& unread : *search.response.mutable_unread())
       unread.set_copied(found->contains(unread.node_id()));

@@ -59,14 +59,14 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   const auto settings = kSettings.Get(view, kOnlyKey);
   if (!settings) return;
   std::map<std::string, BackupFaults> overdue;
+  std::map<std::string, BackupFaults> failed;
   std::map<std::string, BackupFaults> unverified;
   for (const Item& item : CoverageOf(view, *settings, now)) {
     if (!item.not_covered.empty()) continue;
     if (item.overdue_at <= now) {
       overdue[item.copy.stack()].Add(OverdueText(item), item.overdue_at);
     } else if (item.status.saved().has_failed_at()) {
-      overdue[item.copy.stack()].Add(OverdueText(item),
-                                     ToWallTime(item.status.saved().failed_at()));
+      failed[item.copy.stack()].Add(OverdueText(item), ToWallTime(item.status.saved().failed_at()));
     }
     if (item.status.verified().has_failed_at())
       unverified[item.copy.stack()].Add(item.Describe() + ": " + item.status.verified().error(),
@@ -77,6 +77,11 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   }
   for (const auto& [stack, faults] : overdue)
     add(stack, "overdue", "lacks a recent backup", "has recent backups", faults, "run");
+  // Under the same key, or receivers would hear of a recovery when the backup becomes overdue.
+  for (const auto& [stack, faults] : failed) {
+    if (!overdue.contains(stack))
+      add(stack, "overdue", "has a failed backup", "has recent backups", faults, "run");
+  }
   for (const auto& [stack, faults] : unverified)
     add(stack, "verify", "has a backup that failed its verification", "has verified backups",
         faults, "verify");

@@ -5,6 +5,10 @@
 #include <random>
 
 #include "base/json.h"
+#include "fakes/world.h"
+#include "problems.h"
+#include "stored.h"
+#include "swarm/times.h"
 #include "verify.h"
 
 namespace swarm::backup {
@@ -146,6 +150,22 @@ TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
   EXPECT_FALSE(spec.has_endpoint() || spec.annotations().labels().contains("swarm.domain"));
   EXPECT_TRUE(spec.task().networks().empty());
   EXPECT_EQ(spec.task().container().labels().at("swarm.network-mode"), "none");
+}
+
+TEST(BackupProblems, AgeAloneIsOneAlthoughNothingHasFailed) {
+  using std::chrono::hours;
+  const WallTime midnight(std::chrono::days(20'000));
+  auto settings = FromText<api::BackupSettings>("schedule: '0 3 * * *' zone: 'UTC'");
+  SetTimestamp(midnight, settings.mutable_enabled_at());
+  fakes::World world;
+  world.Write([&settings](Transaction& tx) { return kSettings.Put(tx, kOnlyKey, settings); });
+  std::vector<Problem> found;
+  FindProblems(*world.view(), midnight + hours(5), &found);
+  EXPECT_TRUE(found.empty());
+  FindProblems(*world.view(), midnight + hours(7), &found);
+  ASSERT_EQ(found.size(), 1U);
+  EXPECT_EQ(found[0].detail, "the cluster's state was never saved; try `swarmctl backup run`");
+  EXPECT_EQ(found[0].since, midnight + hours(6));
 }
 
 }  // namespace

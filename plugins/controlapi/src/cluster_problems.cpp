@@ -151,6 +151,7 @@ void LookAtNode(const pb::Node& node, WallTime now, ProblemList* out) {
                              .summary = "has not reported to the leader",
                              .recovery = "has a known state again",
                              .notify_after = std::chrono::days(1),
+                             .urgent = true,
                              .severity = Severity::kDegraded,
                              .since = since,
                              .command = "swarmctl node ls"});

@@ -5,6 +5,7 @@
 #include "base/task_times.h"
 #include "constraint/readiness.h"
 #include "problem_listing.h"
+#include "rollout/convergence.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 
@@ -12,6 +13,7 @@ namespace swarm::controlapi {
 namespace {
 
 constexpr Duration kSettleTime = std::chrono::seconds(15);
+constexpr int kTasksRead = 100;
 
 By SlotOfTask(const Task& task) {
   return task.slot == 0 ? By::Node(task.node_id) : By::Slot(task.service_id, task.slot);
@@ -44,16 +46,31 @@ WallTime BeginOfFailures(const Task& last, const pb::Service& service, const Vie
   return since;
 }
 
-// The verdict remembers a crash loop for minutes after it has ended.
+// The verdict remembers a crash loop for minutes after it has ended. A successor that has not
+// outlived the failed task proves nothing.
 bool RunsAgain(const Task& failed, const View& view, WallTime now) {
+  const WallTime ended = BoundedWallTime(TaskTimestamp(failed));
+  const Duration lifetime = ended - std::clamp(BoundedWallTime(failed.created_at),
+                                               ended - std::chrono::minutes(10), ended);
   bool runs = false;
   (void)view.FindTasks(SlotOfTask(failed), [&](const TaskPtr& task) {
     runs = task->service_id == failed.service_id && task->status.state == pb::RUNNING &&
            task->status.err.empty() && task->created_at > failed.created_at &&
-           BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime;
+           BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime - lifetime;
     return !runs;
   });
   return runs;
+}
+
+bool HasOpenPorts(const pb::Service& service, const View& view) {
+  bool found = false;
+  int read = 0;
+  (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    found = task->status.state == pb::RUNNING && task->desired_state == pb::RUNNING &&
+            !constraint::AwaitsPort(task->status.state, task->status.message);
+    return !found && ++read < kTasksRead;
+  });
+  return found;
 }
 
 std::string NextCommand(const pb::Service& service, const Task& task, const Problem& problem) {
@@ -61,8 +78,7 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   const pb::TaskState state = task.status.state;
   const std::string& name = problem.name;
   if (state <= pb::STARTING && !constraint::IsUnready(state, error) &&
-      (error.find("waiting for volume ") != std::string::npos ||
-       error.find("waiting for folder ") != std::string::npos)) {
+      rollout::WaitsForVolume(error)) {
     // The other ways out need a file, or give up the data.
     std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
     if (cure.starts_with("swarmctl backup restore"))
@@ -99,12 +115,18 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
   const pb::Service& service = *verdict.service;
   // The only task of a crash loop runs now and then, and so does one whose port is closed.
   const bool closed = constraint::AwaitsPort(task.status.state, task.status.message);
-  const bool serves = verdict.counts.outdated > 0 ||
-                      (verdict.counts.running > 0 && verdict.counts.wanted > 1 && !closed);
+  const bool serves =
+      verdict.counts.outdated > 0 || (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
+                                      (!closed || HasOpenPorts(service, view)));
   problem->severity =
       serves || task_counts::IsJob(service.spec()) ? Severity::kDegraded : Severity::kOutage;
   problem->since = BeginOfFailures(task, service, view);
   problem->command = NextCommand(service, task, *problem);
+  // It may only be slow to start, and nobody waits for it.
+  if (closed && serves && task.status.err.empty()) {
+    problem->severity = Severity::kWarning;
+    problem->command = "swarmctl service logs " + problem->name + " --tail 20";
+  }
   if (verdict.counts.missing == 0 && task_counts::HasFailed(task) && RunsAgain(task, view, now)) {
     problem->severity = Severity::kWarning;
     problem->detail += "; it runs again now, and this warning ends within ten minutes";
@@ -116,7 +138,6 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
 }
 
 TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) {
-  constexpr int kTasksRead = 100;
   TaskPtr found;
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {

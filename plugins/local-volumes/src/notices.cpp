@@ -2,6 +2,7 @@
 #include <set>
 #include <utility>
 
+#include "access/volume_owner.h"
 #include "claims.h"
 #include "kit/caller.h"
 #include "mount_warnings.h"
@@ -271,7 +272,8 @@ void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>
   const auto records = view.Find<pb::Resource>(MissingOn(""));
   for (const auto& record : *records) {
     const auto copy = CopyIn(*record);
-    if (!copy || std::ranges::none_of(copy->claims(), is_used)) continue;
+    if (!copy || std::ranges::none_of(copy->claims(), is_used) || !HasDependents(view, *copy))
+      continue;
     out->push_back({.key = "volume/" + record->id() + "/missing",
                     .subject = IsFolder(*copy) ? "Folder" : "Volume",
                     .name = NameOf(*copy),
@@ -279,7 +281,7 @@ void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>
                     .detail = "a new task will be " + WaitingText(view, *copy),
                     .recovery = "is no longer missing",
                     .notify_after = std::chrono::minutes(1),
-                    .stack = copy->stack(),
+                    .stack = access::OwningStack(view, NameOf(*copy), copy->stack()),
                     .severity = Severity::kOutage,
                     .since = ToWallTime(record->meta().updated_at()),
                     .command = "swarmctl volume ls --local"});

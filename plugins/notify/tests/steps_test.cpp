@@ -61,6 +61,20 @@ TEST_F(StepsTest, AShortFailureIsNotTold) {
   EXPECT_EQ(attempts_, 0);
 }
 
+TEST_F(StepsTest, AnUrgentAlertDoesNotWaitBehindEarlierMessages) {
+  Findings findings;
+  while (sent_.size() < 8) {
+    findings.alerts.push_back(Failing(std::to_string(findings.alerts.size())));
+    for (const std::size_t sent = sent_.size(); sent_.size() == sent;) Run(2s, findings);
+  }
+  findings.alerts.push_back(Failing("late"));
+  Run(30s, findings);
+  ASSERT_EQ(sent_.size(), 8U);
+  findings.alerts.emplace_back(Failing("node")).urgent = true;
+  Run(30s, findings);
+  EXPECT_EQ(sent_.size(), 9U);
+}
+
 TEST_F(StepsTest, ShortFailuresAddUp) {
   Run(1h, [&](Duration at) { return at % 20s < 8s ? failing_ : well_; });
   EXPECT_EQ(sent_.size(), 1U);

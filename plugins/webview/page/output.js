@@ -114,7 +114,7 @@ class Output {
     let note = '';
     await listen('/logs', {query, signal: enough.signal}, (name, data) => {
       const content = JSON.parse(data);
-      if (name === 'end') note = content;
+      if (name === 'end' || name === 'warning') note = content || note;
       if (name !== 'lines' || enough.signal.aborted) return;
       for (const line of content) this.add(line);
       found += content.length;

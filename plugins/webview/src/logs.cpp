@@ -24,8 +24,10 @@ Result<std::string> LinesEvent(const StoreHandle& store, const task_output::Line
   const ViewPtr view = store.Read();
   if (!view) return Status(Code::kUnavailable, "this manager is stopping");
   Json lines = Json::array();
+  std::string warnings;
   for (const pb::LogMessage& line : message->messages()) {
-    if (!filter.Matches(line)) continue;
+    if (task_output::IsWarning(line)) warnings += ServerEvent("warning", Json(line.data()));
+    if (task_output::IsWarning(line) || !filter.Matches(line)) continue;
     const auto removed = task_output::Attached<task_output::RemovedTask>(line.context());
     const std::string& id = line.context().task_id();
     const TaskPtr task = view->GetTask(id);
@@ -36,7 +38,7 @@ Result<std::string> LinesEvent(const StoreHandle& store, const task_output::Line
                      {"error", line.stream() == pb::LOG_STREAM_STDERR},
                      {"text", line.data()}});
   }
-  return ServerEvent("lines", lines);
+  return warnings + ServerEvent("lines", lines);
 }
 
 Result<pb::LogSelector> SelectorOf(const Snapshot& cluster, const http::ServerRequest& request) {

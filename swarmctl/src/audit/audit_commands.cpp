@@ -39,8 +39,8 @@ Result<api::ListRecordsResponse> ListRecords(Invocation& run, api::ListRecordsRe
   }
   SWARM_RETURN_IF_ERROR(found.status());
   for (const api::UnreadManager& manager : found->unread()) {
-    run.Warn("the records of manager " +
-             (manager.hostname().empty() ? manager.node_id() : manager.hostname()) +
+    const std::string& name = manager.hostname().empty() ? manager.node_id() : manager.hostname();
+    run.Warn("the records of " + (name.empty() ? "former managers" : "manager " + name) +
              " are missing: " + OneLine(manager.reason()) +
              (manager.copied() ? "; a copy of its changes is shown instead" : ""));
   }
@@ -109,7 +109,7 @@ Status Audit(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   api::ListRecordsRequest request;
   if (run.flags.Given("since")) {
-    const auto since = ParseSince(run.flags.String("since"), run.now, "--since");
+    const auto since = ParseSince(run.flags.String("since"), run.now);
     if (!since.ok()) return run.Misused(since.status().message());
     *request.mutable_since() = *since;
   }

@@ -61,10 +61,8 @@ std::optional<std::int64_t> ParseDayAndTime(const std::string& text, std::time_t
   return days_later((yesterday ? -1 : 0) + (ends && clock.empty() ? 1 : 0));
 }
 
-}  // namespace
-
-Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
-                                               const std::string& flag) {
+Result<google::protobuf::Timestamp> ParseLimit(const std::string& text, WallTime now, bool ends) {
+  const std::string flag = ends ? "--until" : "--since";
   using namespace std::chrono_literals;
   using google::protobuf::util::TimeUtil;
   google::protobuf::Timestamp out;
@@ -73,8 +71,8 @@ Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime
   } else if (const auto ago = ParseAge(ToLower(Trim(text)))) {
     out = TimeUtil::NanosecondsToTimestamp(now.time_since_epoch().count()) -
           TimeUtil::NanosecondsToDuration(ago->count());
-  } else if (const auto typed = ParseDayAndTime(ToLower(Trim(text)), now.time_since_epoch() / 1s,
-                                                flag == "--until")) {
+  } else if (const auto typed =
+                 ParseDayAndTime(ToLower(Trim(text)), now.time_since_epoch() / 1s, ends)) {
     out.set_seconds(*typed);
   } else if (!TimeUtil::FromString(text, &out)) {
     return Bad(flag +
@@ -86,6 +84,16 @@ Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime
   constexpr std::int64_t kMaxSeconds = Duration::max() / 1s - 1;
   if (out.seconds() >= -kMaxSeconds && out.seconds() <= kMaxSeconds) return out;
   return Bad(flag + " must be between the years 1678 and 2261: " + text);
+}
+
+}  // namespace
+
+Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now) {
+  return ParseLimit(text, now, /*ends=*/false);
+}
+
+Result<google::protobuf::Timestamp> ParseUntil(const std::string& text, WallTime now) {
+  return ParseLimit(text, now, /*ends=*/true);
 }
 
 }  // namespace swarm::ctl

@@ -11,8 +11,9 @@ namespace swarm::ctl {
 
 // Reads how long ago (10m, 2 days ago), a day (2030-01-31, yesterday), a time of day with or
 // without a day (03:10), RFC 3339, or seconds since 1970. The zone is this machine's unless the
-// text names one. A day alone means its beginning, and for the flag --until its end.
-Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now,
-                                               const std::string& flag = "--since");
+// text names one. A day alone means its beginning. Errors name the flag --since.
+Result<google::protobuf::Timestamp> ParseSince(const std::string& text, WallTime now);
+// The same for --until, where a day alone means its end.
+Result<google::protobuf::Timestamp> ParseUntil(const std::string& text, WallTime now);
 
 }  // namespace swarm::ctl

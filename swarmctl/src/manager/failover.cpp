@@ -48,6 +48,7 @@ class FailoverChannel final : public Channel {
   Status Search() {
     std::string errors;
     Cause cause = Cause::kOther;
+    Status refusal;
     for (std::size_t tried = 0; tried < addresses_.size(); ++tried) {
       // The one that is chosen comes last in the next search.
       std::ranges::rotate(addresses_, addresses_.begin() + 1);
@@ -61,11 +62,12 @@ class FailoverChannel final : public Channel {
         return status;
       }
       // Every manager would say the same of a grant.
-      if (status.code() == Code::kUnauthenticated && tried + 1 == addresses_.size()) return status;
+      if (status.code() == Code::kUnauthenticated) refusal = status;
       if (status.cause() == Cause::kNoLeader) cause = Cause::kNoLeader;
       errors.append("\n  ").append(address).append(": ").append(
           Join(Split(status.message(), '\n'), "\n    "));
     }
+    if (!refusal.ok() && cause != Cause::kNoLeader) return refusal;
     return {Code::kUnavailable, "no manager answers:" + errors, cause};
   }
 

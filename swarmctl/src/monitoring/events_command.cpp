@@ -30,17 +30,18 @@ struct Span {
   std::optional<WallTime> until;
 };
 
-Result<std::optional<WallTime>> TimeOf(Invocation& run, const std::string& flag) {
+Result<std::optional<WallTime>> TimeOf(Invocation& run, const std::string& flag,
+                                       decltype(&ParseSince) parse) {
   if (!run.flags.Given(flag)) return std::optional<WallTime>();
-  const auto time = ParseSince(run.flags.String(flag), run.now, "--" + flag);
+  const auto time = parse(run.flags.String(flag), run.now);
   if (!time.ok()) return run.Misused(time.status().message());
   return std::optional<WallTime>(ToWallTime(*time));
 }
 
 Result<Span> SpanOf(Invocation& run) {
   Span out;
-  SWARM_ASSIGN_OR_RETURN(out.since, TimeOf(run, "since"));
-  SWARM_ASSIGN_OR_RETURN(out.until, TimeOf(run, "until"));
+  SWARM_ASSIGN_OR_RETURN(out.since, TimeOf(run, "since", ParseSince));
+  SWARM_ASSIGN_OR_RETURN(out.until, TimeOf(run, "until", ParseUntil));
   // Up to a time that is over, only the past can be meant.
   if (out.until && *out.until <= run.now && !out.since) out.since = WallTime();
   return out;

@@ -173,67 +173,58 @@ class UsagePoller {
   bool shown_ = false;
 };
 
-// Gives the board the notices that make a service degraded. It does not block either.
-class NoticePoller {
+// Repeats a call at an interval. It does not block either.
+template <class Response>
+class RepeatedCall {
  public:
-  NoticePoller(Invocation& run, Board& board) : run_(run), board_(board) {}
+  RepeatedCall(Invocation& run, std::string method, Duration interval)
+      : run_(run), method_(std::move(method)), interval_(interval) {}
 
-  void Poll(Duration patience) {
-    if (!answer_ && run_.environment.steady() >= next_) Ask();
-    if (!answer_ || !answer_->Wait(patience)) return;
+  // Returns the response once it has come. It is empty if the call fails or `request` gives none.
+  std::optional<Response> Poll(Duration patience, Function<std::optional<Payload>()> request) {
+    if (!answer_ && run_.environment.steady() >= next_) {
+      next_ = run_.environment.steady() + interval_;
+      std::optional<Payload> payload = request();
+      if (!payload) return Response();
+      const auto begun = run_.client.Begin(method_, *std::move(payload));
+      if (begun.ok()) answer_ = *begun;
+    }
+    if (!answer_ || !answer_->Wait(patience)) return std::nullopt;
     const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
-    board_.SetNotices({});
-    if (!reply.ok()) return;
-    const auto notices = reply->As<::swarmd::v1::ListVolumeNoticesResponse>();
-    if (notices.ok()) board_.SetNotices(**notices);
+    if (!reply.ok()) return Response();
+    const auto response = reply->As<Response>();
+    return response.ok() ? **response : Response();
   }
 
  private:
-  void Ask() {
-    next_ = run_.environment.steady() + kNoticesInterval;
+  Invocation& run_;
+  const std::string method_;
+  const Duration interval_;
+  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
+  SteadyTime next_ = SteadyTime::min();
+};
+
+// Gives the board the notices that make a service degraded.
+void PollNotices(RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse>& call, Board& board,
+                 Duration patience) {
+  const auto notices = call.Poll(patience, [&board]() -> std::optional<Payload> {
     ::swarmd::v1::ListVolumeNoticesRequest request;
-    for (const auto& [id, service] : board_.services()) {
+    for (const auto& [id, service] : board.services()) {
       if (MountsLocalVolume(service.spec().task())) request.add_service_ids(id);
     }
     // A request without services would ask for all.
-    if (request.service_ids().empty()) return board_.SetNotices({});
-    const auto begun =
-        run_.client.Begin(LocalVolumesMethod("ListVolumeNotices"), Payload::Of(std::move(request)));
-    if (begun.ok()) answer_ = *begun;
-  }
+    if (request.service_ids().empty()) return std::nullopt;
+    return Payload::Of(std::move(request));
+  });
+  if (notices) board.SetNotices(*notices);
+}
 
-  Invocation& run_;
-  Board& board_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
-  SteadyTime next_ = SteadyTime::min();
-};
-
-// Gives the board what `status` lists. It does not block either.
-class ProblemPoller {
- public:
-  ProblemPoller(Invocation& run, Board& board) : run_(run), board_(board) {}
-
-  void Poll(Duration patience) {
-    if (!answer_ && run_.environment.steady() >= next_) {
-      next_ = run_.environment.steady() + kPollInterval;
-      const auto begun =
-          run_.client.Begin(kListProblems, Payload::Of(::swarmd::v1::ListProblemsRequest()));
-      if (begun.ok()) answer_ = *begun;
-    }
-    if (!answer_ || !answer_->Wait(patience)) return;
-    const Result<Payload> reply = std::exchange(answer_, nullptr)->Take();
-    board_.SetProblems({});
-    if (!reply.ok()) return;
-    if (const auto list = reply->As<::swarmd::v1::ListProblemsResponse>(); list.ok())
-      board_.SetProblems(**list);
-  }
-
- private:
-  Invocation& run_;
-  Board& board_;
-  std::shared_ptr<Mailbox<Result<Payload>>> answer_;  // while a call is under way
-  SteadyTime next_ = SteadyTime::min();
-};
+void PollProblems(RepeatedCall<::swarmd::v1::ListProblemsResponse>& call, Board& board,
+                  Duration patience) {
+  const auto list = call.Poll(
+      patience, [] { return std::optional(Payload::Of(::swarmd::v1::ListProblemsRequest())); });
+  if (list) board.SetProblems(*list);
+}
 
 Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("top"));
@@ -244,15 +235,16 @@ Status Top(Invocation& run) {
   SWARM_RETURN_IF_ERROR(source.Begin());
   UsagePoller usage(run, board, source);
   usage.Poll(kUsagePatience);
-  NoticePoller notices(run, board);
-  notices.Poll(kPollInterval);
+  RepeatedCall<::swarmd::v1::ListVolumeNoticesResponse> notices(
+      run, LocalVolumesMethod("ListVolumeNotices"), kNoticesInterval);
+  PollNotices(notices, board, kPollInterval);
   const auto screen = run.environment.full_screen ? run.environment.full_screen() : nullptr;
   if (!screen) {
     run.out += board.Listing(run.Width(), run.now);
     return Status::Ok();
   }
-  ProblemPoller problems(run, board);
-  problems.Poll(kPollInterval);
+  RepeatedCall<::swarmd::v1::ListProblemsResponse> problems(run, kListProblems, kPollInterval);
+  PollProblems(problems, board, kPollInterval);
   const auto rest = [&] {
     return std::max<Duration>(source.listens() ? kRedrawInterval : kPollInterval,
                               (steady() - began) * kRestPerLook);
@@ -268,8 +260,8 @@ Status Top(Invocation& run) {
     const Status updated = source.Update();
     if (updated.ok()) {
       usage.Poll(Duration(0));
-      notices.Poll(Duration(0));
-      problems.Poll(Duration(0));
+      PollNotices(notices, board, Duration(0));
+      PollProblems(problems, board, Duration(0));
     } else if (updated.code() != Code::kUnavailable) {
       return updated;
     }

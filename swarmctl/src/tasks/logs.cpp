@@ -1,5 +1,6 @@
 #include "tasks/logs.h"
 
+#include <re2/re2.h>
 #include <limits>
 
 #include "cli/errors.h"
@@ -78,6 +79,16 @@ class LogPrinter {
   std::string unfinished_error_;
 };
 
+// A flag or a \Q in one pattern must not reach the next.
+std::string AnyOfPatterns(std::vector<std::string> patterns) {
+  if (patterns.size() == 1) return patterns.front();
+  for (std::string& pattern : patterns) {
+    pattern.insert(0, "(?:");
+    pattern += RE2(pattern + "\\E)", RE2::Quiet).ok() ? "\\E)" : ")";
+  }
+  return Join(patterns, "|");
+}
+
 Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuery query) {
   pb::LogSubscriptionOptions out;
   out.set_follow(run.flags.Bool("follow"));
@@ -91,7 +102,7 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuer
   }
   if (run.flags.Given("until")) {
     if (out.follow()) return run.Misused("give either --until or --follow");
-    const auto until = ParseSince(run.flags.String("until"), run.now, "--until");
+    const auto until = ParseUntil(run.flags.String("until"), run.now);
     if (!until.ok()) return run.Misused(until.status().message());
     if (until->seconds() < std::max<std::int64_t>(1, out.since().seconds())) {
       return run.Misused("--until means " + AbsoluteTime(*until) +
@@ -101,7 +112,12 @@ Result<pb::LogSubscriptionOptions> Options(Invocation& run, task_output::LogQuer
   }
   if (run.flags.Given("grep"))
     query.set_pattern((run.flags.Bool("ignore-case") ? "(?i)" : "") +
-                      Join(run.flags.Strings("grep"), "|"));
+                      AnyOfPatterns(run.flags.Strings("grep")));
+  // Nodes would take the tail before they filter, and earlier matches would be missing unnoticed.
+  if (run.flags.Given("grep") && out.follow() && out.tail() < -1)
+    return run.Misused(
+        "with --grep and --follow, --tail must be 0 or all; --since 10m limits the earlier "
+        "matches");
   task_output::Attach(query, &out);
   return out;
 }

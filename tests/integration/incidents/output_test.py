@@ -44,6 +44,8 @@ class OutputTest(IncidentRig):
         self.assertEqual(self.numbers("--since", times[3], "--until", times[6]), [4, 5, 6])
         self.assertEqual(self.numbers("--until", times[9], "--tail", "2"), [8, 9])
         self.assertEqual(self.numbers("--tail", "1"), [26, 27, 28, 29, 30])
+        self.assertEqual(self.numbers("--grep", r"\Qf(", "--grep", "(?i)LINE 9", "--grep", "LINE 8"), [9])
+        self.assertIn("must be 0", self.ctl("stack", "logs", "shop", "-f", "--tail=5", "--grep=x", code=255))
         self.assertIn("missing )", self.ctl("stack", "logs", "shop", "--grep", "(", code=255))
 
         self.grant("first", "shop")
@@ -79,6 +81,17 @@ class DockerTest(IncidentRig):
         until(lambda: len(list(self.home.glob("n1/worker/output/[!.]*/task"))) == 2)
         self.assertEqual(self.ctl("service", "logs", "--raw", "--removed", "shop_web"),
                          "begin 1\nend 1\nbegin 2\nend 2\n")
+
+        script = "trap 'touch /marks/stopping' TERM; echo slow; until [ -e /marks/go ]; do sleep 0.1; done"
+        (marks := self.home / "marks").mkdir()
+        self.deploy("slow", {"web": service(script, stop_signal="SIGTERM", stop_grace_period="5m",
+                                            network_mode="host", volumes=[f"{marks}:/marks"])}, "--wait")
+        self.ctl("service", "rm", "slow_web")
+        until((marks / "stopping").exists)
+        self.kill_node(1)
+        (marks / "go").touch()
+        self.start_node(1)
+        until(lambda: self.attempt("service", "logs", "--raw", "--removed", "slow_web").stdout == b"slow\n")
 
 
 if __name__ == "__main__":

@@ -66,8 +66,11 @@ class ServicesTest(StatusRig):
         Path("hung.yaml").write_text(json.dumps(
             {"services": {"migrate": service("sleep 9999"), "web": service(SERVE, depends_on=needs)}}))
         self.start(1, "hung", *self.words("stack", "deploy", "-c", "hung.yaml", "hung", at=1))
+        self.deploy("slow", site("slow", "[ $SLOT = 1 ] || sleep 9999; " + SERVE, deploy={"replicas": 2},
+                                 environment={"SLOT": "{{.Task.Slot}}"}))
         for stack, (change, _, _) in faults.items():
             self.deploy(stack, site(stack, **change), "--no-validate")
+        self.assertNotEqual(self.expect_first("accepts no connection", "slow")["severity"], "outage")
         until(lambda: "crash_web" in self.as_team("team", "status").stdout)
         for stack, (_, cause, shown) in faults.items():
             problem = self.expect_first("(fails|does not answer yet): .*" + cause, stack)
@@ -143,6 +146,12 @@ class MachinesTest(StatusRig):
         self.start_node(3)
         self.restore_power(2)
         self.expect_well("shop")
+        self.add_node(4)
+        for number in 1, 2, 3, 4:
+            self.kill_node(number)
+        for number in 1, 2, 3:
+            self.start_node(number)
+        until(lambda: b"Node n4 has not reported" in self.attempt("status", "shop").stdout)
 
     def test(self):
         shell("mkdir -p -m 700 n2 n2/executor-oci; mount -t tmpfs -o size=128m tmpfs n2/executor-oci")
