@@ -40,11 +40,6 @@ inline grpc::ByteBuffer ToBuffer(const Payload& payload) {
   return {&slice, 1};
 }
 
-inline grpc::Status ToGrpc(const Status& status) {
-  if (status.ok()) return grpc::Status::OK;
-  return {static_cast<grpc::StatusCode>(status.code()), status.message()};
-}
-
 inline Status FromGrpc(const grpc::Status& status) {
   if (status.ok()) return Status::Ok();
   const auto code = static_cast<int>(status.error_code());

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "base/encoding.h"
+#include "kit/text.h"
 #include "permissions.h"
 #include "pki/text_keys.h"
 #include "privileges/stored_permissions.h"
@@ -20,8 +21,6 @@
 namespace swarm::access {
 namespace {
 
-// A certificate's common name has room for 64 characters, and holds the serial too.
-constexpr std::size_t kMaxNameSize = 40;
 constexpr std::size_t kSerialBytes = 10;
 constexpr std::size_t kSecretBytes = 24;
 constexpr int kMaxPatterns = 32;
@@ -41,16 +40,8 @@ Status Invalid(std::string text) { return {Code::kInvalidArgument, std::move(tex
 
 bool IsLowerOrDigit(char c) { return (c >= 'a' && c <= 'z') || (c >= '0' && c <= '9'); }
 
-Status CheckGrantName(const std::string& name) {
-  const auto fits = [](char c) { return IsLowerOrDigit(c) || c == '-' || c == '_' || c == '.'; };
-  if (!name.empty() && name.size() <= kMaxNameSize && IsLowerOrDigit(name.front()) &&
-      std::ranges::all_of(name, fits)) {
-    return Status::Ok();
-  }
-  return Invalid(
-      "a grant's name has up to 40 lower-case letters, digits and the characters - _ . and begins "
-      "with a letter or a digit");
-}
+// A certificate's common name has room for 64 characters: the name's 40, and the serial.
+Status CheckGrantName(const std::string& name) { return kit::CheckName(name, "a grant's"); }
 
 Status CheckStacks(const api::CreateGrantRequest& request) {
   if (request.role() == api::Grant::DEPLOYER && request.stacks().empty()) {

@@ -13,6 +13,8 @@
 #include <cstdlib>
 #include <string_view>
 
+#include "base/fd.h"
+
 namespace swarm::ctl {
 namespace {
 
@@ -30,14 +32,6 @@ void OnSignal(int number) {
   const char byte = static_cast<char>(number);
   [[maybe_unused]] const ssize_t written = write(signals[1], &byte, 1);
   errno = error;
-}
-
-void WriteAll(std::string_view text) {
-  while (!text.empty()) {
-    const ssize_t size = write(STDOUT_FILENO, text.data(), text.size());
-    if (size < 0 && errno != EINTR) return;
-    if (size > 0) text.remove_prefix(static_cast<std::size_t>(size));
-  }
 }
 
 class Terminal final : public FullScreen {
@@ -74,7 +68,7 @@ class Terminal final : public FullScreen {
       out += "\x1b[" + std::to_string(i + 1) + ";1H" + lines[i] + "\x1b[K";
     }
     shown_ = lines;
-    WriteAll(out);
+    (void)base::WriteAll(STDOUT_FILENO, out);
   }
 
   std::optional<std::string> Keys(Duration patience) override {
@@ -109,16 +103,16 @@ class Terminal final : public FullScreen {
     raw.c_cc[VMIN] = 1;
     raw.c_cc[VTIME] = 0;
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &raw);
-    WriteAll(kEnter);
+    (void)base::WriteAll(STDOUT_FILENO, kEnter);
     shown_.clear();
   }
   void Leave() {
-    WriteAll(kLeave);
+    (void)base::WriteAll(STDOUT_FILENO, kLeave);
     tcsetattr(STDIN_FILENO, TCSAFLUSH, &before_);
   }
   void Clear() {
     shown_.clear();
-    WriteAll("\x1b[2J");
+    (void)base::WriteAll(STDOUT_FILENO, "\x1b[2J");
   }
 
   termios before_{};
