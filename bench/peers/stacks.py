@@ -19,7 +19,7 @@ MIGRATION_CGI = ("mkdir cgi-bin; printf '#!/bin/sh\\ntouch /tmp/$$QUERY_STRING; 
 
 def after(*addresses: str) -> str:
     """Docker's swarm knows no depends_on, so each program also waits for what it needs."""
-    return "".join(f"until wget -T 1 -qO- http://{address}; do sleep 0.1; done; " for address in addresses)
+    return "".join(f"until timeout 1 wget -qO- {address}; do sleep 0.1; done; " for address in addresses)
 
 
 def server(version: int, first: str = "", image: str = IMAGE, **more: object) -> dict[str, Any]:
@@ -119,7 +119,8 @@ class Compose(Deployer):
         self.program = run(ROOT / "tools/compose", "--where") + "/docker-compose"
 
     def version(self) -> str:
-        return run(self.program, "version", "--short")
+        # The build of conda-forge does not know its version.
+        return run(self.program, "version", "--short").removeprefix("dev")
 
     def start(self, hosts: list[Host], pulls: bool) -> None:
         self.engines = [start_engine(host) for host in hosts]

@@ -31,7 +31,7 @@ def limit_memory(host: Host) -> Path:
         (group.parent / "cgroup.subtree_control").write_text("+memory")
         (group / "memory.max").write_text(str(MEMORY_LIMIT))
         (group / "memory.swap.max").write_text("0")
-    host.cgroup += f"/{host.name}/tasks"
+    host.cgroup += f"/{host.name}/containers"
     host.limiter = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', group / "swarmd/cgroup.procs"]
     return group
 
