@@ -234,6 +234,8 @@ Status ImportVolume(Invocation& run) {
              name + "`");
   }
   if (copy.ok()) run.out += TransferResult("Imported", *copy, "on");
+  if (copy.ok() && copy->volume().has_size() && copy->volume().size().disk_bytes() == 0)
+    run.Warn("the archive has no data; if that is a mistake, import the right one with --replace");
   return copy.status();
 }
 

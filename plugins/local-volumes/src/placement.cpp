@@ -370,7 +370,7 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
   }
   const auto spare = SpareCopy(store, copy);
   return text +
-         (spare ? ", or go on with the copy on node " + spare->hostname()
+         (spare ? ", or go on with the possibly outdated copy on node " + spare->hostname()
                 : ", or start without the data") +
          " (" + CommandFor("forget", copy) + ")";
 }

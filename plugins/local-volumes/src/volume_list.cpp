@@ -28,7 +28,7 @@ void AddWarnings(const Reader& store, const NodeReports& reports, const std::str
       out->add_warnings("node " + HostnameOf(node) +
                         " does not report its local volumes: only those of its tasks are listed");
     } else if (report != reports.end() && !report->second.status.ok()) {
-      out->add_warnings("the volumes of node " + HostnameOf(node) +
+      out->add_warnings("the list of volumes on node " + HostnameOf(node) +
                         " may be out of date: " + report->second.status.message());
     }
     return out->warnings_size() < kMaxWarnings;

@@ -59,7 +59,8 @@ std::string ConnectionHint(const std::string& text, const std::string& socket) {
   if (Has(lower, "no such file")) {
     return "is swarmd running? its control socket is taken to be " + socket + kNameAnother +
            "\na Docker Engine in swarm mode has one in its exec root: "
-           "/var/run/docker/swarm/control.sock";
+           "/var/run/docker/swarm/control.sock"
+           "\non a laptop, run `swarmctl init ssh://HOST` or `swarmctl context use NAME` first";
   }
   if (there && !S_ISSOCK(info.st_mode)) return socket + " is not a socket" + kNameAnother;
   if (Has(lower, "connection refused")) {

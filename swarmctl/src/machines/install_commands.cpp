@@ -32,8 +32,9 @@ Result<std::optional<ReleaseFiles>> FilesToInstall(const RemoteMachine& machine,
                                                    ReleaseFolder& folder) {
   if (machine.facts().in_docker_swarm) {
     return machine.Error(
-        "its Docker Engine belongs to a swarm, so nothing was changed\nhint: run `docker swarm "
-        "leave` on the machine");
+        "its Docker Engine belongs to a swarm, so nothing was changed\nhint: first move its stacks "
+        "to other machines, then run `docker swarm leave` on it. On the last manager, that erases "
+        "the swarm");
   }
   if (machine.facts().kind != MachineFacts::Kind::kEmpty) return std::optional<ReleaseFiles>();
   SWARM_ASSIGN_OR_RETURN(ReleaseFiles files, machine.FilesIn(folder));

@@ -36,6 +36,8 @@ class ClusterUpgrade {
       return {Code::kPermissionDenied, "only the role admin may upgrade the cluster"};
     SWARM_RETURN_IF_ERROR(ReadNodes());
     SWARM_RETURN_IF_ERROR(Plan());
+    if (due_.empty() && !current_.empty())
+      run_.Warn("the folder has no newer release; --packages names another folder");
     if (run_.flags.Bool("dry-run")) return {};
     SWARM_ASSIGN_OR_RETURN(const auto lock, run_.client.CallService<pb::GetUnlockKeyResponse>(
                                                 "CA/GetUnlockKey", pb::GetUnlockKeyRequest()));
