@@ -101,11 +101,11 @@ Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run) {
   if (text.size() >= 10 && text[4] == '-') {
     text += kEnd.substr(std::min(text.size(), kEnd.size()));
     text[10] = 'T';
-  } else if (text.size() > 3 && text.find(':') == text.size() - 3) {
-    text += ":59";
   }
   auto time = ParseUntil(text + " UTC", run.now);
   if (!time.ok()) time = ParseUntil(text, run.now);
+  // Only now, because the end of the present minute would be taken for yesterday's.
+  if (time.ok() && std::ranges::count(text, ':') == 1) time->set_seconds(time->seconds() + 59);
   if (time.ok() && time->seconds() > 0) return time;
   return Bad(
       "--at must be a day (2030-01-31), a time in UTC (2030-01-31 12:00), or how long ago (36h): " +

@@ -60,6 +60,12 @@ class OutputTest(IncidentRig):
             self.assertEqual(first.stdout, "".join(f"line {n}\n" for n in range(1, 31)), first.stderr)
             self.assertEqual(second.stdout, "theirs\n")
 
+        unreadable = next(self.home.glob("n?/worker/output/[!.]*/1"))
+        unreadable.unlink()
+        unreadable.symlink_to("1")
+        searched = self.attempt("service", "logs", "--removed", "shop_eu_web", "--grep", "^nothing")
+        self.assertIn(unreadable.parent.name + "/1", (searched.stdout + searched.stderr).decode())
+
 
 class DockerTest(IncidentRig):
     """An engine deletes the output with the container, so the node copies it first."""

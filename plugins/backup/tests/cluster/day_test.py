@@ -92,6 +92,10 @@ class NightTest(BackupRig):
         self.assertEqual(len(self.listed("backup", "ls", "shop_c")), 2)
         self.ctl("backup", "restore", "shop_c", "--at", full["time"], "--as", "shop_old")
         self.assertEqual((self.folder_of("shop_old") / "row").read_text(), "full\n")
+        # A minute lasts until its end, also without its day.
+        newest = max(backup["time"] for backup in self.listed("backup", "ls", "shop_c"))
+        self.ctl("backup", "restore", "shop_c", "--at", newest[11:16], "--as", "shop_new")
+        self.assertFalse((self.folder_of("shop_new") / "row").exists())
 
     def fail_a_check(self):
         self.label("swarm.backup.check=echo wrong sum >&2; false")
