@@ -142,6 +142,8 @@ class Output {
           const atEnd = this.log.scrollTop + this.log.clientHeight >= this.log.scrollHeight - 8;
           for (const line of content) if (!this.isRepeated(line, shown)) this.add(line);
           if (atEnd) this.log.scrollTop = this.log.scrollHeight;
+        } else if (name === 'warning') {
+          replace(this.status, 'Following; ' + content);
         } else if (name === 'end') {
           reason = content;
         }
