@@ -49,13 +49,6 @@ Status Connection::StartTls(SslPtr ssl) {
   return Status::Ok();
 }
 
-std::string_view Connection::alpn() const {
-  const unsigned char* name = nullptr;
-  unsigned size = 0;
-  if (ssl_) SSL_get0_alpn_selected(ssl_.get(), &name, &size);
-  return {reinterpret_cast<const char*>(name), size};
-}
-
 void Connection::Handshake(Duration timeout, Function<void(Status)> done) {
   handshake_done_ = std::move(done);
   timer_.expires_after(timeout);

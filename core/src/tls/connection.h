@@ -36,8 +36,6 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Handshake(Duration timeout, Function<void(Status)> done);
   // Of the peer's verified certificate; nothing when it showed none.
   const std::optional<Identity>& identity() const { return identity_; }
-  // "h2", or empty when nothing was agreed on.
-  std::string_view alpn() const;
 
   // At once. Idempotent.
   void Close(Status why);

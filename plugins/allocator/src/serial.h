@@ -24,7 +24,6 @@ class Serial {
   // False when somebody has it.
   bool Take(Number number) { return taken_->insert(number).second; }
   void Free(Number number) { taken_->erase(number); }
-  bool IsTaken(Number number) const { return taken_->contains(number); }
 
   // The next free one; after the last comes the first. Nothing when all are taken.
   std::optional<Number> TakeNext() {

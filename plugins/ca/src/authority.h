@@ -54,7 +54,6 @@ class Authority : public std::enable_shared_from_this<Authority> {
                  UnaryReply reply);
 
  private:
-  using NodePtr = std::shared_ptr<const pb::Node>;
   struct Waiting {
     CallContextPtr context;
     UnaryReply reply;

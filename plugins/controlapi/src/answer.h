@@ -47,12 +47,4 @@ Payload AnswerWithAll(std::vector<std::shared_ptr<const Object>> objects,
       }));
 }
 
-// An object that was made for this answer alone.
-template <class Response, class Object>
-Payload AnswerWithOwn(std::unique_ptr<Object> object, void (Response::*set)(Object*)) {
-  auto response = std::make_shared<Response>();
-  ((*response).*set)(object.release());
-  return Payload::FromMessage(std::move(response));
-}
-
 }  // namespace swarm::controlapi

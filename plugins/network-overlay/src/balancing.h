@@ -92,8 +92,6 @@ struct Uplink {
 // port, only the first is published.
 std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>& services);
 std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService>& services);
-// Removes the table on the host.
-std::string RemoveHostRules(const Uplink& uplink);
 
 // Replace `before` by `after` in tables that have `before`, else see ReplaceVirtualIp; one without
 // a published port is none. The host knows nothing of tasks: where only they change, its script is

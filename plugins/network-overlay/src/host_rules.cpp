@@ -122,8 +122,6 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
              elements);
 }
 
-std::string RemoveHostRules(const Uplink& uplink) { return RemoveTable(TableOf(uplink)); }
-
 std::string ReplaceOnHost(const Uplink& uplink, const PublishedService& before,
                           const PublishedService& after) {
   Elements old;

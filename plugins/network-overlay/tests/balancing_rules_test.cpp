@@ -100,9 +100,6 @@ TEST_F(BalancingRulesTest, ChangesLeadToTheSameRulesAsWritingAllAnew) {
   alone.ingress_nodes.clear();
   EXPECT_EQ(Applied({SwitchRules(alone, {}), ReplaceNodes(alone, kUplink)}),
             Applied({SwitchRules(kUplink, {})}));
-
-  EXPECT_EQ(Applied({HostRules(kUplink, {}), RemoveHostRules(kUplink), RemoveHostRules(kUplink)}),
-            "");
 }
 
 TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew) {

@@ -49,8 +49,6 @@ class Log {
 
   Index committed() const { return committed_; }
   Index applied() const { return applied_; }
-  // Handed out to be applied.
-  Index applying() const { return applying_; }
 
   // Committed entries to apply next. `durable_only`: not those that are still to be written here.
   bool HasCommitted(bool durable_only) const;
@@ -69,7 +67,7 @@ class Log {
   const std::uint64_t max_applying_bytes_;
   Unstable unstable_;
   Index committed_;
-  Index applying_;
+  Index applying_;  // handed out to be applied
   Index applied_;
   // Handed out and not applied yet.
   struct Batch {

@@ -35,7 +35,6 @@ class ServiceNumbers {
     found->second.removed = true;
     if (found->second.tasks == 0) entries_.erase(found);
   }
-  std::size_t SizeForTest() const { return entries_.size(); }
 
  private:
   struct Entry {

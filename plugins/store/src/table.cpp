@@ -163,13 +163,13 @@ class TableData::Search {
   }
   void ByValue(IndexId index, const std::string& value, bool prefix) {
     const auto& tree = table_.by_value_[static_cast<std::size_t>(PositionOf(table_.table_, index))];
-    tree.WalkFrom({value, 0, "", false}, [&](const ByValuePolicy::Entry& entry) {
+    tree.WalkFrom({value, 0, ""}, [&](const ByValuePolicy::Entry& entry) {
       const std::string_view text = entry.value->text();
       return (prefix ? text.starts_with(value) : text == value) && Hit(entry.anchor);
     });
   }
   void BySlot(const std::string& service, std::uint64_t slot) {
-    table_.slots_.WalkFrom({service, slot, "", true}, [&](const BySlotPolicy::Entry& entry) {
+    table_.slots_.WalkFrom({service, slot, ""}, [&](const BySlotPolicy::Entry& entry) {
       return entry.anchor->slot == slot && entry.value->text() == service && Hit(entry.anchor);
     });
   }
@@ -203,7 +203,7 @@ std::string_view TableData::OwnerOfName(std::string_view name) const {
 bool TableData::HasValue(IndexId index, std::string_view value) const {
   bool found = false;
   by_value_[static_cast<std::size_t>(PositionOf(table_, index))].WalkFrom(
-      {value, 0, "", false}, [&](const ByValuePolicy::Entry& entry) {
+      {value, 0, ""}, [&](const ByValuePolicy::Entry& entry) {
         found = entry.value->text() == value;
         return false;
       });
@@ -222,8 +222,8 @@ void TableData::AddValue(std::size_t position, std::string_view value, const Anc
 void TableData::RemoveValue(std::size_t position, std::string_view value, const Anchor* anchor,
                             std::uint64_t edit) {
   const bool removed = IndicesOf(table_)[position] == IndexId::kSlot
-                           ? slots_.Erase({value, anchor->slot, anchor->id(), true}, edit)
-                           : by_value_[position].Erase({value, 0, anchor->id(), false}, edit);
+                           ? slots_.Erase({value, anchor->slot, anchor->id()}, edit)
+                           : by_value_[position].Erase({value, 0, anchor->id()}, edit);
   SWARM_CHECK(removed, "an index has every value of every object");
 }
 

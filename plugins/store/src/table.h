@@ -116,12 +116,11 @@ struct ByValuePolicy {
     std::string_view value;
     std::uint64_t slot = 0;  // 0 in all indices but the slot's
     std::string_view id;
-    bool with_slot = false;
   };
   static void PrefetchFor(const Entry& entry, const Probe&) { __builtin_prefetch(entry.anchor); }
   static Handle ToHandle(const Entry& entry) { return {entry.value.get(), entry.anchor}; }
   static Probe ToProbe(const Handle& handle) {
-    return {handle.value->text(), 0, handle.anchor->id(), false};
+    return {handle.value->text(), 0, handle.anchor->id()};
   }
   static int Compare(const Handle& handle, const Probe& probe) {
     const int by_value = CompareValue(handle, probe);
@@ -159,7 +158,7 @@ struct ByValuePolicy {
 
 struct BySlotPolicy : ByValuePolicy {
   static Probe ToProbe(const Handle& handle) {
-    return {handle.value->text(), handle.anchor->slot, handle.anchor->id(), true};
+    return {handle.value->text(), handle.anchor->slot, handle.anchor->id()};
   }
   static int Compare(const Handle& handle, const Probe& probe) {
     const int by_value = CompareValue(handle, probe);

@@ -76,9 +76,6 @@ class Watchers {
   static TableMask MaskOf(const WatchOptions& options);
   static TableMask MaskOf(const Commit& commit);
 
-  template <class R>
-  struct Registered;
-
   struct State {
     mutable std::mutex mutex;  // a receiver's mutex is taken under it, never the other way
     std::shared_ptr<const StoreView> view;

@@ -41,7 +41,6 @@ class Feed {
   Result<News> Take();
   // Whether taking costs the manager nothing.
   bool listens() const { return changes_.has_value(); }
-  bool in_past() const { return in_past_; }
 
  private:
   Status Begin(News* out);

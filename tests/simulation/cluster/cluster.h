@@ -60,7 +60,6 @@ class Cluster {
     std::unique_ptr<Instance> executor;
     std::unique_ptr<Instance> agent;
   };
-  class Tagged;
 
   void MakeManager();
   void StartManager();
