@@ -37,9 +37,11 @@ struct Lazy<kSymbol, Returned(Parameters...)> {
 }  // namespace swarm::base
 
 // An indirect function can be defined by its type alone.
+// NOLINTBEGIN(bugprone-macro-parentheses): g++ warns of parentheses around a declared name.
 #define SWARM_LAZY(library, name)                                   \
   constexpr swarm::base::Symbol kSymbol_##name{library, #name};     \
   extern "C" decltype(name)* Resolve_##name() {                     \
     return swarm::base::Lazy<kSymbol_##name, decltype(name)>::Call; \
   }                                                                 \
-  extern "C" decltype(name)(name) __attribute__((ifunc("Resolve_" #name)))
+  extern "C" decltype(name) name __attribute__((ifunc("Resolve_" #name)))
+// NOLINTEND(bugprone-macro-parentheses)

@@ -72,7 +72,7 @@ void AppendRune(std::string_view rune, std::string& out) {
     out += rune;
     return;
   }
-  char text[8];
+  char text[11];
   std::snprintf(text, sizeof text, "\\u%04x", static_cast<unsigned>(c));
   out += text;
 }
