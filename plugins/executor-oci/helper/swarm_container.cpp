@@ -2,6 +2,8 @@
 // start, exec and delete. The runtime exits after each, and this process inherits the container.
 #include <fcntl.h>
 #include <signal.h>
+#include <sys/mman.h>
+#include <sys/sendfile.h>
 #include <sys/socket.h>
 #include <sys/stat.h>
 #include <sys/un.h>
@@ -63,6 +65,21 @@ base::Fd ReceiveConsole(const base::Fd& listener) {
   std::vector<base::Fd> sent;
   (void)supervisor::ReceiveMessage(connection.get(), &sent);
   return sent.empty() ? base::Fd() : std::move(sent.front());
+}
+
+// So that no container can overwrite its file, crun executes itself again from a read-only copy,
+// unless it already runs from a sealed file in memory. Starting it from one saves loading it twice
+// for each command and each health check. Returns if the kernel does not allow that.
+void ExecuteSealedCopy(char* const* arguments) {
+  const base::Fd program(open(arguments[0], O_RDONLY | O_CLOEXEC));
+  const base::Fd copy(memfd_create("crun", MFD_CLOEXEC | MFD_ALLOW_SEALING));
+  constexpr int kSeals = F_SEAL_SEAL | F_SEAL_SHRINK | F_SEAL_GROW | F_SEAL_WRITE;
+  struct stat status{};
+  if (fstat(program.get(), &status) == 0 &&
+      sendfile(copy.get(), program.get(), nullptr, status.st_size) == status.st_size &&
+      fcntl(copy.get(), F_ADD_SEALS, kSeals) == 0) {
+    fexecve(copy.get(), arguments, environ);
+  }
 }
 
 class ContainerWorkload final : public supervisor::Workload {
@@ -185,6 +202,7 @@ class ContainerWorkload final : public supervisor::Workload {
     std::string why = streams.input < 0 ? WithErrno("cannot open the bundle's null device")
                                         : supervisor::EnterSession(streams);
     if (why.empty()) {
+      if (container_.runtime.ends_with("/crun")) ExecuteSealedCopy(arguments.data());
       execv(arguments[0], arguments.data());
       why = WithErrno("cannot execute " + container_.runtime);
     }
