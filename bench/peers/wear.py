@@ -15,12 +15,15 @@ from stacks import Services, SwarmdStacks, server
 
 # What Debian's kernel, systemd and sshd leave of 512 MB.
 MEMORY_LIMIT = 400 * 10**6
+# Unused images stay until the disk is nearly full. With these sizes, that happens in the first hour.
+DISK_SIZE = "2500M"
+LAYER_MEGABYTES = 20
 ROUND_SECONDS = 60
 LISTS = ("tasks", "services", "secrets", "configs", "networks")
 
 
-def limit_memory(host: Host) -> Path:
-    """Returns the control group that will have the host's swarmd, its programs and its tasks."""
+def limit_memory(host: Host) -> None:
+    """Makes the control group that will have the host's swarmd, its programs and its tasks."""
     version_1 = Path("/sys/fs/cgroup/memory").is_dir()
     group = Path("/sys/fs/cgroup", "memory" * version_1, host.cgroup, host.name)
     (group / "swarmd").mkdir(parents=True)
@@ -33,17 +36,20 @@ def limit_memory(host: Host) -> Path:
         (group / "memory.swap.max").write_text("0")
     host.cgroup += f"/{host.name}/containers"
     host.limiter = ["sh", "-ec", 'echo $$ > "$0"; exec "$@"', group / "swarmd/cgroup.procs"]
-    return group
+
+
+def limit_disk(host: Host) -> None:
+    run("mkfs.ext4", "-q", host.folder / "disk", DISK_SIZE)
+    run("mount", "-o", "loop,X-mount.mkdir", host.folder / "disk", host.folder / "state")
 
 
 def number_in(file: Path, name: str) -> int:
     return int(re.findall(rf"^{name}\s+(\d+)", file.read_text(), re.M)[0])
 
 
-def kills_in(group: Path) -> int:
-    """Only version 2 adds up the groups below."""
-    return sum(number_in(file, "oom_kill")
-               for file in [*group.glob("memory.events"), *group.rglob("memory.oom_control")])
+def kills_for_memory() -> int:
+    """Of the whole machine, because a control group of version 1 loses its count when it is removed."""
+    return number_in(Path("/proc/vmstat"), "oom_kill")
 
 
 def usage(stacks: SwarmdStacks, hosts: list[Host]) -> dict[str, float]:
@@ -61,11 +67,12 @@ def play_round(stacks: SwarmdStacks, hosts: list[Host], base: str, number: int) 
     """A new image, secret and domain, a new service that crashes, a backup, and a search."""
     domain, secret = f"v{number}.localhost", stacks.hosts.work / "password"
     secret.write_text(str(number))
+    image = push_application(hosts[0], number, LAYER_MEGABYTES)
     services: Services = {
         "db": server(0, "head -c 200000000 /dev/urandom > /data/rows; ", base, volumes=["data:/data"]),
         "files": server(0, "(while sleep 1; do date | tee /files/now; done) & ", base,
                         volumes=["files:/files"]),
-        "web": server(number, "seq 1000; ", push_application(hosts[0], number, 1), secrets=["password"],
+        "web": server(number, "seq 1000; ", image, secrets=["password"],
                       deploy={"replicas": 2, "labels": {"swarm.domain": f"{domain}:80"}})}
     file = stacks.write(services, volumes={"data": {}, "files": {}},
                         secrets={"password": {"file": str(secret)}})
@@ -86,8 +93,10 @@ def play_round(stacks: SwarmdStacks, hosts: list[Host], base: str, number: int) 
 
 def wear(stacks: SwarmdStacks, minutes: int) -> dict[str, float]:
     hosts = [stacks.hosts.add() for _ in range(3)]
-    groups = [limit_memory(host) for host in hosts]
+    earlier_kills = kills_for_memory()
     for host in hosts:
+        limit_memory(host)
+        limit_disk(host)
         start_registry(host)
     push_large_image(hosts[0])
     base = push_application(hosts[0], 0, 1)
@@ -107,6 +116,6 @@ def wear(stacks: SwarmdStacks, minutes: int) -> dict[str, float]:
         run(*stacks.client, "service", "remove", "crash")
     count = max(1, len(samples) // 10)
     parts = {"half": samples[len(samples) // 2:][:count], "end": samples[-count:]}
-    return {"killed": sum(map(kills_in, groups)),
+    return {"killed": kills_for_memory() - earlier_kills,
             **{f"{name}-{when}": statistics.median(sample[name] for sample in part)
                for when, part in parts.items() for name in samples[0]}}
