@@ -16,6 +16,7 @@ include(SwarmFolders)
 include(SwarmTargets)
 include(SwarmHeaders)
 include(SwarmOptimise)
+include(SwarmRunpaths)
 include(SwarmSuites)
 include(SwarmUnits)
 
@@ -40,6 +41,7 @@ swarm_use_wide_headers(swarm_ctl swarmctl swarm_engine_client swarm_image_store 
 # A linker would take the simulation for any template of the standard library that it happens to define.
 get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)
 set_target_properties(swarmd swarmctl ${plugins} PROPERTIES SWARM_NO_SIMULATION ON)
+swarm_set_plugin_runpaths(${plugins})
 add_subdirectory(package)
 if(SWARM_TESTS)
   add_subdirectory(bench)

@@ -3,8 +3,7 @@ add_executable(swarm-bench src/containers.cpp src/load_generator.cpp src/main.cp
 target_include_directories(swarm-bench PRIVATE src)
 target_link_libraries(swarm-bench PRIVATE swarm_core_internal swarm_engine_client swarm_etcd_api swarm_warnings swarm_malloc
   OpenSSL::SSL PkgConfig::nghttp2 Threads::Threads)
-set_target_properties(swarm-bench PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
-install(TARGETS swarm-bench RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR} COMPONENT bench)
+swarm_install_program(swarm-bench COMPONENT bench)
 add_subdirectory(store_bench)
 add_subdirectory(scale_bench)
 add_subdirectory(gossip_bench)

@@ -21,7 +21,7 @@ target_link_libraries(swarm_core
 target_compile_features(swarm_core PUBLIC cxx_std_20)
 set_target_properties(swarm_core PROPERTIES VERSION ${PROJECT_VERSION} SOVERSION 0 EXPORT_NAME core_library)
 # A program's RUNPATH does not apply to the libraries of its libraries.
-set_target_properties(swarm_core PROPERTIES INSTALL_RPATH "$ORIGIN")
+set_target_properties(swarm_core PROPERTIES INSTALL_RPATH "$ORIGIN" BUILD_WITH_INSTALL_RPATH ON)
 
 # What plugins and their tests link. The simulation is a static library, so only tests that use it get it.
 add_library(swarm_core_and_simulation INTERFACE)

@@ -7,8 +7,7 @@ target_link_libraries(swarmd PRIVATE swarm_core_internal swarm_spec swarm_http_s
   swarm_machine_check swarm_metrics swarm_base swarm_warnings swarm_malloc Threads::Threads)
 target_compile_definitions(swarmd PRIVATE SWARM_VERSION="${PROJECT_VERSION}"
   SWARM_PLUGIN_DIR="${CMAKE_INSTALL_LIBDIR}/swarmd/plugins")
-set_target_properties(swarmd PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
-install(TARGETS swarmd RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+swarm_install_program(swarmd)
 if(SWARM_SANITIZE MATCHES "thread")
   target_sources(swarmd PRIVATE src/tsan_options.cpp)
   swarm_compile_alone(swarmd src/tsan_options.cpp)

@@ -4,8 +4,7 @@ swarm_add_library(gateway_haproxy SOURCES src/haproxy.cpp src/haproxy_config.cpp
 target_include_directories(gateway_haproxy PUBLIC src)
 add_executable(swarm-gateway helper/swarm_gateway.cpp)
 target_link_libraries(swarm-gateway PRIVATE gateway_haproxy swarm_warnings)
-set_target_properties(swarm-gateway PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
-install(TARGETS swarm-gateway RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+swarm_install_program(swarm-gateway)
 
 swarm_add_plugin(gateway
   PROTOCOL swarmd/v1/gateway.proto swarmd/v1/gateway_nodes.proto

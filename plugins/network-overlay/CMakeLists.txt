@@ -17,8 +17,7 @@ swarm_add_library(network_overlay_name_process
   LINK network_overlay_names network_overlay_records swarm_base swarm_links)
 add_executable(swarm-names helper/swarm_names.cpp)
 target_link_libraries(swarm-names PRIVATE network_overlay_name_process spdlog::spdlog swarm_warnings)
-set_target_properties(swarm-names PROPERTIES INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
-install(TARGETS swarm-names RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+swarm_install_program(swarm-names)
 swarm_add_test(name_publisher_test LABEL integration WAITS SOURCES tests/name_publisher_test.cpp
   LINK network_overlay_switch swarm_core_internal swarm_test_support resolv)
 # Which nodes this one reaches.
@@ -74,6 +73,8 @@ add_executable(swarm-switch helper/peer_learner.cpp helper/swarm_switch.cpp help
 target_include_directories(swarm-switch PRIVATE src)
 target_link_libraries(swarm-switch PRIVATE network_overlay_host swarm_links swarm_warnings)
 target_link_options(swarm-switch PRIVATE -Wl,--as-needed)
+# It loads no library of ours, so it gets no RUNPATH.
+set_target_properties(swarm-switch PROPERTIES BUILD_WITH_INSTALL_RPATH ON)
 install(TARGETS swarm-switch RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
 add_dependencies(network_overlay_switch swarm-switch swarm-names)
 swarm_add_test(network_overlay_switch_test LABEL integration WAITS

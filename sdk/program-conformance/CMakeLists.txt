@@ -15,6 +15,4 @@ add_executable(swarm-executor-conformance main.cpp calls_suite.cpp fields_suite.
 target_include_directories(swarm-executor-conformance PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 target_link_libraries(swarm-executor-conformance PRIVATE swarm_program_rig swarm_executor_conformance
   executor_external_descriptor GTest::gmock swarm_warnings)
-set_target_properties(swarm-executor-conformance PROPERTIES
-  INSTALL_RPATH "$ORIGIN/../${CMAKE_INSTALL_LIBDIR}")
-install(TARGETS swarm-executor-conformance RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})
+swarm_install_program(swarm-executor-conformance)
