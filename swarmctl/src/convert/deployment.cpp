@@ -218,7 +218,6 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
 void MakeJob(Conversion& all, ServiceDraft& service) {
   pb::ServiceSpec& spec = service.out.spec;
   if (spec.has_replicated_job() || spec.has_global_job()) return;
-  service.out.implicit_job = true;
   spec.mutable_annotations()->mutable_labels()->erase(constraint::kMayCompleteLabel);
   if (spec.has_global()) {
     spec.mutable_global_job();

@@ -141,11 +141,6 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   SWARM_RETURN_IF_ERROR(CheckNetworkNames(all));
   SWARM_RETURN_IF_ERROR(ReadContents(all));
   if (!all.networks.contains("default")) stack.alone_on_default = AloneOnDefault(stack);
-  for (const auto& [key, definition] : all.networks) {
-    if (stack.networks.contains(key)) continue;
-    stack.unused_networks.push_back(
-        ToNetwork(stack.name, key, definition).spec.annotations().name());
-  }
   return std::move(all.stack);
 }
 

@@ -104,8 +104,6 @@ struct StackService {
   std::map<std::string, Need> needs;
   std::optional<Build> build;
   std::vector<Bind> binds;
-  // It is a job only because another service waits for it to complete.
-  bool implicit_job = false;
   bool has_deploy = false;  // so it is written for a swarm
 };
 
@@ -115,8 +113,6 @@ struct Stack {
   bool follows_compose = false;  // constraint::FollowsCompose
   // By key, like the others. Only those that services use, as with Docker's client.
   std::map<std::string, StackNetwork> networks;
-  // The names of the networks that are declared and that no service uses.
-  std::vector<std::string> unused_networks;
   // All that are declared.
   std::map<std::string, StackFile> secrets;
   std::map<std::string, StackFile> configs;
