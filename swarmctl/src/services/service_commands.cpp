@@ -290,18 +290,16 @@ Result<pb::UpdateServiceRequest> ScalingOf(Invocation& run, const std::string& t
 }
 
 Status UpdateAll(Invocation& run, const std::vector<pb::UpdateServiceRequest>& requests) {
-  std::vector<AwaitedService> awaited;
   std::vector<pb::Service> written;
   for (const pb::UpdateServiceRequest& request : requests) {
     SWARM_ASSIGN_OR_RETURN(const auto response,
                            run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));
     ShowAdmissionWarnings(run, response);
-    awaited.push_back({response.service(), false});
     written.push_back(response.service());
     run.out += response.service().id() + "\n";
   }
   run.Flush();
-  const Status status = ShallWait(run) ? AwaitServices(run, awaited) : Status::Ok();
+  const Status status = ShallWait(run) ? AwaitServices(run, written) : Status::Ok();
   PrintVolumeNotices(run, written, ShallWait(run) && status.ok());
   return status;
 }

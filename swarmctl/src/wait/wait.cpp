@@ -135,12 +135,12 @@ Status AwaitService(Invocation& run, const pb::Service& service, Aim aim, bool f
 }
 
 // One service is watched at a time, because a stack may have more than a manager allows streams.
-Status AwaitServices(Invocation& run, const std::vector<AwaitedService>& services) {
+Status AwaitServices(Invocation& run, const std::vector<pb::Service>& services) {
   std::vector<ServiceWait> waits;
   waits.reserve(services.size());
-  for (const auto& [service, fresh] : services) {
+  for (const pb::Service& service : services) {
     run.Flush();
-    waits.emplace_back(run, service, Aim::kSpec, fresh);
+    waits.emplace_back(run, service, Aim::kSpec, /*fresh=*/false);
     if (services.size() > 1) SWARM_RETURN_IF_ERROR(waits.back().Until(Stage::kReached));
   }
   for (ServiceWait& wait : waits) SWARM_RETURN_IF_ERROR(wait.Until(Stage::kSettled));

@@ -20,12 +20,8 @@ std::uint64_t MostFailures(const Flags& flags);
 // command's time is over, or when the user interrupts. `fresh`: it has just been created.
 Status AwaitService(Invocation& run, const pb::Service& service, Aim aim, bool fresh);
 
-struct AwaitedService {
-  pb::Service service;
-  bool fresh = false;
-};
 // The same for several. The time for which each has to stay complete passes for all at once.
-Status AwaitServices(Invocation& run, const std::vector<AwaitedService>& services);
+Status AwaitServices(Invocation& run, const std::vector<pb::Service>& services);
 
 // Until no task of the removed service runs any more.
 Status AwaitRemoval(Invocation& run, const pb::Service& service);
