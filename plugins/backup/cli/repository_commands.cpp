@@ -1,6 +1,5 @@
 // The commands that name a repository: `backup enable` and `init --from`.
 #include <algorithm>
-#include <cstdlib>
 #include <filesystem>
 
 #include "backup/backup_file.h"
@@ -9,6 +8,7 @@
 #include "base/encoding.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
+#include "cli/programs.h"
 #include "cluster/recovery.h"
 #include "kit/text.h"
 #include "storage/archive_output.h"
@@ -38,10 +38,7 @@ Result<std::string> ReadRepositoryFile(Invocation& run, const std::string& path)
   return Trim(text);
 }
 
-std::string StorageVariable(const std::string& name) {
-  const char* value = std::getenv(name.c_str());
-  return value != nullptr ? Trim(value) : "";
-}
+std::string StorageVariable(const std::string& name) { return Trim(EnvironmentVariable(name)); }
 
 // restic before release 0.16 takes the login of its server only as a part of the address.
 std::string WithRestLogin(std::string address) {

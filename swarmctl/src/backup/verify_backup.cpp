@@ -9,6 +9,7 @@
 #include "backup/backup_file.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "plugin_list/plugin_list.h"
 #include "runtime/linux_files.h"
 #include "swarmkit/v1/snapshot.pb.h"
 #include "wal/wire.h"
@@ -63,8 +64,7 @@ std::string DescribeBackup(const swarmd::v1::BackupHeader& header, const BackupO
   std::vector<std::string> managers;
   std::vector<std::string> workers;
   for (const pb::Node& node : store.nodes()) {
-    const std::string& hostname = node.description().hostname();
-    const std::string& name = hostname.empty() ? node.id() : hostname;
+    const std::string& name = plugin_list::NameOf(node);
     (node.role() == pb::MANAGER ? managers : workers).push_back(name);
     if (node.id() == header.node_id()) author = name;
   }

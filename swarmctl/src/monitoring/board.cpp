@@ -9,6 +9,7 @@
 #include "output/display.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "plugin_list/plugin_list.h"
 #include "services/service_summary.h"
 #include "tasks/task_reason.h"
 #include "tasks/task_table.h"
@@ -37,11 +38,6 @@ std::string Padded(std::int64_t number) {
   char text[32];
   std::snprintf(text, sizeof text, "%020lld", static_cast<long long>(number));
   return text;
-}
-
-std::string NameOf(const pb::Node& node) {
-  const std::string& name = node.description().hostname();
-  return name.empty() ? node.id() : name;
 }
 
 // The next key of `keys`: a character, or a sequence such as "\x1b[A".
@@ -240,7 +236,7 @@ std::vector<Board::Row> Board::NodeRows() {
     const pb::ManagerStatus& manager = node.manager_status();
     const auto count = static_cast<std::int64_t>(all.nodes[id]);
     out.push_back(WithUsage(
-        {NameOf(node),
+        {plugin_list::NameOf(node),
          pb::NodeStatus::State_Name(node.status().state()),
          pb::NodeSpec::Availability_Name(node.spec().availability()),
          !node.has_manager_status() ? std::string()
@@ -289,7 +285,8 @@ std::vector<Board::Row> Board::TaskRows(WallTime now) {
   for (const pb::Task* task : tasks) {
     if (!all_ && task->desired_state() > pb::COMPLETE) continue;
     const auto node = nodes_.find(task->node_id());
-    const std::string node_name = node == nodes_.end() ? task->node_id() : NameOf(node->second);
+    const std::string node_name =
+        node == nodes_.end() ? task->node_id() : plugin_list::NameOf(node->second);
     // The slots of a job begin at 0.
     const auto service = services_.find(task->service_id());
     const bool numbered = task->slot() != 0 || (service != services_.end() &&
