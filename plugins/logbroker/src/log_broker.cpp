@@ -1,25 +1,13 @@
 #include "log_broker.h"
 
-#include <functional>
 #include <utility>
 
 #include "broker.h"
+#include "kit/stream_handler.h"
 #include "swarm/bind.h"
 #include "swarm/rpc_typed.h"
 
 namespace swarm::logbroker {
-namespace {
-
-class PublishHandler final : public StreamHandler {
- public:
-  explicit PublishHandler(std::function<void(ServerStreamPtr)> open) : open_(std::move(open)) {}
-  void Open(ServerStreamPtr stream) noexcept override { open_(std::move(stream)); }
-
- private:
-  const std::function<void(ServerStreamPtr)> open_;
-};
-
-}  // namespace
 
 Result<std::unique_ptr<Instance>> LogBroker::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN([[maybe_unused]] Store * store, context.Require<Store>(kStoreRole));
@@ -53,9 +41,9 @@ Status LogBroker::RegisterMethods() {
   add("LogBroker/ListenSubscriptions",
       MakeServerStreamHandler<pb::ListenSubscriptionsRequest>(on_loop(
           [broker](ServerStreamPtr stream, const auto&) { broker->Listen(std::move(stream)); })));
-  add("LogBroker/PublishLogs",
-      std::make_shared<PublishHandler>(
-          on_loop([broker](ServerStreamPtr stream) { broker->Publish(std::move(stream)); })));
+  add("LogBroker/PublishLogs", kit::MakeStreamHandler(on_loop([broker](ServerStreamPtr stream) {
+        broker->Publish(std::move(stream));
+      })));
   return status;
 }
 

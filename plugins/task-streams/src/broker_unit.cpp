@@ -5,21 +5,13 @@
 #include <utility>
 
 #include "broker.h"
+#include "kit/stream_handler.h"
 #include "swarm/bind.h"
 
 namespace swarm::task_streams {
 namespace {
 
 using OpenFn = std::function<void(ServerStreamPtr)>;
-
-class OpenHandler final : public StreamHandler {
- public:
-  explicit OpenHandler(OpenFn open) : open_(std::move(open)) {}
-  void Open(ServerStreamPtr stream) noexcept override { open_(std::move(stream)); }
-
- private:
-  const OpenFn open_;
-};
 
 }  // namespace
 
@@ -60,7 +52,7 @@ Status BrokerUnit::Serve() {
   };
   for (const auto& [method, open] : methods) {
     std::shared_ptr<StreamHandler> handler =
-        std::make_shared<OpenHandler>(Bind(loop_, std::weak_ptr(broker_), open));
+        kit::MakeStreamHandler(Bind(loop_, std::weak_ptr(broker_), open));
     SWARM_ASSIGN_OR_RETURN(
         auto registration,
         context_.router().Register(std::string("/swarmd.v1.") + method, std::move(handler)));

@@ -1,24 +1,15 @@
 #include "usage_unit.h"
 
-#include <functional>
 #include <utility>
 
 #include "collector.h"
+#include "kit/stream_handler.h"
 #include "swarm/bind.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
 
 namespace swarm::usage {
 namespace {
-
-class ReportHandler final : public StreamHandler {
- public:
-  explicit ReportHandler(std::function<void(ServerStreamPtr)> open) : open_(std::move(open)) {}
-  void Open(ServerStreamPtr stream) noexcept override { open_(std::move(stream)); }
-
- private:
-  const std::function<void(ServerStreamPtr)> open_;
-};
 
 std::shared_ptr<Channel> OwnChannel(InstanceContext& context) {
   Gateway* const gateway = FindGateway(context);
@@ -63,9 +54,10 @@ Status UsageUnit::RegisterMethods() {
       auto unary, context_.router().Register("/swarmd.v1.Usage/GetUsage",
                                              MakeUnaryHandler<api::GetUsageRequest>(answer)));
   registrations_.push_back(std::move(unary));
-  const std::shared_ptr<StreamHandler> open = std::make_shared<ReportHandler>(
-      Bind(loop_, weak_collector_,
-           [collector](ServerStreamPtr stream) { collector->Open(std::move(stream)); }));
+  const std::shared_ptr<StreamHandler> open =
+      kit::MakeStreamHandler(Bind(loop_, weak_collector_, [collector](ServerStreamPtr stream) {
+        collector->Open(std::move(stream));
+      }));
   SWARM_ASSIGN_OR_RETURN(auto stream,
                          context_.router().Register("/swarmd.v1.UsageReports/Report", open));
   registrations_.push_back(std::move(stream));
