@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/task_times.h"
+#include "constraint/readiness.h"
 #include "local_calls.h"
 #include "swarm/times.h"
 #include "task_io/processes.h"
@@ -24,11 +25,6 @@ Result<Interface*> FindInterface(const LocalCalls* calls, const std::string& tas
   return Status(Code::kUnimplemented, "the executor of task " + task_id + " cannot " + action +
                                           "; oci and process can, and for the executor docker its "
                                           "engine answers");
-}
-
-bool HasHealthCheck(const pb::Task& task) {
-  const auto& test = task.spec().container().healthcheck().test();
-  return !test.empty() && test[0] != "NONE";
 }
 
 }  // namespace
@@ -158,7 +154,7 @@ own_tasks::Events OwnTasksUnit::ReadEvents(std::uint64_t first) noexcept {
   for (; out.next < end && out.events.size() < kEventsAtOnce; ++out.next) {
     const Happened& one = events_[out.next - dropped_events_];
     pb::Task task = one.row.Parse();
-    if (one.action == kHealthy && !HasHealthCheck(task)) continue;
+    if (one.action == kHealthy && !constraint::HasHealthCheck(task.spec())) continue;
     out.events.push_back({one.action, one.time, std::move(task), one.signal});
   }
   return out;

@@ -107,11 +107,6 @@ void LookAtService(const Verdict& verdict, const View& view, WallTime now, Probl
   }
 }
 
-std::string NodeName(const pb::Node& node) {
-  const std::string& hostname = node.description().hostname();
-  return hostname.empty() ? node.id() : hostname;
-}
-
 Problem& AddUrgent(Problem problem, WallTime since, ProblemList* out) {
   problem.urgent = true;
   problem.since = since;
@@ -136,7 +131,7 @@ void LookAtNode(const pb::Node& node, WallTime now, ProblemList* out) {
   // A new leader does not know yet which nodes live, and only those that do report conditions.
   if (state != pb::NodeStatus::READY) out->undecided.insert(object);
   if (state == pb::NodeStatus::DOWN) {
-    Problem& problem = AddUrgent({object + "/down", "Node", NodeName(node), "is down",
+    Problem& problem = AddUrgent({object + "/down", "Node", plugin_list::NameOf(node), "is down",
                                   node.status().message(), "is ready again"},
                                  since, out);
     problem.severity = Severity::kDegraded;
@@ -147,7 +142,7 @@ void LookAtNode(const pb::Node& node, WallTime now, ProblemList* out) {
     // The leader waits much longer before it takes the node for down.
     out->problems.push_back({.key = object + "/silent",
                              .subject = "Node",
-                             .name = NodeName(node),
+                             .name = plugin_list::NameOf(node),
                              .summary = "has not reported to the leader",
                              .recovery = "has a known state again",
                              .notify_after = std::chrono::days(1),
@@ -160,7 +155,7 @@ void LookAtNode(const pb::Node& node, WallTime now, ProblemList* out) {
     // A node can send any labels.
     if (std::ranges::count(conditions::kNames, name) == 0) continue;
     Problem& problem =
-        AddUrgent({absl::StrCat(object, "/", name), "Node", NodeName(node),
+        AddUrgent({absl::StrCat(object, "/", name), "Node", plugin_list::NameOf(node),
                    "has the condition " + name, message, "no longer has the condition " + name},
                   since, out);
     AddAdviceOnCondition(name, node, &problem);
@@ -283,7 +278,7 @@ bool ClusterProblems::LookAtCertificate(const pb::Node& node, bool may_parse, Wa
   if (known.hash != hash || now >= known.end) {
     out->undecided.insert(object);
   } else {
-    AddUrgent({object + "/ends", "The certificate of node", NodeName(node),
+    AddUrgent({object + "/ends", "The certificate of node", plugin_list::NameOf(node),
                "ends at " + kit::DateText(known.end) +
                    ", and the node has not renewed it: start the node, or see its log",
                "", "was renewed"},

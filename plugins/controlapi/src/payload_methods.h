@@ -2,8 +2,6 @@
 // that may. A Kind says what differs: types, words, valid data, who uses it, what answers show.
 #pragma once
 
-#include <openssl/crypto.h>
-
 #include <algorithm>
 #include <memory>
 #include <string>
@@ -12,6 +10,7 @@
 
 #include "answer.h"
 #include "filters.h"
+#include "pki/text_keys.h"
 #include "planned_writes.h"
 #include "registrar.h"
 #include "service/validation.h"
@@ -19,11 +18,6 @@
 #include "swarmkit/v1/control.pb.h"
 
 namespace swarm::controlapi {
-
-// In a time that tells nothing of where they differ.
-inline bool SameSecretly(const std::string& a, const std::string& b) {
-  return a.size() == b.size() && CRYPTO_memcmp(a.data(), b.data(), a.size()) == 0;
-}
 
 template <class Kind>
 struct PayloadMethods {
@@ -94,7 +88,7 @@ struct PayloadMethods {
     const auto& wanted = request.spec();
     const bool renamed = wanted.annotations().name() != stored->spec().annotations().name();
     const bool other_data =
-        !wanted.data().empty() && !SameSecretly(wanted.data(), stored->spec().data());
+        !wanted.data().empty() && !pki::EqualSecrets(wanted.data(), stored->spec().data());
     if (renamed || other_data) return Invalid("only updates to Labels are allowed");
     auto object = std::make_shared<Object>(*stored);
     *object->mutable_spec()->mutable_annotations()->mutable_labels() =

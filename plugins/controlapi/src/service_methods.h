@@ -9,9 +9,6 @@
 
 namespace swarm::controlapi {
 
-inline bool IsJobSpec(const pb::ServiceSpec& spec) {
-  return spec.has_replicated_job() || spec.has_global_job();
-}
 // `number`: of the run, from 0.
 inline void BeginRun(const Backend& backend, std::uint64_t number, pb::Service* job) {
   job->mutable_job_status()->mutable_job_iteration()->set_index(number);

@@ -4,6 +4,7 @@
 
 #include "service_methods.h"
 #include "task_counts/tally.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -20,7 +21,7 @@ std::uint64_t Wanted(const pb::ServiceSpec& spec, const task_counts::StatusCount
 
 // `service` is null when it is gone; tasks of it may be left.
 void Fill(const pb::Service* service, const task_counts::Tally& tally, ServiceStatus* out) {
-  const bool job = service != nullptr && IsJobSpec(service->spec());
+  const bool job = service != nullptr && task_counts::IsJob(service->spec());
   std::optional<std::uint64_t> iteration;
   if (job) iteration = service->job_status().job_iteration().index();
   const auto counts = tally.OfService(out->service_id()).Statuses(iteration);

@@ -13,6 +13,7 @@
 #include "service_checks.h"
 #include "service_methods.h"
 #include "service_spec.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -77,7 +78,7 @@ Status RollBack(const Backend& backend, pb::Service* service) {
   update->set_state(pb::UpdateStatus::ROLLBACK_STARTED);
   update->set_message("manually requested rollback");
   backend.SetNow(update->mutable_started_at());
-  if (!IsJobSpec(service->spec())) return Status::Ok();
+  if (!task_counts::IsJob(service->spec())) return Status::Ok();
   // The new run has the previous version from its first task on.
   update->set_state(pb::UpdateStatus::ROLLBACK_COMPLETED);
   update->set_message("rollback completed");
@@ -114,7 +115,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   }
   const bool is_restart =
       service->spec().task().force_update() > stored->spec().task().force_update();
-  if (IsJobSpec(service->spec()) &&
+  if (task_counts::IsJob(service->spec()) &&
       (is_restart || !constraint::RunsOnlyOnSchedule(service->spec())))
     BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));

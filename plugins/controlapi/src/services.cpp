@@ -20,6 +20,7 @@
 #include "service_spec.h"
 #include "swarm/store_errors.h"
 #include "swarmkit/v1/control.pb.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -43,7 +44,7 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
   service->set_id(id);
   *service->mutable_spec() = spec;
   service->mutable_spec_version();
-  if (IsJobSpec(spec)) BeginRun(backend, 0, service.get());
+  if (task_counts::IsJob(spec)) BeginRun(backend, 0, service.get());
   if (constraint::RunsOnlyOnSchedule(spec)) service->mutable_job_status()->clear_last_execution();
   return service;
 }

@@ -14,6 +14,7 @@
 #include "service_methods.h"
 #include "task_counts/spread_warning.h"
 #include "task_counts/tally.h"
+#include "task_counts/verdict.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -103,7 +104,8 @@ void SetCounts(const pb::Service* service, const Tally& tally, swarmd::v1::Servi
     const auto& labels = service->spec().annotations().labels();
     const auto stack = labels.find(access::kStackLabel);
     if (stack != labels.end()) row->set_stack(stack->second);
-    if (IsJobSpec(service->spec())) iteration = service->job_status().job_iteration().index();
+    if (task_counts::IsJob(service->spec()))
+      iteration = service->job_status().job_iteration().index();
   }
   const task_counts::ServiceTasks& tasks = tally.OfService(row->service_id());
   const task_counts::StatusCounts counts = tasks.Statuses(iteration);

@@ -75,13 +75,9 @@ Json Part(Items items, const Range& range, const Less& less, const Show& show) {
   return {{"total", items.size()}, {"items", std::move(out)}};
 }
 
-std::string NameOf(const pb::Node& node) {
-  return node.description().hostname().empty() ? node.id() : node.description().hostname();
-}
-
 std::string NodeName(const View& view, const std::string& id) {
   const auto node = view.Get<pb::Node>(id);
-  return node ? NameOf(*node) : id;
+  return node ? plugin_list::NameOf(*node) : id;
 }
 
 std::string ImageOf(const pb::TaskSpec& spec) {
@@ -428,7 +424,7 @@ Json Describe(const Snapshot& cluster, const pb::Node& node) {
   const pb::NodeDescription& machine = node.description();
   const pb::Platform& platform = machine.platform();
   return {{"id", node.id()},
-          {"name", NameOf(node)},
+          {"name", plugin_list::NameOf(node)},
           {"role", Word(node.role())},
           {"reachability", ReachabilityOf(cluster, node.id())},
           {"availability", Word(node.spec().availability())},
@@ -546,11 +542,11 @@ Json Services(const Snapshot& cluster, std::string_view stack, const Range& rang
 Json Nodes(const Snapshot& cluster, const Range& range) {
   auto nodes = AllOf<pb::Node>(cluster.view);
   std::erase_if(nodes, [&](const auto& node) {
-    return !Matches(range, NameOf(*node) + " " + node->status().addr());
+    return !Matches(range, plugin_list::NameOf(*node) + " " + node->status().addr());
   });
   const auto order = [&](const pb::Node& node) {
     return std::tuple(IsReady(cluster, node), conditions::Of(node).empty(),
-                      node.role() != pb::MANAGER, NameOf(node), node.id());
+                      node.role() != pb::MANAGER, plugin_list::NameOf(node), node.id());
   };
   return Part(
       std::move(nodes), range, [&](const auto& a, const auto& b) { return order(*a) < order(*b); },
