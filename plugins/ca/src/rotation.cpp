@@ -55,7 +55,6 @@ void Rotation::Begin(const pb::RootCA& root) {
   wanted_ = Issuer{parsed->front().SubjectDer(), parsed->front().PublicKeyDer()};
   waiting_for_.clear();
   ticks_ = 0;
-  reported_ = 0;
   auto nodes = parts_.store.Read()->Find<pb::Node>(By::All());
   if (nodes.ok()) {
     for (const auto& node : *nodes) {

@@ -54,7 +54,6 @@ class Rotation : public std::enable_shared_from_this<Rotation> {
   std::optional<Issuer> wanted_;  // while there is a rotation
   std::string key_;               // which one: the root object without its tokens
   std::set<std::string> waiting_for_;
-  std::size_t reported_ = 0;
   int ticks_ = 0;
   bool writing_ = false;
   std::unique_ptr<Timer> timer_;
