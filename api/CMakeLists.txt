@@ -80,7 +80,7 @@ set_source_files_properties(${generated} PROPERTIES HEADER_FILE_ONLY ON)
 add_generated_unit(stored "^swarmkit/v1/(objects|specs|types)")
 add_generated_unit(own "^(sdk|swarmd)/")
 add_generated_unit(upstream ".")
-# Every write copies, measures and encodes the stored messages. With -O1 each look at a list is a call.
+# Every write copies, measures and encodes the stored messages. Without -O2 each look at a list is a call.
 set_source_files_properties(${CMAKE_CURRENT_BINARY_DIR}/stored.cc PROPERTIES
   COMPILE_OPTIONS "$<IF:$<CONFIG:Release>,${SWARM_OPTIMISE_OPTIONS},-O1>;-fno-semantic-interposition")
 

@@ -16,7 +16,7 @@ endfunction()
 # saves the suites more time than it costs the build.
 function(swarm_optimise_for_tests)
   if(CMAKE_BUILD_TYPE STREQUAL "Debug" AND NOT SWARM_SANITIZE)
-    set_target_properties(${ARGN} PROPERTIES SWARM_OPTIMISED_FOR_TESTS ON)
+    set_target_properties(${ARGN} PROPERTIES SWARM_OPTIMISED ON)
     set_property(TARGET ${ARGN} APPEND PROPERTY COMPILE_OPTIONS -O1)
   endif()
 endfunction()

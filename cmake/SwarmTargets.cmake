@@ -49,11 +49,14 @@ endfunction()
 set(SWARM_OPTIMISE_OPTIONS -O2 $<$<CXX_COMPILER_ID:GNU>:--param=large-unit-insns=200000>)
 
 # swarm_optimise(<target> ...): targets that decide how much a manager can do. A release compiles the
-# others with -O1, which takes less time.
+# others for size, because most of an idle node's memory is code.
 function(swarm_optimise)
   foreach(target ${ARGN})
     target_compile_options(${target} PRIVATE "$<$<CONFIG:Release>:${SWARM_OPTIMISE_OPTIONS}>")
   endforeach()
+  if(SWARM_BUILT_ONCE)
+    set_property(TARGET ${ARGN} PROPERTY SWARM_OPTIMISED ON)
+  endif()
 endfunction()
 
 function(swarm_add_library name)

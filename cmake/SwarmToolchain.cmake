@@ -55,7 +55,12 @@ set(CMAKE_CXX_FLAGS_RELWITHDEBINFO "-O1 -g1")
 # A release is built once, as a whole. Other builds are repeated after each change of a header.
 string(COMPARE EQUAL "${CMAKE_BUILD_TYPE}" Release SWARM_BUILT_ONCE)
 # Packages have no debug information anyway.
-set(CMAKE_CXX_FLAGS_RELEASE "-O1 -DNDEBUG")
+set(CMAKE_CXX_FLAGS_RELEASE "-Os -DNDEBUG")
+if(SWARM_BUILT_ONCE)
+  # Each plugin has its own copy of our static libraries, and uses little of them.
+  add_compile_options(-ffunction-sections -fdata-sections)
+  add_link_options(-Wl,--gc-sections)
+endif()
 # A request passes through a dozen libraries. These options save the jump through the linker's table
 # on each call of a library's function. The second also saves looking for most symbols at each start.
 if(SWARM_BUILT_ONCE)

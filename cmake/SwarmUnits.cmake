@@ -69,7 +69,9 @@ function(swarm_make_units)
     endif()
     target_sources(${target} PRIVATE ${unit})
     if(kind STREQUAL "optimised")
-      set_property(SOURCE ${unit} TARGET_DIRECTORY ${target} PROPERTY COMPILE_OPTIONS ${SWARM_OPTIMISE_OPTIONS})
+      # The target's precompiled headers are valid only for its own level of optimisation.
+      set_source_files_properties(${unit} TARGET_DIRECTORY ${target} PROPERTIES SKIP_PRECOMPILE_HEADERS ON
+        COMPILE_OPTIONS "${SWARM_OPTIMISE_OPTIONS};-include;utility")
     endif()
   endforeach()
 endfunction()
