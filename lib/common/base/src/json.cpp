@@ -40,7 +40,8 @@ nlohmann::json Refuse(std::string_view why, std::string* error) {
 nlohmann::json ParseJson(std::string_view text, std::string* error) {
   if (const std::string why = ExceededLimit(text); !why.empty()) return Refuse(why, error);
   try {
-    return nlohmann::json::parse(text);
+    // An exception is slow, and many callers try a text that is usually empty.
+    return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/error != nullptr);
   } catch (const nlohmann::json::exception& exception) {
     // The text begins with the name of the exception's class, in brackets.
     const std::string_view what = exception.what();
