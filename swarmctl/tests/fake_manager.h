@@ -153,7 +153,7 @@ class CommandTest : public testing::Test {
       socket_ = socket;
       return std::shared_ptr<Channel>(manager_);
     };
-    environment.now = [] { return WallTime(std::chrono::seconds(kNow)); };
+    environment.now = [this] { return now_; };
     environment.steady = [this] { return steady_; };
     environment.pause = [this](Duration duration) {
       steady_ += duration;
@@ -189,6 +189,7 @@ class CommandTest : public testing::Test {
 
   std::shared_ptr<FakeManager> manager_ = std::make_shared<FakeManager>();
   std::string socket_;
+  WallTime now_{std::chrono::seconds(kNow)};
   SteadyTime steady_{Duration(0)};
   std::function<bool()> paused_;  // called for every pause that takes time; false: interrupted
   std::map<std::string, std::string> files_;

@@ -1,6 +1,7 @@
 // Whole commands against a control API that is a table of answers.
 #include "fake_manager.h"
 #include "swarm/store_errors.h"
+#include "swarmd/v1/gateway.pb.h"
 
 namespace swarm::ctl {
 namespace {
@@ -250,6 +251,16 @@ TEST_F(RunTest, HelpGroupsTheFlagsOfAService) {
     at = help.find(heading, at);
     ASSERT_NE(at, std::string::npos) << heading << help;
   }
+}
+
+TEST_F(RunTest, AnOrderIsDueAlthoughASecondBeginsDuringTheCall) {
+  manager_->answers["ListDomains"] = [this](const Payload&) {
+    now_ += std::chrono::seconds(1);
+    swarmd::v1::ListDomainsResponse response;
+    response.add_domains()->mutable_next_order_at()->set_seconds(kNow + 1);
+    return Payload::Of(std::move(response));
+  };
+  EXPECT_EQ(Run({"gateway", "ls", "--format", "{{.NextOrder}}"}).out, "due\n");
 }
 
 TEST_F(RunTest, TheVersionNeedsNoManager) {
