@@ -93,10 +93,13 @@ Finished Execute(const std::vector<std::string>& argv,
   const std::string out = folder / "out", err = folder / "err";
   const pid_t pid = Spawn(argv, out, err, environment);
   int status = 0;
-  const bool ended = Eventually([&] { return waitpid(pid, &status, WNOHANG) == pid; }, 60s);
-  if (!ended) {
+  // Only for a program that hangs, so it is longer than any timeout that a suite gives a command.
+  constexpr std::chrono::minutes kLimit = 3min;
+  if (!Eventually([&] { return waitpid(pid, &status, WNOHANG) == pid; }, kLimit)) {
     kill(pid, SIGKILL);
     waitpid(pid, &status, 0);
+    std::ofstream(err, std::ios::app)
+        << argv[0] << " was killed, because it did not end in " << kLimit.count() << " minutes\n";
   }
   return {ExitCode(status), ReadText(out), ReadText(err)};
 }

@@ -22,7 +22,7 @@ struct Finished {
   std::string err;
 };
 
-// Runs to the end, at most a minute.
+// Runs to the end, at most three minutes.
 Finished Execute(const std::vector<std::string>& argv,
                  const std::map<std::string, std::string>& environment = {});
 
