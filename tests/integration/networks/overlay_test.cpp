@@ -235,8 +235,9 @@ TEST_F(OverlayTest, PortsInHostModeAnswer) {
 TEST_F(OverlayTest, NoRequestFailsWhileAServiceChanges) {
   for (auto& engine : engines_) {
     Join(*engine);
+    // An engine starts runc for each check, so more frequent ones would keep a processor busy.
     ASSERT_TRUE(engine->MakeImage(
-        "web:1", "1", "HEALTHCHECK --interval=300ms CMD wget -q -O - http://127.0.0.1/version"));
+        "web:1", "1", "HEALTHCHECK --interval=1s CMD wget -q -O - http://127.0.0.1/version"));
   }
   manager_.GoodCtl({"network", "create", "--name", "back", "--driver", "overlay"});
   manager_.GoodCtl({"service", "create", "--name", "web", "--image", "web:1", "--replicas", "3",
