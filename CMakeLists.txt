@@ -33,7 +33,7 @@ add_subdirectory(sdk)
 add_subdirectory(plugins)
 swarm_optimise(swarm_simulation swarm_consensus swarm_constraint swarm_raft_core swarm_basics swarm_wal swarm_task_counts
   allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib usage_lib)
-swarm_optimise_for_tests(swarm_base swarm_basics swarm_raft_core swarm_simulation swarm_task_wire store_lib)
+swarm_optimise_for_tests(swarm_base swarm_basics swarm_fakes swarm_raft_core swarm_simulation swarm_task_wire store_lib)
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)
 swarm_use_wide_headers(swarm_ctl swarmctl swarm_engine_client swarm_image_store swarm_registry access_lib audit_lib
