@@ -46,7 +46,6 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   Status Start();
   Status Stop(StopMode mode);
   std::string id() const { return membership_.Look().node_id; }
-  rpc::RouterImpl& router() { return router_; }
   void Quiesce() { loop_->Stop(); }
   void CheckReady(Function<void(Status)> done);
 

@@ -22,6 +22,5 @@ Status Node::Start() { return life_->Start(); }
 Status Node::Stop(StopMode mode) { return life_->Stop(mode); }
 std::string Node::id() const { return life_->id(); }
 void Node::CheckReady(Function<void(Status)> done) { life_->CheckReady(std::move(done)); }
-rpc::RouterImpl& Node::router() { return life_->router(); }
 
 }  // namespace swarm::node

@@ -89,8 +89,6 @@ class SWARM_EXPORT Node {
   // Calls `done` on the node's loop: OK if the node can do its job, as a manager with a leader or
   // as a worker with a session; else what is in the way. Never after on_closed.
   void CheckReady(Function<void(Status)> done);
-  // The rpc table, for a simulation that calls the node from outside.
-  rpc::RouterImpl& router();
 
  private:
   class Life;

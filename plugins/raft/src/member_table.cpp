@@ -119,11 +119,6 @@ RaftId MemberTable::self() const {
   return RaftId(self_.raft_id());
 }
 
-RaftId MemberTable::leader() const {
-  const std::lock_guard lock(mutex_);
-  return leader_;
-}
-
 std::uint64_t MemberTable::log_id() const {
   const std::lock_guard lock(mutex_);
   return log_id_;

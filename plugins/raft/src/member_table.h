@@ -33,7 +33,6 @@ class MemberTable {
   LeaderInfo Leader() const;
   std::vector<Member> Members() const;
   RaftId self() const;
-  RaftId leader() const;
   std::uint64_t log_id() const;
   Position last_entry() const;  // of this member's log
   bool IsMember(RaftId id) const;
