@@ -47,9 +47,22 @@ def number_in(file: Path, name: str) -> int:
     return int(re.findall(rf"^{name}\s+(\d+)", file.read_text(), re.M)[0])
 
 
-def kills_for_memory() -> int:
-    """Of the whole machine, because a control group of version 1 loses its count when it is removed."""
-    return number_in(Path("/proc/vmstat"), "oom_kill")
+class MemoryKills:
+    """Counts on the whole machine, because a control group of version 1 loses its count when it is removed.
+    A kill is left out only if the kernel's log puts it in another control group."""
+
+    def __init__(self, work: Path) -> None:
+        self._cgroup, self._log = work.name, work / "kernel"
+        self._earlier = number_in(Path("/proc/vmstat"), "oom_kill")
+        with self._log.open("w") as log:
+            self._follower = subprocess.Popen(["dmesg", "--follow-new"], stdout=log)
+
+    def end(self) -> int:
+        self._follower.terminate()
+        self._follower.wait()
+        groups = re.findall(r"oom-kill:.*,task_memcg=/([^/,]*)", self._log.read_text(errors="replace"))
+        elsewhere = sum(group != self._cgroup for group in groups)
+        return number_in(Path("/proc/vmstat"), "oom_kill") - self._earlier - elsewhere
 
 
 def usage(stacks: SwarmdStacks, hosts: list[Host]) -> dict[str, float]:
@@ -93,7 +106,7 @@ def play_round(stacks: SwarmdStacks, hosts: list[Host], base: str, number: int) 
 
 def wear(stacks: SwarmdStacks, minutes: int) -> dict[str, float]:
     hosts = [stacks.hosts.add() for _ in range(3)]
-    earlier_kills = kills_for_memory()
+    kills = MemoryKills(stacks.hosts.work)
     for host in hosts:
         limit_memory(host)
         limit_disk(host)
@@ -116,6 +129,6 @@ def wear(stacks: SwarmdStacks, minutes: int) -> dict[str, float]:
         run(*stacks.client, "service", "remove", "crash")
     count = max(1, len(samples) // 10)
     parts = {"half": samples[len(samples) // 2:][:count], "end": samples[-count:]}
-    return {"killed": kills_for_memory() - earlier_kills,
+    return {"killed": kills.end(),
             **{f"{name}-{when}": statistics.median(sample[name] for sample in part)
                for when, part in parts.items() for name in samples[0]}}
