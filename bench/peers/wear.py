@@ -61,7 +61,7 @@ class MemoryKills:
         self._follower.terminate()
         self._follower.wait()
         groups = re.findall(r"oom-kill:.*,task_memcg=/([^/,]*)", self._log.read_text(errors="replace"))
-        elsewhere = sum(group != self._cgroup for group in groups)
+        elsewhere = len(groups) - groups.count(self._cgroup)
         return number_in(Path("/proc/vmstat"), "oom_kill") - self._earlier - elsewhere
 
 
