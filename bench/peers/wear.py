@@ -60,8 +60,9 @@ class MemoryKills:
     def end(self) -> int:
         self._follower.terminate()
         self._follower.wait()
-        groups = re.findall(r"oom-kill:.*,task_memcg=/([^/,]*)", self._log.read_text(errors="replace"))
-        elsewhere = len(groups) - groups.count(self._cgroup)
+        groups = re.findall(r"oom-kill:.*,task_memcg=([^,]*)", self._log.read_text(errors="replace"))
+        # In a container, the kernel's paths begin with the container's group.
+        elsewhere = len([group for group in groups if self._cgroup not in group.split("/")])
         return number_in(Path("/proc/vmstat"), "oom_kill") - self._earlier - elsewhere
 
 
