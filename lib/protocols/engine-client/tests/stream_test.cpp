@@ -166,13 +166,14 @@ TEST_F(StreamTest, CutsLogsIntoFramesWhateverThePieces) {
 }
 
 TEST_F(StreamTest, APausedConsumerMakesTheEngineWait) {
-  constexpr int kObjects = 6000;
+  constexpr int kObjects = 1500;
   std::atomic<int> written = 0;
-  const std::string filler(1000, 'x');
+  // It only has to fill the socket. Parsing as much JSON would take seconds under ThreadSanitizer.
+  const std::string filler(4000, ' ');
   engine_.On("GET /events", [&](auto& c, auto&) {
     c.BeginChunked();
     for (int i = 0; i < kObjects; ++i) {
-      if (!c.Chunk("{\"n\":" + std::to_string(i) + ",\"f\":\"" + filler + "\"}")) return;
+      if (!c.Chunk("{\"n\":" + std::to_string(i) + "}" + filler)) return;
       ++written;
     }
     c.EndChunked();
