@@ -17,8 +17,8 @@ if(SWARM_TESTS)
     LINK executor_process_lib swarm_supervisor_program swarm_core_internal swarm_spec_fields
          swarm_supervisor_rig swarm_test_support)
   swarm_add_test(executor_process_test LABEL unit TSAN
-    SOURCES tests/fields_test.cpp tests/faults_test.cpp tests/health_test.cpp tests/logs_test.cpp
-            tests/networks_test.cpp tests/process_executor_test.cpp tests/volumes_test.cpp
+    SOURCES tests/fields_test.cpp tests/faults_test.cpp tests/health_test.cpp tests/late_start_test.cpp
+            tests/logs_test.cpp tests/networks_test.cpp tests/process_executor_test.cpp tests/volumes_test.cpp
     LINK executor_process_descriptor swarm_executor_conformance_rigs swarm_core_internal
          swarm_fakes swarm_supervisor_rig swarm_test_support swarm_volume_client)
   swarm_add_test(executor_process_access_test LABEL conformance WAITS SOURCES tests/access_test.cpp

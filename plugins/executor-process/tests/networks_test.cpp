@@ -166,6 +166,14 @@ TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
   EXPECT_EQ(network.Take(ConnectedTask(), folder).message(), "");
 }
 
+TEST_F(NetworksTest, APipeThatCannotBeOpenedIsTriedAgain) {
+  const TaskFolder folder(rig_.runtime().files(), rig_.folder());
+  ASSERT_EQ(mkdir(folder.file("unconnected").c_str(), 0700), 0);
+  TaskNetwork network(&networks_, std::make_shared<pb::Task>(task_));
+  EXPECT_EQ(network.Take(ConnectedTask(), folder).code(), Code::kUnavailable);
+  EXPECT_FALSE(network.connected());
+}
+
 TEST_F(NetworksTest, ATaskThatWaitsIsTakenOver) {
   (void)StartHeld();
   const ProcessRecord before = View().record;

@@ -18,7 +18,7 @@ std::int32_t ProcessController::NetworkHolder(const ProcessView& view) const {
 }
 
 void ProcessController::ConnectAndAwait(const ProcessView& view) {
-  if (!network_ || network_->connected() || !view.alive()) return Await(Then::kHealthy);
+  if (!network_ || network_->connected() || !view.alive()) return Await(Then::kHealthy, view);
   if (view.state == ProcessState::kUnconnected && core_->requires_all_networks()) {
     if (const Status all = network_->Check(); !all.ok()) return OnConnected(all);
   }
@@ -29,18 +29,17 @@ void ProcessController::ConnectAndAwait(const ProcessView& view) {
 
 void ProcessController::OnConnected(const Result<ConnectedTask>& connected) {
   const Status status = network_->Take(connected, folder_);
-  if (status.ok()) return Await(Then::kHealthy);
+  if (status.ok()) return Await(Then::kHealthy, Look());
   // It goes on waiting.
   if (status.code() == Code::kUnavailable) return Finish(StepResult::Retry(status));
-  KillTask(Look().record);
+  const ProcessView view = Look();
+  KillTask(view.record);
   unconnected_ = status;
-  Await(Then::kTellUnconnected);
+  Await(Then::kTellUnconnected, view);
 }
 
-void ProcessController::Reconnect() {
-  if (!network_ || network_->connected()) return;
-  const ProcessView view = Look();
-  if (!view.alive()) return;
+void ProcessController::Reconnect(const ProcessView& view) {
+  if (!network_ || network_->connected() || !view.alive()) return;
   network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {
                       const Status status = network_->Take(connected, folder_);
                       Look();  // for the published ports
@@ -50,7 +49,7 @@ void ProcessController::Reconnect() {
                           {{"task.id", task_id_}, {"error", status.ToString()}});
                       // Unless it is being stopped.
                       if (then_ == Then::kTellOutcome)
-                        SetTimer(kReconnect, [this] { Reconnect(); });
+                        SetTimer(kReconnect, [this] { Reconnect(Look()); });
                     }));
 }
 

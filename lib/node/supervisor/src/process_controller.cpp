@@ -142,8 +142,9 @@ void ProcessController::OnWait() {
   }
   OnceLaunched([this](const std::string&) {
     then_ = Then::kTellOutcome;
-    Reconnect();
-    Await(Then::kTellOutcome);
+    const ProcessView view = Look();
+    Reconnect(view);
+    Await(Then::kTellOutcome, view);
   });
 }
 
@@ -153,21 +154,23 @@ void ProcessController::OnShutdown() {
     if (view.state == ProcessState::kRunning) StopGracefully(view);
     // Its command has not begun.
     if (view.state == ProcessState::kUnconnected) KillTask(view.record);
-    Await(Then::kTellStopped);
+    Await(Then::kTellStopped, view);
   });
 }
 
 void ProcessController::OnTerminate() {
   OnceLaunchedOrKilled([this](const std::string&) {
-    KillTask(Look().record);
-    Await(Then::kTellStopped);
+    const ProcessView view = Look();
+    KillTask(view.record);
+    Await(Then::kTellStopped, view);
   });
 }
 
 void ProcessController::OnRemove() {
   OnceLaunchedOrKilled([this](const std::string&) {
-    KillTask(Look().record);
-    Await(Then::kRemove);
+    const ProcessView view = Look();
+    KillTask(view.record);
+    Await(Then::kRemove, view);
   });
 }
 
@@ -266,9 +269,8 @@ ProcessView ProcessController::Look() {
   return view;
 }
 
-void ProcessController::Await(Then then) {
+void ProcessController::Await(Then then, ProcessView view) {
   then_ = then;
-  ProcessView view = Look();
   if (view.state == ProcessState::kUnconnected && !folder_watch_) {
     // Watched before it is read, so that no change is missed.
     WatchFolder();
@@ -314,13 +316,13 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     watched_ = core_->watchdog().WatchSupervisor(task_id_, view.record, manners_.stop_signal,
                                                  manners_.grace);
     exit_watch_ = core_->watcher().Exit(view.record.supervisor, view.record.supervisor_start,
-                                        Resume([this] { Await(then_); }));
+                                        Resume([this] { Await(then_, Look()); }));
   }
   return exit_watch_ != nullptr && ((begun && !health) || folder_watch_ != nullptr);
 }
 
 void ProcessController::WatchFolder() {
-  folder_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_); }));
+  folder_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_, Look()); }));
 }
 
 void ProcessController::StopGracefully(const ProcessView& view) {
@@ -332,7 +334,7 @@ void ProcessController::StopUnhealthy(const ProcessView& view) {
   core_->logger().Debug("process is unhealthy", {{"task.id", task_id_}});
   if (network_) network_->Withdraw();
   StopGracefully(view);
-  Await(Then::kTellUnhealthy);
+  Await(Then::kTellUnhealthy, view);
 }
 
 StepResult ProcessController::Outcome(const ProcessView& view) {

@@ -110,9 +110,12 @@ void TaskNetwork::Connect(std::int32_t pid, Function<void(Result<ConnectedTask>)
 Status TaskNetwork::Take(const Result<ConnectedTask>& connected, const TaskFolder& folder) {
   if (!connected.ok()) return connected.status();
   if (!task_) return Status::Ok();
+  const std::string path = folder.file("unconnected");
   // Also for reading: the task may stop waiting at any time, and a pipe without a reader raises a
   // signal in its writer.
-  const base::Fd gate(open(folder.file("unconnected").c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+  const base::Fd gate(open(path.c_str(), O_RDWR | O_NONBLOCK | O_CLOEXEC));
+  // Only a missing pipe shows that the command does not wait.
+  if (!gate && errno != ENOENT) return {Code::kUnavailable, WithErrno("cannot open " + path)};
   if (gate) {
     SWARM_RETURN_IF_ERROR(WriteNameFiles(*task_, networks_, *connected, folder.path()));
     if (!base::WriteAll(gate.get(), "!"))

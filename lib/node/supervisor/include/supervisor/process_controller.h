@@ -109,10 +109,12 @@ class ProcessController : public ControllerBase,
   void ConnectAndAwait(const ProcessView& view);
   void OnConnected(const Result<ConnectedTask>& connected);
   // The same for a command that runs: it is not held up.
-  void Reconnect();
+  void Reconnect(const ProcessView& view);
   // A process in the network namespace of the task.
   std::int32_t NetworkHolder(const ProcessView& view) const;
-  void Await(Then then);
+  // `view` is the one that the operation has acted on. A newer one could show a process that an
+  // earlier swarmd has started meanwhile, and that nobody has connected or signalled.
+  void Await(Then then, ProcessView view);
   // Returns whether there is something to wait for, or the operation has ended.
   bool AwaitRunning(Then then, const ProcessView& view);
   void WatchFolder();

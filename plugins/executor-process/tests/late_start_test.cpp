@@ -1,0 +1,109 @@
+// An earlier swarmd has begun to start a task, and that start ends while this one looks at it.
+#include <atomic>
+#include <memory>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "fakes/task_networks.h"
+#include "process_fixture.h"
+
+namespace swarm::executor_process {
+namespace {
+
+// A runtime in which a task's pid file is absent for some reads, as it is during a start.
+class LatePidRuntime final : public Runtime, public FileSystem {
+ public:
+  LatePidRuntime(Runtime& inner, int reads) : inner_(inner), reads_(reads) {}
+
+  const Clock& clock() const noexcept override { return inner_.clock(); }
+  FileSystem& files() noexcept override { return *this; }
+  std::unique_ptr<Loop> NewLoop(std::string_view name, LoopKind kind) noexcept override {
+    return inner_.NewLoop(name, kind);
+  }
+  std::unique_ptr<Random> NewRandom() noexcept override { return inner_.NewRandom(); }
+
+  Result<std::unique_ptr<File>> Open(std::string_view path, OpenOptions options) noexcept override {
+    if (path.ends_with("/pid") && reads_-- > 0) return Status(Code::kNotFound, "not written yet");
+    return inner_.files().Open(path, options);
+  }
+  Status Rename(std::string_view from, std::string_view to) noexcept override {
+    return inner_.files().Rename(from, to);
+  }
+  Status Remove(std::string_view path) noexcept override { return inner_.files().Remove(path); }
+  Status RemoveAll(std::string_view path) noexcept override {
+    return inner_.files().RemoveAll(path);
+  }
+  Status CreateDirectory(std::string_view path, unsigned permissions) noexcept override {
+    return inner_.files().CreateDirectory(path, permissions);
+  }
+  Result<std::vector<std::string>> List(std::string_view path) noexcept override {
+    return inner_.files().List(path);
+  }
+  bool Exists(std::string_view path) noexcept override { return inner_.files().Exists(path); }
+  Status SyncDirectory(std::string_view path) noexcept override {
+    return inner_.files().SyncDirectory(path);
+  }
+
+ private:
+  Runtime& inner_;
+  std::atomic<int> reads_;
+};
+
+// The parameter is the number of reads after which the pid file appears.
+class LateStartTest : public ProcessFixture, public testing::WithParamInterface<int> {
+ protected:
+  // Leaves a task that waits for its network, and gives it to another executor.
+  void SetUp() override {
+    SWARM_NEEDS(CAP_SYS_ADMIN);
+    rig_.options().rules.networks = &networks_;
+    rig_.Restart();
+    task_.add_networks();
+    networks_.Hold();
+    MakeShell("echo up; exec sleep 3600");
+    ASSERT_TRUE(Run(&Controller::Prepare).status.ok());
+    (void)Begin(&Controller::Start);
+    ASSERT_TRUE(Eventually([&] { return !networks_.requests().empty(); }));
+    Close();
+    networks_.Release();
+    next_ = std::make_unique<ProcessExecutor>(runtime_, Logger(), rig_.options());
+    next_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
+    auto made = next_->NewController(task_, dependencies_);
+    ASSERT_TRUE(made.ok()) << made.status();
+    controller_ = *std::move(made);
+  }
+  void TearDown() override {
+    if (controller_) {
+      controller_->Cancel();
+      EXPECT_TRUE(Run(&Controller::Remove).status.ok());
+      Close();
+    }
+    if (next_) next_->Stop([] {});
+  }
+  // Repeats an operation whenever it asks for that, as the agent does. Returns whether the task's
+  // command has begun.
+  bool CommandBeginsWith(void (Controller::*operation)(StepDone)) {
+    Pending pending = Begin(operation);
+    return Eventually([&] {
+      bool again = false;
+      rig_.Note([&] { again = pending->has_value() && (*pending)->temporary; });
+      if (again) pending = Begin(operation);
+      return Output() == "up\n";
+    });
+  }
+
+ private:
+  fakes::FakeTaskNetworks networks_;
+  LatePidRuntime runtime_{rig_.runtime(), GetParam()};
+  std::unique_ptr<ProcessExecutor> next_;
+};
+
+TEST_P(LateStartTest, StartConnectsTheTask) { EXPECT_TRUE(CommandBeginsWith(&Controller::Start)); }
+
+TEST_P(LateStartTest, WaitConnectsTheTask) { EXPECT_TRUE(CommandBeginsWith(&Controller::Wait)); }
+
+INSTANTIATE_TEST_SUITE_P(Reads, LateStartTest, testing::Range(0, 4));
+
+}  // namespace
+}  // namespace swarm::executor_process
