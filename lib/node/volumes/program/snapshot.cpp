@@ -2,6 +2,7 @@
 // and leaves all reading to children, which it can kill.
 #include <linux/fs.h>
 #include <sys/ioctl.h>
+#include <sys/stat.h>
 
 #include <algorithm>
 #include <csignal>
