@@ -376,7 +376,7 @@ TEST_P(KilledTest, NoTaskIsStartedTwiceAndNoneIsLost) {
     if (stops) {
       const Status stopped = Patiently([&] { return Run(&Controller::Shutdown); });
       EXPECT_TRUE(stopped.ok()) << "round " << round << ": " << stopped;
-      EXPECT_EQ(View().state, ProcessState::kExited) << "round " << round;
+      EXPECT_EQ(View().state, ProcessState::kExited) << View().error << " in round " << round;
     } else {
       const Status started = Patiently([&] { return StartUp(); });
       EXPECT_TRUE(started.ok()) << "round " << round << ": " << started;

@@ -1,4 +1,6 @@
-// An earlier swarmd has begun to start a task, and that start ends while this one looks at it.
+// A start goes on when its swarmd is killed. The next swarmd may meet it at any point.
+#include <sys/stat.h>
+
 #include <atomic>
 #include <memory>
 #include <string>
@@ -6,6 +8,7 @@
 #include <utility>
 #include <vector>
 
+#include "companion/program.h"
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
 
@@ -104,6 +107,54 @@ TEST_P(LateStartTest, StartConnectsTheTask) { EXPECT_TRUE(CommandBeginsWith(&Con
 TEST_P(LateStartTest, WaitConnectsTheTask) { EXPECT_TRUE(CommandBeginsWith(&Controller::Wait)); }
 
 INSTANTIATE_TEST_SUITE_P(Reads, LateStartTest, testing::Range(0, 4));
+
+// The helper program gets no processor until the test says so.
+class LateHelperTest : public ProcessFixture {
+ protected:
+  // `first` is a line for the shell that stands in for the helper until then.
+  Pending StartHeld(const std::string& first) {
+    FileSystem& files = rig_.runtime().files();
+    const std::string real = companion::FindProgram(files, "swarm-task", "").value();
+    const std::string held = rig_.folder() + "/held";
+    const std::string script = "#!/bin/sh\n" + first + "\ntouch " + held + "\nread line < " + go_ +
+                               "\nexec " + real + " \"$1\"\n";
+    rig_.options().helper = rig_.folder() + "/helper";
+    EXPECT_TRUE(WriteFileAtomically(files, rig_.options().helper, script, 0700).ok());
+    EXPECT_EQ(mkfifo(go_.c_str(), 0600), 0);
+    rig_.Restart();
+    MakeShell("exec sleep 3600");
+    EXPECT_TRUE(Run(&Controller::Prepare).status.ok());
+    Pending start = Begin(&Controller::Start);
+    EXPECT_TRUE(Eventually([&] { return files.Exists(held); }));
+    return start;
+  }
+  void Release() { EXPECT_TRUE(WriteFile(go_, "\n")); }
+
+ private:
+  const std::string go_ = rig_.folder() + "/go";
+};
+
+// Otherwise the next swarmd could stop or remove the task, and the helper would start it then.
+TEST_F(LateHelperTest, AStartShowsBeforeTheHelperRuns) {
+  const Pending start = StartHeld("");
+  EXPECT_EQ(View().state, ProcessState::kStarting);
+  Release();
+  EXPECT_TRUE(Await(start).status.ok());
+}
+
+// During an upgrade, a swarmd of an earlier release starts the new program.
+TEST_F(LateHelperTest, AHelperThatInheritsNoLockTakesOne) {
+  const Pending start = StartHeld("exec 3>&-");
+  EXPECT_TRUE(Eventually([&] { return View().state == ProcessState::kPrepared; }));
+  Release();
+  EXPECT_TRUE(Await(start).status.ok());
+  TaskFolder folder(rig_.runtime().files(), rig_.TaskFile(""));
+  EXPECT_EQ(folder.ForgetRun().message(), "the task's supervisor has not ended yet");
+}
+
+TEST_F(LateHelperTest, TheCommandDoesNotInheritTheLock) {
+  EXPECT_EQ(OutputOf("ls -l /proc/$$/fd | grep -c /lock$; true"), "0\n");
+}
 
 }  // namespace
 }  // namespace swarm::executor_process

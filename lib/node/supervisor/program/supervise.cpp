@@ -1,7 +1,7 @@
 // A supervisor stands between the executor and one process, so that the process survives the
 // executor and neither its exit status nor its output is lost.
 //
-//   PROGRAM FOLDER < PLAN
+//   PROGRAM FOLDER < PLAN [3<> FOLDER/lock]
 //
 // Starts the plan's command (plan.h) in a session of its own, goes to the background and
 // returns once the command has been executed, or not, and then says why. It returns earlier if the
@@ -37,6 +37,7 @@ namespace {
 
 // Another one is at work, or has been.
 constexpr int kAlreadyStarted = 3;
+constexpr int kLockDescriptor = 3;
 
 bool Exists(const std::string& path) { return ::access(path.c_str(), F_OK) == 0; }
 
@@ -57,7 +58,9 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
     fprintf(stderr, "usage: %s FOLDER < PLAN (started by swarmd, not by hand)\n", name);
     return 2;
   }
-  close_range(3, ~0U, 0);
+  // A swarmd of an earlier release passes no lock.
+  const bool has_lock = fcntl(kLockDescriptor, F_SETFD, FD_CLOEXEC) == 0;
+  close_range(kLockDescriptor + 1, ~0U, 0);
   umask(022);
   const std::string folder = argv[1];
   std::optional<Plan> plan = DecodePlan(base::ReadAll(0));
@@ -68,11 +71,9 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   // Secrets are in this memory: a crash must not put it on a disk. The command is a program of its
   // own and may be dumped as its limits say.
   if (!plan->files.empty()) prctl(PR_SET_DUMPABLE, 0);
-  const base::Fd lock(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const base::Fd lock = has_lock ? base::Fd(kLockDescriptor) : OpenLock(folder);
   if (!lock) return Fail("lock");
-  struct flock whole{};
-  whole.l_type = F_WRLCK;
-  if (fcntl(lock.get(), F_OFD_SETLK, &whole) != 0) return kAlreadyStarted;
+  if (!TakeLock(lock)) return kAlreadyStarted;
   for (const char* file : {"/pid", "/exit", "/error"}) {
     if (Exists(folder + file)) return kAlreadyStarted;
   }
@@ -88,7 +89,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
     return failure.empty() ? 0 : 1;
   }
   close(started[0]);
-  struct stat output{};
+  struct stat output {};
   const bool attached = fstat(1, &output) == 0 && S_ISSOCK(output.st_mode);
   base::Fd client(attached ? fcntl(1, F_DUPFD_CLOEXEC, 3) : -1);
   // The client gets the output, whatever the log driver is.

@@ -29,10 +29,15 @@ Result<LaunchedHelper> Launch(const std::string& helper, const std::string& fold
   if (!input || !out.words) {
     return Status(Code::kResourceExhausted, WithErrno("cannot hand a task to " + helper));
   }
+  // The helper inherits the lock. So the next swarmd sees this start even if this one is killed
+  // before the helper runs. If another start has the lock, the helper finds that out and ends.
+  const base::Fd lock = OpenLock(folder);
+  if (!lock) return Status(Code::kUnknown, WithErrno("cannot open " + folder + "/lock"));
+  (void)TakeLock(lock);
   // Nothing of the task's environment reaches the helper, which may have more rights.
-  out.pid = base::Spawn(
-      {.command = {helper, folder},
-       .descriptors = {input.get(), client ? client.get() : base::kDevNull, out.words.get()}});
+  out.pid = base::Spawn({.command = {helper, folder},
+                         .descriptors = {input.get(), client ? client.get() : base::kDevNull,
+                                         out.words.get(), lock.get()}});
   if (out.pid < 0) return Status(Code::kResourceExhausted, WithErrno("cannot run " + helper));
   return out;
 }

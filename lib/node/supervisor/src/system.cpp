@@ -47,10 +47,20 @@ bool WriteAtomically(const std::string& path, const std::string& text, bool dura
   return folder && fsync(folder.get()) == 0;
 }
 
+base::Fd OpenLock(const std::string& folder) {
+  return base::Fd(open((folder + "/lock").c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+}
+
+bool TakeLock(const base::Fd& lock) {
+  struct flock whole {};
+  whole.l_type = F_WRLCK;
+  return fcntl(lock.get(), F_OFD_SETLK, &whole) == 0;
+}
+
 bool MakeFolders(const std::string& path, unsigned mode) {
   if (mkdir(path.c_str(), mode) == 0) return true;
   if (errno == EEXIST) {
-    struct stat info{};
+    struct stat info {};
     if (stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)) return true;
     errno = ENOTDIR;
     return false;
