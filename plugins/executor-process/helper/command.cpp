@@ -97,10 +97,11 @@ std::string ChooseIdentity(const Plan& plan, const Identity& task, Identity* out
 }  // namespace
 
 void RunCommand(const Surroundings& around, const Streams& streams, int go, int report) {
+  // Before the wait, which may be long: a swarmd that starts removes groups that stay empty.
+  std::string why = EnterGroups(around.plan.control_groups);
   char byte = 0;
   if (read(go, &byte, 1) != 1) _exit(126);
-  std::string why = EnterSession(streams);
-  if (why.empty()) why = EnterGroups(around.plan.control_groups);
+  if (why.empty()) why = EnterSession(streams);
   if (why.empty()) why = OwnNamespaces(around);
   if (why.empty()) why = Settle(around);
   if (why.empty()) why = Execute(around.plan.command, around.plan, around.identity);

@@ -139,6 +139,18 @@ TEST_F(NetworksTest, ATaskWaitsForWhatIsNotThereYet) {
   EXPECT_EQ(View().record.process, before.process);
 }
 
+// A swarmd that starts meanwhile removes groups that stay empty.
+TEST_F(NetworksTest, ATaskThatWaitsIsInItsControlGroups) {
+  const Pending start = StartHeld();
+  const std::string groups = "/proc/" + std::to_string(View().record.process) + "/cgroup";
+  const auto planned = ControlGroups::Detect(ReadWhole("/proc/self/mountinfo"), "swarm-test");
+  if (!planned.All("task").empty()) {
+    EXPECT_TRUE(Eventually([&] { return ReadWhole(groups).find("/task.") != std::string::npos; }));
+  }
+  networks_.Release();
+  EXPECT_TRUE(Await(start).status.ok());
+}
+
 TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
   (void)StartHeld();
   controller_->Cancel();
