@@ -89,7 +89,7 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
     return failure.empty() ? 0 : 1;
   }
   close(started[0]);
-  struct stat output {};
+  struct stat output{};
   const bool attached = fstat(1, &output) == 0 && S_ISSOCK(output.st_mode);
   base::Fd client(attached ? fcntl(1, F_DUPFD_CLOEXEC, 3) : -1);
   // The client gets the output, whatever the log driver is.

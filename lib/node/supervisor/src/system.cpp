@@ -52,7 +52,7 @@ base::Fd OpenLock(const std::string& folder) {
 }
 
 bool TakeLock(const base::Fd& lock) {
-  struct flock whole {};
+  struct flock whole{};
   whole.l_type = F_WRLCK;
   return fcntl(lock.get(), F_OFD_SETLK, &whole) == 0;
 }
@@ -60,7 +60,7 @@ bool TakeLock(const base::Fd& lock) {
 bool MakeFolders(const std::string& path, unsigned mode) {
   if (mkdir(path.c_str(), mode) == 0) return true;
   if (errno == EEXIST) {
-    struct stat info {};
+    struct stat info{};
     if (stat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode)) return true;
     errno = ENOTDIR;
     return false;
