@@ -129,6 +129,8 @@ void Overlay::PostBatch() {
 void Overlay::RunBatch() {
   // First, because a new task may have the address of one that has gone.
   UnplugRemoved();
+  // Names lead to new virtual IPs already, and a task may connect to one as soon as it is answered.
+  if (!batch_.connects.empty() && apply_ && apply_is_urgent_) ApplyChanges();
   const SteadyTime end = parts_.runtime.clock().SteadyNow() + kConnectSlice;
   while (!batch_.connects.empty()) {
     auto [id, done] = std::move(batch_.connects.front());

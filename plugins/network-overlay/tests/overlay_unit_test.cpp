@@ -256,6 +256,22 @@ TEST_F(OverlayUnitTest, ANewTaskIsReachedAtTheVirtualIpOfARemovedService) {
   EXPECT_EQ(ReachedFrom(tasks_[0].space, tasks_[1].space, "10.1.1.3"), "10.1.1.2");
 }
 
+TEST_F(OverlayUnitTest, ANewTaskReachesAServiceThatTheNodeHasJustHeardOf) {
+  // Without other nodes, the task is connected before any timer runs.
+  node_.mutable_status()->set_addr("127.0.0.1");
+  ASSERT_EQ(Start(), Status::Ok());
+  ASSERT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
+  Together(1, [&](std::latch& answered) {
+    unit_->Announce("t1");
+    // The answer holds the plugin's loop, so the rules cannot follow meanwhile.
+    unit_->Connect(NewTaskOnOverlay(), [&](const Result<ConnectedTask>& connected) {
+      EXPECT_EQ(connected.status(), Status::Ok());
+      EXPECT_EQ(ReachedFrom(tasks_[1].space, tasks_[0].space, "10.1.1.200"), "10.1.1.3");
+      answered.count_down();
+    });
+  });
+}
+
 TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTask(8080)).ok());
