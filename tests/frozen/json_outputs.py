@@ -15,6 +15,9 @@ MAPS = {"labels", "Labels", "options", "Options", "modules", "plugins", "conditi
 # Flags with which a command prints other objects.
 VARIANTS = ("plugin ls --cluster", "stats --nodes", "stats --tasks", "volume ls --local",
             "volume inspect data")
+# `status` takes no template. The sample node has no proxy whose requests `gateway logs` could show. That command
+# prints the message LoggedRequest, which the kind `protocol` covers.
+WITHOUT_SAMPLE = ("template status", "swarmctl gateway logs", "template gateway logs")
 # Routes of Docker's API that answer with no JSON, or with that of a registry or an engine.
 OTHER_ANSWERS = re.compile(r"/_ping|/plugins|/distribution/.*|.*/(logs|archive|get|export|changes|ws)")
 
@@ -79,7 +82,7 @@ def command_sources(node, names):
         sources[f"swarmctl {command}"] = functools.partial(printed, *words, "--format", "json")
         if "inspect" not in words:
             sources[f"template {command}"] = functools.partial(printed, *words, "--format", "{{json .}}")
-    return sources
+    return {subject: source for subject, source in sources.items() if subject not in WITHOUT_SAMPLE}
 
 
 def ask(sources, frozen, with_new):

@@ -139,6 +139,7 @@ class SampleNode(contextlib.ExitStack):
                      "service update shop_web --env-add A=b --update-monitor 1ms --wait",
                      "access grant ci --role deployer --stack shop --out ci",
                      f"notify add chat {webhook}/notification", "notify test chat",
+                     f"backup enable {self.home}/repository",
                      "context create shop tcp://127.0.0.1:1 --credentials ci"):
             self.ctl(line)
         self.request("docker", "POST", "/images/create?fromImage=app&tag=1")
