@@ -2,7 +2,7 @@
 swarm_add_test(stored_state_test LABEL unit SOURCES stored_state_test.cpp
   LINK raft_lib store_lib ca_lib swarm_domains swarm_test_support swarm_core_internal)
 
-foreach(format 3 4)
+foreach(format 3 4 5)
   set(suite stored_node_${format}_test)
   add_test(NAME ${suite} COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/stored_node_test.py ${CMAKE_BINARY_DIR} ${format})
   set_tests_properties(${suite} PROPERTIES LABELS "integration;waits" TIMEOUT 600 SKIP_RETURN_CODE 77

@@ -55,15 +55,19 @@ def unpack(archive, *members):
     run("tar", "--extract", "--xattrs", "--xattrs-include=trusted.*", "--file", STORED / archive, *members)
 
 
+def swarmd(*flags):
+    return machines.running("swarmd", "--config", "n1.yaml", "--state-dir", os.path.abspath("n1"),
+                            "--hostname", "n1", "--listen-remote-api", NODE + ":4242",
+                            "--listen-control-api", os.environ["SWARM_SOCKET"], *flags)
+
+
 @contextlib.contextmanager
 def node(*flags):
     # The files of the restored nodes have no version, so they would not load the gateway.
     settings = Path("n1.yaml").read_text(encoding="utf-8")
     if DEFAULTS == "3" and "version" not in settings:
         Path("n1.yaml").write_text("version: 3\n" + settings, encoding="utf-8")
-    with machines.running("swarmd", "--config", "n1.yaml", "--state-dir", os.path.abspath("n1"),
-                          "--hostname", "n1", "--listen-remote-api", NODE + ":4242",
-                          "--listen-control-api", os.environ["SWARM_SOCKET"], *flags) as server:
+    with swarmd(*flags) as server:
         eventually("the node is ready",
                    lambda: server.poll() is not None or "READY" in output("swarmctl", "node", "ls"))
         check(server.poll() is None, "the node has ended")
@@ -118,6 +122,15 @@ def expect_domain_and_rollback():
     run("swarmctl", "stack", "rollback", "shop", "1", "--wait")
     expect("the first release's secret", inside("shop_web.1", "cat /run/secrets/key"), "one\n")
     expect("the volume", inside("shop_db.1", "cat /data/row"), "kept\n")
+
+
+def expect_redirect_and_kept_logs():
+    target = output("curl", "--max-time", "5", "--cacert", STORED / "root.pem", "--output", os.devnull,
+                    "--resolve", "www.shop.localhost:443:" + NODE, "--write-out", "%{redirect_url}",
+                    "https://www.shop.localhost/cart")
+    expect("the redirect", target, "https://shop.localhost/cart")
+    kept = run("swarmctl", "service", "logs", "--removed", "last-words")
+    print(kept)
 
 
 def expect_grant():
@@ -185,6 +198,20 @@ def cluster_in_etcd():
             expect_writes()
 
 
+def restic_repository():
+    unpack("repository.tar.xz")
+    Path("n1.yaml").write_text("version: 3\nnode: {on_stop: leave}\n", encoding="utf-8")
+    run("install", "--mode", "600", STORED / "repository.key", ".")
+    with swarmd():
+        eventually("the node answers", lambda: output("swarmctl", "info") != "")
+        run("swarmctl", "init", "--advertise-addr", NODE, "--from", os.path.abspath("repository"),
+            "--key-file", "repository.key")
+        expect("service", sorted(one["id"] for one in shown("service", "ls")),
+               sorted(one["id"] for one in stored("service")))
+        expect("releases", shown("stack", "history", "shop"), stored("history"))
+        expect_application()
+
+
 def state_folder():
     unpack("raft.tar.xz")
     with node():
@@ -202,6 +229,9 @@ def state_folder():
         if FORMAT != "3":
             expect_rules_for_data()
             expect_domain_and_rollback()
+        if FORMAT >= "5":
+            expect_redirect_and_kept_logs()
+            expect("backups", shown("backup", "ls"), only(stored("backup"), "name", "stack", "node_id"))
         expect_writes()
 
 
@@ -214,7 +244,7 @@ def main(folder, build, _):
     os.environ.update(PATH="%s/bin:%s" % (build, os.environ["PATH"]), SWARM_SOCKET="/run/swarmd.sock")
     failed = False
     # The last case leaves containers, which end with the namespaces.
-    for case in (backup, cluster_in_etcd, state_folder):
+    for case in (backup, cluster_in_etcd, *[restic_repository] * (FORMAT >= "5"), state_folder):
         os.mkdir(os.path.join(folder, case.__name__))
         os.chdir(os.path.join(folder, case.__name__))
         try:

@@ -149,13 +149,13 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     ExpectObjects(List("volume"), objects->volumes());
     ExpectObjects(List("engine"), objects->resources());
   }
-  if (format() == '4') {
-    // Clients see neither the gateway's keys nor the port to which a domain leads.
+  if (format() >= '4') {
+    // Clients see neither the secrets of plugins nor the port to which a domain leads.
     const auto internal = [](const pb::Secret& secret) { return secret.internal(); };
-    EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), 2);
+    EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), format() == '4' ? 2 : 5);
     for (pb::Service& service : *objects->mutable_services()) {
       if (service.spec().annotations().name() != "shop_web") continue;
-      EXPECT_EQ(domains::MeshPortOf(service, 80), 30093);
+      EXPECT_EQ(domains::MeshPortOf(service, 80), format() == '4' ? 30093 : 30580);
       domains::SetMeshPorts({}, service.mutable_endpoint());
     }
   }
@@ -181,6 +181,7 @@ INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest, testing::Values("2/plai
                          CaseName);
 INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("3/raft"), CaseName);
 INSTANTIATE_TEST_SUITE_P(FourthRelease, StoredStateTest, testing::Values("4/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(FifthRelease, StoredStateTest, testing::Values("5/raft"), CaseName);
 
 }  // namespace
 }  // namespace swarm::test
