@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/task_times.h"
+#include "constraint/hostname.h"
 #include "constraint/readiness.h"
 #include "local_calls.h"
 #include "swarm/times.h"
@@ -79,6 +80,7 @@ void OwnTasksUnit::Set(const std::string& id, std::shared_ptr<const std::string>
   status.mutable_container()->set_container_id(row.container_id);
   row.task = std::move(task);
   row.status = status.SerializeAsString();
+  if (is_new) row.inherited_hostname = constraint::InheritedHostname(row.Parse().annotations());
 
   // It may have ended before the agent saw it run.
   const bool brief = !ran && has_container && before == pb::STARTING && state == pb::FAILED;
@@ -138,7 +140,9 @@ std::vector<pb::Task> OwnTasksUnit::List(std::string_view id_prefix) noexcept {
   for (auto entry = range.first; entry != range.second; ++entry) {
     const auto& [id, row] = *entry;
     if (!attached_ || row.container_id.empty()) continue;
-    if (id.starts_with(id_prefix) || row.container_id.starts_with(id_prefix)) found.push_back(row);
+    if (id.starts_with(id_prefix) || row.container_id.starts_with(id_prefix) ||
+        row.inherited_hostname == id_prefix)
+      found.push_back(row);
   }
   lock.unlock();
   std::vector<pb::Task> out;

@@ -56,6 +56,7 @@ class OwnTasksUnit final : public Provides<own_tasks::OwnTasks> {
     std::shared_ptr<const std::string> task;
     std::string status;
     std::string container_id;
+    std::string inherited_hostname;
     WallTime created;
     WallTime started;
     pb::TaskState state = pb::NEW;

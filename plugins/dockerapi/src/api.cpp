@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "engines/engine_api.h"
+#include "engines/finder.h"
 #include "engines/no_engine.h"
 #include "rights/client.h"
 #include "rights/pool_policy.h"
@@ -71,8 +72,20 @@ AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_e
   co_return co_await route->handler(api, call);
 }
 
+// An engine knows no container by the hostname that a task has inherited.
+std::optional<Request> WithContainerId(const Api& api, const Request& request) {
+  if (!request.path.starts_with("/containers/")) return std::nullopt;
+  const ObjectPath path = SplitPath(request, "/containers/");
+  const std::optional<TaskContainer> heir = FindByHostname(api, path.object);
+  if (!heir || ShownTasks(api).Contains(*heir->task)) return std::nullopt;
+  Request by_id = request;
+  by_id.path = "/containers/" + heir->id() + path.action;
+  return by_id;
+}
+
 AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  const Request& sent = exchange->request();
+  const std::optional<Request> by_id = WithContainerId(api, exchange->request());
+  const Request& sent = by_id ? *by_id : exchange->request();
   std::string object;
   const Route* route = FindRoute(api, sent, &object);
   const bool of_task = route == nullptr;
@@ -173,7 +186,13 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);
   }
-  RouteTarget target = co_await api.engines.TargetFor(head);
+  const std::optional<Request> by_id = WithContainerId(api, head);
+  const Request& asked = by_id ? *by_id : head;
+  RouteTarget target = co_await api.engines.TargetFor(asked);
+  if (by_id) {
+    target.target = EscapedTarget(asked);
+    co_return ToEngines(api, head, std::move(target));
+  }
   if (of_task != nullptr && !of_exec && MayNameTaskContainer(object)) {
     // The engines come first, so that their containers need no leader.
     const bool lacking = co_await EnginesLack(api, target, object);

@@ -357,6 +357,7 @@ Status StopUsers(Transaction& tx, const Copy& copy, WallTime now, pb::TaskState 
     // A slot needs only one new task.
     if (task->desired_state == pb::READY && constraint::PredecessorOf(*task, tx)) continue;
     auto next = automation::SuccessorOf(*task, DerivedId(task->id), now);
+    automation::KeepHostname(*task, tx, next.get());
     if (IsGlobal(*service)) next->node_id = task->node_id;
     auto extras = std::make_shared<TaskExtras>(next->extras ? *next->extras : TaskExtras());
     (*extras->annotations.mutable_labels())[std::string(volumes::kPolicyLabel)] = kRequired;

@@ -33,19 +33,6 @@ std::vector<constraint::Constraint> ParseConstraints(const pb::TaskSpec& spec) {
   return *std::move(parsed);
 }
 
-// Whether tasks of an earlier version are where the service's update left them.
-bool UpdateUnderWay(const pb::Service& service) {
-  switch (service.update_status().state()) {
-    case pb::UpdateStatus::UPDATING:
-    case pb::UpdateStatus::PAUSED:
-    case pb::UpdateStatus::ROLLBACK_STARTED:
-    case pb::UpdateStatus::ROLLBACK_PAUSED:
-      return true;
-    default:
-      return false;
-  }
-}
-
 // Whether it serves until a task that is wanted in the same place runs.
 bool BeingReplaced(const Reader& reader, const Task& task) {
   bool found = false;
@@ -81,7 +68,8 @@ class Constraints {
     const auto [entry, missing] = rules_.try_emplace(id);
     const auto service = missing && !id.empty() ? reader_.Get<pb::Service>(id) : nullptr;
     if (service) {
-      entry->second = {true, ParseConstraints(service->spec().task()), UpdateUnderWay(*service)};
+      entry->second = {true, ParseConstraints(service->spec().task()),
+                       IsUpdateUnfinished(*service)};
     }
     return entry->second;
   }

@@ -7,6 +7,7 @@
 
 #include "constraint/eligibility.h"
 #include "service/up_to_date.h"
+#include "succession.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -47,6 +48,15 @@ void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
   }
 }
 
+// A node that returns from an outage or a drain continues with the task that it had.
+Op FillSlot(Tools& tools, const pb::Service& service, const std::string& node_id,
+            const Slot& tasks) {
+  const TaskPtr last = TaskToContinue(service, tasks, *tools.context.Read());
+  const bool restarts = last && tools.restarts.ShouldRestart(*last);
+  return {restarts ? Op::Kind::kRestart : Op::Kind::kCreate, tools.context.NewId(),
+          SlotKey{0, node_id}, last};
+}
+
 }  // namespace
 
 void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> done) {
@@ -79,7 +89,7 @@ void Global::Reconcile(const ServicePtr& service, Function<void(bool settled)> d
       });
       ShutDown(live, ops);
     } else if (live.empty()) {
-      ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{0, node.id()}});
+      ops.push_back(FillSlot(tools_, *service, node.id(), tasks));
     } else {
       slots.push_back(std::move(live));
     }
@@ -116,8 +126,8 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
   } else if (!IsPaused(*node) && eligibility.Allows(*node)) {
     const Slot live = tools_.Updatable(*service, tasks);
     if (std::ranges::any_of(live, [&](const TaskPtr& task) {
-          return IsWanted(*task) && task->status.state == pb::RUNNING &&
-                 !services::IsUpToDate(*service, *task, node.get());
+          return IsWanted(*task) && !services::IsUpToDate(*service, *task, node.get()) &&
+                 (task->status.state == pb::RUNNING || KeepsItsVersion(*service, *task, *view));
         })) {
       return done(false);
     }
@@ -129,7 +139,7 @@ void Global::ReconcileNode(const ServicePtr& service, const std::string& node_id
         ops.push_back({Op::Kind::kShutdown, task->id, {}});
       }
     }
-    if (!clean) ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{0, node_id}});
+    if (!clean) ops.push_back(FillSlot(tools_, *service, node_id, tasks));
     // Counting the tasks on other nodes would make each join as dear as the cluster is large.
     tools_.LimitCreations(*service, 0, ops);
   }

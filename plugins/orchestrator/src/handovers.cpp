@@ -7,6 +7,7 @@
 
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
+#include "succession.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -79,7 +80,7 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
 
 Status TakeHandoverStep(Transaction& tx, const std::string& next_id) {
   const TaskPtr next = tx.GetTask(next_id);
-  const TaskPtr old = next ? constraint::PredecessorOf(*next, tx) : nullptr;
+  const TaskPtr old = next ? HolderOfSlot(*next, tx) : nullptr;
   switch (NextHandoverStep(next, old, tx)) {
     case HandoverStep::kStartNext:
       return RaiseDesired(tx, next_id, pb::RUNNING);
@@ -160,7 +161,7 @@ void Handovers::Review(const std::string& next_id) {
   const ViewPtr view = context_.Read();
   const TaskPtr last = found->second.old;
   const TaskPtr next = view->GetTask(next_id);
-  const TaskPtr old = next ? constraint::PredecessorOf(*next, *view) : nullptr;
+  const TaskPtr old = next ? HolderOfSlot(*next, *view) : nullptr;
   if (old && old->id != last->id) return Follow(next_id, old);
   const bool drain = found->second.drain |= IsOnDrainedNode(*last, *view);
   const HandoverStep step = NextHandoverStep(next, old, *view);

@@ -7,6 +7,7 @@
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "constraint/silence.h"
+#include "saved_hostnames.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -109,6 +110,9 @@ void Orchestrator::AfterScan(const View& view) {
   for (const TaskPtr& task : findings.standbys) standbys_.OnTask(*task);
   standbys_.ReviewAll();
   Delete(std::move(findings.orphans));
+  for (const std::string& service_id : ServicesWithSavedHostnames(view)) {
+    if (!findings.modes.contains(service_id)) ForgetHostnames(context_, service_id);
+  }
   enforcer_.AfterScan();
   (void)view.FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
@@ -125,7 +129,11 @@ void Orchestrator::Follow(const Commit& commit) {
     if (event.table == Table::kTask) {
       queue_.OnTask(event);
       restarts_.OnTask(event);
-      if (!constraint::IsStandby(*event.task)) updates_.OnTask(event);
+      if (!constraint::IsStandby(*event.task)) {
+        updates_.OnTask(event);
+      } else if (FindsNoNode(*event.task)) {
+        updates_.OnKept(*event.task);
+      }
       OnTask(event, *view);
       standbys_.OnTask(*event.task);
       reaper_.OnTask(event);
@@ -160,6 +168,7 @@ void Orchestrator::OnService(const Event& event) {
     global_jobs_.erase(service.id());
     updates_.Cancel(service.id());
     RemoveTasks(service.id());
+    ForgetHostnames(context_, service.id());
     restarts_.Forget(service.id());
     reaper_.Forget(service.id());
     parts_.Forget(service.id());
@@ -193,6 +202,12 @@ void Orchestrator::OnTask(const Event& event, const View& view) {
       QueueReconcileAfterEvents(task.service_id);
     }
     return;
+  }
+  if (event.change == Change::kCreate) {
+    // A restart has kept an earlier version, which an update may have to replace.
+    const auto service = view.Get<pb::Service>(task.service_id);
+    if (service && service->spec_version().index() != task.spec_version)
+      QueueReconcileAfterEvents(task.service_id);
   }
   if (IsTerminal(task.status.state) || (IsLost(task, view) && !IsKept(task, view))) {
     QueueRestart(task.service_id, task.id);

@@ -47,14 +47,16 @@ bool HasRunning(const Slot& slot) {
                      [](const TaskPtr& task) { return task->status.state == pb::RUNNING; });
 }
 
-void PlanCreations(Tools& tools, std::uint64_t count, Groups& groups, std::vector<Op>& ops) {
+void PlanCreations(Tools& tools, const pb::Service& service, std::uint64_t count, Groups& groups,
+                   std::vector<Op>& ops) {
   auto live = groups.live.begin();
   for (std::uint64_t number = 1; count > 0; ++number) {
     while (live != groups.live.end() && live->front()->slot < number) ++live;
     if (live != groups.live.end() && live->front()->slot == number) continue;
     // A slot that is used again keeps its history.
-    groups.dead.erase(number);
-    ops.push_back({Op::Kind::kCreate, tools.context.NewId(), SlotKey{number, ""}});
+    const auto history = groups.dead.extract(number);
+    ops.push_back({Op::Kind::kCreate, tools.context.NewId(), SlotKey{number, ""},
+                   history ? LastOf(service, history.mapped(), *tools.context.Read()) : nullptr});
     --count;
   }
 }
@@ -116,8 +118,8 @@ void Replicated::Reconcile(const ServicePtr& service, Function<void(bool settled
     }
     slots.resize(wanted);
   } else if (slots.size() < wanted) {
-    PlanCreations(tools_, tools_.Creatable(*service, slots.size(), wanted - slots.size()), groups,
-                  ops);
+    PlanCreations(tools_, *service, tools_.Creatable(*service, slots.size(), wanted - slots.size()),
+                  groups, ops);
   }
   PlanDeletions(groups, ops);
 

@@ -11,6 +11,7 @@
 #include "constraint/node_shutdown.h"
 #include "constraint/silence.h"
 #include "job_rules.h"
+#include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -172,7 +173,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
     if (!next.standby_id.empty()) return PromoteStandby(tx, next.standby_id);
     if (!next.old_stays) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, next.old_id, pb::SHUTDOWN));
     if (!next.new_id.empty()) {
-      next.task = NewTask(*parts, next.new_id, service_id, next.slot, true, now);
+      next.task = RestartOf(*old, *parts, next.new_id, next.slot, true, now, tx);
       SWARM_RETURN_IF_ERROR(tx.CreateTask(next.task));
     }
     next.done = true;
@@ -306,7 +307,7 @@ void RestartSupervisor::DelayOver(std::string task_id) {
   if (found == delayed_.end()) return;
   const ViewPtr view = context_.Read();
   const TaskPtr task = view->GetTask(task_id);
-  if (const TaskPtr old = task ? constraint::PredecessorOf(*task, *view) : nullptr) {
+  if (const TaskPtr old = task ? HolderOfSlot(*task, *view) : nullptr) {
     const std::optional<Delayed> over = TakeDelayed(task_id);
     handovers_.Follow(task_id, old);
     if (over->restart_after) restart_again_(task->service_id, task_id);

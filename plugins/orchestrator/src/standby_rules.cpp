@@ -9,6 +9,7 @@
 #include "constraint/eligibility.h"
 #include "constraint/silence.h"
 #include "job_rules.h"
+#include "succession.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
 
@@ -51,7 +52,7 @@ Status StandbyStep::Apply(Transaction& tx, const SharedParts& parts, TaskTime no
   if (!old || !IsKept(*old, tx) || !tx.Get<pb::Service>(old->service_id)) return Status::Ok();
   if (kind == Kind::kEndKept) return RaiseDesired(tx, old->id, pb::SHUTDOWN);
   if (kind == Kind::kStart) return RaiseDesired(tx, standby_id, pb::RUNNING);
-  auto task = NewTask(parts, standby_id, old->service_id, {old->slot, ""}, true, now);
+  auto task = RestartOf(*old, parts, standby_id, {old->slot, ""}, true, now, tx);
   SetStandbyFor(old->id, task.get());
   return tx.CreateTask(std::move(task));
 }
@@ -74,7 +75,7 @@ StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby
     return started && is_vacant ? kPromote : kRemove;
   }
   if (IsLost(*standby, view_) || standby->node_id == kept->node_id) return kRemove;
-  const bool is_needed = IsReplaceable(*kept) && IsUpToDate(service_, *standby, view_);
+  const bool is_needed = IsReplaceable(*kept) && HasRightVersion(*standby, *kept);
   if (!reversible_ && is_needed && standby->status.state >= pb::ASSIGNED) return kPromote;
   if (!silent) {
     if (!slot->returned_at) slot->returned_at = tools_.context.Now();
@@ -98,7 +99,7 @@ StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot&
   };
   if (!IsOfJob(kept) && AnyWantedInSlot(view_, kept, serves)) return kEndKept;
   if (!IsReplaceable(kept)) return kNone;
-  if (!slot.failed || !IsUpToDate(service_, *slot.failed, view_)) return kCreate;
+  if (!slot.failed || !HasRightVersion(*slot.failed, kept)) return kCreate;
   // Standbys may fail because of the outage itself, so they have attempts of their own.
   const std::uint64_t attempts = slot.failed->spec->restart().max_attempts();
   const bool again = attempts == 0 || slot.failures <= attempts;
@@ -118,6 +119,11 @@ StandbyStep::Kind StandbyRules::WhileSilent(const Task& kept, const Task& standb
   if (IsOfJob(kept) || state < pb::ASSIGNED || standby.desired_state == pb::RUNNING) return kNone;
   const Duration delay = slot.failed ? Duration::zero() : tools_.restarts.DelayAfterSilence(kept);
   return HasPassed(ToWallTime(standby.created_at), delay) ? kStart : kNone;
+}
+
+bool StandbyRules::HasRightVersion(const Task& standby, const Task& kept) const {
+  return IsUpToDate(service_, standby, view_) ||
+         (standby.spec_version == kept.spec_version && KeepsItsVersion(service_, kept, view_));
 }
 
 bool StandbyRules::IsReplaceable(const Task& kept) {

@@ -49,6 +49,7 @@ class StandbyRules {
  private:
   StandbyStep::Kind WithoutStandby(const Task& kept, const KeptSlot& slot);
   StandbyStep::Kind WhileSilent(const Task& kept, const Task& standby, const KeptSlot& slot);
+  bool HasRightVersion(const Task& standby, const Task& kept) const;
   bool IsReplaceable(const Task& kept);
   bool MayGiveUp(const Task& kept);
   bool HasEligibleNode();

@@ -2,11 +2,13 @@
 
 #include <google/protobuf/util/message_differencer.h>
 
+#include <algorithm>
 #include <tuple>
 #include <utility>
 
 #include "constraint/availability.h"
 #include "constraint/completion.h"
+#include "constraint/readiness.h"
 #include "constraint/silence.h"
 #include "service/up_to_date.h"
 
@@ -58,6 +60,23 @@ Mode ModeOf(const pb::Service& service) {
   return Mode::kOther;
 }
 
+pb::TaskState ServingState(const Task& task) {
+  return constraint::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
+                                                                        : task.status.state;
+}
+
+bool IsUpdateUnfinished(const pb::Service& service) {
+  switch (service.update_status().state()) {
+    case pb::UpdateStatus::UPDATING:
+    case pb::UpdateStatus::PAUSED:
+    case pb::UpdateStatus::ROLLBACK_STARTED:
+    case pb::UpdateStatus::ROLLBACK_PAUSED:
+      return true;
+    default:
+      return false;
+  }
+}
+
 bool HasDoneItsWork(const pb::Service& service, const Task& task) {
   const bool runs_for_ever =
       !task.spec->has_restart() || task.spec->restart().condition() == pb::RestartPolicy::ANY;
@@ -104,20 +123,15 @@ bool IsKept(const Task& task, const Reader& reader) {
          node->spec().availability() != pb::NodeSpec::DRAIN;
 }
 
+bool AnyServes(const Slot& tasks, const Reader& reader) {
+  return std::ranges::any_of(
+      tasks, [&reader](const TaskPtr& task) { return Serves(*task) && !IsKept(*task, reader); });
+}
+
 bool IsUpToDate(const pb::Service& service, const Task& task, const Reader& reader) {
   if (services::IsOfCurrentVersion(service, task)) return true;
   const auto node = task.node_id.empty() ? nullptr : reader.Get<pb::Node>(task.node_id);
   return services::IsUpToDate(service, task, node.get());
-}
-
-bool HasSuccessor(const View& view, const pb::Service& service, const Task& task) {
-  bool found = false;
-  FindInSlot(view, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
-    found = other->id != task.id && IsWanted(*other) && IsUpToDate(service, *other, view) &&
-            (!IsUpToDate(service, task, view) || (IsLost(task, view) && !IsLost(*other, view)));
-    return !found;
-  });
-  return found;
 }
 
 bool UpToDate::operator()(const Task& task, const View& view) {

@@ -38,6 +38,13 @@ inline bool HasFailed(const Task& task) {
   return task.status.state == pb::FAILED || task.status.state == pb::REJECTED;
 }
 
+// A task is still starting while the port of its domain is closed.
+pb::TaskState ServingState(const Task& task);
+inline bool Serves(const Task& task) { return ServingState(task) == pb::RUNNING; }
+
+// Whether an update or a rollback is under way or paused, so that slots may have earlier versions.
+bool IsUpdateUnfinished(const pb::Service& service);
+
 // Whether the task of a service has ended with 0, and was meant to.
 bool HasDoneItsWork(const pb::Service& service, const Task& task);
 
@@ -64,14 +71,11 @@ bool IsInvalid(const pb::Node* node);
 bool IsLost(const Task& task, const Reader& reader);
 // Whether the task may still run on a node that has fallen silent. Standbys replaces it.
 bool IsKept(const Task& task, const Reader& reader);
+// Whether one of the tasks serves on a node that is not lost.
+bool AnyServes(const Slot& tasks, const Reader& reader);
 
 // Whether the task still is what its service asks for; its node is looked up.
 bool IsUpToDate(const pb::Service& service, const Task& task, const Reader& reader);
-
-// Whether an up-to-date task is on its way, or there, in the place of one that is outdated or lost:
-// it was to serve only until that runs, and two successors would be one too many. One that
-// has failed counts too, since it is restarted.
-bool HasSuccessor(const View& view, const pb::Service& service, const Task& task);
 
 // The same for many tasks of one service. Comparing specifications is slow, and most tasks share
 // theirs, so answers are kept.

@@ -2,7 +2,10 @@
 
 #include <utility>
 
+#include "constraint/hostname.h"
+#include "saved_hostnames.h"
 #include "service/size.h"
+#include "succession.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -20,15 +23,35 @@ bool SameVersion(const pb::Service& planned, const pb::Service& current) {
   return planned.meta().version().index() == current.meta().version().index();
 }
 
-Status Apply(Transaction& tx, const Op& op, const SharedParts& parts, const std::string& service_id,
+Status Create(Transaction& tx, const Op& op, const SharedParts& parts, const pb::Service& service,
+              TaskTime now) {
+  auto task = NewTask(parts, op.task_id, service.id(), op.slot, false, now);
+  if (!IsOfJob(*task) && KeepsHostnames(service.spec(), tx)) {
+    const std::string last = op.last ? constraint::HostnameToInherit(*op.last) : "";
+    constraint::InheritHostname(
+        last.empty() ? SavedHostname(tx, service.id(), op.slot.number) : last, task.get());
+  }
+  return tx.CreateTask(std::move(task));
+}
+
+Status Remove(Transaction& tx, const std::string& task_id, const pb::Service& service) {
+  const TaskPtr task = tx.GetTask(task_id);
+  if (task && ModeOf(service) == Mode::kReplicated && KeepsHostnames(service.spec(), tx))
+    SWARM_RETURN_IF_ERROR(SaveHostname(tx, *task));
+  return RaiseDesired(tx, task_id, pb::REMOVE);
+}
+
+Status Apply(Transaction& tx, const Op& op, const SharedParts& parts, const pb::Service& service,
              TaskTime now) {
   switch (op.kind) {
     case Op::Kind::kCreate:
-      return tx.CreateTask(NewTask(parts, op.task_id, service_id, op.slot, false, now));
+      return Create(tx, op, parts, service, now);
+    case Op::Kind::kRestart:
+      return tx.CreateTask(RestartOf(*op.last, parts, op.task_id, op.slot, false, now, tx));
     case Op::Kind::kShutdown:
       return RaiseDesired(tx, op.task_id, pb::SHUTDOWN);
     case Op::Kind::kRemove:
-      return RaiseDesired(tx, op.task_id, pb::REMOVE);
+      return Remove(tx, op.task_id, service);
     case Op::Kind::kDelete: {
       const TaskPtr task = tx.GetTask(op.task_id);
       const bool on_node =
@@ -52,10 +75,10 @@ void TaskWrites::Add(Plan plan) {
       progress->plan.service->id(), progress->plan.ops.size(),
       [progress, now = ToTaskTime(context_.Now())](Transaction& tx) -> Result<bool> {
         const Plan& planned = progress->plan;
-        const std::string& id = planned.service->id();
-        const auto current = tx.Get<pb::Service>(id);
+        const auto current = tx.Get<pb::Service>(planned.service->id());
         if (!current || !SameVersion(*planned.service, *current)) return false;
-        SWARM_RETURN_IF_ERROR(Apply(tx, planned.ops[progress->written], *planned.parts, id, now));
+        SWARM_RETURN_IF_ERROR(
+            Apply(tx, planned.ops[progress->written], *planned.parts, *current, now));
         return ++progress->written < planned.ops.size();
       },
       [this, progress](const Status& status) {

@@ -20,6 +20,7 @@ namespace swarm::orchestrator {
 struct Op {
   enum class Kind : unsigned char {
     kCreate,    // in `slot`
+    kRestart,   // the same, as a restart of `last`
     kShutdown,  // desired state SHUTDOWN
     kRemove,    // desired state REMOVE: the reaper deletes it once it has stopped
     kDelete,    // at once, unless it is wanted or a node still has it
@@ -27,6 +28,9 @@ struct Op {
   Kind kind;
   std::string task_id;
   SlotKey slot;
+  TaskPtr last = nullptr;  // the slot's last task, if it has had one
+
+  bool creates() const { return kind == Kind::kCreate || kind == Kind::kRestart; }
 };
 
 // Threading: [loop].

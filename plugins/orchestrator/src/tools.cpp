@@ -56,8 +56,8 @@ std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existin
 
 void Tools::LimitCreations(const pb::Service& service, std::uint64_t existing,
                            std::vector<Op>& ops) {
-  const auto creations = std::stable_partition(
-      ops.begin(), ops.end(), [](const Op& op) { return op.kind != Op::Kind::kCreate; });
+  const auto creations =
+      std::stable_partition(ops.begin(), ops.end(), [](const Op& op) { return !op.creates(); });
   const std::uint64_t kept =
       Creatable(service, existing, static_cast<std::uint64_t>(ops.end() - creations));
   ops.erase(creations + static_cast<std::ptrdiff_t>(kept), ops.end());

@@ -1,13 +1,17 @@
 #include "updater.h"
 
 #include <algorithm>
+#include <limits>
 #include <utility>
 
 #include "base/canonical_bytes.h"
 #include "constraint/completion.h"
 #include "constraint/defaults.h"
+#include "constraint/hostname.h"
 #include "constraint/node_shutdown.h"
 #include "constraint/readiness.h"
+#include "constraint/silence.h"
+#include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
@@ -19,18 +23,19 @@ using UpdateState = pb::UpdateStatus;
 
 constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
 
-// A task is still starting while the port of its domain is closed.
-pb::TaskState ServingState(const Task& task) {
-  return constraint::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
-                                                                        : task.status.state;
-}
-
 // Its node has waited long enough for that port. The task runs on, but the update has failed.
 bool StaysClosed(const Task& task) {
   return constraint::AwaitsPort(task.status.state, task.status.err);
 }
 
 bool HasOutcome(const Task& task) { return ServingState(task) >= pb::RUNNING || StaysClosed(task); }
+
+// Its node was removed or shut down. The task will be given up, which is no failure.
+bool HasLostItsNode(const Task& task) {
+  return task.status.state == pb::ORPHANED || constraint::EndedWithNode(task);
+}
+
+bool HasHadNode(const Task& task) { return task.status.state >= pb::ASSIGNED; }
 
 // How far a task has got, and before that how far it is to get. What has ended got nowhere.
 int Readiness(const Task& task) {
@@ -40,6 +45,14 @@ int Readiness(const Task& task) {
 
 void Prefer(TaskPtr& best, const TaskPtr& other) {
   if (!best || Readiness(*other) > Readiness(*best)) best = other;
+}
+
+std::string HostnameIn(const Slot& tasks) {
+  TaskPtr furthest;
+  for (const TaskPtr& task : tasks) {
+    if (!constraint::HostnameToInherit(*task).empty()) Prefer(furthest, task);
+  }
+  return furthest ? constraint::HostnameToInherit(*furthest) : "";
 }
 
 pb::UpdateConfig DefaultConfig() {
@@ -82,8 +95,14 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   status_ = state;
   rolling_back_ = state == UpdateState::ROLLBACK_STARTED;
 
+  is_through_ = state == UpdateState::COMPLETED || state == UpdateState::ROLLBACK_COMPLETED;
+  began_ = ToTaskTime(service_->update_status().has_started_at()
+                          ? ToWallTime(service_->update_status().started_at())
+                          : tools_.context.Now());
+
   const ViewPtr view = tools_.context.Read();
   std::vector<std::string> surplus;
+  Slot starting;  // up to date, but not serving
   bool awaits_port = false;
   for (const Slot& slot : slots) {
     Slot kept = slot.size() == 1 ? slot : WithoutSurplus(*view, slot, surplus);
@@ -91,26 +110,22 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
       continue;
     if (kept.size() == 2) handing_over_.insert(SlotOf(*kept[0]));
     // The update has passed it by. The node's return leads here again.
-    const bool is_through =
-        state == UpdateState::COMPLETED || state == UpdateState::ROLLBACK_COMPLETED;
-    if (is_through && kept.size() == 2 && WaitsForSilentNode(*view, *kept[0])) continue;
+    if (is_through_ && kept.size() == 2 && WaitsForSilentNode(*view, *kept[0])) continue;
     // The update has tolerated this failure, and must not count it again.
-    if (is_through && kept.size() == 2 && StaysClosed(*kept[0])) {
+    if (is_through_ && kept.size() == 2 && StaysClosed(*kept[0])) {
       awaits_port = true;
       continue;
     }
     if (kept.size() > 1 || !up_to_date_(*kept[0], *view)) {
       pending_.push_back(std::move(kept));
-    } else if (kept[0]->status.state < pb::ASSIGNED) {
-      additional_.insert(kept[0]->id);
-    } else if (kept[0]->status.state == pb::RUNNING) {
+    } else if (Serves(*kept[0])) {
       version_runs_ = true;
+    } else {
+      if (kept[0]->status.state < pb::ASSIGNED) additional_.insert(kept[0]->id);
+      if (!is_through_) starting.push_back(kept[0]);
     }
   }
-  // An outdated task without a node would take the room that the update makes.
-  std::stable_partition(pending_.begin(), pending_.end(), [](const Slot& slot) {
-    return slot.size() == 1 && slot[0]->status.state < pb::ASSIGNED;
-  });
+  OrderPending(*view);
   ShutDown(std::move(surplus));
   if (state == UpdateState::PAUSED || state == UpdateState::ROLLBACK_PAUSED ||
       (awaits_port && pending_.empty())) {
@@ -118,9 +133,9 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
     pending_.clear();
     return !handing_over_.empty();
   }
-  dirty_count_ = pending_.size();
-  if (pending_.empty()) {
-    if (state == UpdateState::UPDATING || rolling_back_) WriteCompleted();
+  const bool is_under_way = state == UpdateState::UPDATING || rolling_back_;
+  if (pending_.empty() && (!is_under_way || starting.empty())) {
+    if (is_under_way) WriteCompleted();
     return false;
   }
   if (!service_->has_update_status()) WriteStarted();
@@ -130,13 +145,27 @@ bool Updater::Begin(const std::vector<Slot>& slots) {
   config_ = !configured ? DefaultConfig() : rolling_back_ ? spec.rollback() : spec.update();
   delay_ = std::max(ToDuration(config_.delay()), Duration::zero());
   monitor_ = config_.has_monitor() ? ToDuration(config_.monitor()) : kDefaultMonitor;
-  workers_ = config_.parallelism() == 0
-                 ? dirty_count_
-                 : std::min<std::size_t>(config_.parallelism(), dirty_count_);
+  parallelism_ =
+      config_.parallelism() == 0 ? std::numeric_limits<std::size_t>::max() : config_.parallelism();
+  dirty_count_ = pending_.size() + starting.size();
+  for (const TaskPtr& task : starting) {
+    if (!over()) Resume(*view, *task);
+  }
   Fill();
   // Tasks may have been waiting since before this leader.
   LookForWaitingLater();
   return true;
+}
+
+// Slots that were begun come first, and slots that serve come last. An outdated task without a node
+// would take the room that the update makes, so it precedes the other tasks that do not serve.
+void Updater::OrderPending(const View& view) {
+  auto rest = std::stable_partition(pending_.begin(), pending_.end(),
+                                    [](const Slot& slot) { return slot.size() == 2; });
+  rest = std::stable_partition(rest, pending_.end(),
+                               [](const Slot& slot) { return !HasHadNode(*slot[0]); });
+  std::stable_partition(rest, pending_.end(),
+                        [&view](const Slot& slot) { return !AnyServes(slot, view); });
 }
 
 // An update that goes on after failures is begun anew for the slots that it could not replace. That
@@ -180,10 +209,12 @@ Slot Updater::WithoutSurplus(const View& view, const Slot& slot,
                              std::vector<std::string>& surplus) {
   // A drain is no update: its handover ends the task.
   Slot staying = slot;
+  const bool is_one_version = std::ranges::all_of(
+      slot, [&slot](const TaskPtr& task) { return task->spec_version == slot[0]->spec_version; });
   std::erase_if(staying, [&](const TaskPtr& task) {
-    return IsDraining(*task, view) && up_to_date_(*task, view);
+    return IsDraining(*task, view) && (is_one_version || up_to_date_(*task, view));
   });
-  if (staying.size() == 1 && up_to_date_(*staying[0], view)) return staying;
+  if (staying.size() == 1 && (is_one_version || up_to_date_(*staying[0], view))) return staying;
   TaskPtr next;
   for (const TaskPtr& task : slot) {
     if (up_to_date_(*task, view)) Prefer(next, task);
@@ -192,8 +223,8 @@ Slot Updater::WithoutSurplus(const View& view, const Slot& slot,
   for (const TaskPtr& task : slot) {
     if (task != next) Prefer(old, task);
   }
-  const bool old_serves = old && old->status.state >= pb::ASSIGNED;
-  if (next && (ServingState(*next) == pb::RUNNING || !old_serves)) old = nullptr;
+  const bool old_serves = old && (HasHadNode(*old) || (next && ServesUntil(*old, *next, view)));
+  if (next && (Serves(*next) || !old_serves)) old = nullptr;
   Slot kept;
   if (next) kept.push_back(next);
   if (old) kept.push_back(old);
@@ -232,15 +263,20 @@ void Updater::ShutDown(std::vector<std::string> task_ids) {
 }
 
 void Updater::Fill() {
-  while (!over() && workers_ > 0 && !pending_.empty()) {
+  if (over()) return;
+  std::size_t free = FreeWorkers();
+  if (free > 0 && !down_.empty()) {
+    std::ranges::stable_partition(
+        pending_, [this](const Slot& slot) { return down_.contains(SlotOf(*slot[0])); });
+    down_.clear();
+  }
+  for (; free > 0 && !pending_.empty(); --free) {
     ready_.push_back(std::move(pending_.front()));
     pending_.pop_front();
-    --workers_;
     ++busy_;
   }
-  if (over()) return;
   if (ready_.empty()) {
-    if (busy_ == 0 && pending_.empty()) AllDone();
+    if (busy_ == 0 && pending_.empty() && !std::exchange(monitoring_, true)) AllDone();
     return;
   }
   if (std::exchange(start_queued_, true)) return;
@@ -270,6 +306,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   const bool ended = slot.size() == 1 && slot[0]->desired_state > pb::RUNNING;
   if (live.empty() && !ended) return nullptr;
   handing_over_.erase(active->key);
+  restarting_.erase(active->key);
   TaskPtr existing;
   for (const TaskPtr& task : live) {
     if (up_to_date_(*task, view)) Prefer(existing, task);
@@ -282,8 +319,9 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
   bool serves = false;
   for (const TaskPtr& task : live) {
     if (task == existing) continue;
-    if (hands_over && !staying && task->desired_state == pb::RUNNING &&
-        task->status.state == pb::RUNNING) {
+    const bool restarts = existing && ServesUntil(*task, *existing, view);
+    if (hands_over && !staying &&
+        (restarts || (task->desired_state == pb::RUNNING && task->status.state == pb::RUNNING))) {
       staying = task;
       serves = true;
       continue;
@@ -291,7 +329,7 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
     active->old_ids.push_back(task->id);
     if (task->status.state <= pb::RUNNING) active->wait_for = task;
     // What never got to a node cannot serve meanwhile.
-    serves |= task->status.state >= pb::ASSIGNED && !IsTerminal(task->status.state);
+    serves |= restarts || (HasHadNode(*task) && !IsTerminal(task->status.state));
   }
   if (staying) active->wait_for = staying;
   if (!active->wait_for || active->wait_for->status.state < pb::STARTING) {
@@ -306,11 +344,16 @@ Updater::ActivePtr Updater::Plan(const View& view, const Slot& slot) {
     handing_over_.insert(active->key);
     active->old_ids.clear();
     active->new_id = existing->id;
+    active->await = !HasFailed(*existing) || !(is_through_ || ToleratesFailures());
+    active->old_stays = active->await;
+    if (active->await) taking_over_.insert(existing->id);
     return active;
   }
   // Left by an updater of an earlier leader that was waiting for it.
-  const bool on_its_way = old_stays && existing && ServingState(*existing) < pb::RUNNING;
+  const bool on_its_way = existing && ServingState(*existing) < pb::RUNNING;
   active->create = !existing;
+  if (active->create && KeepsHostnames(service_->spec(), view))
+    active->hostname = HostnameIn(live.empty() ? slot : live);
   active->await = active->create || on_its_way;
   active->start_first = start_first && active->await;
   active->old_stays = old_stays && active->await;
@@ -352,7 +395,9 @@ void Updater::StartSlots(Function<void()> release) {
       if (!active->start_first) SWARM_RETURN_IF_ERROR(RaiseDesired(tx, old, pb::SHUTDOWN));
     }
     if (!active->create) return Status::Ok();
-    return tx.CreateTask(NewTask(*parts, active->new_id, id, active->key, true, now));
+    auto task = NewTask(*parts, active->new_id, id, active->key, true, now);
+    constraint::InheritHostname(active->hostname, task.get());
+    return tx.CreateTask(std::move(task));
   };
   tools_.queue.Writes(id_, slots->size());
   tools_.writes.Batch(
@@ -395,7 +440,7 @@ void Updater::Started(const std::vector<ActivePtr>& slots) {
     }
     if (over()) {
       if (active->old_stays) handing_over_.insert(active->key);
-      if (task && ServingState(*task) == pb::RUNNING) HandOver(*task);
+      if (task && Serves(*task)) HandOver(*task);
       continue;
     }
     if (!task || !active->await) {
@@ -412,8 +457,9 @@ void Updater::Await(const Task& task, const ActivePtr& active) {
   last_awaited_[active->key] = task.id;
   if (!IsWanted(task)) return GivenUp(task.id);
   FollowPlacement(task);
-  if (StaysClosed(task)) TaskEnded(task);
-  if (!over() && HasOutcome(task)) NewTaskRuns(task.id);
+  if (HasLostItsNode(task)) return;
+  if (IsTerminal(task.status.state) || StaysClosed(task)) TaskEnded(task);
+  if (!over() && HasOutcome(task) && waiting_.contains(task.id)) NewTaskRuns(task.id);
 }
 
 void Updater::FollowPlacement(const Task& task) {
@@ -424,7 +470,8 @@ void Updater::FollowPlacement(const Task& task) {
     additional_.erase(task.id);
   } else if (task.status.state >= pb::RUNNING) {
     surplus_ += additional_.erase(task.id);
-    version_runs_ |= own && task.status.state == pb::RUNNING;
+    if (own && Serves(task) && !std::exchange(version_runs_, true))
+      Later(Duration::zero(), &Updater::FollowAllPlacements);
   } else if (waiting_.contains(task.id) && WaitsForSilentNode(*tools_.context.Read(), task)) {
     handing_over_.insert(SlotOf(task));
     skippable_.insert(task.id);
@@ -432,24 +479,48 @@ void Updater::FollowPlacement(const Task& task) {
     if (!own) additional_.insert(task.id);
     const auto awaited = waiting_.find(task.id);
     const bool patient = constraint::WaitsForSuccessors(constraint::DefaultsOf(cluster_.get()));
+    // A slot whose new task has lost its node stays busy until the new version serves elsewhere.
+    const bool is_on_trial =
+        !version_runs_ && AnyAttempt(*tools_.context.Read(), SlotOf(task), HasHadNode);
     if (awaited != waiting_.end() && !awaited->second->start_first &&
-        !(patient && awaited->second->old_stays)) {
+        !(patient && (awaited->second->old_stays || is_on_trial))) {
       (additional_.contains(task.id) ? skippable_ : blocked_).insert(task.id);
     }
   }
   SkipSlotsWithoutNode();
 }
 
-// A dead machine must not hold up the other slots.
+// A dead machine must not hold up the other slots. But a new task that is lost while it starts
+// keeps its slot busy, unless no other node can take it and the new version serves in another slot.
 bool Updater::WaitsForSilentNode(const View& view, const Task& next) const {
   const auto is_kept = [&view](const TaskPtr& task) { return IsKept(*task, view); };
-  return IsKept(next, view) ||
-         (FindsNoNode(next) && std::ranges::any_of(WantedIn(view, SlotOf(next)), is_kept));
+  if (!IsKept(next, view))
+    return FindsNoNode(next) && std::ranges::any_of(WantedIn(view, SlotOf(next)), is_kept);
+  // SlotsOnTrial covers global services.
+  if (next.slot == 0 || is_through_) return true;
+  bool cannot_move = constraint::NeverRestarts(*next.spec);
+  (void)view.FindTasks(By::Slot(id_, next.slot), [&cannot_move](const TaskPtr& task) {
+    cannot_move |= constraint::IsStandby(*task) && FindsNoNode(*task);
+    return !cannot_move;
+  });
+  return cannot_move && version_runs_;
+}
+
+void Updater::FollowAllPlacements() {
+  const ViewPtr view = tools_.context.Read();
+  Slot awaited;
+  for (const auto& [id, active] : waiting_) {
+    const TaskPtr task = view->GetTask(id);
+    if (task && (FindsNoNode(*task) || IsKept(*task, *view))) awaited.push_back(task);
+  }
+  for (const TaskPtr& task : awaited) FollowPlacement(*task);
 }
 
 void Updater::OnKept(const Task& task) {
+  if (over()) return;
+  ReviewSlot(SlotOf(task));
   const auto awaited = last_awaited_.find(SlotOf(task));
-  if (over() || awaited == last_awaited_.end()) return;
+  if (awaited == last_awaited_.end()) return;
   if (const TaskPtr next = tools_.context.Read()->GetTask(awaited->second)) FollowPlacement(*next);
 }
 
@@ -473,13 +544,17 @@ void Updater::SkipSlotsWithoutNode() {
 void Updater::OnTask(const Event& event) {
   if (stage_ == Stage::kOver) return;
   const Task& task = *event.task;
-  if (event.change != Change::kRemove && ServingState(task) == pb::RUNNING) HandOver(task);
+  if (event.change != Change::kRemove && Serves(task)) HandOver(task);
   if (over()) return;
   // Only the first task of a new slot is not held.
   if (event.change == Change::kCreate && task.desired_state == pb::RUNNING) {
     additional_.insert(task.id);
   }
   if (event.change != Change::kRemove) FollowPlacement(task);
+  const bool has_stopped = event.old_task && Serves(*event.old_task) && IsWanted(*event.old_task) &&
+                           !(Serves(task) && IsWanted(task));
+  if (!pending_.empty() && (has_stopped || restarting_.contains(SlotOf(task))))
+    ReviewSlot(SlotOf(task));
   if (!taking_over_.contains(task.id)) return;
   if (event.change == Change::kRemove) {
     if (waiting_.contains(task.id)) NewTaskRuns(task.id);
@@ -487,9 +562,8 @@ void Updater::OnTask(const Event& event) {
   }
   if (!IsWanted(task)) return GivenUp(task.id);
   if (FindsNoNode(task)) LookForWaitingLater();
-  // Its node was removed or shut down: it will be given up, which is no failure either.
-  if (task.status.state == pb::ORPHANED || constraint::EndedWithNode(task)) return;
-  if (ServingState(task) == pb::RUNNING) Monitor(task.id);
+  if (HasLostItsNode(task)) return;
+  if (Serves(task)) Monitor(task.id);
   if (IsTerminal(task.status.state) || StaysClosed(task)) TaskEnded(task);
   if (!over() && HasOutcome(task) && waiting_.contains(task.id)) {
     NewTaskRuns(task.id);
@@ -551,7 +625,7 @@ void Updater::NewTaskRuns(const std::string& task_id) {
   if (!active->old_stays) return SlotDone();
   const ViewPtr view = tools_.context.Read();
   const TaskPtr task = view->GetTask(active->new_id);
-  if (task && ServingState(*task) == pb::RUNNING) {
+  if (task && Serves(*task)) {
     ShutDown(OthersIn(*view, active->key, active->new_id));
   } else {
     handing_over_.insert(active->key);
@@ -601,13 +675,11 @@ void Updater::FreeWorkerAfter(Duration delay) {
 }
 
 void Updater::WorkersFree() {
-  workers_ += freed_;
   busy_ -= std::exchange(freed_, 0);
   Fill();
 }
 
 void Updater::WorkerFree() {
-  ++workers_;
   --busy_;
   Fill();
 }

@@ -58,7 +58,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   bool over() const { return stage_ != Stage::kReplacing; }
   const pb::Service& target() const { return *service_; }
   void OnTask(const Event& event);
-  // The task's node has fallen silent.
+  // The task's node has fallen silent, or the task is a standby that finds no node.
   void OnKept(const Task& task);
 
  private:
@@ -72,6 +72,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
     SlotKey key;
     std::vector<std::string> old_ids;
     std::string new_id;        // the task that takes over
+    std::string hostname;      // which that task inherits; may be empty
     bool create = false;       // it does not exist yet
     bool await = false;        // the slot is done once it runs
     bool start_first = false;  // and only then the old ones are stopped
@@ -81,6 +82,21 @@ class Updater : public std::enable_shared_from_this<Updater> {
   };
   using ActivePtr = std::shared_ptr<Active>;
 
+  // updater_limit.cpp
+  bool ToleratesFailures() const;
+  // Whether the slot has had a task of this update that `fits`.
+  bool AnyAttempt(const View& view, const SlotKey& key, bool (*fits)(const Task&));
+  // Counts the slot of an up-to-date task as busy until the task serves.
+  void Resume(const View& view, const Task& task);
+  // Notes whether a slot that is not being updated has stopped serving, or serves again.
+  void ReviewSlot(const SlotKey& key);
+  std::size_t SlotsOnTrial();
+  // How many further slots may be begun now.
+  std::size_t FreeWorkers();
+  void FillAgain();
+
+  // updater.cpp
+  void OrderPending(const View& view);
   TaskPtr LastFailedAttempt(const View& view, const SlotKey& key);
   bool HasUsedItsAttempts(const View& view, const Task& old);
   // What is wanted now, if it is there, and then what serves until it runs, if that is needed.
@@ -99,6 +115,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void GivenUp(const std::string& task_id);
   void Await(const Task& task, const ActivePtr& active);
   void FollowPlacement(const Task& task);
+  void FollowAllPlacements();
   bool WaitsForSilentNode(const View& view, const Task& next) const;
   void SkipSlotsWithoutNode();
   void SlotDone();
@@ -114,6 +131,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   void Finish();
   void Pause(pb::UpdateStatus::UpdateState state, std::string message);
 
+  // updater_status.cpp
   void WriteStarted();
   void WriteCompleted();
   // While new tasks find no node, the status says so. That may last.
@@ -136,6 +154,9 @@ class Updater : public std::enable_shared_from_this<Updater> {
   Duration delay_{};
   Duration monitor_{};
   bool rolling_back_ = false;
+  // The update has completed before, and now returns to the slots that it had to pass by.
+  bool is_through_ = false;
+  TaskTime began_;
   pb::UpdateStatus::UpdateState status_ = pb::UpdateStatus::UNKNOWN;  // that it stands for
 
   Stage stage_ = Stage::kReplacing;
@@ -145,10 +166,16 @@ class Updater : public std::enable_shared_from_this<Updater> {
   // Shared with the work in the queue, which goes on if this update ends.
   const std::shared_ptr<std::vector<std::string>> to_shut_down_ =
       std::make_shared<std::vector<std::string>>();
-  std::size_t workers_ = 0;  // that may still begin a slot
-  std::size_t busy_ = 0;     // slots under way, delays included
-  std::size_t freed_ = 0;    // of those, the ones that are done and have no delay
+  std::size_t parallelism_ = 0;
+  std::size_t busy_ = 0;   // slots under way, delays included
+  std::size_t freed_ = 0;  // of those, the ones that are done and have no delay
   std::size_t dirty_count_ = 0;
+  // Slots that do not serve. Those with the new version count as busy. Those with an earlier
+  // version are updated next, because that takes no further replica out of service.
+  std::set<SlotKey> restarting_;
+  std::set<SlotKey> down_;
+  bool will_fill_ = false;
+  bool monitoring_ = false;                             // all slots are done
   std::unordered_map<std::string, ActivePtr> waiting_;  // new tasks not yet running
   std::map<SlotKey, std::string> last_awaited_;  // finds those by slot; may name one that runs
   std::unordered_set<std::string> taking_over_;  // new tasks, until their monitoring ends
@@ -181,7 +208,7 @@ class UpdateSupervisor {
   void Update(const ServicePtr& service, const ClusterPtr& cluster, const std::vector<Slot>& slots);
   void Cancel(const std::string& service_id);
   void OnTask(const Event& event);
-  // The task's node has fallen silent.
+  // The task's node has fallen silent, or the task is a standby that finds no node.
   void OnKept(const Task& task);
 
  private:

@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "automation/min_defaults.h"
+#include "automation/successor.h"
 #include "base/task_times.h"
 
 namespace swarm::rebalancer {
@@ -268,8 +269,9 @@ void Rebalancer::BeginMove(const Proposal& proposal) {
         const bool serves =
             old && old->desired_state == pb::RUNNING && old->status.state == pb::RUNNING;
         if (!serves || !service || !MayMove(*service, wall)) return Status::Ok();
-        SWARM_RETURN_IF_ERROR(tx.CreateTask(
-            Successor(*service, *old, tasks.new_id, tasks.node_id, pace.start_first, wall)));
+        auto next = Successor(*service, *old, tasks.new_id, tasks.node_id, pace.start_first, wall);
+        automation::KeepHostname(*old, tx, next.get());
+        SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));
         *made = true;
         return Status::Ok();
       },

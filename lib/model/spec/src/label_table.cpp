@@ -74,6 +74,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.external-task"},
     {"swarm.boot-id"},
     {"swarm.restarts"},
+    {"swarm.hostname"},
     {"swarm.standby-for"},
     {"swarm.needs-end-of"},
     {"swarm.shutting-down"},

@@ -4,10 +4,11 @@
 #include <sstream>
 #include <string_view>
 
+#include "constraint/hostname.h"
+
 namespace swarm::supervisor {
 namespace {
 
-constexpr std::size_t kShortId = 12;
 constexpr std::string_view kHostGateway = "host-gateway";
 
 using Words = std::vector<std::string>;
@@ -48,7 +49,9 @@ std::string Line(const std::string& key, const Words& words) {
 
 std::string HostnameOf(const pb::Task& task) {
   const std::string& wanted = task.spec().container().hostname();
-  return wanted.empty() ? task.id().substr(0, kShortId) : wanted;
+  if (!wanted.empty()) return wanted;
+  const std::string inherited = constraint::InheritedHostname(task.annotations());
+  return inherited.empty() ? task.id().substr(0, constraint::kDefaultHostnameLength) : inherited;
 }
 
 std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses,

@@ -13,6 +13,7 @@
 
 #include "base/json.h"
 #include "base/strings.h"
+#include "constraint/hostname.h"
 #include "engines/finder.h"
 #include "filters.h"
 #include "swarm/objects.h"
@@ -62,7 +63,11 @@ class ContainerFilter {
       return RE2::PartialMatch(name, pattern) || RE2::PartialMatch(name.substr(1), pattern);
     };
     return (names_.empty() || std::ranges::any_of(names_, fits_name)) &&
-           Any("id", [&one](const std::string& id) { return one.id().starts_with(id); }) &&
+           Any("id",
+               [&one](const std::string& id) {
+                 return one.id().starts_with(id) ||
+                        id == constraint::InheritedHostname(one.task->annotations());
+               }) &&
            (filters_.Fits("node", one.NodeName()) || filters_.Fits("node", one.task->node_id())) &&
            (!filters_.Has("label") || filters_.FitsLabels(one.Labels()));
   }

@@ -7,6 +7,7 @@
 
 #include "base/ip_address.h"
 #include "base/strings.h"
+#include "constraint/hostname.h"
 #include "json_message.h"
 #include "swarm/objects.h"
 #include "swarm/shapes.h"
@@ -139,7 +140,9 @@ void WriteState(const TaskContainer& container, ObjectWriter& out) {
 void WriteConfig(const TaskContainer& container, ObjectWriter& out) {
   const pb::ContainerSpec& spec = container.spec();
   ObjectWriter config(out.Key("Config"));
-  config.Text("Hostname", spec.hostname());
+  config.Text("Hostname", spec.hostname().empty()
+                              ? constraint::InheritedHostname(container.task->annotations())
+                              : spec.hostname());
   config.Text("User", spec.user());
   config.Bool("Tty", spec.tty());
   config.Bool("OpenStdin", spec.open_stdin());

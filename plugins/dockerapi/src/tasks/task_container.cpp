@@ -5,8 +5,10 @@
 #include <vector>
 
 #include "constraint/defaults.h"
+#include "constraint/hostname.h"
 #include "engines/engines.h"
 #include "swarm/objects.h"
+#include "swarm/times.h"
 #include "swarmd/v1/task_lists.pb.h"
 
 namespace swarm::dockerapi {
@@ -205,6 +207,20 @@ Manager ManagerForContainers(const Api& api) {
   return api.engines.any() ? api.manager.WithTimeout(std::chrono::seconds(3)) : api.manager;
 }
 
+std::optional<TaskContainer> FindByHostname(const Api& api, std::string_view hostname) {
+  if (!AsksAgent(api) || hostname.size() != constraint::kDefaultHostnameLength) return std::nullopt;
+  std::optional<TaskContainer> newest;
+  for (TaskContainer& one : api.own.Containers(hostname)) {
+    if (constraint::InheritedHostname(one.task->annotations()) != hostname ||
+        one.task->status().state() > pb::RUNNING)
+      continue;
+    if (!newest ||
+        ToWallTime(newest->task->meta().created_at()) < ToWallTime(one.task->meta().created_at()))
+      newest = std::move(one);
+  }
+  return newest;
+}
+
 bool MayNameTaskContainer(std::string_view text) {
   return text.size() >= kShortestIdPrefix && (!TaskIdIn(text).empty() || IsEngineIdPrefix(text));
 }
@@ -213,7 +229,8 @@ Async<Result<TaskContainer>> FindTaskContainer(Api& api, const std::string& text
   // Inspected containers have a slash before their names.
   const std::string name = text.starts_with('/') ? text.substr(1) : text;
   if (!MayNameTaskContainer(name)) co_return NoSuchContainer(api, text);
-  std::vector<TaskContainer> found = OwnTasksCalled(api, name);
+  const std::optional<TaskContainer> heir = FindByHostname(api, name);
+  std::vector<TaskContainer> found = OwnTasksCalled(api, heir ? heir->id() : name);
   if (found.empty() && api.manager.active()) {
     SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, &found));
   } else if (found.empty()) {

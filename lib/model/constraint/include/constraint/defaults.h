@@ -32,6 +32,9 @@ constexpr bool KeepsData(int defaults) { return defaults >= 3; }
 // start-first gives way to stop-first where there is no room for both tasks.
 constexpr bool WaitsForSuccessors(int defaults) { return defaults >= 3; }
 
+// Whether a restarted task has the definition, the image and the hostname of the task before it.
+constexpr bool RestartsTheSameTask(int defaults) { return defaults >= 3; }
+
 // Whether the keys of a Compose file mean what they mean to Compose, where Docker Swarm differs.
 constexpr bool FollowsCompose(int defaults) { return defaults >= 3; }
 

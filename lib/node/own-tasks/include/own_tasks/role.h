@@ -41,8 +41,8 @@ class OwnTasks {
 
   // Returns null while the agent does not run. The node's tasks are not known then.
   virtual std::shared_ptr<const pb::Node> Node() noexcept = 0;
-  // Returns the tasks that have or had a container, if its ID or theirs begins so. The timestamp of
-  // one that runs is that of its start.
+  // Returns the tasks that have or had a container, if its ID or theirs begins so, or if they
+  // have inherited that hostname. The timestamp of a task that runs is that of its start.
   virtual std::vector<pb::Task> List(std::string_view id_prefix) noexcept = 0;
 
   // Events are numbered from 0. Returns some of those from `first` on.

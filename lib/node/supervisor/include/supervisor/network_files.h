@@ -10,7 +10,7 @@ namespace swarm::supervisor {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// As a container has it: of the task, or else from its id.
+// The hostname that the service sets, or else the slot's, or else the beginning of the task's ID.
 std::string HostnameOf(const pb::Task& task);
 
 // `addresses` may have a prefix length. `host_address` replaces the word host-gateway. Without it,

@@ -5,6 +5,8 @@
 #include <string>
 #include <utility>
 
+#include "constraint/defaults.h"
+#include "constraint/hostname.h"
 #include "swarm/task.h"
 #include "swarm/times.h"
 
@@ -33,6 +35,11 @@ inline std::shared_ptr<Task> SuccessorOf(const Task& old, std::string id, WallTi
     task->extras = std::move(extras);
   }
   return task;
+}
+
+inline void KeepHostname(const Task& old, const Reader& store, Task* successor) {
+  if (constraint::RestartsTheSameTask(constraint::DefaultsOf(store)))
+    constraint::InheritHostname(constraint::HostnameToInherit(old), successor);
 }
 
 }  // namespace swarm::automation

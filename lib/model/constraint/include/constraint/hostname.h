@@ -1,0 +1,46 @@
+// A slot keeps the hostname of its first task, because programs such as RabbitMQ file their data
+// under it. Each later task of the slot carries that name in a label.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstddef>
+#include <memory>
+#include <string>
+#include <utility>
+
+#include "swarm/task.h"
+
+namespace swarm::constraint {
+
+inline constexpr const char* kHostnameLabel = "swarm.hostname";
+// By default, a hostname is this many characters of the ID of a task or of a Docker container.
+inline constexpr std::size_t kDefaultHostnameLength = 12;
+
+// `task` are the task's own annotations. Returns an empty text if it has inherited no hostname.
+inline std::string InheritedHostname(const pb::Annotations& task) {
+  const auto label = task.labels().find(kHostnameLabel);
+  return label == task.labels().end() ? "" : label->second;
+}
+
+// The hostname that the next task of the slot inherits. It is empty if the slot has none yet.
+inline std::string HostnameToInherit(const Task& task) {
+  std::string inherited = task.extras ? InheritedHostname(task.extras->annotations) : "";
+  if (!inherited.empty() || task.status.state < pb::ASSIGNED || task.status.state == pb::REJECTED)
+    return inherited;
+  // A worker reports the container's ID. It must not be able to choose a name such as "db".
+  constexpr std::size_t kEngineIdLength = 64;
+  const std::string reported = task.status.container ? task.status.container->container_id : "";
+  const bool is_of_engine = reported.size() == kEngineIdLength &&
+                            reported.find_first_not_of("0123456789abcdef") == std::string::npos;
+  return (is_of_engine ? reported : task.id).substr(0, kDefaultHostnameLength);
+}
+
+// Does nothing if `hostname` is empty, or if the service sets a hostname.
+inline void InheritHostname(const std::string& hostname, Task* task) {
+  if (hostname.empty() || !task->spec->container().hostname().empty()) return;
+  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
+  (*extras->annotations.mutable_labels())[kHostnameLabel] = hostname;
+  task->extras = std::move(extras);
+}
+
+}  // namespace swarm::constraint

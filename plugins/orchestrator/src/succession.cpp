@@ -1,0 +1,147 @@
+#include "succession.h"
+
+#include <algorithm>
+#include <utility>
+
+#include "automation/successor.h"
+#include "constraint/defaults.h"
+#include "constraint/handover.h"
+#include "service/up_to_date.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::orchestrator {
+namespace {
+
+bool RestartsTheSameTask(const Reader& reader) {
+  return constraint::RestartsTheSameTask(constraint::DefaultsOf(reader));
+}
+
+bool IsOfEarlierVersion(const Task& task, const Task& other) {
+  return task.has_spec_version && other.has_spec_version && task.spec_version < other.spec_version;
+}
+
+bool HasItsObjects(const pb::TaskSpec& spec, const Reader& reader) {
+  const pb::ContainerSpec& container = spec.container();
+  return std::ranges::all_of(
+             container.secrets(),
+             [&](const auto& use) { return reader.Get<pb::Secret>(use.secret_id()) != nullptr; }) &&
+         std::ranges::all_of(
+             container.configs(),
+             [&](const auto& use) { return reader.Get<pb::Config>(use.config_id()) != nullptr; }) &&
+         std::ranges::all_of(spec.networks(), [&](const auto& use) {
+           return reader.Get<pb::Network>(use.target()) != nullptr;
+         });
+}
+
+// With start-first, a successor that has started leaves the slot to the old task until it serves.
+bool HasTakenOver(const pb::Service& service, const Task& next) {
+  return next.desired_state == pb::RUNNING && (!constraint::StartsFirst(service) || Serves(next));
+}
+
+bool HasUpToDateRival(const pb::Service& service, const Task& task, const Reader& reader) {
+  bool found = false;
+  FindInSlot(reader, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
+    found = other->id != task.id && IsWanted(*other) && IsUpToDate(service, *other, reader);
+    return !found;
+  });
+  return found;
+}
+
+}  // namespace
+
+bool KeepsItsVersion(const pb::Service& service, const Task& task, const Reader& reader) {
+  if (IsOfJob(task) || services::IsOfCurrentVersion(service, task) || !RestartsTheSameTask(reader))
+    return false;
+  // An update does not replace a running task for a new registry login, so a restart may take it.
+  Task running = task;
+  running.desired_state = running.status.state = pb::RUNNING;
+  if (IsUpToDate(service, running, reader) || !HasItsObjects(*task.spec, reader)) return false;
+  if (IsUpdateUnfinished(service) || HasUpToDateRival(service, task, reader)) return true;
+  if (service.has_update_status()) return false;
+  // The update has yet to begin, unless only the constraints differ. In that case the task's node
+  // met them when they were added, and no update was needed.
+  auto spec = std::make_shared<pb::TaskSpec>(*task.spec);
+  *spec->mutable_placement() = service.spec().task().placement();
+  running.spec = std::move(spec);
+  return !IsUpToDate(service, running, reader);
+}
+
+std::shared_ptr<Task> RestartOf(const Task& last, const SharedParts& current, std::string id,
+                                const SlotKey& slot, bool held, TaskTime now,
+                                const Reader& reader) {
+  auto task = NewTask(current, std::move(id), last.service_id, slot, held, now);
+  const ServicePtr service = reader.Get<pb::Service>(last.service_id);
+  if (service && KeepsItsVersion(*service, last, reader)) {
+    auto same = automation::SuccessorOf(last, task->id, ToWallTime(now));
+    same->node_id = task->node_id;
+    same->desired_state = task->desired_state;
+    task = std::move(same);
+  }
+  automation::KeepHostname(last, reader, task.get());
+  return task;
+}
+
+bool KeepsHostnames(const pb::ServiceSpec& spec, const Reader& reader) {
+  // The store has no record of a volume on a network share.
+  const auto is_data = [](const pb::Mount& mount) {
+    return mount.type() == pb::Mount::VOLUME && !mount.readonly();
+  };
+  return RestartsTheSameTask(reader) &&
+         (std::ranges::any_of(spec.task().container().mounts(), is_data) ||
+          volumes::HasStoredData(reader, spec));
+}
+
+bool ServesUntil(const Task& old, const Task& next, const Reader& reader) {
+  if (!IsOfEarlierVersion(old, next) || !RestartsTheSameTask(reader)) return false;
+  const ServicePtr service = reader.Get<pb::Service>(old.service_id);
+  return service && IsUpToDate(*service, next, reader) && !HasTakenOver(*service, next) &&
+         KeepsItsVersion(*service, old, reader);
+}
+
+bool HasSuccessor(const View& view, const pb::Service& service, const Task& task) {
+  bool found = false;
+  FindInSlot(view, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
+    if (other->id == task.id || !IsWanted(*other)) return true;
+    const bool has_moved = IsLost(task, view) && !IsLost(*other, view);
+    if (!IsUpToDate(service, *other, view)) {
+      found = has_moved && other->spec_version == task.spec_version &&
+              KeepsItsVersion(service, task, view);
+    } else {
+      found = IsUpToDate(service, task, view) ? has_moved : !ServesUntil(task, *other, view);
+    }
+    return !found;
+  });
+  return found;
+}
+
+TaskPtr HolderOfSlot(const Task& next, const Reader& reader) {
+  TaskPtr holder = constraint::PredecessorOf(next, reader);
+  if (holder) {
+    const bool may_overlap =
+        ServesUntil(next, *holder, reader) && !constraint::NeedsEndOf(next, *holder);
+    return may_overlap ? nullptr : holder;
+  }
+  if (IsOfJob(next) || constraint::IsStandby(next)) return nullptr;
+  FindInSlot(reader, next.service_id, SlotOf(next), [&](const TaskPtr& other) {
+    if (IsWanted(*other) && ServesUntil(*other, next, reader)) holder = other;
+    return !holder;
+  });
+  return holder;
+}
+
+TaskPtr TaskToContinue(const pb::Service& service, const Slot& tasks, const View& view) {
+  TaskPtr outdated;
+  for (const TaskPtr& task : tasks) {
+    if (!IsUpToDate(service, *task, view) && (!outdated || outdated->version < task->version))
+      outdated = task;
+  }
+  const auto has_failed_beside_it = [&](const TaskPtr& task) {
+    return HasFailed(*task) && IsOfEarlierVersion(*outdated, *task) &&
+           task->version < outdated->version;
+  };
+  const bool has_stayed =
+      outdated && IsUpdateUnfinished(service) && std::ranges::any_of(tasks, has_failed_beside_it);
+  return has_stayed ? outdated : LastOf(service, tasks, view);
+}
+
+}  // namespace swarm::orchestrator

@@ -1,0 +1,108 @@
+// Which slots count towards the parallelism of an update. A slot counts until a task of the new
+// version serves in it. That follows from the store, so it also holds for the slots that an earlier
+// leader has begun.
+#include <algorithm>
+#include <chrono>
+#include <memory>
+#include <set>
+#include <string>
+#include <utility>
+
+#include "updater.h"
+
+namespace swarm::orchestrator {
+namespace {
+
+// No event of a task tells that a lost node has been drained.
+constexpr Duration kLookForLostNodes = std::chrono::seconds(5);
+
+}  // namespace
+
+bool Updater::ToleratesFailures() const {
+  return config_.failure_action() == pb::UpdateConfig::CONTINUE || config_.max_failure_ratio() > 0;
+}
+
+bool Updater::AnyAttempt(const View& view, const SlotKey& key, bool (*fits)(const Task&)) {
+  bool found = false;
+  FindInSlot(view, id_, key, [&](const TaskPtr& task) {
+    found = task->created_at >= began_ && fits(*task) && up_to_date_(*task, view);
+    return !found;
+  });
+  return found;
+}
+
+void Updater::Resume(const View& view, const Task& task) {
+  const SlotKey key = SlotOf(task);
+  if (ToleratesFailures() && AnyAttempt(view, key, HasFailed)) return;
+  if (!IsWanted(task)) {
+    // The restart policy has given the slot up before any leader has counted the failure.
+    if (HasFailed(task) && task.created_at >= began_) TaskEnded(task);
+    return;
+  }
+  const auto active = std::make_shared<Active>();
+  active->key = key;
+  active->new_id = task.id;
+  active->await = true;
+  ++busy_;
+  taking_over_.insert(task.id);
+  Await(task, active);
+}
+
+void Updater::ReviewSlot(const SlotKey& key) {
+  const bool was_restarting = restarting_.erase(key) > 0;
+  const auto awaited = last_awaited_.find(key);
+  if (awaited != last_awaited_.end() && waiting_.contains(awaited->second)) return;
+  const ViewPtr view = tools_.context.Read();
+  const Slot wanted = WantedIn(*view, key);
+  if (!AnyServes(wanted, *view)) {
+    for (const TaskPtr& task : wanted) {
+      if (!up_to_date_(*task, *view)) {
+        down_.insert(key);
+      } else if (!ToleratesFailures() && !FindsNoNode(*task) && !IsKept(*task, *view)) {
+        restarting_.insert(key);
+      }
+    }
+  }
+  if (was_restarting && !restarting_.contains(key)) Later(Duration::zero(), &Updater::Fill);
+}
+
+// No other node can take over the slot of a global service, so the update passes a lost node by. It
+// must not do so before the new version has served anywhere, or a broken version could stop the
+// last replica.
+std::size_t Updater::SlotsOnTrial() {
+  if (version_runs_ || ToleratesFailures() || ModeOf(*service_) != Mode::kGlobal) return 0;
+  const ViewPtr view = tools_.context.Read();
+  std::set<std::string> begun;
+  std::set<std::string> with_old_task;
+  (void)view->FindTasks(By::Service(id_), [&](const TaskPtr& task) {
+    if (!up_to_date_(*task, *view)) {
+      if (IsWanted(*task)) with_old_task.insert(task->node_id);
+    } else if (task->created_at >= began_ && task->status.state >= pb::ASSIGNED) {
+      version_runs_ = Serves(*task) || HasDoneItsWork(*service_, *task);
+      begun.insert(task->node_id);
+    }
+    return !version_runs_;
+  });
+  if (version_runs_) return 0;
+  return std::ranges::count_if(begun, [&](const std::string& id) {
+    const NodePtr node = view->Get<pb::Node>(id);
+    return node && node->spec().availability() != pb::NodeSpec::DRAIN &&
+           !with_old_task.contains(id);
+  });
+}
+
+std::size_t Updater::FreeWorkers() {
+  const std::size_t taken = busy_ + restarting_.size();
+  if (pending_.empty() || taken >= parallelism_) return 0;
+  const std::size_t on_trial = SlotsOnTrial();
+  if (on_trial < parallelism_) return parallelism_ - std::max(taken, on_trial);
+  if (!std::exchange(will_fill_, true)) Later(kLookForLostNodes, &Updater::FillAgain);
+  return 0;
+}
+
+void Updater::FillAgain() {
+  will_fill_ = false;
+  Fill();
+}
+
+}  // namespace swarm::orchestrator
