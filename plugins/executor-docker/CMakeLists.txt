@@ -4,7 +4,7 @@ swarm_add_plugin(executor-docker
           src/docker_controller.cpp src/docker_executor.cpp src/event_stream.cpp src/file_access.cpp
           src/host_config.cpp src/inspect.cpp src/link.cpp src/log_lines.cpp
           src/log_reader.cpp src/mounts.cpp src/name_files.cpp src/names.cpp src/networking.cpp
-          src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/prepare.cpp
+          src/networks.cpp src/options.cpp src/payload.cpp src/payload_store.cpp src/pinned_image.cpp src/prepare.cpp
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
           src/exec.cpp src/engine_volumes.cpp

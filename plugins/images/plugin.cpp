@@ -6,6 +6,7 @@
 #include "client_images.h"
 #include "node_images.h"
 #include "node_registries.h"
+#include "service/image_pins.h"
 #include "swarm/fingerprint.h"
 #include "swarm/problems.h"
 
@@ -20,8 +21,9 @@ constexpr std::int64_t kSecond = 1'000'000'000;
 
 constexpr swarm::SettingDescriptor kSettings[] = {
     {"pull", SettingType::kChoice, "always",
-     "When a registry is asked what a tag means. always: before each task, but use the cluster's "
-     "image if the registry fails. missing: only if this node has no such image. never: use only "
+     "When a registry is asked what a tag means. always: each time that a service needs it, but "
+     "use the cluster's image if the registry fails. missing: only if this node has no such image. "
+     "never: use only "
      "images of this node and of other nodes.",
      0, 0, "always,missing,never"},
     {"mirrors", SettingType::kStringMap, "{}",
@@ -59,6 +61,10 @@ swarm::Result<std::unique_ptr<swarm::Instance>> CreateProblemCheck(
   return swarm::DeclareProblems(sharing::UnreadableImages());
 }
 
+swarm::Result<std::unique_ptr<swarm::Instance>> CreatePinCheck(swarm::InstanceContext& /*host*/) {
+  return swarm::DeclareProblems(swarm::services::kImagePins.Unreadable());
+}
+
 constexpr swarm::UnitDescriptor kUnits[] = {
     UnitOf<sharing::NodeRegistries>(Scope::kNode),
     UnitOf<sharing::NodeImages>(Scope::kNode, swarm::registry::NodeSettings::kRole),
@@ -68,6 +74,7 @@ constexpr swarm::UnitDescriptor kUnits[] = {
     UnitOf<sharing::ManagerLink>(Scope::kManager, kNeedsImages),
     {"component/1", Scope::kLeader, "store/1", "", &sharing::CreateCacheService},
     {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreateProblemCheck},
+    {swarm::ProblemCheck::kRole, swarm::Scope::kNode, "", "", &CreatePinCheck},
 };
 
 }  // namespace

@@ -23,11 +23,12 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
   for (void* admission : host.FindAll(Admission::kRole)) {
     if (auto* own = dynamic_cast<Authors*>(static_cast<Admission*>(admission))) authors = own;
   }
-  return MakeComponent(host, {"releases", {Table::kService, Table::kTask, Table::kNode}},
-                       [&host, monitor = task_counts::FindMonitor(host, *store),
-                        authors](ComponentContext& context) {
-                         return std::make_unique<ReleaseService>(context, host, monitor, authors);
-                       });
+  return MakeComponent(
+      host, {"releases", {Table::kService, Table::kTask, Table::kNode, Table::kResource}},
+      [&host, monitor = task_counts::FindMonitor(host, *store),
+       authors](ComponentContext& context) {
+        return std::make_unique<ReleaseService>(context, host, monitor, authors);
+      });
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {

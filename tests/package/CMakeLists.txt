@@ -27,6 +27,7 @@ swarm_add_script_test(ssh_upgrade_test upgrade try-ssh "${release} ${earlier}")
 swarm_add_script_test(upgrade_test upgrade try-packages "${release} ${earlier}")
 swarm_add_script_test(rolling_upgrade_test upgrade try-upgrade "${earlier} ${release}")
 swarm_add_script_test(volume_upgrade_test upgrade try-volume-upgrade "${earlier} ${release}")
+swarm_add_script_test(stack_upgrade_test upgrade try-stack-upgrade "${earlier} ${release}")
 
 set(this_build "'${CMAKE_BINARY_DIR}'")
 swarm_add_script_test(quickstart_test quickstart try-quickstart "${this_build}")

@@ -130,6 +130,14 @@ class Core : public std::enable_shared_from_this<Core> {
   Flow<engine::Reply> Make(engine::Request request);
   // Of Prepare.
   Flow<StepResult> Create(Handle& handle);
+  // Null if the engine does not describe the image.
+  Flow<nlohmann::json> DescribeImage(std::string image);
+  Flow<swarmd::v1::PinImageResponse> AskForPin(swarmd::v1::PinImageRequest request);
+  Flow<ImageChoice> ChooseImage(Handle& handle);
+  // Returns false if the leader has pinned the task's tag to another image meanwhile.
+  Flow<bool> OfferImage(Handle& handle, std::string image);
+  // Returns false if it is to be tried again.
+  Flow<bool> AdoptImage(Handle& handle, std::string image_id);
   Flow<StepResult> EnsureVolumes(Handle& handle);
   bool MayPull(const std::string& image) const;
   Flow<bool> NeedsPull(std::string image);

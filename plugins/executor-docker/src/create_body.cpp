@@ -6,6 +6,7 @@
 
 #include "attachment/start_gate.h"
 #include "base/strings.h"
+#include "constraint/hostname.h"
 #include "constraint/one_off.h"
 #include "names.h"
 #include "networking.h"
@@ -93,6 +94,20 @@ json HealthCheck(const pb::HealthConfig& health) {
   return out;
 }
 
+// On the machine's network, a container has the machine's hostname. A container with the engine's
+// own socket keeps its ID as its hostname, because the engine finds it by no other hostname.
+void AddInheritedHostname(const pb::Task& task, const CreateContext& context, json* body) {
+  const std::string hostname = constraint::InheritedHostname(task.annotations());
+  const auto is_socket = [](const pb::Mount& mount) {
+    return privileges::IsDockerSocket(mount.source());
+  };
+  const bool asks_engine = context.docker_socket.empty() &&
+                           std::ranges::any_of(task.spec().container().mounts(), is_socket);
+  if (hostname.empty() || asks_engine || (*body)["HostConfig"].value("NetworkMode", "") == "host")
+    return;
+  body->emplace("Hostname", hostname);
+}
+
 // From API 1.46 on, the engine wants sysctls of an interface with the network that it belongs to.
 void MoveInterfaceSysctls(const CreateContext& context, json* body) {
   constexpr engine::ApiVersion kSince{1, 46};
@@ -162,6 +177,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   } else if (!context.gate || !networks.empty()) {
     MoveInterfaceSysctls(context, &body);
   }
+  AddInheritedHostname(task, context, &body);
   SWARM_RETURN_IF_ERROR(AddMounts(spec, context, &body["HostConfig"]));
   return body;
 }

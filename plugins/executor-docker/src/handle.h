@@ -18,6 +18,15 @@ namespace swarm::executor_docker {
 
 enum class Removal : std::uint8_t { kNone, kBegun, kDone };
 
+// The image from which a task's container is created.
+struct ImageChoice {
+  std::string name;                 // the task's image, a name with the pinned digest, or an ID
+  std::string pinned_service = {};  // for advice; empty unless the leader has chosen the image
+  bool is_present = false;          // the engine has the right image under that name
+  bool needs_pin = false;           // the leader has yet to accept what the tag means
+  bool is_pulled = false;
+};
+
 // Threading: [loop].
 struct Handle {
   Handle(Loop& loop, std::shared_ptr<const pb::Task> its_task,
@@ -36,6 +45,9 @@ struct Handle {
   const std::shared_ptr<const Dependencies> dependencies;
   std::shared_ptr<const pb::Task> task;
   Function<void(std::string)> progress;
+  ImageChoice image;
+  // Tells the leader which image an adopted container runs.
+  std::shared_ptr<void> adoption;
   // Empty: not known, or there is none.
   std::string container_id;
   // As last seen.

@@ -23,7 +23,7 @@ constexpr Duration kLoadTimeout = std::chrono::hours(1);
 
 images::ImageRequest ImageRequestOf(const Handle& handle) {
   const pb::ContainerSpec& spec = handle.task->spec().container();
-  return {handle.task_id, spec.image(), spec.pull_options().registry_auth()};
+  return {handle.task_id, handle.image.name, spec.pull_options().registry_auth()};
 }
 
 // A file as the body of a request. The reactor's thread must not wait for a disk, so another loop
@@ -104,7 +104,7 @@ Flow<std::optional<images::KnownImage>> ImageLoader::Find(Handle& handle) {
 }
 
 Flow<Status> ImageLoader::Load(Handle& handle, std::string id) {
-  const std::string image = handle.task->spec().container().image();
+  const std::string image = handle.image.name;
   const std::string tag = EngineTagOf(image);
   if (loading_.contains(tag)) handle.Report("waiting for image " + image);
   while (loading_.contains(tag)) co_await load_ended_.Next();

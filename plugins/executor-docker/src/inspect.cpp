@@ -120,6 +120,7 @@ Result<ContainerView> ParseContainer(const json& body) {
   ContainerView out;
   out.id = Text(At(body, "Id"));
   if (out.id.empty()) return Status(Code::kDataLoss, "the engine described a container with no id");
+  out.image_id = Text(At(body, "Image"));
   const json& state = At(body, "State");
   out.state = StateOf(Text(At(state, "Status")));
   out.started_at = Text(At(state, "StartedAt"));

@@ -27,6 +27,7 @@ enum class Health : std::uint8_t { kNone, kStarting, kHealthy, kUnhealthy };
 
 struct ContainerView {
   std::string id;
+  std::string image_id;
   std::map<std::string, std::string> labels;
   std::map<std::string, std::string> unmarked_networks;
   RunState state = RunState::kCreated;

@@ -89,40 +89,43 @@ Flow<StepResult> Core::Create(Handle& handle) {
   if (!networks.status.ok()) co_return networks;
   StepResult volumes = co_await EnsureVolumes(handle);
   if (!volumes.status.ok()) co_return volumes;
-  // A newer version of the task may take its place meanwhile.
-  const std::shared_ptr<const pb::Task> task = handle.task;
-  const pb::ContainerSpec& spec = task->spec().container();
+  handle.image = co_await ChooseImage(handle);
+  const std::string image = handle.image.name;
+  if (handle.image.is_present) co_return co_await SendCreate(handle, image, Status::Ok());
   std::optional<images::KnownImage> known;
-  if (loader_ && !registry::IsImageId(spec.image())) known = co_await loader_->Find(handle);
+  if (loader_ && !registry::IsImageId(image)) known = co_await loader_->Find(handle);
   if (known && known->loaded) co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
-  const bool pull = co_await NeedsPull(spec.image());
+  const bool pull = co_await NeedsPull(image);
   if (!pull) {
-    StepResult created = co_await SendCreate(handle, spec.image(), Status::Ok());
+    StepResult created = co_await SendCreate(handle, image, Status::Ok());
     // An engine may know an image of which it has only the parts for other platforms.
     const bool lacks_image = created.status.code() == Code::kNotFound &&
                              created.status.message().find("image") != std::string::npos;
     if (!lacks_image) co_return created;
-    if (!MayPull(spec.image())) {
+    if (!MayPull(image)) {
       if (!known) co_return created;
       co_return co_await CreateFromCluster(handle, known->id, Status::Ok());
     }
   }
-  const Status pulled =
-      co_await puller_->Pull(handle, spec.image(), spec.pull_options().registry_auth());
+  const std::string login = handle.task->spec().container().pull_options().registry_auth();
+  Status pulled = co_await puller_->Pull(handle, image, login);
   if (pulled.code() == Code::kUnavailable) co_return StepResult::Retry(pulled);
+  handle.image.is_pulled = pulled.ok();
   if (!pulled.ok()) {
     if (known) {
-      const bool has_own = co_await HasImage(spec.image());
+      const bool has_own = co_await HasImage(image);
       if (!has_own) co_return co_await CreateFromCluster(handle, known->id, pulled);
     }
     parts_.log.Warn("pulling an image failed; using the engine's own if it has it",
-                    {{"image", spec.image()}, {"error", pulled.message()}});
+                    {{"image", image}, {"error", pulled.message()}});
+    if (!handle.image.pinned_service.empty())
+      pulled = images::WithPinAdvice(pulled, handle.image.pinned_service);
   }
-  co_return co_await SendCreate(handle, spec.image(), pulled);
+  co_return co_await SendCreate(handle, image, pulled);
 }
 
 Flow<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status pulled) {
-  const std::string image = handle.task->spec().container().image();
+  const std::string image = handle.image.name;
   const Status loaded = co_await loader_->Load(handle, std::move(id));
   if (loaded.code() == Code::kUnavailable) co_return StepResult::Retry(loaded);
   if (!loaded.ok()) {
@@ -149,9 +152,8 @@ Flow<bool> Core::NeedsPull(std::string image) {
 }
 
 Flow<bool> Core::HasImage(std::string image) {
-  engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
-  const engine::Reply found = co_await link_->Ask(std::move(ask));
-  co_return found.ok();
+  const nlohmann::json described = co_await DescribeImage(std::move(image));
+  co_return !described.is_null();
 }
 
 Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
@@ -231,6 +233,11 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
 }
 
 Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pulled) {
+  if (handle.image.needs_pin) {
+    const bool accepted = co_await OfferImage(handle, image);
+    if (!accepted)
+      co_return StepResult::Retry({Code::kAborted, "the other replicas run a different image"});
+  }
   auto context = co_await ContextOf(handle);
   if (context.status().code() == Code::kUnavailable) co_return StepResult::Retry(context.status());
   if (!context.ok()) co_return StepResult::Failed(context.status());

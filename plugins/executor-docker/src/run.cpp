@@ -198,6 +198,10 @@ Flow<StepResult> Core::Wait(Handle& handle) {
       co_return result;
     }
     handle.lost_engine = false;
+    if (handle.image.name.empty()) {
+      const bool adopted = co_await AdoptImage(handle, look.view->image_id);
+      if (adopted) handle.image.name = look.view->image_id;
+    }
     if (look.view->state == RunState::kCreated) {
       const std::string& why = look.view->error;
       co_return Fail("the container was never started" + (why.empty() ? "" : ": " + why));

@@ -12,6 +12,12 @@ namespace {
 // The fake engine takes "TAG ID" for an archive.
 class FakeArchives final : public images::Archives {
  public:
+  std::shared_ptr<void> Pin(swarmd::v1::PinImageRequest request,
+                            Function<void(swarmd::v1::PinImageResponse)> done) noexcept override {
+    if (!request.digest().empty()) offers.push_back(std::move(request));
+    done(pin);
+    return nullptr;
+  }
   void Find(images::ImageRequest,
             Function<void(Result<images::KnownImage>)> done) noexcept override {
     done(known);
@@ -27,6 +33,8 @@ class FakeArchives final : public images::Archives {
   FileSystem* files = nullptr;
   Result<images::KnownImage> known = Status(Code::kNotFound, "none");
   Status failure;
+  swarmd::v1::PinImageResponse pin;
+  std::vector<swarmd::v1::PinImageRequest> offers;
 };
 
 struct FakeRegistries final : registry::NodeSettings {
@@ -89,6 +97,40 @@ TEST_F(ClusterImagesTest, APulledImageServesOnlyIfRegistryAndEngineLackIt) {
   const std::string digits(64, 'a');
   EXPECT_EQ(Prepare("t4", "app:1@sha256:" + digits), Status::Ok());
   EXPECT_EQ(engine().OfTask("t4")->body["Image"], "app:sha256-" + digits);
+}
+
+TEST_F(ClusterImagesTest, APinnedTagIsNotPulledAgain) {
+  const std::string first = "sha256:" + std::string(64, 'a');
+  engine().images.insert("app:1");
+  engine().image_ids["app:1"] = first;
+  EXPECT_EQ(Prepare("t1"), Status::Ok());
+  ASSERT_EQ(archives_.offers.size(), 1U);
+  EXPECT_EQ(archives_.offers[0].digest(), first);
+  archives_.pin.set_digest(first);
+  archives_.pin.set_service("web");
+  EXPECT_EQ(Prepare("t2"), Status::Ok());
+  EXPECT_EQ(engine().OfTask("t2")->body["Image"], "app:1");
+  EXPECT_EQ(Calls("POST /images/create"), 1);
+
+  engine().image_ids["app:1"] = "sha256:" + std::string(64, 'b');
+  EXPECT_THAT(Prepare("t3").message(), HasSubstr("`swarmctl service update --force web`"));
+  engine().images.insert(first);
+  EXPECT_EQ(Prepare("t4"), Status::Ok());
+  EXPECT_EQ(engine().OfTask("t4")->body["Image"], first);
+}
+
+TEST_F(ClusterImagesTest, AContainerGetsTheHostnameOfItsSlotUnlessItAsksTheEngineItself) {
+  for (const std::string source : {"/srv", "/var/run/docker.sock"}) {
+    const std::string id = source == "/srv" ? "t1" : "t2";
+    Controller& controller = Control(TaskOf(id, "forever", [&](pb::Task& task) {
+      (*task.mutable_annotations()->mutable_labels())["swarm.hostname"] = "0123456789ab";
+      pb::Mount& mount = *task.mutable_spec()->mutable_container()->add_mounts();
+      mount.set_source(source);
+      mount.set_target(source);
+    }));
+    EXPECT_EQ(Run(controller, &Controller::Prepare).status, Status::Ok());
+    EXPECT_EQ(engine().OfTask(id)->body.value("Hostname", ""), id == "t1" ? "0123456789ab" : "");
+  }
 }
 
 TEST_F(ClusterImagesTest, BothReasonsAreToldIfTheClusterFailsToo) {

@@ -71,6 +71,7 @@ void ContainerController::OnInterrupt() {
 }
 
 void ContainerController::OnEnded() {
+  adoption_.reset();
   host_->images->Release(task_id());
   // These remain if the supervisor was killed, or the machine.
   (void)core().files().RemoveAll(folder().file("layer"));
@@ -152,6 +153,10 @@ void ContainerController::Adopt() {
   images::ImageConfig image;
   pb::ContainerSpec defaults;
   if (defaults.ParseFromString(supervisor::ReadWhole(folder().file(kImageDefaults)))) {
+    if (!adoption_ && task_.desired_state() <= pb::COMPLETE &&
+        task_.status().state() <= pb::RUNNING)
+      adoption_ =
+          host_->images->Adopt({task_id(), task_.spec().container().image(), ""}, defaults.image());
     image.stop_signal = defaults.stop_signal();
     if (defaults.has_healthcheck()) image.healthcheck = defaults.healthcheck();
   }

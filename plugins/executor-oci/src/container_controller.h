@@ -36,6 +36,7 @@ class ContainerController final : public supervisor::ProcessController {
   const std::shared_ptr<const ContainerHost> host_;
   pb::Task task_;
   std::shared_ptr<void> acquiring_;
+  std::shared_ptr<void> adoption_;  // tells the leader which image an adopted container runs
   std::optional<images::UnpackedImage> image_;  // until the container has been started
   bool current_ = false;  // the base class has what this version of the task means
 };

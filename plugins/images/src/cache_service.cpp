@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <functional>
 #include <iterator>
 #include <map>
 #include <set>
@@ -13,12 +14,16 @@
 #include "catalog.h"
 #include "conditions/labels.h"
 #include "directory.h"
+#include "pin_keeper.h"
+#include "pin_rules.h"
 #include "prefetcher.h"
 #include "registry/reference.h"
 #include "relay.h"
 #include "removal.h"
+#include "service/image_pins.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/times.h"
+#include "tag_lookup.h"
 
 namespace swarm::image_sharing {
 namespace {
@@ -43,12 +48,16 @@ class CacheService final : public ComponentLogic {
                    [this](const std::string& node, bool first) { OnInventory(node, first); }),
         relay_(context, directory_),
         prefetcher_(context, directory_),
+        lookup_(context, host),
+        pins_(context, {[this](const std::string& name) { return Trusted(name); },
+                        std::bind_front(&TagLookup::Ask, &lookup_)}),
         handlers_(host.router()) {}
 
   void Begin(const ViewPtr& view) override {
     restore_ = LastRestoreOrForcedStart(*view);
     if (forced_) restore_ = backup::RestoreRecord{context_.Now(), view->index().value()};
     ReloadCatalog();
+    pins_.Begin(*view);
     Tick();
     if (const Status registered = Register(); !registered.ok()) {
       context_.logger().Error("images are not shared", {{"error", registered.message()}});
@@ -64,11 +73,13 @@ class CacheService final : public ComponentLogic {
         if (event.change == Change::kRemove) pulls_.erase(node);
       } else if (event.table == Table::kService) {
         prefetcher_.OnService(event);
+        pins_.OnService(event);
       } else if (event.table == Table::kResource) {
         catalog_changed |= static_cast<const pb::Resource&>(*event.object).kind() == kImageKind;
       }
     }
     if (catalog_changed) ReloadCatalog();
+    pins_changed_ |= !services::kImagePins.Changed(commit).empty();
   }
 
  private:
@@ -96,6 +107,7 @@ class CacheService final : public ComponentLogic {
   }
 
   Status Register() {
+    SWARM_RETURN_IF_ERROR(Serve(kPinMethod, &CacheService::Pin));
     SWARM_RETURN_IF_ERROR(Serve(kResolveMethod, &CacheService::Resolve));
     SWARM_RETURN_IF_ERROR(Serve(kCheckLeasesMethod, &CacheService::CheckLeases));
     SWARM_RETURN_IF_ERROR(Serve(kPublishMethod, &CacheService::Publish));
@@ -119,6 +131,7 @@ class CacheService final : public ComponentLogic {
     }
     for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
+    if (std::exchange(pins_changed_, false) && FindDisplaced() != displaced_) ReloadCatalog();
     MakeRoom();
     tick_ = context_.loop().After(kHeartbeatInterval, [this] { Tick(); });
   }
@@ -143,7 +156,23 @@ class CacheService final : public ComponentLogic {
 
   void ReloadCatalog() {
     catalog_ = ReadCatalog(*context_.Read());
+    displaced_ = FindDisplaced();
     for (const std::string& manager : directory_.managers()) OrderKeep(manager);
+  }
+
+  // The pinned images whose tags have been loaded again, by their full names with digests.
+  std::set<std::string> FindDisplaced() const {
+    std::set<std::string> out;
+    if (catalog_.empty()) return out;
+    services::ForEachPinnedImage(*context_.Read(), [&](const pb::ServiceSpec& spec) {
+      const std::string& image = spec.task().container().image();
+      const auto pinned = images::FullName(image);
+      const auto tag = images::FullName(registry::WithoutDigest(image));
+      const auto loaded = tag.ok() ? catalog_.find(*tag) : catalog_.end();
+      if (pinned.ok() && loaded != catalog_.end() && !Means(*pinned, loaded->second))
+        out.insert(*pinned);
+    });
+    return out;
   }
 
   // Adds the images that the manager got after the backup to the catalog. Returns whether it has
@@ -192,6 +221,12 @@ class CacheService final : public ComponentLogic {
     api::ImageOrder order;
     auto* keep = order.mutable_keep();
     for (const auto& [name, image] : catalog_) *keep->add_images() = image;
+    for (const std::string& name : displaced_) {
+      const api::Image* held = directory_.Find(manager, name);
+      if (held == nullptr) continue;
+      api::Image& kept = *keep->add_images() = *held;
+      kept.set_name(name);
+    }
     directory_.Send(manager, std::move(order));
   }
 
@@ -253,7 +288,11 @@ class CacheService final : public ComponentLogic {
     const bool prefetch = id.starts_with(images::kPrefetchPrefix);
     if (prefetch) id.remove_prefix(images::kPrefetchPrefix.size());
     if (const TaskPtr task = view->GetTask(id); task && task->node_id == call.caller()->node_id) {
-      if (!prefetch) return images::FullName(task->spec->container().image());
+      const std::string& image = task->spec->container().image();
+      const bool is_pinned =
+          !prefetch && wanted.image() != image &&
+          wanted.image() == registry::WithDigest(image, SharedDigestOf(*view, *task));
+      if (!prefetch) return images::FullName(is_pinned ? wanted.image() : image);
       const auto service = ServiceToPrefetch(*task, *view);
       if (service && service->spec().task().container().image() == wanted.image())
         return images::FullName(wanted.image());
@@ -276,6 +315,10 @@ class CacheService final : public ComponentLogic {
     return holders.empty() ? nullptr : directory_.Find(*holders.begin(), name);
   }
 
+  void Pin(const CallContext& call, const api::PinImageRequest& request, UnaryReply reply) {
+    pins_.Pin(call.caller()->node_id, IsManager(call, *context_.Read()), request, std::move(reply));
+  }
+
   void Resolve(const CallContext& call, const api::ResolveImageRequest& request, UnaryReply reply) {
     const auto name = Authorize(call, request.wanted());
     if (!name.ok()) return reply(name.status());
@@ -294,7 +337,8 @@ class CacheService final : public ComponentLogic {
         return directory_.Find(id, *name) == image;
       });
       if (of_manager) response.mutable_image()->set_id(image->id());
-      response.mutable_image()->set_loaded(of_manager && image->loaded());
+      response.mutable_image()->set_loaded(of_manager &&
+                                           (image->loaded() || displaced_.contains(*name)));
     }
     reply(Payload::Of(std::move(response)));
   }
@@ -388,8 +432,11 @@ class CacheService final : public ComponentLogic {
                               " loaded images; remove some with `swarmctl image prune --all`"));
     }
     context_.Update(
-        [named = std::move(named)](Transaction& tx) {
+        [named = std::move(named), extended = request.extended()](Transaction& tx) {
+          const Catalog before = extended.empty() ? Catalog() : ReadCatalog(tx);
           for (const api::Image& image : named) {
+            if (before.contains(image.name()) && std::ranges::count(extended, image.name()) > 0)
+              SWARM_RETURN_IF_ERROR(FollowExtendedTag(tx, before.at(image.name()), image));
             SWARM_RETURN_IF_ERROR(AddToCatalog(tx, image));
           }
           return Status::Ok();
@@ -460,6 +507,7 @@ class CacheService final : public ComponentLogic {
     for (api::Image& image : ListAll(catalog_, directory_)) {
       *response.add_images() = std::move(image);
     }
+    response.set_pins_tags(PinsTags(*context_.Read()));
     reply(Payload::Of(std::move(response)));
   }
 
@@ -537,6 +585,10 @@ class CacheService final : public ComponentLogic {
   Directory directory_;
   Relay relay_;
   Prefetcher prefetcher_;
+  TagLookup lookup_;
+  PinKeeper pins_;
+  bool pins_changed_ = false;
+  std::set<std::string> displaced_;                                  // managers keep these too
   std::map<std::string, std::map<std::string, OrderedPull>> pulls_;  // by manager and name
   std::set<std::string> unchecked_;  // nodes whose images managers may still have to pull
   std::optional<SteadyTime> last_resolved_;

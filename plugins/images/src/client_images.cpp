@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "copies.h"
+#include "exporter.h"
 #include "operator_service.h"
 
 namespace swarm::image_sharing {
@@ -84,7 +85,7 @@ std::shared_ptr<void> ClientImages::Save(const images::ImageInfo& image, std::st
   const std::string lease = NewLease();
   // A digest is found under any name. This one leads to no registry, should the image just be gone.
   return WithLease(lease,
-                   node_.archives().Export({lease, "local.invalid/image@" + image.manifest, ""},
+                   node_.exporter().Export({lease, "local.invalid/image@" + image.manifest, ""},
                                            std::move(tag), nullptr, std::move(done)));
 }
 

@@ -11,17 +11,17 @@
 
 namespace swarm::image_sharing {
 
+// The functions are those of images::Archives.
 // Threading: [any].
-class Exporter final : public images::Archives {
+class Exporter {
  public:
   Exporter(const NodeContext& context, images::Store& store, Uplink& uplink)
       : context_(context), store_(store), uplink_(uplink) {}
 
-  void Find(images::ImageRequest request,
-            Function<void(Result<images::KnownImage>)> done) noexcept override;
+  void Find(images::ImageRequest request, Function<void(Result<images::KnownImage>)> done) noexcept;
   std::shared_ptr<void> Export(images::ImageRequest request, std::string tag,
                                Function<void(std::string)> progress,
-                               Function<void(Result<images::Archive>)> done) noexcept override;
+                               Function<void(Result<images::Archive>)> done) noexcept;
 
  private:
   const NodeContext& context_;

@@ -8,6 +8,7 @@
 #include "options.h"
 #include "registry/node_settings.h"
 #include "swarm/gateway.h"
+#include "task_images.h"
 
 namespace swarm::image_sharing {
 
@@ -27,6 +28,8 @@ struct NodeImages::Parts {
           session(parts.context, *parts.store, parts.uplink, copies),
           leases(parts.context, *parts.store, parts.uplink),
           exporter(parts.context, *parts.store, parts.uplink),
+          tasks(parts.context, *parts.store, parts.uplink,
+                host.settings().GetString("pull") == "always"),
           operators(parts.context, *parts.store, parts.uplink),
           handlers(host.router()) {}
 
@@ -34,6 +37,7 @@ struct NodeImages::Parts {
     NodeSession session;
     LeaseCollector leases;
     Exporter exporter;
+    TaskImages tasks;
     OperatorService operators;
     Handlers handlers;
   };
@@ -98,12 +102,18 @@ void NodeImages::Stop(Function<void()> done) noexcept {
 std::shared_ptr<void> NodeImages::Acquire(
     images::ImageRequest request, Function<void(std::string)> progress,
     Function<void(Result<images::UnpackedImage>)> done) noexcept {
-  return parts_->store->Acquire(std::move(request), std::move(progress), std::move(done));
+  return tasks().Acquire(std::move(request), std::move(progress), std::move(done));
+}
+
+std::shared_ptr<void> NodeImages::Adopt(const images::ImageRequest& request,
+                                        const std::string& manifest) noexcept {
+  return tasks().Adopt(request, manifest);
 }
 
 void NodeImages::Release(std::string_view task_id) noexcept { parts_->store->Release(task_id); }
 
-images::Archives& NodeImages::archives() { return parts_->users->exporter; }
+Exporter& NodeImages::exporter() { return parts_->users->exporter; }
+TaskImages& NodeImages::tasks() { return parts_->users->tasks; }
 images::Store& NodeImages::store() { return *parts_->store; }
 OperatorService& NodeImages::operators() { return parts_->users->operators; }
 const NodeContext& NodeImages::node_context() const { return parts_->context; }
@@ -124,15 +134,20 @@ Result<std::unique_ptr<NodeArchives>> NodeArchives::Create(InstanceContext& cont
   return std::make_unique<NodeArchives>(*node);
 }
 
+std::shared_ptr<void> NodeArchives::Pin(api::PinImageRequest request,
+                                        Function<void(api::PinImageResponse)> done) noexcept {
+  return node_.tasks().Pin(std::move(request), std::move(done));
+}
+
 void NodeArchives::Find(images::ImageRequest request,
                         Function<void(Result<images::KnownImage>)> done) noexcept {
-  node_.archives().Find(std::move(request), std::move(done));
+  node_.exporter().Find(std::move(request), std::move(done));
 }
 
 std::shared_ptr<void> NodeArchives::Export(images::ImageRequest request, std::string tag,
                                            Function<void(std::string)> progress,
                                            Function<void(Result<images::Archive>)> done) noexcept {
-  return node_.archives().Export(std::move(request), std::move(tag), std::move(progress),
+  return node_.exporter().Export(std::move(request), std::move(tag), std::move(progress),
                                  std::move(done));
 }
 

@@ -15,7 +15,9 @@ namespace swarm::image_sharing {
 
 struct Attachment;
 struct NodeContext;
+class Exporter;
 class OperatorService;
+class TaskImages;
 
 // Threading: [any] for the role, else [main].
 class NodeImages final : public Provides<images::Images> {
@@ -30,12 +32,15 @@ class NodeImages final : public Provides<images::Images> {
   std::shared_ptr<void> Acquire(
       images::ImageRequest request, Function<void(std::string)> progress,
       Function<void(Result<images::UnpackedImage>)> done) noexcept override;
+  std::shared_ptr<void> Adopt(const images::ImageRequest& request,
+                              const std::string& manifest) noexcept override;
   void Release(std::string_view task_id) noexcept override;
 
   // `done` runs when the earlier attachment is no longer used.
   void Attach(Attachment attachment, Function<void()> done);
   // [any] Between Start and Stop.
-  images::Archives& archives();
+  Exporter& exporter();
+  TaskImages& tasks();
   images::Store& store();
   OperatorService& operators();
   const NodeContext& node_context() const;
@@ -58,6 +63,8 @@ class NodeArchives final : public Provides<images::Archives> {
 
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
+  std::shared_ptr<void> Pin(swarmd::v1::PinImageRequest request,
+                            Function<void(swarmd::v1::PinImageResponse)> done) noexcept override;
   void Find(images::ImageRequest request,
             Function<void(Result<images::KnownImage>)> done) noexcept override;
   std::shared_ptr<void> Export(images::ImageRequest request, std::string tag,

@@ -178,6 +178,7 @@ void OperatorService::Publish(const ServerStreamPtr& stream,
   for (const images::ImageInfo& info : loaded) {
     *request.add_images() = ToImage(info);
     if (info.kept_platforms.empty()) continue;
+    request.add_extended(info.name);
     said.add_warnings("image " + images::ShortName(info.name) + " keeps " +
                       base::Join(info.kept_platforms, ", ") +
                       " from an earlier load; if that is an older version, load its new archive, "

@@ -21,6 +21,7 @@ namespace pb = ::docker::swarmkit::v1;
 
 inline constexpr const char* kSessionMethod = "/swarmd.v1.ImageCache/Session";
 inline constexpr const char* kResolveMethod = "/swarmd.v1.ImageCache/ResolveImage";
+inline constexpr const char* kPinMethod = "/swarmd.v1.ImageCache/PinImage";
 inline constexpr const char* kReadMethod = "/swarmd.v1.ImageCache/ReadBlob";
 inline constexpr const char* kCheckLeasesMethod = "/swarmd.v1.ImageCache/CheckLeases";
 inline constexpr const char* kPublishMethod = "/swarmd.v1.ImageCache/PublishImages";

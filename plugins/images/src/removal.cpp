@@ -5,6 +5,7 @@
 #include <string_view>
 #include <utility>
 
+#include "service/image_pins.h"
 #include "service/releases.h"
 #include "swarm/times.h"
 
@@ -36,6 +37,10 @@ ServicesByImage ImagesOfServices(const Reader& reader, bool with_previous) {
     if (with_previous) add(service->previous_spec());
   }
   if (with_previous) swarm::services::ForEachKeptSpec(reader, add);
+  for (const auto& service : *services) {
+    const std::string pinned = swarm::services::PinnedDigestOf(reader, *service);
+    if (!pinned.empty()) out[pinned] = service->spec().annotations().name();
+  }
   return out;
 }
 

@@ -11,6 +11,7 @@
 
 #include "cache_service.h"
 #include "catalog.h"
+#include "constraint/defaults.h"
 #include "fake_store.h"
 #include "lease_collector.h"
 #include "node_session.h"
@@ -541,6 +542,33 @@ TEST(ImageFormTest, MalformedReportsAreRefused) {
   bad = good;
   bad.mutable_named_at()->set_seconds(std::int64_t{1} << 60);
   EXPECT_FALSE(IsWellFormed(bad));
+}
+
+TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItself) {
+  world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+  Lead();
+  TestNode& manager = AddNode("m1");
+  TestNode& worker = AddNode("w1");
+  ASSERT_TRUE(Load(manager, "app", "old").ok());
+  ASSERT_TRUE(Load(manager, "secret", "private").ok());
+  AddTask("t1", "w1", "app");
+  AddTask("t2", "w1", "unknown");
+  api::PinImageRequest question;
+  question.set_task_id("t1");
+  EXPECT_EQ(Call<api::PinImageResponse>(worker, kPinMethod, question)->digest(), DigestOf("old"));
+  question.set_task_id("t2");
+  question.set_digest(DigestOf("private"));
+  EXPECT_TRUE(Call<api::PinImageResponse>(worker, kPinMethod, question).ok());
+  EXPECT_FALSE(Resolve(worker, "t2", "unknown:latest@" + DigestOf("private")).ok());
+
+  // The earlier image stays without a name, as in the real store.
+  manager.store.all.front().name.clear();
+  ASSERT_TRUE(Load(manager, "app", "new").ok());
+  const std::string pinned = "app:latest@" + DigestOf("old");
+  EXPECT_EQ(Resolve(worker, "t1", pinned)->digest, DigestOf("old"));
+  EXPECT_TRUE(Resolve(worker, "t1", pinned)->loaded) << "so no registry is asked";
+  EXPECT_TRUE(manager.store.leases.contains(CopyLease(*images::FullName(pinned), DigestOf("old"))));
+  EXPECT_THAT(Remove(manager, DigestOf("old")).message(), HasSubstr("is used by service t1"));
 }
 
 }  // namespace

@@ -85,6 +85,8 @@ class StackRollback {
     rollout::RollbackFacts facts{state.services.services(), state.completed};
     if (const auto images = ListImages(run_); images.ok())
       facts.tags = rollout::DigestsOfTags(*images);
+    SWARM_ASSIGN_OR_RETURN(const Releases releases, ListReleases(run_.client, target_.stack()));
+    if (!releases.empty()) facts.newest = &*releases.rbegin();
     for (const pb::Network& network : state.networks.networks())
       facts.networks[network.id()] = NameOf(network);
     SWARM_ASSIGN_OR_RETURN(facts.spared, ServicesWithUnnamedVolumes(state));

@@ -220,26 +220,53 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
   // The list of images may have failed, so the restarts stay noted.
-  if (tags.empty()) return;
+  if (tags.by_tag.empty()) return;
   const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
   std::map<std::string, std::string> renewed;  // digests by name
   for (auto& [name, service] : *newest_.mutable_services()) {
-    const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
-    if (tag == tags.end() || tag->second == service.image_digest()) continue;
+    const auto tag =
+        tags.by_tag.find(rollout::FamiliarImage(service.spec().task().container().image()));
+    if (tag == tags.by_tag.end() || tag->second == service.image_digest()) continue;
     if (service.image_digest().empty()) {
       if (has_converged) service.set_image_digest(tag->second);
       unsaved_ = unsaved_ || has_converged;
     } else if (restarted_by_.contains(name)) {
       renewed[name] = tag->second;
-      // The service no longer runs this release, although its specification is the same.
-      service.clear_version();
-      unsaved_ = true;
     }
   }
-  if (!renewed.empty() && !has_rollout_ && !awaits_writes())
-    StartRelease(Release::UPDATE, restarted_by_.at(renewed.begin()->first), now);
+  RecordRenewed(renewed, now);
   restarted_by_.clear();
-  for (const auto& [name, digest] : renewed) {
+}
+
+void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime now) {
+  std::map<std::string, std::string> renewed;
+  for (auto& [name, recorded] : *newest_.mutable_services()) {
+    const auto pin = pins.find(name);
+    if (pin == pins.end() || recorded.rolled_back()) continue;
+    const std::uint64_t restarts = services_.at(name)->spec().task().force_update();
+    const bool was_restarted = restarts != recorded.spec().task().force_update();
+    if (pin->second == recorded.image_digest() && !was_restarted) continue;
+    if (was_restarted && !recorded.image_digest().empty() &&
+        pin->second != recorded.image_digest() && !task_counts::IsJob(recorded.spec())) {
+      renewed.insert(*pin);
+      continue;
+    }
+    recorded.set_image_digest(pin->second);
+    recorded.mutable_spec()->mutable_task()->set_force_update(restarts);
+    unsaved_ = true;
+  }
+  RecordRenewed(renewed, now);
+}
+
+// `digests` are by the names of services that a restart has given other content.
+void Recorder::RecordRenewed(const std::map<std::string, std::string>& digests, WallTime now) {
+  if (digests.empty()) return;
+  // The services no longer run this release, although their specifications are the same.
+  for (const auto& [name, digest] : digests) newest_.mutable_services()->at(name).clear_version();
+  unsaved_ = true;
+  if (!has_rollout_ && !awaits_writes())
+    StartRelease(Release::UPDATE, restarted_by_[digests.begin()->first], now);
+  for (const auto& [name, digest] : digests) {
     Record(name, services_.at(name), now);
     newest_.mutable_services()->at(name).set_image_digest(digest);
   }

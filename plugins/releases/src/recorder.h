@@ -36,6 +36,8 @@ class Recorder {
   bool TakeNeedOfDigests() { return std::exchange(needs_digests_, false); }
   // A restart that has given a service other content under its tag becomes a release.
   void AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now);
+  // The same where the leader pins tags. `pins` has the digests by the names of the services.
+  void AddPins(const std::map<std::string, std::string>& pins, WallTime now);
   // Call it after each change of the above or of a verdict. Returns whether to call it again soon.
   bool Assess(const Verdicts& verdicts, WallTime now);
 
@@ -57,6 +59,7 @@ class Recorder {
   void Record(const std::string& name, const ServicePtr& service, WallTime now);
   bool TakeAnnounced(const std::string& name, bool removed, const std::string& user);
   bool Joins(const api::ReleasedService* known, const std::string& user, WallTime now) const;
+  void RecordRenewed(const std::map<std::string, std::string>& digests, WallTime now);
   void GiveUpWrites();
   void SetState(api::Release::State state, const std::string& reason);
   Health HealthOf(const Verdicts& verdicts);

@@ -11,11 +11,8 @@ namespace {
 // It leaves room in an entry of the log.
 constexpr std::size_t kMostBytes = std::size_t{1} << 20;
 
-// The store compares names without regard to case, which matters in a stack's.
-std::string KeyPrefix(const std::string& stack) { return kit::DerivedId(stack) + "-"; }
-
 std::string KeyOf(const api::Release& release) {
-  return KeyPrefix(release.stack()) + std::to_string(release.number());
+  return services::ReleaseKey(release.stack(), release.number());
 }
 
 }  // namespace
@@ -30,7 +27,7 @@ std::set<std::string> RecordedStacks(const Reader& reader) {
 
 std::vector<api::Release> ReadReleases(const Reader& reader, const std::string& stack) {
   std::vector<api::Release> out;
-  for (auto& record : kReleases.List(reader, KeyPrefix(stack))) {
+  for (auto& record : kReleases.List(reader, services::ReleaseKeyPrefix(stack))) {
     if (record.value.stack() == stack) out.push_back(std::move(record.value));
   }
   std::ranges::sort(out, {}, &api::Release::number);
@@ -60,7 +57,7 @@ Status SaveRelease(Transaction& tx, api::Release release, std::size_t keep) {
 }
 
 Status RemoveReleases(Transaction& tx, const std::string& stack) {
-  for (const std::string& key : kReleases.Keys(tx, KeyPrefix(stack))) {
+  for (const std::string& key : kReleases.Keys(tx, services::ReleaseKeyPrefix(stack))) {
     SWARM_RETURN_IF_ERROR(kReleases.Remove(tx, key));
   }
   return Status::Ok();

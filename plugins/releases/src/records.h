@@ -7,20 +7,13 @@
 #include <vector>
 
 #include "kit/records.h"
-#include "service/releases.h"
+#include "service/release_records.h"
 #include "specs.h"
 
 namespace swarm::releases {
 
-constexpr kit::RecordKind HistoryKind(const char* kind, const char* prefix) {
-  return {.kind = kind,
-          .prefix = prefix,
-          .description = "What rollbacks return to",
-          .max_count = kit::kNoLimit,
-          .id_of_kind = kit::DerivedId};
-}
-inline constexpr kit::Records<api::Release> kReleases(HistoryKind(services::kReleaseKind,
-                                                                  "release-"));
+using services::HistoryKind;
+using services::kReleases;
 // By the IDs of services.
 inline constexpr kit::Records<api::ServiceVersions> kVersions(HistoryKind(services::kVersionsKind,
                                                                           "service-versions-"));

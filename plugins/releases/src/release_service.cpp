@@ -6,6 +6,7 @@
 
 #include "kit/caller.h"
 #include "records.h"
+#include "service/image_pins.h"
 #include "service/releases.h"
 #include "versions.h"
 
@@ -91,6 +92,10 @@ void ReleaseService::OnCommit(const Commit& commit) {
     if (stack.empty()) continue;
     Observe(stack, name, before, service,
             written && authors_ != nullptr ? authors_->Take(service->spec()) : "");
+  }
+  for (const std::string& id : services::kImagePins.Changed(commit)) {
+    const auto service = context_.Read()->Get<pb::Service>(id);
+    if (service && !StackOf(service->spec()).empty()) LookSoon(StackOf(service->spec()));
   }
   rollouts_.OnCommit(commit);
 }

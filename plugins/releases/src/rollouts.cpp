@@ -5,8 +5,10 @@
 #include <chrono>
 #include <utility>
 
+#include "constraint/defaults.h"
 #include "kit/caller.h"
 #include "records.h"
+#include "service/image_pins.h"
 #include "stack_state.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
@@ -290,6 +292,15 @@ void Rollouts::AskForTags(Function<void(rollout::TagDigests)> done) {
 }
 
 void Rollouts::RecordDigests(Recorder& recorder) {
+  const ViewPtr view = context_.Read();
+  if (constraint::RestartsTheSameTask(constraint::DefaultsOf(*view))) {
+    std::map<std::string, std::string> pins;
+    for (const auto& [name, service] : recorder.services()) {
+      std::string digest = services::PinnedDigestOf(*view, *service);
+      if (!digest.empty()) pins[name] = std::move(digest);
+    }
+    return recorder.AddPins(pins, context_.Now());
+  }
   if (!recorder.TakeNeedOfDigests()) return;
   AskForTags([this, stack = recorder.newest().stack(),
               number = recorder.newest().number()](const rollout::TagDigests& tags) {

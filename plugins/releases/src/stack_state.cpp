@@ -115,7 +115,7 @@ Result<PlannedRollback> PlanStackRollback(const api::Release& target, const Reco
   // The caller may not know other stacks. The control API finds conflicts with them.
   rollout::Services own;
   for (const auto& [name, service] : recorder.services()) *own.Add() = *service;
-  rollout::RollbackFacts facts{.services = own, .tags = tags};
+  rollout::RollbackFacts facts{.services = own, .tags = tags, .newest = &recorder.newest()};
   for (const auto& [name, service] : recorder.newest().services()) {
     if (service.completed() && rollout::RanOnce(service)) facts.completed.insert(service.id());
   }

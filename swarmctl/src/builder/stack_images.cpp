@@ -42,6 +42,7 @@ struct ServiceImage {
   const pb::ServiceSpec* stored = nullptr;  // null for a new service, and after Plan
   const convert::Build* build = nullptr;
   std::string name = {};  // as TaggedName returns it; empty if the file has a digest
+  convert::StackService* wanted = nullptr;
   bool has_platform = false;
   ImageSource source = ImageSource::kName;
   std::optional<ImageQuery> query = {};
@@ -133,6 +134,7 @@ class StackImages::Impl {
     services_.reserve(stack->services.size());
     for (auto& [key, wanted] : stack->services) {
       ServiceImage& service = services_.emplace_back(ServiceImage{key, &wanted.spec});
+      service.wanted = &wanted;
       service.stored = by_name[wanted.spec.annotations().name()];
       if (wanted.build) service.build = &*wanted.build;
       if (DigestIn(service.image()).empty()) service.name = TaggedName(service.image());
@@ -375,9 +377,17 @@ class StackImages::Impl {
     if (ResolveMode() == "never" || services::RegistryOf(service.image()).empty()) return false;
     const bool same = service.stored != nullptr && HasSameImage(*service.stored, *service.spec);
     if (same && (ResolveMode() == "changed" || service.name.empty())) return false;
-    // Without the flag a tag stays a tag, but one that has a digest must not stay at it for ever.
-    const bool pinned = same && !DigestIn(service.stored->task().container().image()).empty();
-    return (pinned || !ResolveMode().empty()) && LoadedDigest(service.name).empty();
+    const bool has_digest = same && !DigestIn(service.stored->task().container().image()).empty();
+    const bool asks = !ResolveMode().empty() || (same && FollowsTag(service, has_digest));
+    return asks && LoadedDigest(service.name).empty();
+  }
+
+  // Whether a stored service is to get what its tag means now.
+  bool FollowsTag(const ServiceImage& service, bool has_digest) {
+    if (!ResolveMode().empty()) return ResolveMode() == "always";
+    if (service.wanted->always_pulls) return true;
+    // Where the leader pins no tags, a digest in the name must not stay there for ever.
+    return has_digest && !(ClusterImages().ok() && ClusterImages()->pins_tags());
   }
 
   // An image that was not built here goes before a build, and is never replaced by a push.
@@ -414,23 +424,27 @@ class StackImages::Impl {
     const std::string digest = same ? DigestIn(service.stored->task().container().image()) : "";
     if (service.query) {
       const Result<RegistryImage>& answer = answers_.at(*service.query);
+      // Without the flag, a tag stays a tag.
+      const bool stays_tag = same && digest.empty() && ResolveMode().empty();
+      if (answer.ok() && stays_tag) service.wanted->newest_digest = answer->digest;
       // A registry that limits its rate tells the digest, but no platforms.
-      if (answer.ok() && (answer->digest != digest || !answer->platforms.empty())) {
+      if (answer.ok() && !stays_tag && (answer->digest != digest || !answer->platforms.empty())) {
         return PinImage(*answer, service.spec);
       }
       if (!answer.ok() && !service.name.empty()) {
         run_.Warn(service.subject() + ": " + services::RegistryOf(service.name) +
                   " gave no digest for " + service.name + ": " + answer.status().message() +
-                  (digest.empty() ? "; each node finds out for itself what the tag means"
-                                  : "; the service keeps the digest that it has"));
+                  (digest.empty() && !stays_tag
+                       ? "; each node finds out for itself what the tag means"
+                       : "; the service keeps the digest that it has"));
       }
     }
     if (!same) return;
     // A tag that was loaded since then means the loaded image.
-    const bool follows_tag = ResolveMode().empty() || ResolveMode() == "always";
-    if (!digest.empty() && follows_tag && AsksRegistries()) {
+    if (AsksRegistries() && FollowsTag(service, !digest.empty())) {
       const std::string loaded = LoadedDigest(service.name);
-      if (!loaded.empty() && loaded != digest) return;
+      if (!loaded.empty() && digest.empty()) service.wanted->newest_digest = loaded;
+      if (!loaded.empty() && !digest.empty() && loaded != digest) return;
     }
     KeepStoredImage(service);
   }

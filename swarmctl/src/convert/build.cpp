@@ -71,11 +71,13 @@ Status ConvertBuild(Conversion& all, ServiceDraft& service) {
     if (image.empty()) image = ToLower(all.stack.name + "-" + service.key);
   } else if (image.empty()) {
     return service.fields.Error("services." + service.key + " has no image; add image or build");
-  } else if (const Fields policy = service.fields["pull_policy"]) {
+  } else if (const Fields policy = service.fields["pull_policy"];
+             policy && policy.text() != "always") {
     all.Warn(policy,
              service.Path("pull_policy") +
                  " has no effect without build; the executor of each node decides when to pull");
   }
+  service.out.always_pulls = service.fields["pull_policy"].text() == "always";
   service.SetLabel(kImageLabel, image);
   service.container().set_image(rollout::FamiliarImage(image));
   return Status::Ok();

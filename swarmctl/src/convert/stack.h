@@ -104,6 +104,9 @@ struct StackService {
   std::map<std::string, Need> needs;
   std::optional<Build> build;
   std::vector<Bind> binds;
+  bool always_pulls = false;  // each deployment is to look for a new image under its tag
+  // What the tag means now, if the deployment was asked to find that out and the name stays a tag.
+  std::string newest_digest;
   bool has_deploy = false;  // so it is written for a swarm
 };
 

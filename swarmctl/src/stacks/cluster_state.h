@@ -33,6 +33,9 @@ struct ClusterState {
   std::set<std::string> completed;
   // The IDs of its services whose tags mean other images than the last release has noted.
   std::set<std::string> moved_tags;
+  // By the IDs of its services: the digests that the last release has noted.
+  std::map<std::string, std::string> digests;
+  bool pins_tags = false;  // so a service gets a moved tag only on request
   services::ClusterFacts facts;
 };
 

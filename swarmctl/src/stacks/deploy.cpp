@@ -62,20 +62,21 @@ void LabelComposeServices(convert::Stack* stack) {
   }
 }
 
-std::set<std::string> ServicesWithMovedTags(Invocation& run, const std::string& stack) {
+void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state) {
   const auto releases = ListReleases(run.client, stack);
-  if (!releases.ok() || releases->empty()) return {};
+  if (!releases.ok() || releases->empty()) return;
   const auto images = ListImages(run);
   const rollout::TagDigests tags =
       images.ok() ? rollout::DigestsOfTags(*images) : rollout::TagDigests();
-  std::set<std::string> out;
+  state->pins_tags = tags.are_pinned;
   for (const auto& [name, service] : releases->rbegin()->services()) {
-    const auto tag = tags.find(rollout::FamiliarImage(service.spec().task().container().image()));
-    if (tag != tags.end() && !service.image_digest().empty() &&
-        tag->second != service.image_digest())
-      out.insert(service.id());
+    if (service.image_digest().empty()) continue;
+    state->digests[service.id()] = service.image_digest();
+    const auto tag =
+        tags.by_tag.find(rollout::FamiliarImage(service.spec().task().container().image()));
+    if (tag != tags.by_tag.end() && tag->second != service.image_digest())
+      state->moved_tags.insert(service.id());
   }
-  return out;
 }
 
 // Rolls back for a leader that does not, or says how to.
@@ -131,8 +132,7 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   for (const auto& [key, build] : builds) to_build.insert(key);
   SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
   const auto make_plan = [&](WallTime now) {
-    if (facts.has_rules && !stored.services().empty())
-      state.moved_tags = ServicesWithMovedTags(run, stack.name);
+    if (facts.has_rules && !stored.services().empty()) ReadDigests(run, stack.name, &state);
     Plan made = MakePlan(stack, state, prune, now);
     if (facts.keeps_data && !facts.has_rules) OrderVolumeUsers(state, &made);
     return made;

@@ -225,11 +225,17 @@ class Planner {
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(&step);
+      step.renews_image = HasNewImage(service, step);
       ChooseAction(stack_.name, network_names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {
         step.action = Action::kNone;
         step.changes.clear();
       }
+      if (KeepsItsImage(step) && state_.moved_tags.contains(step.stored->id()))
+        Warn("service " + step.name(),
+             "its tag means another image by now, but the service keeps the image that it has; "
+             "`swarmctl service restart " +
+                 step.name() + "` gives it the new image");
       if (step.action == Action::kNone) JudgeUnchanged(&step);
       WarnOfService(step, ReportObstacle(service, step));
     }
@@ -257,6 +263,26 @@ class Planner {
     }
   }
 
+  bool HasNewImage(const convert::StackService& service, const ServiceStep& step) {
+    if (service.newest_digest.empty() || step.stored == nullptr) return false;
+    const auto running = state_.digests.find(step.stored->id());
+    if (running != state_.digests.end()) return running->second != service.newest_digest;
+    if (!IsJob(step.spec))
+      Warn("service " + step.name(),
+           "the cluster does not know which image it runs, so it may not be the newest; "
+           "`swarmctl service restart " +
+               step.name() + "` pulls the image again");
+    return false;
+  }
+
+  // Whether the service goes on with the image that it has, whatever its tag means now.
+  bool KeepsItsImage(const ServiceStep& step) const {
+    if (step.stored == nullptr || IsJob(step.spec)) return false;
+    return step.action == Action::kNone ||
+           (state_.pins_tags && step.action == Action::kUpdate && !step.renews_image &&
+            step.spec.task().container().image() == step.stored->spec().task().container().image());
+  }
+
   // Nobody knows whether the files in a folder of a node are new, and Compose runs the job each
   // time.
   void RepeatMigrations() {
@@ -268,7 +294,7 @@ class Planner {
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
         if (need.waits && job.action == Action::kNone && constraint::RunsOnce(job.spec) &&
-            (state_.moved_tags.contains(job.stored->id()) ||
+            ((state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
              std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
           job.action = Action::kRepeat;
       }
@@ -276,10 +302,6 @@ class Planner {
   }
 
   void JudgeUnchanged(ServiceStep* step) {
-    if (state_.moved_tags.contains(step->stored->id()) && !IsJob(step->spec))
-      Warn("service " + step->name(),
-           "its tag means another image by now, but its tasks stay; `swarmctl service restart " +
-               step->name() + "` replaces them");
     const bool failed = state_.given_up.contains(step->stored->id());
     if (failed && !constraint::HasSchedule(step->spec)) {
       step->action = Action::kRerun;

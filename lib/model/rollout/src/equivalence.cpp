@@ -10,12 +10,11 @@
 #include <utility>
 
 #include "base/ip_address.h"
-#include "constraint/readiness.h"
 #include "kit/caller.h"
 #include "privileges/labels.h"
 #include "registry/reference.h"
+#include "rollout/node_labels.h"
 #include "service/defaults.h"
-#include "swarm/placement.h"
 
 namespace swarm::rollout {
 namespace {
@@ -85,11 +84,6 @@ void CanonicalizeContainer(pb::ContainerSpec* container) {
   ClearIfEmpty(container, {"healthcheck", "privileges", "dns_config", "pull_options"});
 }
 
-std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view name) {
-  const auto found = spec.annotations().labels().find(std::string(name));
-  return found != spec.annotations().labels().end() ? found->second : "";
-}
-
 // A service that is in no stack has no key.
 std::string KeyInStack(const pb::ServiceSpec& spec) {
   const std::string prefix = ServiceLabel(spec, access::kStackLabel) + "_";
@@ -131,18 +125,6 @@ pb::TaskSpec WithoutPlacementAndLogin(pb::TaskSpec task) {
   task.clear_placement();
   if (task.has_container()) task.mutable_container()->clear_pull_options();
   return task;
-}
-
-// Tasks keep the labels that their service had when they were made.
-bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
-  const std::string_view names[] = {privileges::kPrivilegedLabel,
-                                    privileges::kDevicesLabel,
-                                    privileges::kGpusLabel,
-                                    privileges::kPublishAddressLabel,
-                                    kExecutorLabel,
-                                    constraint::kCheckPortsLabel};
-  return std::ranges::all_of(
-      names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
 }
 
 }  // namespace

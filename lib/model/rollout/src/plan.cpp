@@ -61,9 +61,16 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   }
   if (stored.mode_case() != step->spec.mode_case()) return ChangeMode(step, plan);
   AlignWithStored(stored, &step->spec);
+  if (step->renews_image)
+    step->spec.mutable_task()->set_force_update(stored.task().force_update() + 1);
   step->action = SameMeaning(stored, step->spec) ? Action::kNone : Action::kUpdate;
   if (step->action == Action::kNone) return;
   step->changes = DiffServices(stored, step->spec, network_names);
+  const auto forced = std::ranges::find(step->changes, "task.force_update", &FieldChange::field);
+  if (step->renews_image && forced != step->changes.end()) {
+    const std::string& image = stored.task().container().image();
+    *forced = {"task.container.image", image, image + " with other content"};
+  }
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
                          domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
 }

@@ -23,15 +23,31 @@ std::map<std::string, const api::ReleasedService*> ServicesIn(const Release& rel
   return out;
 }
 
+bool IsUntouched(const api::ReleasedService& service, const pb::Service* stored) {
+  return stored != nullptr && stored->id() == service.id() &&
+         stored->spec_version().index() == service.version();
+}
+
+// Whether the service has the same image name as in the target release, but may run other content.
+bool RunsOtherContent(const api::ReleasedService& then, const pb::Service* stored,
+                      const Release* newest) {
+  if (stored == nullptr || IsUntouched(then, stored) || then.image_digest().empty()) return false;
+  const pb::TaskSpec& task = stored->spec().task();
+  if (task.container().image() != then.spec().task().container().image()) return false;
+  if (newest == nullptr || !newest->services().contains(NameOf(*stored))) return true;
+  const api::ReleasedService& now = newest->services().at(NameOf(*stored));
+  return now.image_digest() != then.image_digest() ||
+         now.spec().task().force_update() != task.force_update();
+}
+
+// Where the leader pins no tags, only the image's name can say which content is meant.
 pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::Service* stored,
                                 const TagDigests& tags) {
   pb::ServiceSpec spec = service.spec();
   const std::string image = FamiliarImage(spec.task().container().image());
-  const auto tag = tags.find(image);
-  const bool is_untouched = stored != nullptr && stored->id() == service.id() &&
-                            stored->spec_version().index() == service.version();
-  if (is_untouched || service.image_digest().empty() ||
-      (tag != tags.end() && tag->second == service.image_digest()))
+  const auto tag = tags.by_tag.find(image);
+  if (tags.are_pinned || IsUntouched(service, stored) || service.image_digest().empty() ||
+      (tag != tags.by_tag.end() && tag->second == service.image_digest()))
     return spec;
   const std::string pinned = image + "@" + service.image_digest();
   spec.mutable_task()->mutable_container()->set_image(pinned);
@@ -135,8 +151,8 @@ TagDigests DigestsOfTags(const api::ListImagesResponse& images) {
   std::ranges::sort(tagged, {}, [](const api::Image* image) {
     return std::pair(image->loaded(), ToWallTime(image->named_at()));
   });
-  TagDigests out;
-  for (const api::Image* image : tagged) out[FamiliarImage(image->name())] = image->digest();
+  TagDigests out{{}, images.pins_tags()};
+  for (const api::Image* image : tagged) out.by_tag[FamiliarImage(image->name())] = image->digest();
   return out;
 }
 
@@ -164,6 +180,8 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     step.where = absl::StrCat(title, ": services.", step.key);
     if (found) step.stored = found.mapped();
     step.spec = EarlierSpec(WithSameContent(*service, step.stored, facts.tags), step.stored);
+    step.renews_image =
+        facts.tags.are_pinned && RunsOtherContent(*service, step.stored, facts.newest);
     if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));
     if (std::string text = LoginWarning(service->spec(), step.spec); !text.empty())
       plan.warnings.push_back(std::move(text));

@@ -1,11 +1,13 @@
 #include "service/releases.h"
 
+#include "service/image_pins.h"
 #include "swarmd/v1/releases.pb.h"
 
 namespace swarm::services {
 
 void ForEachKeptSpec(const Reader& reader,
                      const std::function<void(const pb::ServiceSpec& spec)>& visit) {
+  ForEachPinnedImage(reader, visit);
   const By kinds = By::Or({By::OfKind(kReleaseKind), By::OfKind(kVersionsKind)});
   (void)reader.FindMessages(Table::kResource, kinds, [&visit](const MessagePtr& message) {
     const auto& payload = static_cast<const pb::Resource&>(*message).payload();

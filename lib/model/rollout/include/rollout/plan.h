@@ -39,6 +39,8 @@ struct ServiceStep {
   pb::ServiceSpec spec;
   const pb::Service* stored = nullptr;
   std::vector<FieldChange> changes;
+  // Set it before ChooseAction: the tasks are to get other content under the same image name.
+  bool renews_image = false;
   bool replaces_tasks = false;
   std::vector<Need> needs;
   // Published ports that other services of the stack have now and give up.

@@ -22,14 +22,19 @@ pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored);
 // Empty unless `kept` had a registry login, and `spec` has none.
 std::string LoginWarning(const pb::ServiceSpec& kept, const pb::ServiceSpec& spec);
 
-// What each tag has last meant in the cluster, by FamiliarImage.
-using TagDigests = std::map<std::string, std::string>;
+struct TagDigests {
+  // What each tag has last meant in the cluster, by FamiliarImage.
+  std::map<std::string, std::string> by_tag;
+  // Services keep their digests when a tag moves, and a rollback gives them those of its target.
+  bool are_pinned = false;
+};
 TagDigests DigestsOfTags(const api::ListImagesResponse& images);
 
 struct RollbackFacts {
   const Services& services;
   std::set<std::string> completed = {};  // the IDs of those whose tasks have ended with 0
   TagDigests tags = {};
+  const Release* newest = nullptr;  // it says which digests the services have now
   NetworkNames networks = {};
   std::map<std::string, std::string> spared = {};  // as in ServicePlan
   std::function<Status(pb::ServiceSpec*)> set_login = nullptr;

@@ -14,6 +14,7 @@ namespace swarm::services {
 inline constexpr const char* kReleaseKind = "swarmd.release";
 inline constexpr const char* kVersionsKind = "swarmd.service-versions";
 
+// This includes the pinned images of service/image_pins.h, which restarts need.
 void ForEachKeptSpec(const Reader& reader,
                      const std::function<void(const pb::ServiceSpec& spec)>& visit);
 // The IDs of their secrets and configs.

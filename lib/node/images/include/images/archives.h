@@ -9,6 +9,7 @@
 #include "swarm/files.h"
 #include "swarm/function.h"
 #include "swarm/status.h"
+#include "swarmd/v1/images.pb.h"
 
 namespace swarm::images {
 
@@ -31,6 +32,10 @@ class Archives {
   static constexpr const char* kRole = "image-archives/1";
 
   virtual ~Archives() = default;
+  // Asks the leader which image a task is to run, until there is an answer or the returned object
+  // is destroyed.
+  virtual std::shared_ptr<void> Pin(swarmd::v1::PinImageRequest request,
+                                    Function<void(swarmd::v1::PinImageResponse)> done) noexcept = 0;
   // NotFound if no node has the task's image. No registry is asked.
   virtual void Find(ImageRequest request, Function<void(Result<KnownImage>)> done) noexcept = 0;
   // Gets the image as Images::Acquire does, but leaves no lease. The archive names it `tag`, if

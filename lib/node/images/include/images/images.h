@@ -42,6 +42,14 @@ struct ImageRequest {
   std::string registry_auth;  // of the service's PullOptions; may be empty
 };
 
+// For an image that a task cannot get although its service is pinned to it.
+inline Status WithPinAdvice(const Status& failure, const std::string& service) {
+  return {failure.code(), failure.message() +
+                              "; the service needs the digest that it was deployed with. To run "
+                              "what its tag means now, use `swarmctl service update --force " +
+                              service + "`"};
+}
+
 // Threading: [any]. No call blocks; callbacks may run on any thread.
 class Images {
  public:
@@ -54,6 +62,12 @@ class Images {
   // a task that has one gets the same image again.
   virtual std::shared_ptr<void> Acquire(ImageRequest request, Function<void(std::string)> progress,
                                         Function<void(Result<UnpackedImage>)> done) noexcept = 0;
+  // Tells the leader that the task runs the image with this manifest, in case the task is from
+  // before the leader pinned its tag. Keep the returned object while the task runs.
+  virtual std::shared_ptr<void> Adopt(const ImageRequest& /*request*/,
+                                      const std::string& /*manifest*/) noexcept {
+    return nullptr;
+  }
   // Ends the task's lease, so that its image can be collected. Does nothing if it has none.
   virtual void Release(std::string_view task_id) noexcept = 0;
 };

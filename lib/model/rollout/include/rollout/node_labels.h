@@ -1,0 +1,31 @@
+// Tasks keep the labels that their service had when they were created. So a deployment raises
+// `force_update` if it changes a label that nodes act on.
+// Threading: [any]; a pure function.
+#pragma once
+
+#include <algorithm>
+#include <array>
+#include <string>
+#include <string_view>
+
+#include "constraint/readiness.h"
+#include "privileges/labels.h"
+#include "swarm/placement.h"
+#include "swarm/store.h"
+
+namespace swarm::rollout {
+
+inline std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view name) {
+  const auto found = spec.annotations().labels().find(std::string(name));
+  return found != spec.annotations().labels().end() ? found->second : "";
+}
+
+inline bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  const auto names = std::to_array<std::string_view>(
+      {privileges::kPrivilegedLabel, privileges::kDevicesLabel, privileges::kGpusLabel,
+       privileges::kPublishAddressLabel, kExecutorLabel, constraint::kCheckPortsLabel});
+  return std::ranges::all_of(
+      names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
+}
+
+}  // namespace swarm::rollout

@@ -1,0 +1,34 @@
+// The digests to which the plugin `images` has pinned the tags of services.
+// Threading: [any].
+#pragma once
+
+#include <functional>
+#include <string>
+
+#include "kit/records.h"
+#include "swarm/store.h"
+#include "swarmd/v1/images.pb.h"
+
+namespace swarm::services {
+
+// By the IDs of services.
+inline constexpr kit::Records<swarmd::v1::ImagePins> kImagePins(
+    {.kind = "swarmd.image-pins",
+     .prefix = "swarmd.image-pins.",
+     .description = "The images that the tags of services mean",
+     .max_count = kit::kNoLimit});
+
+// These two return a pin without digests. It says to which tasks a pin applies.
+swarmd::v1::ImagePin PinScopeOf(const pb::Service& service);
+swarmd::v1::ImagePin PinScopeOf(const Task& task);
+bool SameScope(const swarmd::v1::ImagePin& a, const swarmd::v1::ImagePin& b);
+
+// The digest that the service's present version runs on all nodes. Empty if there is none yet.
+std::string PinnedDigestOf(const Reader& reader, const pb::Service& service);
+
+// Calls `visit` for each pinned digest. The specification has only a name, and an image with both
+// the tag and that digest.
+void ForEachPinnedImage(const Reader& reader,
+                        const std::function<void(const pb::ServiceSpec& spec)>& visit);
+
+}  // namespace swarm::services

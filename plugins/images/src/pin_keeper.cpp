@@ -1,0 +1,201 @@
+#include "pin_keeper.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "pin_rules.h"
+#include "registry/reference.h"
+#include "service/image_pins.h"
+
+namespace swarm::image_sharing {
+
+using services::kImagePins;
+
+struct PinKeeper::Question {
+  // Completes the task's pin as far as the facts allow, and returns the answer.
+  api::PinImageResponse Settle(api::ImagePin* pin) const;
+  // The digest that a manager or the registry vouches for. Empty if there is none.
+  std::string TrustedDigest(const api::ImagePin& pin) const;
+  bool IsFound(const std::string& digest) const {
+    return digest == request.digest() || (known && known->digest() == digest && HasKnownId());
+  }
+  bool HasKnownId() const { return known && !request.id().empty() && known->id() == request.id(); }
+  std::optional<api::ImagePins> PinsIn(const Reader& reader) const {
+    const auto service = reader.Get<pb::Service>(task->service_id);
+    return service ? std::optional(CurrentPins(reader, *service)) : std::nullopt;
+  }
+
+  std::string node;
+  bool is_manager = false;
+  api::PinImageRequest request;
+  TaskPtr task;
+  std::optional<api::Image> known = {};
+  std::string of_registry = {};
+  UnaryReply reply;
+};
+
+std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
+  if (known) {
+    const auto is_known = [this](const auto& entry) { return entry.second == known->digest(); };
+    if (IsFound(known->digest()) || std::ranges::any_of(pin.node_digests(), is_known) ||
+        (known->loaded() && !request.runs()))
+      return known->digest();
+  }
+  const bool is_pulled = request.origin() == api::PinImageRequest::PULLED;
+  if (is_pulled && is_manager) return request.digest();
+  // If the two differ, the tag has moved during the worker's pull, or the worker lies.
+  return is_pulled || of_registry == request.digest() ? of_registry : "";
+}
+
+api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
+  auto& own = *pin->mutable_node_digests();
+  if (pin->digest().empty()) pin->set_digest(TrustedDigest(*pin));
+  // What only this node vouches for must not reach other nodes.
+  if (!request.digest().empty() && !own.contains(node) && !IsFound(pin->digest()) &&
+      (pin->digest().empty() || request.runs())) {
+    own[node] = request.digest();
+  }
+  const std::string& digest = own.contains(node) ? own.at(node) : pin->digest();
+  api::PinImageResponse response;
+  if (digest.empty() || (!request.digest().empty() && IsFound(digest))) return response;
+  response.set_digest(digest);
+  response.set_is_loaded_tag(known && known->loaded() && known->digest() == digest);
+  response.set_service(task->service_annotations->name());
+  return response;
+}
+
+PinKeeper::PinKeeper(ComponentContext& context, Parts parts)
+    : context_(context),
+      parts_(std::move(parts)),
+      reconciler_(context, {.name = "image-pins"},
+                  [this](const std::string& service_id, kit::Reconciler::Done done) {
+                    Reconcile(service_id, std::move(done));
+                  }) {}
+
+void PinKeeper::Begin(const Reader& reader) { reconciler_.EnqueueAll(kImagePins.Keys(reader)); }
+
+void PinKeeper::OnService(const Event& event) {
+  const auto& service = static_cast<const pb::Service&>(*event.object);
+  const auto* before = static_cast<const pb::Service*>(event.old_object.get());
+  const bool has_same_scope =
+      event.change == Change::kUpdate && before != nullptr &&
+      services::SameScope(services::PinScopeOf(*before), services::PinScopeOf(service));
+  if (!has_same_scope) reconciler_.Enqueue(service.id());
+}
+
+// Tasks need not wait for this, because each question applies the same rules. But the facts for
+// those rules pass, such as that a rollback is the stack's newest release.
+void PinKeeper::Reconcile(const std::string& service_id, kit::Reconciler::Done done) {
+  const ViewPtr view = context_.Read();
+  if (!kImagePins.Has(*view, service_id)) {
+    const auto service = view->Get<pb::Service>(service_id);
+    if (!service || !PinsTags(*view) || CurrentPins(*view, *service).pins(0).digest().empty())
+      return done({});
+  }
+  context_.Update(
+      [service_id](Transaction& tx) {
+        const auto service = tx.Get<pb::Service>(service_id);
+        if (!service) return kImagePins.Remove(tx, service_id);
+        const Status status = kImagePins.Put(tx, service_id, CurrentPins(tx, *service));
+        return status.code() == Code::kDataLoss ? Status::Ok() : status;
+      },
+      std::move(done));
+}
+
+void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImageRequest& request,
+                    UnaryReply reply) {
+  for (const std::string& digest : {request.digest(), request.id()}) {
+    if (!digest.empty() && !registry::IsDigest(digest))
+      return reply(Status(Code::kInvalidArgument, "an image must be named by its SHA-256 digest"));
+  }
+  const ViewPtr view = context_.Read();
+  const TaskPtr task = view->GetTask(request.task_id());
+  if (!task || task->node_id != node || !PinsTags(*view) || !HasMovableTag(*task->spec))
+    return reply(Payload::Of(api::PinImageResponse()));
+  const auto question = std::make_shared<Question>(Question{.node = node,
+                                                            .is_manager = is_manager,
+                                                            .request = request,
+                                                            .task = task,
+                                                            .reply = std::move(reply)});
+  const auto name = images::FullName(task->spec->container().image());
+  if (const api::Image* known = name.ok() ? parts_.known(*name) : nullptr) question->known = *known;
+
+  std::optional<api::ImagePins> pins = question->PinsIn(*view);
+  if (!pins) return question->reply(Payload::Of(api::PinImageResponse()));
+  const api::ImagePin& pin = PinOf(*task, &*pins);
+  const bool is_open = pin.digest().empty() && !pin.node_digests().contains(node) &&
+                       question->TrustedDigest(pin).empty();
+  const bool may_be_in_registry =
+      !request.digest().empty() && request.origin() != api::PinImageRequest::NODE;
+  if (is_open && may_be_in_registry) return AskRegistry(question);
+  Decide(question);
+}
+
+void PinKeeper::AskRegistry(const QuestionPtr& question) {
+  const pb::ContainerSpec& container = question->task->spec->container();
+  const std::string key = question->task->service_id + " " + container.image();
+  std::vector<QuestionPtr>& waiting = verifying_[key];
+  waiting.push_back(question);
+  if (waiting.size() > 1) return;
+  parts_.ask_registry(container, [this, key](const std::string& digest) {
+    const auto answered = verifying_.extract(key);
+    for (const QuestionPtr& one : answered.mapped()) {
+      one->of_registry = digest;
+      Decide(one);
+    }
+  });
+}
+
+void PinKeeper::Decide(const QuestionPtr& question) {
+  const auto response = std::make_shared<api::PinImageResponse>();
+  // Returns the record if the answer depends on a change of it.
+  const auto settle = [question, response](const Reader& reader) {
+    std::optional<api::ImagePins> pins = question->PinsIn(reader);
+    if (!pins) return pins;
+    api::ImagePin& pin = PinOf(*question->task, &*pins);
+    const std::size_t size = pin.ByteSizeLong();
+    *response = question->Settle(&pin);
+    // Settle only adds to a pin.
+    if (pin.ByteSizeLong() == size) pins.reset();
+    return pins;
+  };
+  if (!settle(*context_.Read())) return question->reply(Payload::Of(std::move(*response)));
+  context_.Update(
+      [settle, id = question->task->service_id](Transaction& tx) {
+        const std::optional<api::ImagePins> changed = settle(tx);
+        return changed ? kImagePins.Put(tx, id, *changed) : Status::Ok();
+      },
+      [this, question, response](const Status& status) {
+        // An unreadable record is reported as a problem, and must not keep tasks from starting.
+        if (!status.ok() && status.code() != Code::kDataLoss) return question->reply(status);
+        const std::string& digest = response->digest();
+        context_.logger().Info("a service keeps the image of its tag",
+                               {{"service", question->task->service_annotations->name()},
+                                {"digest", digest.empty() ? question->request.digest() : digest}});
+        question->reply(Payload::Of(std::move(*response)));
+      });
+}
+
+std::string SharedDigestOf(const Reader& reader, const Task& task) {
+  const auto service = reader.Get<pb::Service>(task.service_id);
+  if (!service) return "";
+  api::ImagePins pins = CurrentPins(reader, *service);
+  return PinOf(task, &pins).digest();
+}
+
+Status FollowExtendedTag(Transaction& tx, const api::Image& before, const api::Image& after) {
+  for (auto& record : kImagePins.List(tx)) {
+    bool changed = false;
+    for (api::ImagePin& pin : *record.value.mutable_pins()) {
+      const auto name = images::FullName(pin.image());
+      if (pin.digest() != before.digest() || !name.ok() || *name != after.name()) continue;
+      pin.set_digest(after.digest());
+      changed = true;
+    }
+    if (changed) SWARM_RETURN_IF_ERROR(kImagePins.Put(tx, record.key, record.value));
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::image_sharing

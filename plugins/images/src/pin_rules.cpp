@@ -1,0 +1,164 @@
+#include "pin_rules.h"
+
+#include <algorithm>
+#include <cstdint>
+#include <cstdlib>
+#include <optional>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "constraint/defaults.h"
+#include "constraint/one_off.h"
+#include "kit/caller.h"
+#include "registry/reference.h"
+#include "rollout/node_labels.h"
+#include "service/image_pins.h"
+#include "service/release_records.h"
+
+namespace swarm::image_sharing {
+namespace {
+
+using services::PinScopeOf;
+using services::SameScope;
+
+const api::ImagePin* FindPin(const api::ImagePins& pins, const api::ImagePin& scope) {
+  const auto found = std::ranges::find_if(
+      pins.pins(), [&scope](const api::ImagePin& pin) { return SameScope(pin, scope); });
+  return found == pins.pins().end() ? nullptr : &*found;
+}
+
+std::optional<api::Release> NewestRelease(const Reader& reader, const std::string& stack) {
+  const std::string prefix = services::ReleaseKeyPrefix(stack);
+  std::uint64_t newest = 0;
+  for (const std::string& key : services::kReleases.Keys(reader, prefix))
+    newest = std::max<std::uint64_t>(newest, std::strtoull(&key[prefix.size()], nullptr, 10));
+  return services::kReleases.Get(reader, services::ReleaseKey(stack, newest));
+}
+
+// If a rollback of its stack has written the service, returns the digest that the service had in
+// the target release. That digest is empty if the release has not recorded it.
+std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Service& service) {
+  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  const auto newest = stack.empty() ? std::nullopt : NewestRelease(reader, stack);
+  if (!newest || newest->origin() != api::Release::ROLLBACK) return std::nullopt;
+  const std::string& name = service.spec().annotations().name();
+  const auto written = newest->services().find(name);
+  // A rollback announces its writes before it makes them, and records them afterwards.
+  const bool is_its_write =
+      std::ranges::count(newest->to_write(), name) > 0 ||
+      (written != newest->services().end() && written->second.changed() &&
+       written->second.spec().task().force_update() == service.spec().task().force_update());
+  const auto target =
+      services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
+  if (!is_its_write || !target || !target->services().contains(name)) return std::nullopt;
+  const api::ReleasedService& then = target->services().at(name);
+  if (then.spec().task().container().image() != service.spec().task().container().image())
+    return std::nullopt;
+  return then.image_digest();
+}
+
+// `swarmctl run` is to run the image of the service that it copies.
+const api::ImagePin* FindOriginalsPin(const Reader& reader, const pb::ServiceSpec& job,
+                                      api::ImagePins* storage) {
+  const auto originals =
+      reader.Find<pb::Service>(By::Name(rollout::ServiceLabel(job, constraint::kRunOfLabel)));
+  if (!originals.ok() || originals->empty()) return nullptr;
+  const pb::Service& original = *originals->front();
+  if (original.has_job_status() ||
+      original.spec().task().container().image() != job.task().container().image())
+    return nullptr;
+  *storage = services::kImagePins.Get(reader, original.id()).value_or(api::ImagePins());
+  return FindPin(*storage, PinScopeOf(original));
+}
+
+// The scopes of the tasks that earlier versions of the service have left, and that are to run.
+std::vector<api::ImagePin> ScopesInUse(const Reader& reader, const pb::Service& service) {
+  std::vector<api::ImagePin> scopes;
+  std::vector<std::uint64_t> versions = {service.spec_version().index()};
+  (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    if (task->desired_state <= pb::COMPLETE &&
+        std::ranges::count(versions, task->spec_version) == 0) {
+      versions.push_back(task->spec_version);
+      scopes.push_back(PinScopeOf(*task));
+    }
+    return true;
+  });
+  return scopes;
+}
+
+api::ImagePin ScopeOfPreviousVersion(const pb::Service& service) {
+  api::ImagePin scope = PinScopeOf(service);
+  scope.set_image(service.previous_spec().task().container().image());
+  scope.set_force_update(service.previous_spec().task().force_update());
+  return scope;
+}
+
+bool IsRollingBack(const pb::Service& service) {
+  const auto state = service.update_status().state();
+  return state == pb::UpdateStatus::ROLLBACK_STARTED ||
+         state == pb::UpdateStatus::ROLLBACK_PAUSED ||
+         state == pb::UpdateStatus::ROLLBACK_COMPLETED;
+}
+
+}  // namespace
+
+bool PinsTags(const Reader& reader) {
+  return constraint::RestartsTheSameTask(constraint::DefaultsOf(reader));
+}
+
+bool HasMovableTag(const pb::TaskSpec& task) {
+  const std::string& image = task.container().image();
+  const auto reference = registry::ParseReference(image);
+  return reference.ok() && reference->digest.empty() && !registry::IsImageId(image);
+}
+
+api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
+  api::ImagePins stored = services::kImagePins.Get(reader, service.id()).value_or(api::ImagePins());
+  api::ImagePin current = PinScopeOf(service);
+  if (!stored.pins().empty() && SameScope(stored.pins(0), current)) return stored;
+
+  std::vector<api::ImagePin> needed = ScopesInUse(reader, service);
+  const auto is_needed = [&needed](const api::ImagePin& pin) {
+    return std::ranges::any_of(needed, [&pin](const auto& scope) { return SameScope(scope, pin); });
+  };
+  const api::ImagePin previous = ScopeOfPreviousVersion(service);
+  const std::optional<std::string> of_rollback = DigestOfRollback(reader, service);
+  const api::ImagePin* inherited = nullptr;
+  api::ImagePins of_original;
+  if (of_rollback || IsRollingBack(service) || is_needed(current)) {
+    inherited = FindPin(stored, current);
+  } else if (constraint::IsOneOff(service.spec())) {
+    inherited = FindOriginalsPin(reader, service.spec(), &of_original);
+  } else if (previous.image() == current.image() &&
+             !rollout::SameLabelsForNodes(service.previous_spec(), service.spec())) {
+    // The update was forced for the labels' sake, and nobody has asked for a new image.
+    inherited = FindPin(stored, previous);
+  }
+  if (inherited != nullptr) {
+    current.set_digest(inherited->digest());
+    *current.mutable_node_digests() = inherited->node_digests();
+  }
+  if (of_rollback && !of_rollback->empty() && *of_rollback != current.digest()) {
+    current.set_digest(*of_rollback);
+    current.clear_node_digests();
+  }
+
+  needed.push_back(previous);
+  api::ImagePins out;
+  *out.add_pins() = current;
+  for (api::ImagePin& pin : *stored.mutable_pins()) {
+    if (!SameScope(pin, current) && is_needed(pin)) *out.add_pins() = std::move(pin);
+  }
+  return out;
+}
+
+api::ImagePin& PinOf(const Task& task, api::ImagePins* pins) {
+  const api::ImagePin scope = PinScopeOf(task);
+  for (api::ImagePin& pin : *pins->mutable_pins()) {
+    if (SameScope(pin, scope)) return pin;
+  }
+  return *pins->add_pins() = scope;
+}
+
+}  // namespace swarm::image_sharing

@@ -1,0 +1,257 @@
+// Which digest the leader gives a task, and when it lets a tag be resolved again.
+#include <fakes/world.h>
+#include <gtest/gtest.h>
+
+#include <cstdint>
+#include <functional>
+#include <map>
+#include <memory>
+#include <optional>
+#include <string>
+#include <utility>
+
+#include "constraint/defaults.h"
+#include "constraint/one_off.h"
+#include "kit/caller.h"
+#include "pin_keeper.h"
+#include "registry/reference.h"
+#include "service/image_pins.h"
+#include "service/release_records.h"
+
+namespace swarm::image_sharing {
+namespace {
+
+using Origin = api::PinImageRequest::Origin;
+
+class KeeperLogic final : public ComponentLogic {
+ public:
+  KeeperLogic(ComponentContext& context, PinKeeper::Parts parts)
+      : keeper(context, std::move(parts)) {}
+  void Begin(const ViewPtr& view) override { keeper.Begin(*view); }
+  void OnCommit(const Commit& commit) override {
+    for (const Event& event : commit.events) keeper.OnService(event);
+  }
+
+  PinKeeper keeper;
+};
+
+// Images are named by their contents, such as "v1". The names of managers begin with "m".
+class PinsTest : public testing::Test {
+ protected:
+  PinsTest() {
+    world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+    world_.AddService("web", 1, [](pb::Service& service) {
+      auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
+      labels[access::kStackLabel] = "shop";
+    });
+    Lead();
+  }
+  ~PinsTest() override { world_.Stop(); }
+
+  void Lead() {
+    world_.Stop();
+    world_.Start({"pins", {Table::kService}}, [this](ComponentContext& context) {
+      PinKeeper::Parts parts{[this](const std::string&) { return known_ ? &*known_ : nullptr; },
+                             [this](const pb::ContainerSpec&, Function<void(std::string)> done) {
+                               done(Digest(in_registry_));
+                             }};
+      auto logic = std::make_unique<KeeperLogic>(context, std::move(parts));
+      keeper_ = &logic->keeper;
+      return logic;
+    });
+  }
+  std::string Digest(const std::string& content) {
+    if (content.empty()) return "";
+    contents_[registry::DigestOf(content)] = content;
+    return registry::DigestOf(content);
+  }
+  void SetKnown(const std::string& content, bool loaded) {
+    known_.emplace();
+    known_->set_digest(Digest(content));
+    known_->set_loaded(loaded);
+  }
+  void Update(const std::function<void(pb::TaskSpec&)>& edit) {
+    world_.UpdateService("web", [&](pb::ServiceSpec& spec) { edit(*spec.mutable_task()); });
+  }
+  void SetImage(const std::string& image) {
+    Update([&](pb::TaskSpec& task) { task.mutable_container()->set_image(image); });
+  }
+  void Force() {
+    Update([](pb::TaskSpec& task) { task.set_force_update(task.force_update() + 1); });
+  }
+  std::string AddTask(const std::string& node, const std::string& service_id = "web") {
+    const fakes::ServicePtr service = world_.Service(service_id);
+    std::string id = "task" + std::to_string(++tasks_);
+    world_.AddTask(id, service_id, [&](Task& task) {
+      task.node_id = node;
+      task.spec = std::make_shared<pb::TaskSpec>(service->spec().task());
+      task.spec_version = service->spec_version().index();
+      task.desired_state = pb::SHUTDOWN;
+    });
+    return id;
+  }
+  // Returns the content that the leader names, or an empty text.
+  std::string Ask(const std::string& task, const std::string& found = "",
+                  Origin origin = api::PinImageRequest::PULLED, bool runs = false) {
+    api::PinImageRequest request;
+    request.set_task_id(task);
+    request.set_digest(Digest(found));
+    request.set_origin(found.empty() ? api::PinImageRequest::UNKNOWN : origin);
+    request.set_runs(runs);
+    const std::string node = world_.GetTask(task)->node_id;
+    std::optional<std::string> digest;
+    keeper_->Pin(node, node.starts_with("m"), request, [&digest](const Result<Payload>& answer) {
+      digest = answer.value().As<api::PinImageResponse>().value()->digest();
+    });
+    EXPECT_TRUE(world_.Until([&digest] { return digest.has_value(); }));
+    return contents_[digest.value_or("")];
+  }
+  // What a new task runs on a node to which the tag means `found`.
+  std::string Start(const std::string& node, const std::string& found,
+                    Origin origin = api::PinImageRequest::PULLED) {
+    const std::string task = AddTask(node);
+    std::string pinned = Ask(task);
+    if (pinned.empty()) pinned = Ask(task, found, origin);
+    return pinned.empty() ? found : pinned;
+  }
+
+  fakes::World world_;
+  PinKeeper* keeper_ = nullptr;
+  std::optional<api::Image> known_;
+  std::string in_registry_;
+  std::map<std::string, std::string> contents_;  // by digest
+  int tasks_ = 0;
+};
+
+TEST_F(PinsTest, TasksThatResolveTheTagAtTheSameTimeRunOneImage) {
+  const std::string first = AddTask("m1");
+  const std::string second = AddTask("m2");
+  EXPECT_EQ(Ask(first) + Ask(second), "");
+  EXPECT_EQ(Ask(first, "v1"), "");
+  EXPECT_EQ(Ask(second, "v2"), "v1");
+  Lead();
+  EXPECT_EQ(Start("w1", "v2"), "v1");
+}
+
+TEST_F(PinsTest, OnlyAChangedImageOrAForcedUpdateResolvesTheTagAgain) {
+  EXPECT_EQ(Start("m1", "v1"), "v1");
+  Update([](pb::TaskSpec& task) { task.mutable_container()->add_env("A=b"); });
+  EXPECT_EQ(Start("m1", "v2"), "v1");
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    (*spec.mutable_annotations()->mutable_labels())["swarm.privileged"] = "true";
+    spec.mutable_task()->set_force_update(1);
+  });
+  EXPECT_EQ(Start("m1", "v2"), "v1") << "a deployment forces an update for such a label";
+  Force();
+  EXPECT_EQ(Start("m1", "v2"), "v2");
+  SetImage("other");
+  EXPECT_EQ(Start("m1", "x"), "x");
+  SetImage("image");
+  EXPECT_EQ(Start("m1", "v3"), "v3");
+  world_.RemoveService("web");
+  EXPECT_TRUE(services::kImagePins.Keys(*world_.view()).empty());
+}
+
+TEST_F(PinsTest, ASlotThatFailedUpdatesHaveNotReachedKeepsItsImage) {
+  const std::string old = AddTask("m1");
+  world_.EditTask(old, [](Task& task) { task.desired_state = pb::RUNNING; });
+  Ask(old, "v1");
+  for (const char* broken : {"a", "b", "c"}) {
+    SetImage(broken);
+    EXPECT_EQ(Start("m1", broken), broken);
+  }
+  EXPECT_EQ(Ask(old), "v1");
+  SetImage("image");
+  EXPECT_EQ(Start("m1", "v2"), "v1") << "the old slot is up to date again, and is not replaced";
+}
+
+TEST_F(PinsTest, TheRollbackOfAServiceReturnsToItsImage) {
+  Start("m1", "v1");
+  Force();
+  Start("m1", "v2");
+  world_.Write([](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
+    service->mutable_spec()->Swap(service->mutable_previous_spec());
+    service->mutable_update_status()->set_state(pb::UpdateStatus::ROLLBACK_STARTED);
+    return tx.Update(std::move(service));
+  });
+  EXPECT_EQ(Start("m1", "v3"), "v1");
+}
+
+TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
+  Start("m1", "v2");
+  const auto save = [this](std::uint64_t number, const api::Release& release) {
+    world_.Write([&](Transaction& tx) {
+      return services::kReleases.Put(tx, services::ReleaseKey("shop", number), release);
+    });
+  };
+  api::Release target;
+  *(*target.mutable_services())["web"].mutable_spec() = world_.Service("web")->spec();
+  (*target.mutable_services())["web"].set_image_digest(Digest("v1"));
+  save(9, target);
+  api::Release rollback;
+  rollback.set_origin(api::Release::ROLLBACK);
+  rollback.set_target(9);
+  rollback.add_to_write("web");
+  save(11, rollback);
+  Force();
+  rollback.clear_to_write();
+  *(*rollback.mutable_services())["web"].mutable_spec() = world_.Service("web")->spec();
+  (*rollback.mutable_services())["web"].set_changed(true);
+  save(11, rollback);
+  EXPECT_EQ(Start("m1", "v3"), "v1");
+  Force();
+  EXPECT_EQ(Start("m1", "v3"), "v3");
+}
+
+TEST_F(PinsTest, AWorkerAloneDecidesOnlyWhatItRunsItself) {
+  EXPECT_EQ(Start("w1", "forged"), "forged");
+  EXPECT_EQ(Start("w1", "v2"), "forged");
+  in_registry_ = "v1";
+  EXPECT_EQ(Start("w2", "also forged"), "v1");
+  EXPECT_EQ(Start("w3", "v2"), "v1");
+}
+
+TEST_F(PinsTest, AWorkersImageAppliesToAllOnceAManagerHasPulledItToo) {
+  Start("w1", "v1");
+  SetKnown("v1", false);
+  EXPECT_EQ(Start("w2", "v2"), "v1");
+}
+
+TEST_F(PinsTest, ImagesThatWereBuiltOnEachEngineStayApart) {
+  in_registry_ = "a stranger's";
+  for (const std::string node : {"m1", "m2"}) {
+    EXPECT_EQ(Start(node, "of " + node, api::PinImageRequest::NODE), "of " + node);
+    EXPECT_EQ(Start(node, "rebuilt", api::PinImageRequest::NODE), "of " + node);
+  }
+}
+
+TEST_F(PinsTest, ALoadedTagIsPinnedAtOnceAndFollowsOnlyAnAddedPlatform) {
+  SetKnown("v1", true);
+  EXPECT_EQ(Ask(AddTask("w1")), "v1");
+  const api::Image before = *known_;
+  SetKnown("v1 for two platforms", true);
+  EXPECT_EQ(Ask(AddTask("w1")), "v1");
+  known_->set_name("docker.io/library/image:latest");
+  world_.Write([&](Transaction& tx) { return FollowExtendedTag(tx, before, *known_); });
+  EXPECT_EQ(Ask(AddTask("w1")), "v1 for two platforms");
+}
+
+TEST_F(PinsTest, ATaskFromBeforeAnUpgradeKeepsItsImageAlthoughTheTagHasMoved) {
+  in_registry_ = "17";
+  SetKnown("17", false);
+  EXPECT_EQ(Ask(AddTask("w1"), "15", api::PinImageRequest::UNKNOWN, true), "");
+  EXPECT_EQ(Start("w1", "17"), "15");
+}
+
+TEST_F(PinsTest, AOneOffCommandRunsTheImageOfItsService) {
+  Start("m1", "v1");
+  world_.AddService("run", 0, [](pb::Service& job) {
+    job.mutable_spec()->mutable_replicated_job();
+    (*job.mutable_spec()->mutable_annotations()->mutable_labels())[constraint::kRunOfLabel] = "web";
+  });
+  EXPECT_EQ(Ask(AddTask("w1", "run")), "v1");
+}
+
+}  // namespace
+}  // namespace swarm::image_sharing
