@@ -321,6 +321,7 @@ void Node::Life::AddManagerSteps() {
       [this](Function<void()> next) { hand_over_ ? hand_over_->Drain(std::move(next)) : next(); });
   steps_.emplace_back([this](Function<void()> next) {
     hand_over_.reset();
+    router_.SetInTransition(true);
     leader_calls_.Refuse();
     host_->manager().Stop(std::move(next));
   });

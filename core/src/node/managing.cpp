@@ -67,6 +67,7 @@ void Node::Life::EndDuties(std::vector<WorkerDuty*> duties) {
 void Node::Life::StartManager() {
   if (guests_) guests_->UseManagers(nullptr);
   if (!instances_.empty() && !state_.restarting) logger_.Info("this node becomes a manager");
+  router_.SetInTransition(true);
   StopListeners();
   leader_calls_.End();
   const auto started = [this](const Status& status) { OnManagerStarted(status); };
@@ -127,6 +128,7 @@ void Node::Life::OnManagerStarted(const Status& status) {
     if (const Status saved = state_.restarting ? addresses_.Save() : Status::Ok(); !saved.ok())
       logger_.Warn("the new addresses last only until a restart", {{"error", saved.message()}});
     Manage();
+    router_.SetInTransition(false);
     OnMembership({MembershipEvent::kManagerStarted});
     OnRole({RoleEvent::kStarted});
     if (!first) return;
@@ -162,6 +164,7 @@ void Node::Life::StandBy() {
   router_.SetProxy(&not_manager_);
   // Each manager answers this one itself, so it does not reach the proxy.
   router_.Declare("docker.swarmkit.v1.Watch");
+  router_.SetInTransition(false);
   const Status listening = Listen("", identity_.credentials);
   if (!listening.ok()) {
     logger_.Info("this node has no control socket while it does not manage",
@@ -254,6 +257,7 @@ void Node::Life::StopManager() {
   metrics_.leader->Set(0);
   safe_mode_refusals_.clear();
   removed_.reset();
+  router_.SetInTransition(true);
   leader_->Stop(Then([this] {
     leader_calls_.End();
     host_->manager().Stop(Then([this] {

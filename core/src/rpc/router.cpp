@@ -14,6 +14,7 @@ namespace {
 
 struct Service {
   std::atomic<bool> declared{false};
+  std::shared_ptr<const std::atomic<bool>> in_transition;  // the router's
 };
 
 // The call as its handler sees it when that differs from the transport's view.
@@ -101,6 +102,12 @@ struct RouterImpl::Slot {
 
   // Why nobody is registered.
   Status Missing() const {
+    if (service->in_transition->load()) {
+      return {
+          Code::kUnavailable,
+          method.name +
+              " is not served here now: this node is starting or stopping; try again in a moment"};
+    }
     if (!service->declared.load(std::memory_order_relaxed)) {
       return MethodTable::UnknownService(method.service);
     }
@@ -222,6 +229,7 @@ RouterImpl::RouterImpl()
   for (const Method& method : table_.methods()) {
     auto& service = services[method.service];
     if (!service) service = std::make_shared<Service>();
+    service->in_transition = in_transition_;
     auto slot = std::make_shared<Slot>(method, service);
     entries_.push_back(
         {slot, std::make_shared<HereUnary>(slot), std::make_shared<HereStream>(slot)});
@@ -367,6 +375,7 @@ Status RouterImpl::CheckServed(const Entry& entry, Listener listener) {
   // The leader may well serve what this build does not.
   if (answer == Answer::LEADER || (answer == Answer::HERE && declared)) return Status::Ok();
   entry.slot->refused.fetch_add(1, std::memory_order_relaxed);
+  if (answer == Answer::HERE) return entry.slot->Missing();
   return MethodTable::UnknownService(entry.slot->method.service);
 }
 

@@ -35,7 +35,8 @@ struct MethodCounts {
 //
 // A method nobody has registered answers Unimplemented as long as its service was never declared
 // or registered, as with a build that lacks it; afterwards Unavailable, since it comes and goes
-// with this node's role and leadership.
+// with this node's role and leadership. While the manager starts or stops, all such methods answer
+// Unavailable, because it is not known yet which services it has.
 class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public CallTarget {
  public:
   RouterImpl();
@@ -64,6 +65,8 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public 
   void UseBarrier(ReadBarrier& barrier);
   // "docker.swarmkit.v1.Control": served by this build, also while nothing is registered.
   void Declare(std::string_view service) noexcept;
+  // Whether this node's manager is starting or stopping.
+  void SetInTransition(bool in_transition) noexcept { in_transition_->store(in_transition); }
   // Who answers what only the leader answers; null: this node. When it returns no thread is inside
   // the old proxy. [blocking], but no longer than one call into a proxy; not from inside one.
   void SetProxy(Proxy* proxy) noexcept;
@@ -97,6 +100,9 @@ class SWARM_EXPORT RouterImpl final : public Router, public CallFilters, public 
   void Serve(const Entry& entry, ServerStreamPtr stream) const;
 
   const MethodTable& table_ = MethodTable::Get();
+  // The slots share it, and may outlive the router.
+  const std::shared_ptr<std::atomic<bool>> in_transition_ =
+      std::make_shared<std::atomic<bool>>(false);
   std::function<void(const CallContext&, const Status&)> refused_;
   const std::unique_ptr<AfterFilters> after_filters_;
   const std::unique_ptr<AfterFilters> after_decision_;  // for restricted calls

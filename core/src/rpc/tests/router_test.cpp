@@ -118,6 +118,15 @@ TEST_F(RouterTest, ServicesThisBuildLacksAreUnimplementedOnBothListeners) {
   EXPECT_EQ(Call(kGetNode, Listener::kLocal).status(), expected);
 }
 
+TEST_F(RouterTest, AManagerThatStartsOrStopsDeniesNoServiceThatItMayHave) {
+  router_.SetInTransition(true);
+  EXPECT_EQ(Call(kGetNode, Listener::kLocal).status().code(), Code::kUnavailable);
+  EXPECT_EQ(Call(kJoin).status().code(), Code::kUnavailable);
+  EXPECT_EQ(Call("/no.such.Service/Method").status().code(), Code::kUnimplemented);
+  router_.SetInTransition(false);
+  EXPECT_EQ(Call(kGetNode).status().code(), Code::kUnimplemented);
+}
+
 TEST_F(RouterTest, DeclaredServicesAreUnavailableUntilRegistered) {
   router_.Declare("docker.swarmkit.v1.Control");
   EXPECT_EQ(Call(kGetNode).status().code(), Code::kUnavailable);
