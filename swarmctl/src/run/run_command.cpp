@@ -6,6 +6,7 @@
 #include <optional>
 #include <string>
 #include <utility>
+#include <vector>
 
 #include "cli/errors.h"
 #include "constraint/one_off.h"
@@ -85,12 +86,19 @@ class OneOffRun {
   Status Attend(StreamRequest::Exec exec) {
     SWARM_ASSIGN_OR_RETURN(const pb::Task task, AwaitTask(pb::STARTING, kTimeToGetNode));
     if (task.status().state() > pb::RUNNING) return NotStarted(task);
-    const Status status = ExecInTask(run_, task.id(), std::move(exec), [this] {
+    const auto interrupt = [this] {
       interrupted_ = true;
       run_.err += "Stopping the command. Press Ctrl-C again to kill it.\n";
       run_.Flush();
       Remove();
-    });
+    };
+    // The node may hold the start back after the client has attached, for example for a volume.
+    const auto explain_delay = [this] {
+      if (const auto tasks = Tasks(); tasks.ok() && !tasks->empty()) ShowError(tasks->front());
+      interrupted_ = !run_.environment.pause(Duration::zero());
+      return interrupted_ ? Status(Code::kCancelled, "the command has not started") : Status::Ok();
+    };
+    const Status status = ExecInTask(run_, task.id(), std::move(exec), interrupt, explain_delay);
     if (status.code() != Code::kFailedPrecondition || interrupted_) return status;
     // The stream only knows that the task does not run.
     const auto ended = AwaitTask(pb::COMPLETE, kTimeToReportFailure);
@@ -103,14 +111,31 @@ class OneOffRun {
     return {Code::kFailedPrecondition, "the command has not started: " + ReasonOf(task)};
   }
 
+  Result<std::vector<pb::Task>> Tasks() {
+    pb::ListTasksRequest::Filters filters;
+    filters.add_service_ids(job_.id());
+    return ListTasks(run_.client, filters);
+  }
+
+  void ShowError(const pb::Task& task) {
+    const std::string& error = task.status().err();
+    if (error.empty() || std::exchange(shown_error_, error) == error) return;
+    run_.Warn(error);
+    if (run_.arguments.size() == 1 && !run_.flags.Given("entrypoint")) {
+      run_.Warn(
+          "no command was given, so the service's own command would run; press Ctrl-C and name a "
+          "command, or enter the running task with `swarmctl exec -it " +
+          run_.arguments[0] + " -- sh`");
+    }
+    run_.Flush();
+  }
+
   // Waits until the job's task has come as far as `state`.
   Result<pb::Task> AwaitTask(pb::TaskState state, Duration patience) {
     const Environment& environment = run_.environment;
-    pb::ListTasksRequest::Filters filters;
-    filters.add_service_ids(job_.id());
     SteadyTime deadline = environment.steady() + patience;
-    for (std::string shown;;) {
-      const auto tasks = ListTasks(run_.client, filters);
+    for (;;) {
+      const auto tasks = Tasks();
       Status waiting = tasks.status();
       if (waiting.code() == Code::kDeadlineExceeded || waiting.code() == Code::kPermissionDenied)
         return waiting;
@@ -118,10 +143,9 @@ class OneOffRun {
       for (const pb::Task& task : tasks.ok() ? *tasks : std::vector<pb::Task>()) {
         if (task.status().state() >= state) return task;
         waiting = NotStarted(task);
-        const std::string& error = task.status().err();
-        if (task.status().state() == pb::PREPARING && error.empty())
+        if (task.status().state() == pb::PREPARING && task.status().err().empty())
           deadline = environment.steady() + patience;
-        if (!error.empty() && std::exchange(shown, error) != error) run_.Warn(error);
+        ShowError(task);
       }
       run_.Flush();
       interrupted_ = !environment.pause(kTaskPollInterval);
@@ -139,6 +163,7 @@ class OneOffRun {
 
   Invocation& run_;
   const pb::Service job_;
+  std::string shown_error_;
   bool interrupted_ = false;
   bool removed_ = false;
 };

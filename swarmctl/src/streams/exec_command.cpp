@@ -50,7 +50,8 @@ Result<StreamRequest::Exec> ExecOf(Invocation& run) {
 }
 
 Status ExecInTask(Invocation& run, const std::string& task_id, StreamRequest::Exec exec,
-                  const std::function<void()>& on_interrupt) {
+                  const std::function<void()>& on_interrupt,
+                  const std::function<Status()>& on_delay) {
   StreamRequest first;
   *first.mutable_exec() = std::move(exec);
   first.set_task_id(task_id);
@@ -62,7 +63,8 @@ Status ExecInTask(Invocation& run, const std::string& task_id, StreamRequest::Ex
   }
   run.Flush();
   SWARM_ASSIGN_OR_RETURN(const auto call, TaskCall::Open(run.client, "Exec", std::move(first)));
-  // Until the command has started, Ctrl-C ends swarmctl.
+  // Until the command has started, Ctrl-C ends swarmctl, unless `on_delay` takes it.
+  while (on_delay && !call->Wait(std::chrono::milliseconds(500))) SWARM_RETURN_IF_ERROR(on_delay());
   SWARM_RETURN_IF_ERROR(call->Next().status());
   if (terminal && interactive) terminal->MakeRaw();
 

@@ -31,6 +31,8 @@ class TaskCall {
                                                 StreamRequest first);
   TaskCall(std::shared_ptr<ClientStream> stream, base::Fd cancelled);
 
+  // [the receiving thread] Returns whether Next would return at once, after at most `limit`.
+  bool Wait(Duration limit) { return answers_.Wait(limit); }
   // [the receiving thread] The next response; null after the last.
   Result<std::shared_ptr<const StreamResponse>> Next();
   // [the receiving thread] Runs `send` on another thread, and gives each response to `receive`,

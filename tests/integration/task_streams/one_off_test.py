@@ -179,6 +179,17 @@ class OneOffTest(NamespaceCluster):
         self.ctl("service", "rm", "crash")
         self.assertIn("not found", self.ctl("run", "crash", code=255))
 
+    def try_held_start(self):
+        self.ctl("service", "update", "shop_oci", "--label", "swarm.volumes=exclusive", "--replicas", "1",
+                 "--wait")
+        client = subprocess.Popen(self.words("run", "shop_oci"), stderr=subprocess.PIPE, text=True)
+        self.enterContext(client)
+        self.addCleanup(client.kill)
+        self.assertTrue(any("no command was given" in line for line in client.stderr))
+        client.send_signal(signal.SIGINT)
+        self.assertEqual((client.wait(), self.jobs("shop_oci")), (130, []))
+        self.ctl("service", "scale", "shop_oci=0", "--wait")
+
     def try_deployer(self):
         self.ctl("access", "grant", "ci", "--role", "deployer", "--stack", "shop", "--out", "ci")
         deployer = ["-s", "tcp://10.77.0.2", "--credentials", "ci", "run"]
@@ -210,7 +221,8 @@ class OneOffTest(NamespaceCluster):
             with self.subTest(executor=name, step="try_killed_worker"):
                 self.try_killed_worker("shop_" + name, number)
         until(lambda: not self.jobs("gone"))
-        for step in (self.try_services_that_do_not_run, self.try_deployer, self.try_killed_leader):
+        for step in (self.try_services_that_do_not_run, self.try_deployer, self.try_held_start,
+                     self.try_killed_leader):
             with self.subTest(step=step.__name__):
                 step()
         copies = json.loads(self.ctl("volume", "ls", "--local", "--format", "json"))
