@@ -222,12 +222,24 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
   const std::string cure =
       std::string("\nhint: if it replaces that service, ") +
       (in_stack ? "deploy with --prune" : "first run `swarmctl service remove " + other + "`");
+  // A second stack is often a copy of the first, such as one for staging.
+  std::string own_data;
+  if (stack != StackOf(*overlap.service)) {
+    own_data = std::string("\nhint: if it is to have data of its own, mount another ") +
+               (overlap.data.name.starts_with('/') ? "folder" : "volume");
+  }
   if (IsExclusive(*overlap.service) || IsExclusive(*overlap.other)) {
-    return both + ", which the label swarm.volumes=exclusive forbids" + cure +
-           "; otherwise mount it read-only in one of them";
+    const std::string forbidden = both + ", which the label swarm.volumes=exclusive forbids";
+    if (own_data.empty() && IsJob(*overlap.service) != IsJob(*overlap.other)) {
+      return forbidden +
+             "\nhint: a job cannot write while the server runs; run a migration in the server's "
+             "own command instead, as in `sh -c 'migrate && exec serve'`. If the job only reads, "
+             "mount the data read-only";
+    }
+    return forbidden + own_data + cure + "; otherwise mount it read-only in one of them";
   }
   if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
-  return both + ", whose place it seems to take" + cure +
+  return both + ", whose place it seems to take" + own_data + cure +
          "; the data stays. If both are to write, add swarm.volumes=shared to deploy.labels";
 }
 

@@ -234,11 +234,15 @@ TEST_F(DataRulesTest, AServiceTakesThePlaceOfAnotherOnlyAfterThat) {
   EXPECT_THAT(RefusalOf(renamed), HasSubstr("--prune"));
   WithLabel("swarm.volumes", "exclusive")(renamed);
   EXPECT_THAT(PlanOf({db, renamed}), HasSubstr("exclusive forbids"));
+  pb::ServiceSpec migration = renamed;
+  migration.mutable_replicated_job()->set_total_completions(1);
+  EXPECT_THAT(PlanOf({db, migration}), HasSubstr("run a migration in the server's own command"));
   FirstMount(renamed).set_readonly(true);
   EXPECT_EQ(RefusalOf(renamed), "");
 
   pb::ServiceSpec other_stack = SpecInStack("store_db", {"data"});
   EXPECT_THAT(RefusalOf(other_stack), HasSubstr("`swarmctl service remove shop_db`"));
+  EXPECT_THAT(RefusalOf(other_stack), HasSubstr("data of its own, mount another volume"));
   pb::ServiceSpec external = other_stack;
   FirstMount(external).clear_volume_options();
   EXPECT_THAT(PlanOf({external}), HasSubstr("TWO_WRITERS service shop_db, which is not in these"));
