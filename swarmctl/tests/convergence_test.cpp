@@ -8,14 +8,25 @@
 namespace swarm::ctl {
 namespace {
 
+// The tasks are up to date, unless they have a specification of their own.
 Observation Seen(const std::string& service, const std::vector<std::string>& tasks) {
   Observation out;
   out.service = Make<pb::Service>(service);
   for (const std::string& text : tasks) {
-    out.tasks.push_back(Make<pb::Task>(text));
-    out.up_to_date.insert(out.tasks.back().id());
+    auto task = Make<pb::Task>(text);
+    task.set_service_id("s");
+    if (!task.has_spec()) *task.mutable_spec() = out.service.spec().task();
+    *task.mutable_service_annotations() = out.service.spec().annotations();
+    out.tasks.push_back(std::make_shared<Task>(TaskFromProto(task)));
   }
   return out;
+}
+
+std::string Outdated(const std::string& task) { return task + " spec { force_update: 7 }"; }
+
+void SetDown(const std::string& node, Observation* seen) {
+  seen->nodes[node] =
+      std::make_shared<pb::Node>(Make<pb::Node>("id: '" + node + "' status { state: DOWN }"));
 }
 
 constexpr const char* kTwo = R"(id: "s" spec { annotations { name: "web" }
@@ -27,15 +38,26 @@ constexpr const char* kSecondRuns =
 constexpr const char* kSecondStarts =
     R"(id: "2" slot: 2 node_id: "n" desired_state: RUNNING status { state: STARTING })";
 
-Progress Once(const Observation& seen, Aim aim = Aim::kSpec) {
-  return Judge(aim, 5, true).Assess(seen);
+// Returns the tracker after it has seen the same for this long.
+Tracker After(Duration time, const Observation& seen,
+              const Tracker::Options& options = {.most_failures = 5, .fresh = true}) {
+  Tracker tracker(options);
+  tracker.Advance(seen, SteadyTime(), WallTime());
+  tracker.Advance(seen, SteadyTime() + time, WallTime());
+  return tracker;
+}
+
+Progress Once(const Observation& seen) { return After({}, seen).progress(); }
+bool IsReached(const Observation& seen) { return After({}, seen).stage() >= Stage::kReached; }
+std::string FailureOf(const Observation& seen) {
+  return After(std::chrono::seconds(2), seen).failure();
 }
 
 TEST(ConvergenceTest, CountsWhatRuns) {
-  const Progress some = Once(Seen(kTwo, {kFirstRuns, kSecondStarts}));
-  EXPECT_EQ(ProgressText(some), "1/2 running, 1 starting");
-  EXPECT_FALSE(some.reached);
-  EXPECT_TRUE(Once(Seen(kTwo, {kFirstRuns, kSecondRuns})).reached);
+  const Observation some = Seen(kTwo, {kFirstRuns, kSecondStarts});
+  EXPECT_EQ(ProgressText(Once(some)), "1/2 running, 1 starting");
+  EXPECT_FALSE(IsReached(some));
+  EXPECT_TRUE(IsReached(Seen(kTwo, {kFirstRuns, kSecondRuns})));
   EXPECT_EQ(ProgressText(Once(Seen(kTwo, {}))), "0/2 running, 2 to be created");
 }
 
@@ -44,66 +66,70 @@ TEST(ConvergenceTest, OutdatedAndStoppingTasksAreLeft) {
                                  R"(id: "old" slot: 1 node_id: "m" desired_state: SHUTDOWN
                                     status { state: RUNNING })"});
   EXPECT_EQ(ProgressText(Once(seen)), "2/2 running, 1 to be stopped");
-  EXPECT_FALSE(Once(seen).reached);
-  seen.down_nodes.insert("m");
-  EXPECT_TRUE(Once(seen).reached) << "what a node that is down reports is old";
-  seen.down_nodes.insert("n");
+  EXPECT_FALSE(IsReached(seen));
+  SetDown("m", &seen);
+  EXPECT_TRUE(IsReached(seen)) << "what a node that is down reports is old";
+  SetDown("n", &seen);
   EXPECT_EQ(Once(seen).done, 0U) << "also of tasks that are kept there";
-  seen.down_nodes.clear();
-  seen.tasks.pop_back();
-  seen.up_to_date.erase("2");
+  seen = Seen(kTwo, {kFirstRuns, Outdated(kSecondRuns)});
   EXPECT_EQ(ProgressText(Once(seen)), "1/2 updated, 1 old still running") << "no outage";
-  EXPECT_FALSE(Once(seen).reached);
+  EXPECT_FALSE(IsReached(seen));
 }
 
-TEST(ConvergenceTest, ATaskThatMayCompleteIsDone) {
-  Observation seen = Seen(
-      kTwo, {kFirstRuns, R"(id: "2" slot: 2 desired_state: SHUTDOWN status { state: COMPLETE })"});
-  EXPECT_NE(Once(seen).stuck, "");
-  (*seen.service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.may-complete"] =
-      "true";
-  EXPECT_EQ(ProgressText(Once(seen)), "2/2 running or completed");
-  EXPECT_TRUE(Once(seen).reached);
-  seen.up_to_date.erase("2");
-  EXPECT_FALSE(Once(seen).reached);
+TEST(ConvergenceTest, ATaskIsDoneIfTheVerdictCallsItComplete) {
+  const char* ended = R"(id: "2" slot: 2 desired_state: SHUTDOWN status { state: COMPLETE })";
+  EXPECT_NE(FailureOf(Seen(kTwo, {kFirstRuns, ended})), "");
+  for (const char* spec : {"annotations { labels { key: 'swarm.may-complete' value: 'true' } }",
+                           "task { restart { condition: NONE } }"}) {
+    const std::string service =
+        std::string("id: 's' spec { replicated { replicas: 2 } ") + spec + "}";
+    const Observation seen = Seen(service, {kFirstRuns, ended});
+    EXPECT_EQ(ProgressText(Once(seen)), "2/2 running or completed") << spec;
+    EXPECT_TRUE(IsReached(seen)) << spec;
+    EXPECT_FALSE(IsReached(Seen(service, {kFirstRuns, Outdated(ended)}))) << spec;
+  }
 }
 
 TEST(ConvergenceTest, AnUpdateDecidesItself) {
-  const auto with = [](const std::string& update) {
-    return Seen(std::string(kTwo) + " update_status { " + update + " }", {kFirstRuns, kSecondRuns});
+  const auto with = [](const std::string& update, Aim aim = Aim::kSpec) {
+    return After(
+        {},
+        Seen(std::string(kTwo) + " update_status { " + update + " }", {kFirstRuns, kSecondRuns}),
+        {aim});
   };
-  EXPECT_FALSE(Once(with("state: UPDATING")).reached);
-  EXPECT_TRUE(Once(with("state: COMPLETED")).sure);
-  EXPECT_EQ(Once(with("state: PAUSED message: \"task 2 failed\"")).failed,
+  EXPECT_EQ(with("state: UPDATING").stage(), Stage::kUnderWay);
+  EXPECT_EQ(with("state: COMPLETED").stage(), Stage::kSettled);
+  EXPECT_EQ(with("state: PAUSED message: \"task 2 failed\"").failure(),
             "the update is paused: task 2 failed");
-  EXPECT_EQ(Once(with("state: ROLLBACK_COMPLETED message: \"m\"")).failed,
+  EXPECT_EQ(with("state: ROLLBACK_COMPLETED message: \"m\"").failure(),
             "the service was rolled back: m");
-  EXPECT_EQ(Once(with("state: ROLLBACK_COMPLETED message: \"m\""), Aim::kRollback).failed, "");
-  EXPECT_EQ(Once(with("state: ROLLBACK_PAUSED"), Aim::kRollback).failed, "the rollback is paused");
+  EXPECT_EQ(with("state: ROLLBACK_COMPLETED message: \"m\"", Aim::kRollback).failure(), "");
+  EXPECT_EQ(with("state: ROLLBACK_PAUSED", Aim::kRollback).failure(), "the rollback is paused");
 }
 
 TEST(ConvergenceTest, ATaskThatKeepsFailingEndsTheHope) {
-  Judge judge(Aim::kSpec, 3, true);
-  Progress progress;
+  Tracker tracker({.most_failures = 3, .fresh = true});
   for (int i = 1; i <= 3; ++i) {
-    EXPECT_EQ(progress.failed, "");
-    progress = judge.Assess(Seen(
-        kTwo, {kFirstRuns, "id: \"f" + std::to_string(i) +
-                               R"pb(" slot: 2 node_id: " n " desired_state: SHUTDOWN
-                                    status { state: FAILED err: "task: non-zero exit (1)" })pb"}));
+    EXPECT_EQ(tracker.failure(), "");
+    tracker.Advance(
+        Seen(kTwo,
+             {kFirstRuns, "id: \"f" + std::to_string(i) +
+                              R"pb(" slot: 2 node_id: " n " desired_state: SHUTDOWN
+                                   status { state: FAILED err: "task: non-zero exit (1)" })pb"}),
+        {}, {});
   }
-  EXPECT_EQ(progress.failed, "web.2 failed 3 times: task: non-zero exit (1)");
+  EXPECT_EQ(tracker.failure(), "web.2 failed 3 times: task: non-zero exit (1)");
 }
 
 TEST(ConvergenceTest, SuccessorsThatKeepFailingEndTheWaitWhileTheOldTaskServes) {
   for (const bool drain : {false, true}) {
-    Observation seen = Seen(std::string(kTwo) + " update_status { state: COMPLETED }",
-                            {kFirstRuns, kSecondRuns,
-                             R"(id: "f" slot: 2 node_id: "m" desired_state: SHUTDOWN
+    const Observation seen = Seen(std::string(kTwo) + " update_status { state: COMPLETED }",
+                                  {kFirstRuns, drain ? kSecondRuns : Outdated(kSecondRuns),
+                                   R"(id: "f" slot: 2 node_id: "m" desired_state: SHUTDOWN
                                 meta { created_at { seconds: 1 } }
                                 status { state: REJECTED err: "no image" })"});
-    if (!drain) seen.up_to_date.erase("2");
-    EXPECT_EQ(Judge(Aim::kSpec, 1, true).Assess(seen).failed, "web.2 failed once: no image")
+    EXPECT_EQ(After({}, seen, {.most_failures = 1, .fresh = true}).failure(),
+              "web.2 failed once: no image")
         << drain;
   }
 }
@@ -112,17 +138,34 @@ TEST(ConvergenceTest, WhatFailedBeforeAnUpdateDoesNotCount) {
   const auto seen = Seen(kTwo, {R"(id: "f" slot: 2 node_id: "n" desired_state: SHUTDOWN
                                    status { state: FAILED err: "x" })",
                                 kFirstRuns, kSecondStarts});
-  EXPECT_EQ(Judge(Aim::kSpec, 1, false).Assess(seen).failed, "");
-  EXPECT_EQ(Judge(Aim::kSpec, 1, true).Assess(seen).failed, "web.2 failed once: x");
+  EXPECT_EQ(After({}, seen, {.most_failures = 1}).failure(), "");
+  EXPECT_EQ(After({}, seen, {.most_failures = 1, .fresh = true}).failure(), "web.2 failed once: x");
 }
 
 TEST(ConvergenceTest, SaysWhyATaskIsNotStartedAgain) {
-  const auto progress =
-      Once(Seen(kTwo, {kFirstRuns, R"(id: "f" slot: 2 node_id: "n" desired_state: SHUTDOWN
-                                      status { state: COMPLETE message: "finished" })"}));
+  const auto seen = Seen(kTwo, {kFirstRuns, R"(id: "f" slot: 2 node_id: "n" desired_state: SHUTDOWN
+                                      status { state: COMPLETE message: "finished" })"});
+  EXPECT_EQ(After({}, seen).failure(), "") << "its successor may come in a moment";
   EXPECT_EQ(
-      progress.stuck,
+      FailureOf(seen),
       "web.2: its command ends, with the exit code 0 (its restart policy does not start it again)");
+}
+
+TEST(ConvergenceTest, AnUnhealthyTaskGetsTimeToRecover) {
+  const auto seen = Seen(kTwo, {kFirstRuns, R"(id: "2" slot: 2 node_id: "n" desired_state: RUNNING
+      status { state: STARTING err: "unhealthy since its start" })"});
+  EXPECT_EQ(FailureOf(seen), "");
+  EXPECT_EQ(After(std::chrono::seconds(15), seen).failure(), "web.2: unhealthy since its start");
+}
+
+TEST(ConvergenceTest, ACrashLoopWhoseTasksRunNowConvergesWithANote) {
+  const std::string failed = " slot: 2 desired_state: SHUTDOWN status { state: FAILED err: 'x' }";
+  const Tracker tracker =
+      After(std::chrono::seconds(2),
+            Seen(kTwo, {kFirstRuns, kSecondRuns, "id: 'a'" + failed, "id: 'b'" + failed}));
+  EXPECT_EQ(tracker.stage(), Stage::kSettled);
+  EXPECT_EQ(tracker.note(),
+            "its tasks run now, but it counts as failing: fails again and again: x");
 }
 
 TEST(ConvergenceTest, TellsWhatTroublesATask) {
@@ -153,14 +196,14 @@ TEST(ConvergenceTest, TellsOneReasonOnceAndOfNewTasksToo) {
 TEST(ConvergenceTest, ARollbackNamesTheTaskThatFailed) {
   const std::string global = R"(id: "s" spec { annotations { name: "g" } global {} })";
   const char* runs = R"(id: "1" node_id: "n1" desired_state: RUNNING status { state: RUNNING })";
-  Judge judge(Aim::kSpec, 5, false);
-  judge.Assess(Seen(global, {runs}));
-  Observation seen = Seen(global + R"( update_status { state: ROLLBACK_COMPLETED
-                                                       message: "rollback completed" })",
-                          {runs, R"(id: "2" node_id: "n1" desired_state: SHUTDOWN
-                                    status { state: FAILED err: "exit code 3" })"});
-  seen.up_to_date.erase("2");
-  EXPECT_EQ(judge.Assess(seen).failed,
+  Tracker tracker({.most_failures = 5});
+  tracker.Advance(Seen(global, {runs}), {}, {});
+  tracker.Advance(Seen(global + R"( update_status { state: ROLLBACK_COMPLETED
+                                                    message: "rollback completed" })",
+                       {runs, Outdated(R"(id: "2" node_id: "n1" desired_state: SHUTDOWN
+                                             status { state: FAILED err: "exit code 3" })")}),
+                  {}, {});
+  EXPECT_EQ(tracker.failure(),
             "the service was rolled back: rollback completed; g.n1: exit code 3");
 }
 
@@ -175,14 +218,14 @@ TEST(ConvergenceTest, JobsComplete) {
   EXPECT_EQ(ProgressText(Once(Seen(job, {done, before}))), "1/2 completed, 1 to be created");
   const char* last = R"(id: "c" slot: 1 node_id: "n" job_iteration { index: 1 }
                         desired_state: COMPLETE status { state: COMPLETE })";
-  EXPECT_TRUE(Once(Seen(job, {done, before, last})).sure) << "and stay so";
+  EXPECT_EQ(After({}, Seen(job, {done, before, last})).stage(), Stage::kSettled) << "and stay so";
   // Waits to be started again.
   const char* held = R"(id: "d" slot: 1 desired_state: READY job_iteration { index: 1 }
                         meta { created_at { seconds: 1 } })";
   const char* failed = R"(id: "c" slot: 1 node_id: "n" job_iteration { index: 1 }
                           desired_state: SHUTDOWN status { state: FAILED err: "exit code 3" })";
-  EXPECT_EQ(Once(Seen(job, {done, failed, held})).stuck, "");
-  EXPECT_EQ(Once(Seen(job, {done, failed})).stuck,
+  EXPECT_EQ(FailureOf(Seen(job, {done, failed, held})), "");
+  EXPECT_EQ(FailureOf(Seen(job, {done, failed})),
             "j.1: exit code 3 (its restart policy does not start it again)");
 }
 
@@ -194,13 +237,13 @@ TEST(ConvergenceTest, AJobOnEachNodeDoesNotWaitForNodesThatAreAway) {
                         desired_state: COMPLETE status { state: RUNNING })";
   Observation seen = Seen(job, {done, runs});
   EXPECT_EQ(ProgressText(Once(seen)), "1/2 completed, 1 running");
-  seen.down_nodes.insert("n2");
-  EXPECT_TRUE(Once(seen).reached);
+  SetDown("n2", &seen);
+  EXPECT_TRUE(IsReached(seen));
   const char* failed = R"(id: "c" node_id: "n3" job_iteration {}
                           desired_state: SHUTDOWN status { state: FAILED err: "exit code 3" })";
-  const Progress progress = Once(Seen(job, {done, failed}));
-  EXPECT_FALSE(progress.reached);
-  EXPECT_EQ(progress.stuck, "j.n3: exit code 3 (its restart policy does not start it again)");
+  EXPECT_FALSE(IsReached(Seen(job, {done, failed})));
+  EXPECT_EQ(FailureOf(Seen(job, {done, failed})),
+            "j.n3: exit code 3 (its restart policy does not start it again)");
 }
 
 TEST(ConvergenceTest, GlobalServicesWantWhatTheyHave) {
@@ -208,9 +251,13 @@ TEST(ConvergenceTest, GlobalServicesWantWhatTheyHave) {
   const char* here = R"(id: "1" node_id: "n1" desired_state: RUNNING status { state: RUNNING })";
   const char* there = R"(id: "2" node_id: "n2" desired_state: RUNNING status { state: READY })";
   EXPECT_EQ(ProgressText(Once(Seen(global, {here, there}))), "1/2 running, 1 ready");
-  EXPECT_TRUE(Once(Seen(global, {here})).reached);
-  EXPECT_EQ(Once(Seen(global, {here})).note, "");
-  EXPECT_NE(Once(Seen(global, {})).note, "") << "that no node takes it may be a mistake";
+  EXPECT_TRUE(IsReached(Seen(global, {here})));
+  EXPECT_EQ(After({}, Seen(global, {here})).note(), "");
+  EXPECT_NE(After({}, Seen(global, {})).note(), "") << "that no node takes it may be a mistake";
+  Observation kept = Seen(global, {here, Outdated(R"(id: "2" node_id: "n2" desired_state: RUNNING
+      spec_version { index: 3 } status { state: RUNNING })")});
+  SetDown("n2", &kept);
+  EXPECT_TRUE(IsReached(kept)) << "nobody can update the task of a node that is down";
 }
 
 TEST(DisplayTest, DrawsABlockAgainInPlace) {
@@ -266,7 +313,7 @@ class WaitTest : public CommandTest {
     };
     manager_->answers["ListTasks"] = [this](const Payload&) -> Result<Payload> {
       pb::ListTasksResponse out;
-      for (const pb::Task& task : looks_.front().tasks) *out.add_tasks() = task;
+      for (const TaskPtr& task : looks_.front().tasks) TaskToProto(*task, out.add_tasks());
       return Payload::Of(out);
     };
     Answer("ListNodes", pb::ListNodesResponse());

@@ -351,7 +351,7 @@ class SeveralWaitsTest : public CommandTest {
       const std::string id = (*request.As<pb::ListTasksRequest>())->filters().service_ids(0);
       const bool replaced = id == "c" && steady_.time_since_epoch() >= replaced_at_;
       return Payload::Of(Make<pb::ListTasksResponse>(
-          "tasks { id: '" + id + (replaced ? "2" : "1") +
+          "tasks { id: '" + id + (replaced ? "2" : "1") + "' service_id: '" + id +
           "' slot: 1 node_id: 'n' desired_state: RUNNING status { state: RUNNING } }"));
     };
   }

@@ -22,7 +22,6 @@ class ObserverTest : public testing::Test {
     Has("GetService",
         Make<pb::GetServiceResponse>(R"(service { id: "s" meta { version { index: 5 } }
       spec_version { index: 5 } spec { task { container { image: "new" } } } })"));
-    Has("GetNode", Make<pb::GetNodeResponse>(R"(node { id: "n" })"));
     Has("ListNodes", Make<pb::ListNodesResponse>(R"(nodes { id: "n" status { state: DOWN } })"));
     Has("ListTasks", pb::ListTasksResponse());
   }
@@ -47,7 +46,14 @@ class ObserverTest : public testing::Test {
     seen_ = observer_.Look();
     std::map<std::string, std::uint64_t> out;
     if (!seen_.ok()) return out;
-    for (const pb::Task& task : (*seen_)->tasks) out[task.id()] = task.meta().version().index();
+    for (const TaskPtr& task : (*seen_)->tasks) out[task->id] = task->version;
+    return out;
+  }
+  std::vector<std::string> UpToDate() const {
+    std::vector<std::string> out;
+    for (const TaskPtr& task : (*seen_)->tasks) {
+      if ((*seen_)->IsCurrent(*task)) out.push_back(task->id);
+    }
     return out;
   }
   int Calls() {
@@ -99,16 +105,16 @@ TEST_F(ObserverTest, KnowsWhichTasksAreAsTheServiceWants) {
   Tell("CREATE", ATask("old", 6, 4, "spec { container { image: 'old' } }"));
   Tell("CREATE", ATask("new", 6, 5, "spec { container { image: 'new' } }"));
   Look();
-  EXPECT_THAT((*seen_)->up_to_date, ElementsAre("new"));
+  EXPECT_THAT(UpToDate(), ElementsAre("new"));
   Tell("UPDATE", R"(service { id: "s" meta { version { index: 7 } } spec_version { index: 7 }
                     spec { task { container { image: "old" } } } })");
   Look();
-  EXPECT_THAT((*seen_)->up_to_date, ElementsAre("old")) << "the service was rolled back";
+  EXPECT_THAT(UpToDate(), ElementsAre("old")) << "the service was rolled back";
   Tell("UPDATE", R"(service { id: "s" meta { version { index: 8 } } spec_version { index: 8 }
                     spec { task { container { image: "old" }
                                   placement { constraints: "node.id == n" } } } })");
   Look();
-  EXPECT_THAT((*seen_)->up_to_date, ElementsAre("old")) << "its node meets the constraint";
+  EXPECT_THAT(UpToDate(), ElementsAre("old")) << "its node meets the constraint";
 }
 
 TEST_F(ObserverTest, AsksForNodesOnlyWhileTasksAreToStop) {
@@ -116,7 +122,7 @@ TEST_F(ObserverTest, AsksForNodesOnlyWhileTasksAreToStop) {
   Calls();
   Tell("CREATE", ATask("a", 6, 5, "status { state: RUNNING } desired_state: SHUTDOWN"));
   Look();
-  EXPECT_THAT((*seen_)->down_nodes, ElementsAre("n"));
+  EXPECT_TRUE((*seen_)->IsOnDownNode(*(*seen_)->tasks.at(0)));
   Look();
   EXPECT_EQ(Calls(), 1) << "not at every look";
   now_ += std::chrono::seconds(3);
@@ -124,7 +130,7 @@ TEST_F(ObserverTest, AsksForNodesOnlyWhileTasksAreToStop) {
   EXPECT_EQ(Calls(), 1);
   Tell("UPDATE", ATask("a", 7, 5, "status { state: SHUTDOWN } desired_state: SHUTDOWN"));
   Look();
-  EXPECT_THAT((*seen_)->down_nodes, IsEmpty());
+  EXPECT_THAT((*seen_)->nodes, IsEmpty());
   EXPECT_EQ(Calls(), 0);
 }
 

@@ -33,8 +33,9 @@ TEST_F(ReleaseDayTest, AFailureQuotesTheLastLinesAndNamesTheNextCommands) {
   Observation seen;
   seen.service = Make<pb::Service>(
       R"(spec { annotations { name: "web" } } previous_spec {} update_status { state: PAUSED })");
-  seen.tasks = {Make<pb::Task>(R"(id: "new" status { state: FAILED timestamp { seconds: 2 } })"),
-                Make<pb::Task>(R"(id: "old" status { state: FAILED timestamp { seconds: 1 } })")};
+  for (const char* text : {R"(id: "new" status { state: FAILED timestamp { seconds: 2 } })",
+                           R"(id: "old" status { state: FAILED timestamp { seconds: 1 } })"})
+    seen.tasks.push_back(std::make_shared<Task>(TaskFromProto(Make<pb::Task>(text))));
   Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(
                                R"(services { verdict { state: "paused" task_id: "new" } })"));
   const std::string hints =

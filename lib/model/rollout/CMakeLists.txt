@@ -1,7 +1,8 @@
 # How a release is planned, carried out, judged and undone. The leader and swarmctl share it.
 swarm_add_library(swarm_rollout
-  SOURCES src/convergence.cpp src/diff.cpp src/equivalence.cpp src/history.cpp src/plan.cpp src/plan_ports.cpp
-          src/rollback.cpp src/rollout.cpp src/rollout_waits.cpp src/rollout_writes.cpp src/tracker.cpp
+  SOURCES src/convergence.cpp src/diff.cpp src/equivalence.cpp src/history.cpp src/migrations.cpp src/plan.cpp
+          src/plan_ports.cpp src/rollback.cpp src/rollout.cpp src/rollout_waits.cpp src/rollout_writes.cpp
+          src/tracker.cpp
   LINK swarm_task_counts)
 target_link_libraries(swarm_rollout PRIVATE swarm_admission_servers swarm_domains swarm_fields swarm_privileges
   swarm_registry PkgConfig::absl_strings)

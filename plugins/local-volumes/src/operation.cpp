@@ -103,9 +103,9 @@ void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
     for (Copy& target : plan_.targets) Add([this, &target] { Measure(target); });
     Add([this, request] {
       exchanged_.clear();
-      context_.Update(
-          [request, plan = plan_](Transaction& tx) { return SwitchRestored(tx, request, plan); },
-          InStep([this](const Status& status) { Next(status); }));
+      context_.Update([request, plan = plan_, now = context_.Now()](
+                          Transaction& tx) { return SwitchRestored(tx, request, plan, now); },
+                      InStep([this](const Status& status) { Next(status); }));
     });
     for (std::size_t i = 0; i < plan_.staged.size(); ++i)
       Add([this, i] { KeepReplaced(plan_.staged[i], plan_.targets[i]); });
@@ -402,8 +402,9 @@ void Operation::SwitchToTargets() {
   // A write that fails may still take effect, so the targets must stay from here on.
   cancellable_ = false;
   unfinished_.clear();
-  context_.Update([plan = plan_](Transaction& tx) { return Switch(tx, plan); },
-                  InStep([this](const Status& status) { Next(status); }));
+  context_.Update(
+      [plan = plan_, now = context_.Now()](Transaction& tx) { return Switch(tx, plan, now); },
+      InStep([this](const Status& status) { Next(status); }));
 }
 
 void Operation::Delete(const Copy& copy, bool may_fail) {

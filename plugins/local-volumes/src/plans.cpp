@@ -10,6 +10,7 @@
 #include "claims.h"
 #include "constraint/eligibility.h"
 #include "constraint/silence.h"
+#include "swarm/times.h"
 #include "users.h"
 #include "volumes/task_mounts.h"
 
@@ -492,7 +493,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
   return Lock(tx, std::move(plan), "copied");
 }
 
-Status Switch(Transaction& tx, const Plan& plan) {
+Status Switch(Transaction& tx, const Plan& plan, WallTime now) {
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {
     const Copy& written = plan.targets[i];
     Copy target = GetCopy(tx, NameOf(written), written.node_id()).value_or(written);
@@ -500,6 +501,7 @@ Status Switch(Transaction& tx, const Plan& plan) {
     target.clear_recreated_index();
     target.clear_expires_at();
     target.clear_partly_restored();
+    SetTimestamp(now, target.mutable_refilled_at());
     SetReported(written.volume(), &target);
     target.set_state(Copy::PRESENT);
     auto source = i < plan.sources.size() && !plan.keeps_sources
@@ -509,6 +511,8 @@ Status Switch(Transaction& tx, const Plan& plan) {
       SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, *source));
       if (source->operation() == "moved") {
         target.set_partly_restored(source->partly_restored());
+        target.clear_refilled_at();
+        if (source->has_refilled_at()) *target.mutable_refilled_at() = source->refilled_at();
         SWARM_RETURN_IF_ERROR(CheckUnused(*source, UsersOf(tx, *source), kScaleHint));
       }
       for (const Copy::Claim& claim : target.claims()) {

@@ -38,7 +38,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
 Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, WallTime now);
 
 // From now on the targets count, with the claims of the sources, and the sources do not.
-Status Switch(Transaction& tx, const Plan& plan);
+Status Switch(Transaction& tx, const Plan& plan, WallTime now);
 Result<Plan> Lock(Transaction& tx, Plan plan, const std::string& operation);
 Status Unlock(Transaction& tx, const Copy& locked);
 

@@ -156,13 +156,13 @@ Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly) {
 }
 
 Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& request,
-                      const Plan& plan) {
+                      const Plan& plan, WallTime now) {
   for (std::size_t i = 0; i < plan.targets.size(); ++i) {
     const Copy& wanted = request.restored(static_cast<int>(i));
     const Copy& target = plan.targets[i];
     const bool moves = wanted.node_id() != target.node_id();
     SWARM_RETURN_IF_ERROR(
-        Switch(tx, {.sources = moves ? Copies{wanted} : Copies(), .targets = {target}}));
+        Switch(tx, {.sources = moves ? Copies{wanted} : Copies(), .targets = {target}}, now));
     if (moves && IsFolder(target))
       SWARM_RETURN_IF_ERROR(FollowRestoredFolder(tx, target, wanted.node_id()));
   }

@@ -11,6 +11,6 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
 Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly);
 // From now on the targets count, in the place of the request's copies on lost nodes.
 Status SwitchRestored(Transaction& tx, const api::ImportLocalVolumeRequest& request,
-                      const Plan& plan);
+                      const Plan& plan, WallTime now);
 
 }  // namespace swarm::local_volumes

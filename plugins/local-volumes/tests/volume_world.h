@@ -133,7 +133,7 @@ class LocalVolumesTest : public testing::Test {
     if (!status.ok()) return status.message();
     world_.Write([&](Transaction& tx) {
       for (const Copy& copy : FindCopies(tx, Locked(""))) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
-      return Switch(tx, plan_);
+      return Switch(tx, plan_, WallTime());
     });
     Pass();
     return "";

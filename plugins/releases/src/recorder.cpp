@@ -150,8 +150,11 @@ bool Recorder::Joins(const api::ReleasedService* known, const std::string& user,
 void Recorder::Record(const std::string& name, const ServicePtr& service, WallTime now) {
   if (service) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
+    const bool was_failing =
+        recorded.was_failing() && SameVersion(recorded.spec(), service->spec());
     recorded = Released(*service, newest_);
     recorded.set_changed(true);
+    recorded.set_was_failing(was_failing);
     // Any write runs a job, with what its tag means by then.
     if (task_counts::IsJob(service->spec())) recorded.clear_image_digest();
   } else {
@@ -162,7 +165,8 @@ void Recorder::Record(const std::string& name, const ServicePtr& service, WallTi
   health_ = Health::kUnderWay;
 }
 
-void Recorder::StartRelease(Release::Origin origin, const std::string& user, WallTime now) {
+void Recorder::StartRelease(Release::Origin origin, const std::string& user, WallTime now,
+                            bool is_retry) {
   Release next;
   next.set_stack(newest_.stack());
   next.set_number(newest_.number() + 1);
@@ -173,8 +177,16 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
     api::ReleasedService& recorded = (*next.mutable_services())[name];
     recorded = Released(*service, newest_);
     const auto before = newest_.services().find(name);
-    recorded.set_completed(before != newest_.services().end() && before->second.completed() &&
-                           IsAsRecorded(*service, before->second));
+    if (before == newest_.services().end()) continue;
+    const api::ReleasedService& earlier = before->second;
+    recorded.set_completed(earlier.completed() && IsAsRecorded(*service, earlier));
+    // A retry, or the rest of an unfinished release, must not hide what that release has broken.
+    const bool continues =
+        is_retry || (earlier.changed() && (newest_.incomplete() || awaits_writes()));
+    recorded.set_was_failing(continues ? earlier.was_failing() : failing_.contains(name));
+    if (const auto needs = newest_.migration_needs().find(name);
+        needs != newest_.migration_needs().end())
+      (*next.mutable_migration_needs())[name] = needs->second;
   }
   if (newest_.number() != 0) {
     GiveUpWrites();
@@ -199,13 +211,14 @@ bool Recorder::IsRepeated(const api::BeginReleaseRequest& request, const std::st
 }
 
 api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& request,
-                                          const std::string& user, WallTime now) {
+                                          const std::string& user, WallTime now, bool is_retry) {
   api::BeginReleaseResponse out;
   out.set_created(!request.to_write().empty() || !request.to_remove().empty() ||
                   newest_.incomplete() || awaits_writes());
   if (out.created()) {
     if (!IsRepeated(request, user)) {
-      StartRelease(request.target() != 0 ? Release::ROLLBACK : Release::DEPLOY, user, now);
+      StartRelease(request.target() != 0 ? Release::ROLLBACK : Release::DEPLOY, user, now,
+                   is_retry);
     }
     unsaved_ = true;
     newest_.set_client(request.client());
@@ -216,6 +229,11 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
   }
   out.set_number(newest_.number());
   return out;
+}
+
+void Recorder::NoteMigrationNeeds(const rollout::MigrationNeeds& needs) {
+  for (const auto& [name, names] : needs) (*newest_.mutable_migration_needs())[name] = names;
+  unsaved_ = unsaved_ || !needs.empty();
 }
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
@@ -287,6 +305,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
   ignored.insert(newest_.to_write().begin(), newest_.to_write().end());
   ignored.insert(newest_.to_remove().begin(), newest_.to_remove().end());
   Health out = Health::kWell;
+  failing_.clear();
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
     const auto found = verdicts.find(service->id());
@@ -298,12 +317,20 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
       recorded.set_completed(!recorded.completed());
       unsaved_ = true;
     }
+    const bool fails = state == State::kFailing || state == State::kPaused;
+    if (fails) failing_.insert(name);
+    // A deployment that changes nothing reuses this release, and must not warn of a past failure.
+    if (recorded.was_failing() && state >= State::kRunning &&
+        newest_.state() == Release::CONVERGED) {
+      recorded.clear_was_failing();
+      unsaved_ = true;
+    }
     const bool job = task_counts::IsJob(service->spec());
     // How a job's run ended says nothing about a release that did not run it.
-    if (ignored.contains(name) || (job && !recorded.changed()) ||
+    if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
         constraint::RunsOnlyOnSchedule(service->spec()))
       continue;
-    if (state == State::kFailing || state == State::kPaused) {
+    if (fails) {
       if (out != Health::kFailing) trouble_ = "service " + name + ": " + found->second.reason;
       out = Health::kFailing;
     } else if (state == State::kUpdating || state == State::kStarting ||

@@ -4,10 +4,12 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "rollout/migrations.h"
 #include "rollout/rollback.h"
 #include "specs.h"
 #include "task_counts/verdict.h"
@@ -25,8 +27,11 @@ class Recorder {
   // `service` is null if it was removed or has left the stack. `user` may be empty.
   void Observe(const std::string& name, const ServicePtr& service, const std::string& user,
                WallTime now);
+  // `is_retry`: the release changes no service, and only starts failed tasks again.
   api::BeginReleaseResponse Begin(const api::BeginReleaseRequest& request, const std::string& user,
-                                  WallTime now);
+                                  WallTime now, bool is_retry = false);
+  // Later releases inherit them, because only a deployment knows `depends_on`.
+  void NoteMigrationNeeds(const rollout::MigrationNeeds& needs);
   // `reason` is that of a failure, unless a service's verdict has one.
   void End(const api::EndReleaseRequest& request,
            const std::string& reason = "the client has given up waiting");
@@ -52,7 +57,8 @@ class Recorder {
   enum class Health : unsigned char { kUnderWay, kWell, kFailing };
 
   bool awaits_writes() const { return !newest_.to_write().empty() || !newest_.to_remove().empty(); }
-  void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now);
+  void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now,
+                    bool is_retry = false);
   bool IsRepeated(const api::BeginReleaseRequest& request, const std::string& user) const;
   void Record(const std::string& name, const ServicePtr& service, WallTime now);
   bool TakeAnnounced(const std::string& name, bool removed, const std::string& user);
@@ -69,6 +75,7 @@ class Recorder {
   bool needs_digests_ = false;
   std::map<std::string, std::string> restarted_by_;  // by the names of services
   std::optional<WallTime> written_at_;  // of the newest release's last write, if it was seen
+  std::set<std::string> failing_;       // the names of services, as of the last Assess
   Health health_ = Health::kUnderWay;
   WallTime health_since_;
   std::string trouble_;  // with kFailing

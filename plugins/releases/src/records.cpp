@@ -54,6 +54,7 @@ Status SaveRelease(Transaction& tx, api::Release release, std::size_t keep) {
   }
   release.set_too_large(release.ByteSizeLong() > kMostBytes);
   if (release.too_large()) release.clear_services();
+  if (release.ByteSizeLong() > kMostBytes) release.clear_migration_needs();
   const Status status = kReleases.Put(tx, KeyOf(release), release);
   // A record that cannot be read keeps its number. It is reported, and holds up no deployment.
   return status.code() == Code::kDataLoss ? Status::Ok() : status;

@@ -4,9 +4,9 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/scheduled.h"
 #include "kit/caller.h"
 #include "kit/text.h"
+#include "migration_rules.h"
 #include "rollouts.h"
 #include "stack_state.h"
 #include "swarm/rpc_typed.h"
@@ -42,22 +42,6 @@ Status Superseded(const std::string& stack) {
   return {Code::kAborted, absl::StrCat("a later change of stack ", stack,
                                        " has ended this release; `swarmctl stack history ", stack,
                                        "` shows whose")};
-}
-
-// The planner knows only the migrations that its own services wait for.
-void AwaitJobsOf(const api::ReleasePlan& earlier, api::ReleasePlan* plan) {
-  std::set<std::string> jobs;
-  for (const api::ReleasePlan::Stored& job : earlier.migrations()) jobs.insert(job.name());
-  for (const api::ReleasePlan::Step& step : earlier.steps()) {
-    if (constraint::RunsOnce(step.spec())) jobs.insert(rollout::NameOf(step));
-  }
-  for (const api::ReleasePlan::Step& step : plan->steps()) {
-    if (step.action() != api::ReleasePlan::NONE && jobs.contains(step.stored().name()))
-      *plan->add_migrations() = step.stored();
-  }
-  for (const api::ReleasePlan::Stored& orphan : plan->orphans()) {
-    if (plan->prune() && jobs.contains(orphan.name())) *plan->add_migrations() = orphan;
-  }
 }
 
 // Viewers read it. They see the errors of tasks anyway, but the refusal of a write may quote
@@ -145,7 +129,7 @@ void Rollouts::PlanSubmission(Entry& entry, const rollout::TagDigests& tags, Don
 }
 
 void Rollouts::Admit(Entry& entry, Submission submission) {
-  api::ApplyReleaseRequest& request = *submission.record.mutable_request();
+  const api::ApplyReleaseRequest& request = submission.record.request();
   auto& ids = *submission.record.mutable_earlier_ids() = entry.record.earlier_ids();
   *ids.Add() = entry.record.request().id();
   if (ids.size() > kEarlierIds) ids.erase(ids.begin());
@@ -157,8 +141,9 @@ void Rollouts::Admit(Entry& entry, Submission submission) {
       *response.mutable_release() = entry.record.release();
     return submission.reply(Payload::Of(std::move(response)));
   }
+  // The new release notes which services are failing now.
+  parts_.recorder_of(request.stack()).Assess(parts_.verdicts, context_.Now());
   if (entry.runs()) {
-    AwaitJobsOf(entry.record.request().plan(), request.mutable_plan());
     Supersede(request.stack());
     entry.feed->End(entry.record);
   }
@@ -169,16 +154,22 @@ void Rollouts::Admit(Entry& entry, Submission submission) {
 
 void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   const api::ApplyReleaseRequest& request = record.request();
+  Recorder& recorder = parts_.recorder_of(request.stack());
+  api::ReleasePlan& plan = *record.mutable_request()->mutable_plan();
+  const std::vector<std::string> warnings = ApplyMigrationRules(recorder, *context_.Read(), &plan);
   api::BeginReleaseRequest begin;
   begin.set_client(request.client());
   begin.set_target(request.target());
-  rollout::AnnounceWrites(request.plan(), &begin);
+  rollout::AnnounceWrites(plan, &begin);
   const access::Caller caller{static_cast<access::Caller::Kind>(record.caller().kind()),
                               record.caller().name()};
-  Recorder& recorder = parts_.recorder_of(request.stack());
-  *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now());
+  const bool is_retry =
+      begin.to_remove().empty() && std::ranges::none_of(plan.steps(), rollout::ChangesService);
+  *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now(), is_retry);
+  recorder.NoteMigrationNeeds(rollout::NeedsOfMigrations(plan));
   recorder.LeaveToRollout();
   entry.record = std::move(record);
+  Warn(entry, warnings);
   entry.unsaved = true;
   entry.undo_at.reset();
   entry.retries = 0;
@@ -208,6 +199,8 @@ void Rollouts::Conclude(Entry& entry, const rollout::TagDigests& tags) {
   const bool undoes = plan.atomic() && !result.ok();
   const std::string subject = "stack " + entry.stack();
   EndRelease(entry, undoes ? api::Release::FAILED : rollout::OutcomeOf(result, plan.wait()));
+  if (plan.wait() && !undoes && entry.record.request().target() == 0)
+    Warn(entry, UnawaitedWarnings(parts_.recorder_of(entry.stack()), *context_.Read(), plan));
   if (!result.ok()) AddFailure(entry, result);
   if (undoes) {
     const Status started = StartUndo(entry, tags);
@@ -272,6 +265,11 @@ void Rollouts::EndRelease(const Entry& entry, api::Release::State state) {
   recorder.Assess(parts_.verdicts, context_.Now());
   recorder.End(end, entry.steps ? ReasonFor(entry.steps->result()) : "");
   RecordDigests(recorder);
+}
+
+void Rollouts::Warn(Entry& entry, const std::vector<std::string>& warnings) {
+  for (const std::string& text : warnings)
+    entry.feed->Add(rollout::EventOf(api::RolloutEvent::WARNING, text), entry.number());
 }
 
 // Clients show equal events once.

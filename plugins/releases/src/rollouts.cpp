@@ -149,12 +149,13 @@ void Rollouts::Drive(Entry& entry, Done done) {
 }
 
 void Rollouts::MakeSteps(Entry& entry, bool resumes) {
-  entry.steps.emplace(entry.record.request().plan(), [this](const pb::Service& service) {
-    const auto found = parts_.verdicts.find(service.id());
-    return found == parts_.verdicts.end() ? task_counts::Verdict() : found->second;
-  });
-  if (!resumes) return;
   const auto& recorded = parts_.recorder_of(entry.stack()).newest().services();
+  std::set<std::string> failing;
+  for (const auto& [name, service] : recorded) {
+    if (service.was_failing()) failing.insert(name);
+  }
+  entry.steps.emplace(entry.record.request().plan(), failing);
+  if (!resumes) return;
   (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
     const auto known = recorded.find(rollout::NameOf(service));
@@ -174,7 +175,7 @@ SteadyTime Rollouts::Look(Entry& entry) {
     if (entry.changed.contains(id) ||
         entry.steps->ObservationDue(id).value_or(SteadyTime::max()) <= now) {
       const auto seen = ObserveService(*view, entry.stack(), id);
-      entry.steps->Observe(id, seen ? &*seen : nullptr, now);
+      entry.steps->Observe(id, seen ? &*seen : nullptr, now, context_.Now());
       if (seen) entry.next_look += std::ssize(seen->tasks) * kPausePerObservedTask;
     }
     due = std::min(due, entry.steps->ObservationDue(id).value_or(due));

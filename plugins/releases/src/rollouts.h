@@ -10,6 +10,7 @@
 #include <optional>
 #include <set>
 #include <string>
+#include <vector>
 
 #include "kit/reconciler.h"
 #include "progress_feed.h"
@@ -74,6 +75,7 @@ class Rollouts {
   void Conclude(Entry& entry, const rollout::TagDigests& tags);
   Status StartUndo(Entry& entry, const rollout::TagDigests& tags);
   void EndRelease(const Entry& entry, api::Release::State state);
+  static void Warn(Entry& entry, const std::vector<std::string>& warnings);
   void AddFailure(Entry& entry, const Status& failure);
   void End(Entry& entry);
 

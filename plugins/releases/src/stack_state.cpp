@@ -6,7 +6,6 @@
 
 #include "records.h"
 #include "rollout/rollout.h"
-#include "service/up_to_date.h"
 
 namespace swarm::releases {
 namespace {
@@ -64,10 +63,8 @@ std::optional<rollout::Observation> ObserveService(const Reader& store, const st
   rollout::Observation seen;
   seen.service = *service;
   (void)store.FindTasks(By::Service(id), [&](const TaskPtr& task) {
-    const auto node = store.Get<pb::Node>(task->node_id);
-    TaskToProto(*task, &seen.tasks.emplace_back());
-    if (services::IsUpToDate(*service, *task, node.get())) seen.up_to_date.insert(task->id);
-    if (node && node->status().state() == pb::NodeStatus::DOWN) seen.down_nodes.insert(node->id());
+    seen.tasks.push_back(task);
+    if (auto node = store.Get<pb::Node>(task->node_id)) seen.nodes[task->node_id] = std::move(node);
     return true;
   });
   return seen;

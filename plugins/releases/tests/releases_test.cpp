@@ -135,6 +135,49 @@ TEST_F(RecorderTest, AFailureThatPassesConvergesButACrashLoopDoesNot) {
   EXPECT_THAT(After(10s), ElementsAre("DEPLOY CONVERGED"));
 }
 
+TEST_F(RecorderTest, AServiceThatWasAlreadyFailingDoesNotDecideARelease) {
+  Write("web", "1");
+  Write("mailer", "1");
+  After(1min);
+  Become("mailer", State::kFailing);
+  After(1s);
+  Begin({"web"});
+  Write("web", "2");
+  After(1s);
+  NewLeader();
+  EXPECT_EQ(After(3s).back(), "DEPLOY CONVERGED");
+  Begin({"mailer"});
+  Write("mailer", "2", State::kFailing);
+  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED") << "this release has changed it";
+}
+
+TEST_F(RecorderTest, AnUnchangedServiceThatBeginsToFailDecidesTheRelease) {
+  Write("db", "1");
+  Write("worker", "1");
+  After(1min);
+  Begin({"db"});
+  Write("db", "2");
+  Become("worker", State::kFailing);
+  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED");
+}
+
+TEST_F(RecorderTest, TheSameFileAgainDoesNotHideWhatItHasBroken) {
+  const auto is_excused = [this] { return recorder_->newest().services().at("web").was_failing(); };
+  Begin({"web", "late"});
+  Write("web", "1", State::kFailing);
+  After(3s);
+  Begin({"late"});
+  EXPECT_FALSE(is_excused()) << "the rest of an unfinished release";
+  Write("late", "1");
+  After(3s);
+  Begin({});
+  EXPECT_FALSE(is_excused()) << "nothing to write";
+  api::BeginReleaseRequest retry;
+  retry.add_to_write("late");
+  recorder_->Begin(retry, "ann", now_, true);
+  EXPECT_FALSE(is_excused()) << "failed tasks start again";
+}
+
 TEST_F(RecorderTest, AnAutomaticRollbackFailsTheReleaseForGood) {
   Write("a", "1");
   After(3s);

@@ -148,12 +148,6 @@ void PrintTemplate(const pb::Service& service, Table& table) {
 
 }  // namespace
 
-std::uint64_t CompletedSlots(const pb::Service& service, const std::vector<pb::Task>& tasks) {
-  if (!service.spec().has_replicated() || !constraint::MayComplete(service.spec().annotations()))
-    return 0;
-  return JudgeServices({{&service}, PointersTo(tasks), {}}, {}, {})[service.id()].counts.completed;
-}
-
 std::string CountsText(const pb::Service& service, const task_counts::Counts& counts) {
   const pb::ServiceSpec& spec = service.spec();
   if (spec.has_global())

@@ -11,10 +11,6 @@
 
 namespace swarm::ctl {
 
-// The slots that are done, if the service is replicated and has the label swarm.may-complete.
-std::uint64_t CompletedSlots(const ::docker::swarmkit::v1::Service& service,
-                             const std::vector<::docker::swarmkit::v1::Task>& tasks);
-
 // Running and wanted tasks: "2/3". Of a job, "1/5 completed".
 std::string CountsText(const ::docker::swarmkit::v1::Service& service,
                        const task_counts::Counts& counts);

@@ -9,8 +9,6 @@
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
 #include "service/payload_version.h"
-#include "services/service_summary.h"
-#include "tasks/service_reports.h"
 #include "validation/writes.h"
 #include "wait/observer.h"
 
@@ -70,16 +68,6 @@ Status CompareSecrets(Client& client, const convert::Stack& stack, ClusterState*
   return Status::Ok();
 }
 
-// Whether the restart policy has left a slot without a task, although its work is not done.
-bool HasGivenUpSlot(const Observation& seen, const pb::ListNodesResponse& nodes) {
-  const KnownObjects known{{&seen.service}, PointersTo(seen.tasks), PointersTo(nodes.nodes())};
-  const ServiceReport report = JudgeServices(known, {}, WallTime()).at(seen.service.id());
-  const auto blamed = std::ranges::find(seen.tasks, report.task_id, &pb::Task::id);
-  return report.state == task_counts::State::kFailing &&
-         report.counts.missing > report.counts.waiting && blamed != seen.tasks.end() &&
-         blamed->desired_state() == pb::SHUTDOWN;
-}
-
 // `revives`: the leader starts such slots again when their service is written.
 Status FindEndedServices(Client& client, const std::string& stack, bool revives,
                          ClusterState* state) {
@@ -91,21 +79,14 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
     if (ends && IsServiceOf(stack, service)) ids.push_back(service.id());
   }
   SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, ids));
-  pb::ListNodesResponse nodes;
-  const auto is_limited = [revives](const auto& one) {
-    const pb::ServiceSpec& spec = one.second.service.spec();
-    return revives && !IsJob(spec) && constraint::LimitsRestarts(spec.task());
-  };
-  if (std::ranges::any_of(all, is_limited)) {
-    SWARM_ASSIGN_OR_RETURN(nodes,
-                           client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest()));
-  }
-  for (const auto& one : all) {
-    const auto& [id, seen] = one;
-    if (is_limited(one) && HasGivenUpSlot(seen, nodes)) state->given_up.insert(id);
-    if (CompletedSlots(seen.service, seen.tasks) > 0) state->completed.insert(id);
-    if (!IsJob(seen.service.spec())) continue;
-    if (!Judge(Aim::kSpec, 0, false).Assess(seen).stuck.empty()) state->given_up.insert(id);
+  for (const auto& [id, seen] : all) {
+    const pb::ServiceSpec& spec = seen.service.spec();
+    // Neither fact depends on the age of a failure.
+    const task_counts::Verdict verdict = rollout::VerdictOn(seen, WallTime());
+    if (verdict.given_up && (IsJob(spec) || revives)) state->given_up.insert(id);
+    if (spec.has_replicated() && constraint::MayComplete(spec.annotations()) &&
+        verdict.counts.completed > 0)
+      state->completed.insert(id);
   }
   return Status::Ok();
 }

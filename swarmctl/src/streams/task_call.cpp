@@ -34,9 +34,10 @@ Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
                   "service " + name + " has no running task\nsee why with `swarmctl service ps " +
                       name + "`");
   }
-  const auto down = tasks.size() > 1 ? DownNodes(client) : std::set<std::string>();
-  const auto rank = [&down](const pb::Task& task) {
-    return std::tuple(down.ok() && down->contains(task.node_id()),
+  const auto nodes = tasks.size() > 1 ? AllNodes(client) : task_counts::Nodes();
+  const auto rank = [&nodes](const pb::Task& task) {
+    return std::tuple(nodes.ok() && nodes->contains(task.node_id()) &&
+                          nodes->at(task.node_id())->status().state() == pb::NodeStatus::DOWN,
                       task.status().state() != pb::RUNNING, task.slot(), task.node_id());
   };
   return *std::min_element(tasks.begin(), tasks.end(),

@@ -8,6 +8,7 @@
 #include "output/words.h"
 #include "stacks/cluster_state.h"
 #include "storage/volume_notices.h"
+#include "task_counts/list_view.h"
 #include "task_counts/tally.h"
 
 namespace swarm::ctl {
@@ -17,63 +18,6 @@ using ::swarmd::v1::GetTaskSummaryRequest;
 using ::swarmd::v1::GetTaskSummaryResponse;
 using ::swarmd::v1::ServiceTaskCounts;
 using task_counts::State;
-
-// The nodes and tasks of lists, with the indexes that the judge needs.
-class ViewOfLists final : public View {
- public:
-  explicit ViewOfLists(const KnownObjects& known) {
-    for (const pb::Node* node : known.nodes) nodes_[node->id()] = {std::shared_ptr<void>(), node};
-    for (const pb::Task* message : known.tasks) {
-      const auto task = std::make_shared<const Task>(TaskFromProto(*message));
-      by_slot_[{task->service_id, task->slot}].push_back(task);
-      by_node_[task->node_id].push_back(task);
-      if (nodes_.contains(task->node_id)) continue;
-      auto node = std::make_shared<pb::Node>();
-      node->set_id(task->node_id);
-      nodes_[task->node_id] = std::move(node);
-    }
-  }
-
-  MessagePtr GetMessage(swarm::Table table, std::string_view id) const noexcept override {
-    const auto found = nodes_.find(id);
-    return table == swarm::Table::kNode && found != nodes_.end() ? found->second : nullptr;
-  }
-  Status FindMessages(swarm::Table table, const By& by,
-                      Function<bool(const MessagePtr&)> visit) const noexcept override {
-    if (table != swarm::Table::kNode || by.kind != By::Kind::kAll) return NoIndex();
-    for (const auto& [id, node] : nodes_) {
-      if (!visit(node)) break;
-    }
-    return Status::Ok();
-  }
-  Status FindTasks(const By& by, Function<bool(const TaskPtr&)> visit) const noexcept override {
-    const auto visit_entry = [&visit](const auto& entry) {
-      return std::ranges::all_of(entry.second, [&](const TaskPtr& task) { return visit(task); });
-    };
-    if (by.kind == By::Kind::kAll) {
-      (void)std::ranges::all_of(by_node_, visit_entry);
-    } else if (by.kind == By::Kind::kNode) {
-      if (const auto found = by_node_.find(by.text); found != by_node_.end()) visit_entry(*found);
-    } else if (by.kind == By::Kind::kSlot) {
-      const auto found = by_slot_.find({by.text, by.number});
-      if (found != by_slot_.end()) visit_entry(*found);
-    } else {
-      return NoIndex();
-    }
-    return Status::Ok();
-  }
-  // The judge does not ask for these.
-  TaskPtr GetTask(std::string_view /*id*/) const noexcept override { return nullptr; }
-  std::size_t Count(swarm::Table /*table*/) const noexcept override { return 0; }
-  Index index() const noexcept override { return {}; }
-
- private:
-  static Status NoIndex() { return {Code::kInvalidArgument, "invalid find argument type"}; }
-
-  std::map<std::string, MessagePtr, std::less<>> nodes_;
-  std::map<std::pair<std::string, std::uint64_t>, std::vector<TaskPtr>> by_slot_;
-  std::map<std::string, std::vector<TaskPtr>> by_node_;
-};
 
 ServiceReport ReportOfRow(const ServiceTaskCounts& row) {
   const ::swarmd::v1::ServiceVerdict& verdict = row.verdict();
@@ -138,7 +82,13 @@ ServiceReports JudgeServices(const KnownObjects& known, const GetTaskSummaryResp
                              WallTime now) {
   std::map<std::string_view, const ServiceTaskCounts*> rows;
   for (const ServiceTaskCounts& row : summary.services()) rows[row.service_id()] = &row;
-  const ViewOfLists view(known);
+  task_counts::Nodes nodes;
+  for (const pb::Node* node : known.nodes) nodes[node->id()] = {std::shared_ptr<void>(), node};
+  std::vector<TaskPtr> tasks;
+  tasks.reserve(known.tasks.size());
+  for (const pb::Task* task : known.tasks)
+    tasks.push_back(std::make_shared<const Task>(TaskFromProto(*task)));
+  const task_counts::ListView view(tasks, std::move(nodes));
   task_counts::Tally tally;
   tally.Begin(view);
   ServiceReports out;

@@ -1,4 +1,4 @@
-// The judge of a wait, which the leader shares.
+// The parts of a wait that the leader shares.
 #pragma once
 
 #include "manager/client.h"
@@ -7,7 +7,6 @@
 namespace swarm::ctl {
 
 using rollout::Aim;
-using rollout::Judge;
 using rollout::NotConverged;
 using rollout::Observation;
 using rollout::Progress;

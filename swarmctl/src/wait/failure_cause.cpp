@@ -6,7 +6,6 @@
 
 #include "base/strings.h"
 #include "constraint/readiness.h"
-#include "output/words.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "tasks/service_reports.h"
 #include "tasks/task_reason.h"
@@ -20,18 +19,18 @@ constexpr std::size_t kCauseBytes = 1 << 20;
 constexpr Duration kCauseTimeout = std::chrono::seconds(5);
 
 // Returns null if the task has never run, so that it has no output.
-const pb::Task* TaskToQuote(const Observation& seen, const ServiceReport& report) {
-  const auto task = std::ranges::find(seen.tasks, report.task_id, &pb::Task::id);
-  if (task == seen.tasks.end()) return nullptr;
-  if (constraint::IsUnready(task->status().state(), task->status().err())) return &*task;
-  if (!HasFailed(*task)) return nullptr;
-  return task->status().state() == pb::REJECTED ? nullptr : &*task;
+const Task* TaskToQuote(const Observation& seen, const ServiceReport& report) {
+  const auto found = std::ranges::find(seen.tasks, report.task_id, &Task::id);
+  if (found == seen.tasks.end()) return nullptr;
+  const Task& task = **found;
+  if (constraint::IsUnready(task.status.state, task.status.err)) return &task;
+  return HasFailed(task) && task.status.state != pb::REJECTED ? &task : nullptr;
 }
 
 // The failure matters more than an error in reading this.
-std::string LastOutputOf(Client& client, const pb::Task& task) {
+std::string LastOutputOf(Client& client, const Task& task) {
   pb::SubscribeLogsRequest request;
-  request.mutable_selector()->add_task_ids(task.id());
+  request.mutable_selector()->add_task_ids(task.id);
   request.mutable_options()->set_tail(-kCauseLines - 1);
   auto answers = client.Open("Logs/SubscribeLogs", Payload::Of(std::move(request)));
   std::string out;
@@ -72,9 +71,9 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
   const std::string& name = seen.service.spec().annotations().name();
   std::string text = failure.message();
   const auto report = AskForReport(run, seen.service);
-  if (const pb::Task* task = report.ok() ? TaskToQuote(seen, *report) : nullptr) {
+  if (const Task* task = report.ok() ? TaskToQuote(seen, *report) : nullptr) {
     const std::string lines = QuotedOutput(LastOutputOf(run.client, *task));
-    if (!lines.empty()) text += "\nthe last lines of task " + task->id() + ":" + lines;
+    if (!lines.empty()) text += "\nthe last lines of task " + task->id + ":" + lines;
     text += "\nsee its output with: swarmctl service logs " + name;
   }
   if (seen.service.update_status().state() == pb::UpdateStatus::PAUSED &&
@@ -83,19 +82,6 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
             ConnectionFlags(run.flags);
   }
   return {failure.code(), std::move(text)};
-}
-
-task_counts::Verdict AskForVerdict(Invocation& run, const pb::Service& service) {
-  const auto report = AskForReport(run, service);
-  if (!report.ok()) return {};
-  return {nullptr, report->state, OneLine(report->reason), report->counts};
-}
-
-Result<std::string> ConfirmConverged(Invocation& run, const Observation& seen) {
-  if (!HasFailedTask(seen)) return std::string();
-  auto note = rollout::ConfirmSettled(seen.service, AskForVerdict(run, seen.service));
-  if (note.ok()) return note;
-  return WithFailureCause(note.status(), run, seen);
 }
 
 }  // namespace swarm::ctl

@@ -29,12 +29,9 @@ class Observer {
 
  private:
   Status ApplyToService(const pb::WatchMessage::Event& event);
-  Status ApplyToTask(const pb::WatchMessage::Event& event);
+  void ApplyToTask(const pb::WatchMessage::Event& event);
   Status AskForAll();
-  Status AskForDownNodes();
-  // Finds out whether the task is what the service wants, as the manager would.
-  Status Compare(const pb::Task& task);
-  Result<const pb::Node*> NodeOf(const pb::Task& task);
+  Status AskForNodes();
 
   Client& client_;
   const std::function<SteadyTime()> clock_;
@@ -44,9 +41,8 @@ class Observer {
   Feed feed_;
   bool complete_ = false;  // seen_ has every change that the feed has given
   Observation seen_;
-  std::map<std::string, std::size_t> places_;             // of tasks in seen_.tasks, by id
-  std::map<std::string, std::optional<pb::Node>> nodes_;  // those asked for
-  std::optional<SteadyTime> nodes_asked_;                 // when it was last asked which are down
+  std::map<std::string, std::size_t> places_;  // of tasks in seen_.tasks, by id
+  std::optional<SteadyTime> nodes_asked_;      // when seen_.nodes was listed
 };
 
 // Asks for many services and their tasks, with a few calls for each hundred. The result is keyed by
@@ -54,7 +50,6 @@ class Observer {
 Result<std::map<std::string, Observation>> ObserveAll(Client& client,
                                                       const std::vector<std::string>& ids);
 
-// Their IDs.
-Result<std::set<std::string>> DownNodes(Client& client);
+Result<task_counts::Nodes> AllNodes(Client& client);
 
 }  // namespace swarm::ctl

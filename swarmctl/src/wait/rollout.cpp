@@ -119,7 +119,8 @@ Status ObserveWatched(Invocation& run, rollout::Rollout& steps) {
   SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(run.client, ids));
   for (const std::string& id : ids) {
     const auto seen = all.find(id);
-    steps.Observe(id, seen == all.end() ? nullptr : &seen->second, run.environment.steady());
+    steps.Observe(id, seen == all.end() ? nullptr : &seen->second, run.environment.steady(),
+                  run.environment.now());
   }
   return Status::Ok();
 }
@@ -148,8 +149,7 @@ Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
 }  // namespace
 
 Status DriveRollout(Invocation& run, const swarmd::v1::ReleasePlan& plan) {
-  rollout::Rollout steps(
-      plan, [&run](const pb::Service& service) { return AskForVerdict(run, service); });
+  rollout::Rollout steps(plan);
   RolloutDisplay display(run);
   Pacer pacer(run);
   for (std::optional<Duration> look_took;;) {

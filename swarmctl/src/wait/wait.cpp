@@ -83,23 +83,21 @@ class Vigil {
 class ServiceWait {
  public:
   ServiceWait(Invocation& run, const pb::Service& service, Aim aim, bool fresh)
-      : run_(run), service_(service), tracker_(Judge(aim, MostFailures(run.flags), fresh)) {}
+      : run_(run), service_(service), tracker_({aim, MostFailures(run.flags), fresh}) {}
 
   Status Until(Stage goal) {
     if (tracker_.stage() == Stage::kSettled) return Status::Ok();
     Vigil vigil(run_, service_, false);
     bool shown = std::exchange(called_, true);
     return vigil.Keep([&](const Observation& seen) -> Result<Verdict> {
-      const Progress progress = tracker_.Advance(seen, vigil.Now());
+      tracker_.Advance(seen, vigil.Now(), run_.environment.now());
       // An earlier call has shown that it is complete.
-      shown = shown && progress.reached;
-      if (!shown) vigil.Show(progress);
-      if (!progress.failed.empty())
-        return WithFailureCause(NotConverged(vigil.name(), progress.failed), run_, seen);
+      shown = shown && tracker_.stage() >= Stage::kReached;
+      if (!shown) vigil.Show(tracker_.progress());
+      if (!tracker_.failure().empty())
+        return WithFailureCause(NotConverged(vigil.name(), tracker_.failure()), run_, seen);
       if (tracker_.stage() == Stage::kSettled) {
-        SWARM_ASSIGN_OR_RETURN(const std::string problem, ConfirmConverged(run_, seen));
-        if (!progress.note.empty()) vigil.Say(progress.note);
-        if (!problem.empty()) vigil.Say(problem);
+        if (!tracker_.note().empty()) vigil.Say(tracker_.note());
         vigil.Say("converged");
       }
       return tracker_.stage() >= goal ? Verdict::kDone : Verdict::kGoOn;
@@ -151,9 +149,9 @@ Status AwaitRemoval(Invocation& run, const pb::Service& service) {
   Vigil vigil(run, service, true);
   return vigil.Keep([&vigil](const Observation& seen) -> Result<Verdict> {
     Progress progress;
-    for (const pb::Task& task : seen.tasks) {
-      const bool lives = task.status().state() <= pb::RUNNING && !task.node_id().empty();
-      if (lives && !seen.down_nodes.contains(task.node_id())) ++progress.leftover;
+    for (const TaskPtr& task : seen.tasks) {
+      const bool lives = task->status.state <= pb::RUNNING && !task->node_id.empty();
+      if (lives && !seen.IsOnDownNode(*task)) ++progress.leftover;
     }
     vigil.Show(progress);
     if (progress.leftover > 0) return Verdict::kGoOn;

@@ -3,12 +3,14 @@
 #include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <functional>
+#include <memory>
 #include <utility>
 
 #include "base/strings.h"
-#include "constraint/completion.h"
 #include "constraint/readiness.h"
-#include "constraint/scheduled.h"
+#include "service/up_to_date.h"
+#include "task_counts/tally.h"
 
 namespace swarm::rollout {
 namespace {
@@ -21,16 +23,26 @@ std::string InOneLine(const std::string& text) {
 
 bool PerNode(const pb::ServiceSpec& spec) { return spec.has_global() || spec.has_global_job(); }
 
-std::string SlotName(const pb::Service& service, const pb::Task& task) {
+std::string SlotName(const pb::Service& service, const Task& task) {
   return service.spec().annotations().name() + "." +
-         (PerNode(service.spec()) ? task.node_id() : std::to_string(task.slot()));
+         (PerNode(service.spec()) ? task.node_id : std::to_string(task.slot));
 }
 
-std::pair<std::int64_t, std::int32_t> Created(const pb::Task& task) {
-  return {task.meta().created_at().seconds(), task.meta().created_at().nanos()};
+std::string StateText(pb::TaskState state) { return base::ToLower(pb::TaskState_Name(state)); }
+
+std::string StatusReason(const TaskStatusValue& status, bool failed) {
+  if (!status.err.empty()) return InOneLine(status.err);
+  if (status.state == pb::COMPLETE && failed) return task_counts::kEndsUnasked;
+  return status.message.empty() ? StateText(status.state) : InOneLine(status.message);
 }
 
-bool Ended(const pb::Task& task) { return task.status().state() > pb::RUNNING; }
+std::string ActivityOf(const TaskStatusValue& status) {
+  if (constraint::AwaitsPort(status.state, status.message) && status.err.empty())
+    return InOneLine(status.message);
+  if (status.state != pb::PREPARING && status.state != pb::STARTING) return "";
+  // Without progress, the message repeats the state.
+  return status.message == StateText(status.state) ? "" : InOneLine(status.message);
+}
 
 // What keeps tasks from running; those with the same reason together.
 class Troubles {
@@ -64,229 +76,118 @@ class Troubles {
   std::vector<Trouble> all_;
 };
 
-bool OfThisIteration(const pb::Service& service, const pb::Task& task) {
-  return service.job_status().job_iteration().index() == task.job_iteration().index();
+// Returns the task that does the slot's work or has done it, or null.
+const Task* HolderOf(const Observation& seen, const std::vector<const Task*>& tasks) {
+  const bool job = IsJob(seen.service.spec());
+  for (const Task* task : tasks) {
+    if (job && task->status.state == pb::COMPLETE) return task;
+    if (task_counts::IsLive(*task) && !seen.IsOnDownNode(*task) && (job || seen.IsCurrent(*task)))
+      return task;
+  }
+  const Task* newest = tasks.front();
+  const bool completed = newest->status.state == pb::COMPLETE && !HasFailed(*newest) &&
+                         newest->desired_state <= pb::SHUTDOWN && seen.IsCurrent(*newest);
+  return completed ? newest : nullptr;
 }
 
-// Whether the task of a job has completed or may still do so. No other node takes the place of one
-// that is down in a global job, so nobody waits for it.
-bool RunsToCompletion(const Observation& seen, const pb::Task& task) {
-  if (task.status().state() == pb::COMPLETE) return true;
-  return !Ended(task) && task.desired_state() <= pb::COMPLETE &&
-         !seen.down_nodes.contains(task.node_id());
+// Counts the slot's tasks that an update has yet to replace or to stop. Returns whether one of them
+// is still wanted.
+bool CountOthers(const Observation& seen, const std::vector<const Task*>& tasks, const Task* holder,
+                 Progress* out) {
+  bool wanted = false;
+  for (const Task* task : tasks) {
+    if (task == holder || IsTerminal(task->status.state) || seen.IsOnDownNode(*task)) continue;
+    const bool live = task_counts::IsLive(*task);
+    wanted = wanted || live;
+    if (task->node_id.empty()) continue;
+    ++(live && task->status.state == pb::RUNNING ? out->outdated : out->leftover);
+  }
+  return wanted;
 }
 
-// A task may stay wanted on a node that is down, but nobody knows whether it runs.
-bool HoldsSlot(const Observation& seen, const pb::Task& task) {
-  return task.desired_state() <= pb::RUNNING && !seen.down_nodes.contains(task.node_id());
-}
-
-// Whether the slot of a service that is no job has done its work. The newest task comes first.
-bool HasCompleted(const Observation& seen, const std::vector<const pb::Task*>& tasks) {
-  const pb::Task& newest = *tasks.front();
-  const auto lives = [&seen](const pb::Task* task) {
-    return !Ended(*task) && HoldsSlot(seen, *task);
-  };
-  return newest.status().state() == pb::COMPLETE && newest.desired_state() <= pb::SHUTDOWN &&
-         constraint::MayComplete(seen.service.spec().annotations()) &&
-         seen.up_to_date.contains(newest.id()) && std::ranges::none_of(tasks, lives);
+// Returns why the slot's newest task does not run, or "".
+std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& tasks) {
+  const Task& newest = *tasks.front();
+  const TaskStatusValue& status = newest.status;
+  if (HasFailed(newest)) return ReasonOf(newest);
+  if (IsTerminal(status.state)) return "";
+  const bool live = task_counts::IsLive(newest);
+  if (live && seen.IsOnDownNode(newest))
+    return PerNode(seen.service.spec()) ? "" : "its node is silent; see `swarmctl service ls`";
+  const bool waits = status.state <= pb::PENDING ? !status.err.empty() : WaitsForVolume(status.err);
+  if (waits || (live && constraint::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
+    return ReasonOf(newest);
+  // While a successor waits to be started, the failure before it tells why.
+  const bool restarts = tasks.size() > 1 && status.state < pb::RUNNING && HasFailed(*tasks[1]);
+  return restarts ? ReasonOf(*tasks[1]) : "";
 }
 
 }  // namespace
 
-Progress Judge::Assess(const Observation& seen) {
-  const pb::ServiceSpec& spec = seen.service.spec();
-  Progress out;
-  out.word = IsJob(spec) ? "completed" : "running";
-  if (constraint::AwaitsFirstRun(seen.service)) {
-    out.reached = out.sure = true;
-    out.note = "runs only at the times of its schedule";
-    return out;
-  }
-  Slots slots;
-  for (const pb::Task& task : seen.tasks) {
-    if (IsJob(spec) && !OfThisIteration(seen.service, task)) continue;
-    slots[SlotName(seen.service, task)].push_back(&task);
-  }
-  // The newest of a slot tells how it stands.
-  for (auto& [name, tasks] : slots) {
-    std::stable_sort(tasks.begin(), tasks.end(), [](const pb::Task* a, const pb::Task* b) {
-      return Created(*a) > Created(*b);
-    });
-  }
-  Count(seen, slots, &out);
-  CountFailures(seen, slots, &out);
-  out.updated = out.reached && seen.service.update_status().state() == pb::UpdateStatus::UPDATING;
-  ReadUpdate(seen.service, &out);
-  first_ = false;
-  return out;
+bool Observation::IsCurrent(const Task& task) const {
+  const auto node = nodes.find(task.node_id);
+  return services::IsUpToDate(service, task, node == nodes.end() ? nullptr : node->second.get());
 }
 
-void Judge::Count(const Observation& seen, const Slots& slots, Progress* out) {
-  const pb::ServiceSpec& spec = seen.service.spec();
-  const bool job = IsJob(spec);
-  std::uint64_t active = 0;
-  std::uint64_t given_up = 0;
-  std::uint64_t completed = 0;
-  std::string dead;
+bool Observation::IsOnDownNode(const Task& task) const {
+  const auto node = nodes.find(task.node_id);
+  return node != nodes.end() && node->second->status().state() == pb::NodeStatus::DOWN;
+}
+
+task_counts::Verdict VerdictOn(const Observation& seen, WallTime now) {
+  const task_counts::ListView view(seen.tasks, seen.nodes);
+  task_counts::Tally tally;
+  tally.Begin(view);
+  return task_counts::Judge(std::make_shared<const pb::Service>(seen.service), tally, view, now);
+}
+
+Slots SlotsOf(const Observation& seen) {
+  const std::uint64_t run = seen.service.job_status().job_iteration().index();
+  Slots slots;
+  for (const TaskPtr& task : seen.tasks) {
+    if (!IsJob(seen.service.spec()) || task_counts::IterationOf(*task).value_or(0) == run)
+      slots[SlotName(seen.service, *task)].push_back(task.get());
+  }
+  for (auto& [name, tasks] : slots)
+    std::ranges::stable_sort(tasks, std::greater(), &Task::created_at);
+  return slots;
+}
+
+Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_t wanted) {
+  const bool job = IsJob(seen.service.spec());
+  Progress out;
+  std::uint64_t occupied = 0;
+  std::uint64_t completed = 0;  // the slots of a service that is no job
   Troubles troubles;
   Troubles activities;
   for (const auto& [name, tasks] : slots) {
-    if (!job && HasCompleted(seen, tasks)) {
-      ++completed;
-      continue;
-    }
-    CountSlot(seen, tasks, job, out);
-    const bool alive = std::any_of(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
-      return job ? RunsToCompletion(seen, *t) : HoldsSlot(seen, *t);
-    });
-    active += alive ? 1 : 0;
-    const pb::Task& newest = *tasks.front();
-    // A job's task that was only stopped is made again where there is a node for it.
-    const bool over =
-        job ? HasFailed(newest) && newest.desired_state() > pb::COMPLETE : Ended(newest);
-    if (!alive && over && newest.desired_state() <= pb::SHUTDOWN) {
-      dead = name + ": " + ReasonOf(newest);
-      ++given_up;
-    }
-    const std::string& error = newest.status().err();
-    const bool waits = newest.status().state() <= pb::PENDING
-                           ? !error.empty()
-                           : !Ended(newest) && WaitsForVolume(error);
-    const bool unready = constraint::IsUnready(newest.status().state(), error) &&
-                         HoldsSlot(seen, newest) && seen.up_to_date.contains(newest.id());
-    if (unready) {
-      out->stuck = name + ": " + ReasonOf(newest);
-      out->may_recover = newest.status().state() == pb::STARTING;
-    }
-    if (HasFailed(newest) || waits || unready) troubles.Add(name, ReasonOf(newest));
-    if (!PerNode(spec) && !Ended(newest) && newest.desired_state() <= pb::COMPLETE &&
-        seen.down_nodes.contains(newest.node_id()))
-      troubles.Add(name, "its node is silent; see `swarmctl service ls`");
-    if (const std::string text = ProgressOf(newest); !text.empty()) activities.Add(name, text);
-    // While its successor waits to be started, the one before tells why.
-    if (tasks.size() > 1 && !Ended(newest) && newest.status().state() < pb::RUNNING &&
-        HasFailed(*tasks[1]) && !waits) {
-      troubles.Add(name, ReasonOf(*tasks[1]));
-    }
+    const Task* holder = HolderOf(seen, tasks);
+    const bool has_other = !job && CountOthers(seen, tasks, holder, &out);
+    if (holder != nullptr || has_other) ++occupied;
+    if (const std::string text = TroubleOf(seen, tasks); !text.empty()) troubles.Add(name, text);
+    if (const std::string text = ActivityOf(tasks.front()->status); !text.empty())
+      activities.Add(name, text);
+    if (holder == nullptr) continue;
+    const TaskStatusValue& status = holder->status;
+    const pb::TaskState state =
+        constraint::AwaitsPort(status.state, status.message) ? pb::STARTING : status.state;
+    ++(!job && state == pb::COMPLETE ? completed : out.states[state]);
+    if (state >= (job ? pb::COMPLETE : pb::RUNNING)) ++out.done;
   }
-  if (completed > 0) out->word = active == 0 ? "completed" : "running or completed";
-  active += completed;
-  out->done += completed;
-  out->troubles = troubles.Texts();
-  out->activities = activities.Texts();
-  // Of a job on each node, those that were given up are still missing.
-  out->wanted = spec.has_global()       ? active
-                : spec.has_global_job() ? active + given_up
-                : job                   ? spec.replicated_job().total_completions()
-                                        : spec.replicated().replicas();
-  out->missing = out->wanted > active ? out->wanted - active : 0;
-  out->reached = out->done == out->wanted && out->leftover == 0 && out->outdated == 0;
-  // What has completed stays so.
-  out->sure = out->reached && spec.has_replicated_job();
-  if (PerNode(spec) && out->wanted == 0) {
-    out->note =
-        "runs nowhere yet: no node meets its constraints, has its executor and networks, and takes "
-        "new tasks";
-  }
-  if (out->missing > 0 && !dead.empty()) {
-    out->stuck = dead + " (its restart policy does not start it again)";
-    out->may_recover = false;
-  }
+  out.word = job ? "completed" : "running";
+  if (completed > 0) out.word = completed == occupied ? "completed" : "running or completed";
+  out.troubles = troubles.Texts();
+  out.activities = activities.Texts();
+  // The verdict does not count the nodes on which a global service has completed.
+  out.wanted = PerNode(seen.service.spec()) ? std::max(wanted, occupied) : wanted;
+  // A service that was scaled down may keep more completed slots than it wants.
+  if (out.done > out.wanted) out.done -= std::min(completed, out.done - out.wanted);
+  out.missing = out.wanted - std::min(out.wanted, occupied);
+  return out;
 }
 
-void Judge::CountSlot(const Observation& seen, const std::vector<const pb::Task*>& tasks, bool job,
-                      Progress* out) {
-  bool counted = false;
-  for (const pb::Task* task : tasks) {
-    const pb::TaskState state = task->status().state();
-    const bool current = seen.up_to_date.contains(task->id());
-    const bool lives = state <= pb::RUNNING && !task->node_id().empty() &&
-                       !seen.down_nodes.contains(task->node_id());
-    if (job) {
-      if (counted || !RunsToCompletion(seen, *task)) continue;
-      counted = true;
-      ++out->states[state];
-      out->done += state == pb::COMPLETE ? 1 : 0;
-    } else if (HoldsSlot(seen, *task) && current && !counted) {
-      counted = true;
-      const bool closed = constraint::AwaitsPort(state, task->status().message());
-      ++out->states[closed ? pb::STARTING : state];
-      out->done += state == pb::RUNNING && !closed ? 1 : 0;
-    } else if (lives) {
-      const bool serves = task->desired_state() <= pb::RUNNING && state == pb::RUNNING;
-      ++(serves ? out->outdated : out->leftover);
-    }
-  }
-}
-
-void Judge::CountFailures(const Observation& seen, const Slots& slots, Progress* out) {
-  for (const auto& [name, tasks] : slots) {
-    auto& failed = failures_[name];
-    std::string reason;
-    for (const pb::Task* task : tasks) {
-      if (!HasFailed(*task)) continue;
-      if (first_) before_.insert(task->id());
-      if (before_.contains(task->id())) continue;
-      if (noted_.insert(task->id()).second) latest_failure_ = name + ": " + ReasonOf(*task);
-      // What failed before the last change says nothing about what comes.
-      if (!seen.up_to_date.contains(task->id())) continue;
-      failed.insert(task->id());
-      if (reason.empty()) reason = ReasonOf(*task);
-    }
-    // On a drained node, an earlier task is up to date and runs while its successors fail.
-    const pb::Task& newest = *tasks.front();
-    const bool runs = std::any_of(tasks.begin(), tasks.end(), [&](const pb::Task* t) {
-      return t->status().state() == pb::RUNNING && seen.up_to_date.contains(t->id()) &&
-             Created(*t) == Created(newest);
-    });
-    if (most_failures_ != 0 && failed.size() >= most_failures_ && !runs && !reason.empty()) {
-      const std::string times =
-          failed.size() == 1 ? "once" : std::to_string(failed.size()) + " times";
-      out->failed = name + " failed " + times + ": " + reason;
-    }
-  }
-}
-
-// The manager's own word counts more than what tasks look like, but does not say what went wrong.
-void Judge::GiveUp(std::string why, Progress* out) const {
-  out->failed = std::move(why);
-  if (!latest_failure_.empty()) out->failed += "; " + latest_failure_;
-}
-
-void Judge::ReadUpdate(const pb::Service& service, Progress* out) const {
-  using Update = pb::UpdateStatus;
-  if (!service.has_update_status()) return;
-  const Update& status = service.update_status();
-  const std::string why = status.message().empty() ? "" : ": " + status.message();
-  // A rollback changes the version, so with the same one the service is still as it was asked for.
-  const bool inherited = inherited_ == service.spec_version().index();
-  const Aim aim = inherited ? Aim::kRollback : aim_;
-  const bool harmless = inherited && out->reached;
-  switch (status.state()) {
-    case Update::UPDATING:
-      out->reached = false;
-      break;
-    case Update::ROLLBACK_STARTED:
-      out->reached = false;
-      if (aim == Aim::kSpec) out->troubles.push_back("rolling back" + why);
-      break;
-    case Update::COMPLETED:
-      out->sure = out->reached;
-      break;
-    case Update::PAUSED:
-      if (!harmless) GiveUp("the update is paused" + why, out);
-      break;
-    case Update::ROLLBACK_PAUSED:
-      if (!harmless) GiveUp("the rollback is paused" + why, out);
-      break;
-    case Update::ROLLBACK_COMPLETED:
-      out->sure = out->reached;
-      if (aim == Aim::kSpec) GiveUp("the service was rolled back" + why, out);
-      break;
-    default:
-      break;
-  }
+std::string SlotAndReason(const pb::Service& service, const Task& task) {
+  return SlotName(service, task) + ": " + ReasonOf(task);
 }
 
 std::string ProgressText(const Progress& progress) {
@@ -301,7 +202,7 @@ std::string ProgressText(const Progress& progress) {
   const pb::TaskState done = progress.word == "completed" ? pb::COMPLETE : pb::RUNNING;
   // Those that are nearest to their aim first.
   for (auto it = progress.states.rbegin(); it != progress.states.rend(); ++it) {
-    if (it->first != done) count(it->second, base::ToLower(pb::TaskState_Name(it->first)));
+    if (it->first != done) count(it->second, StateText(it->first));
   }
   count(progress.missing, "to be created");
   count(progress.outdated, "old still running");
@@ -316,23 +217,12 @@ std::string LogLine(const Progress& progress) {
   return line;
 }
 
+std::string ReasonOf(const Task& task) { return StatusReason(task.status, HasFailed(task)); }
+
 std::string ReasonOf(const pb::Task& task) {
-  const pb::TaskStatus& status = task.status();
-  if (!status.err().empty()) return InOneLine(status.err());
-  if (status.state() == pb::COMPLETE && HasFailed(task)) return task_counts::kEndsUnasked;
-  return status.message().empty() ? base::ToLower(pb::TaskState_Name(status.state()))
-                                  : InOneLine(status.message());
+  return StatusReason(StatusFromProto(task.status()), HasFailed(task));
 }
 
-std::string ProgressOf(const pb::Task& task) {
-  const pb::TaskStatus& status = task.status();
-  if (constraint::AwaitsPort(status.state(), status.message()) && status.err().empty())
-    return InOneLine(status.message());
-  if (status.state() != pb::PREPARING && status.state() != pb::STARTING) return "";
-  // Without progress, the message repeats the state.
-  return status.message() == base::ToLower(pb::TaskState_Name(status.state()))
-             ? ""
-             : InOneLine(status.message());
-}
+std::string ProgressOf(const pb::Task& task) { return ActivityOf(StatusFromProto(task.status())); }
 
 }  // namespace swarm::rollout

@@ -83,6 +83,21 @@ bool IsHalfDeployed(const Releases& releases, int index) {
          RunTheSame(WithoutReplicas(before), WithoutReplicas(releases.Get(index)));
 }
 
+// Whether the release only stopped a service that runs again in the newest one. People do that to
+// copy a volume, and a return to such a release would be an outage.
+bool IsMaintenanceStop(const Releases& releases, int index) {
+  const Release& release = releases.Get(index);
+  const auto& now = releases.rbegin()->services();
+  const auto stops = [&now](const auto& entry) {
+    const pb::ServiceSpec& spec = entry.second.spec();
+    return spec.has_replicated() && spec.replicated().replicas() == 0 &&
+           now.contains(entry.first) && now.at(entry.first).spec().replicated().replicas() > 0;
+  };
+  return index > 0 && release.origin() == Release::UPDATE &&
+         std::ranges::any_of(release.services(), stops) &&
+         RunTheSame(WithoutReplicas(releases.Get(index - 1)), WithoutReplicas(release));
+}
+
 }  // namespace
 
 std::string OriginText(const Release& release) {
@@ -137,7 +152,8 @@ const Release* DefaultTarget(const Releases& releases) {
   for (int i = releases.size() - 2; i >= 0; --i) {
     const Release& release = releases.Get(i);
     if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
-    if (!runs || !RunTheSame(WithoutReplicas(release), WithoutReplicas(newest))) return &release;
+    const bool differs = !runs || !RunTheSame(WithoutReplicas(release), WithoutReplicas(newest));
+    if (differs && !IsMaintenanceStop(releases, i)) return &release;
     // Clients spell a service in different ways, which gives a release without a difference.
     if (other_scale == nullptr && !RunTheSame(release, newest)) other_scale = &release;
   }

@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "constraint/scheduled.h"
 #include "domains/mesh.h"
 #include "rollout/equivalence.h"
+#include "rollout/migrations.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -96,13 +96,16 @@ api::ReleasePlan MessageOf(const ServicePlan& plan) {
   out.set_prune(plan.prune);
   for (const auto& [name, why] : plan.spared) out.add_spared(name);
   for (const pb::Service* orphan : plan.orphans) SetStored(*orphan, out.add_orphans());
-  std::set<const pb::Service*> migrations;
+  std::vector<const pb::Service*> stored = plan.orphans;
   for (const ServiceStep& step : plan.services) {
     api::ReleasePlan::Step& added = *out.add_steps();
     added.set_where(step.where);
     added.set_action(static_cast<api::ReleasePlan::Action>(step.action));
     *added.mutable_spec() = step.spec;
-    if (step.stored != nullptr) SetStored(*step.stored, added.mutable_stored());
+    if (step.stored != nullptr) {
+      SetStored(*step.stored, added.mutable_stored());
+      stored.push_back(step.stored);
+    }
     added.set_takes_port(!step.taken_ports.empty());
     for (const pb::Service* orphan : step.displaces) SetStored(*orphan, added.add_displaces());
     for (const pb::Service* orphan : step.predecessors)
@@ -112,13 +115,14 @@ api::ReleasePlan MessageOf(const ServicePlan& plan) {
       on.set_step(need.step);
       on.set_waits(need.waits);
       on.set_required(need.required);
-      const ServiceStep& needed = plan.services[need.step];
-      if (need.waits && needed.action != Action::kNone && needed.stored != nullptr &&
-          constraint::RunsOnce(needed.stored->spec()) && migrations.insert(needed.stored).second)
-        SetStored(*needed.stored, out.add_migrations());
     }
   }
+  ProtectMigrations(stored, {}, &out);
   return out;
+}
+
+bool ChangesService(const api::ReleasePlan::Step& step) {
+  return step.action() != api::ReleasePlan::NONE && step.action() != api::ReleasePlan::RERUN;
 }
 
 void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request) {

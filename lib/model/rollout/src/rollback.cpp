@@ -167,6 +167,10 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     if (facts.set_login) SWARM_RETURN_IF_ERROR(facts.set_login(&step.spec));
     if (std::string text = LoginWarning(service->spec(), step.spec); !text.empty())
       plan.warnings.push_back(std::move(text));
+    if (step.stored != nullptr && step.stored->spec().replicated().replicas() > 0 &&
+        step.spec.has_replicated() && step.spec.replicated().replicas() == 0)
+      plan.warnings.push_back(
+          absl::StrCat("service ", name, " stops, because it has 0 replicas in ", title));
     ChooseAction(target.stack(), facts.networks, &step, &plan);
   }
   for (const auto& [name, service] : stored) {

@@ -24,6 +24,8 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
                                 : "starts the tasks again that were given up";
     case api::ReleasePlan::REPEAT:
       return "runs again, because its files may be new and a service that waits for it changes";
+    case api::ReleasePlan::REDO:
+      return "runs again, because its release was rolled back and its data was restored";
     default:
       return "created";
   }
@@ -55,12 +57,17 @@ api::Release::State OutcomeOf(const Status& result, bool waited) {
   return result.code() == Code::kAborted ? api::Release::FAILED : api::Release::INTERRUPTED;
 }
 
-Rollout::Rollout(api::ReleasePlan plan, VerdictOf verdict_of)
-    : plan_(std::move(plan)), verdict_of_(std::move(verdict_of)), nodes_(plan_.steps_size()) {
+Rollout::Rollout(api::ReleasePlan plan, const std::set<std::string>& failing)
+    : plan_(std::move(plan)), nodes_(plan_.steps_size()) {
+  for (int i = 0; i < plan_.steps_size(); ++i)
+    nodes_[i].excused = !ChangesService(plan_.steps(i)) && failing.contains(NameOf(plan_.steps(i)));
   for (int i = 0; i < plan_.steps_size(); ++i) {
     for (const api::ReleasePlan::Need& need : plan_.steps(i).needs()) {
       Node& needed = nodes_.at(need.step());
-      (need.waits() ? needed.waiting : needed.following).push_back({i, need.required()});
+      // An old failure holds up only the dependants that have to be written.
+      const bool waits =
+          need.waits() && !(needed.excused && plan_.steps(i).action() == api::ReleasePlan::NONE);
+      (waits ? needed.waiting : needed.following).push_back({i, need.required()});
     }
     nodes_[i].missing = plan_.steps(i).needs_size();
     if (nodes_[i].missing == 0) ready_.insert(i);
@@ -122,7 +129,12 @@ void Rollout::OnStored(int index, const std::string& id) {
   ++decided_;
   Unblock(&node.following);
   if (!IsJudged(step)) return Unblock(&node.waiting);
-  if (plan_.wait() || !node.waiting.empty()) Watch(index, id);
+  if (node.excused) {
+    Emit(api::RolloutEvent::WARNING,
+         absl::StrCat(subject, " was already failing before this release, which does not change ",
+                      "it; see why with `swarmctl service ps ", NameOf(step), "`"));
+  }
+  if (MustConverge(index) || !node.waiting.empty()) Watch(index, id);
 }
 
 void Rollout::Unblock(std::vector<Dependant>* dependants) {
@@ -134,7 +146,7 @@ void Rollout::Unblock(std::vector<Dependant>* dependants) {
 // Skips all services that cannot do without this one, directly or not.
 void Rollout::Fail(int index, const std::string& id, const Status& failure) {
   std::vector<Dependant> affected = std::exchange(nodes_[index].waiting, {});
-  if (plan_.wait() || std::ranges::any_of(affected, &Dependant::required)) {
+  if (MustConverge(index) || std::ranges::any_of(affected, &Dependant::required)) {
     result_ = failure;
     (*events_.Add() = FailureEvent(failure)).set_service_id(id);
   } else {

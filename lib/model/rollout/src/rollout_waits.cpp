@@ -6,6 +6,7 @@
 
 #include "constraint/readiness.h"
 #include "rollout/rollout.h"
+#include "task_counts/tally.h"
 
 namespace swarm::rollout {
 namespace {
@@ -16,26 +17,26 @@ Stage UsableStage(const pb::ServiceSpec& spec) {
   return spec.update().has_monitor() ? Stage::kReached : Stage::kMonitored;
 }
 
+// A task that is on its way counts too, unless something holds it up.
 bool IsAtWork(const Observation& job) {
-  return std::ranges::any_of(job.tasks, [&job](const pb::Task& task) {
-    const pb::TaskState state = task.status().state();
-    return task.desired_state() == pb::COMPLETE && state >= pb::READY && state <= pb::RUNNING &&
-           !job.down_nodes.contains(task.node_id());
+  return std::ranges::any_of(job.tasks, [&job](const TaskPtr& task) {
+    const pb::TaskState state = task->status.state;
+    const bool wanted = task->desired_state == pb::COMPLETE || task->desired_state == pb::RUNNING;
+    return wanted && !job.IsOnDownNode(*task) &&
+           (state == pb::RUNNING || (state < pb::RUNNING && task->status.err.empty()));
   });
 }
 
 Status JobFailure(const Observation& seen, const std::string& why) {
-  const pb::Task* last = nullptr;
-  for (const pb::Task& task : seen.tasks) {
-    const bool current =
-        task.job_iteration().index() == seen.service.job_status().job_iteration().index();
-    if (!current || !task_counts::HasFailed(task)) continue;
-    if (last == nullptr || task.meta().version().index() > last->meta().version().index()) {
-      last = &task;
-    }
+  const std::uint64_t run = seen.service.job_status().job_iteration().index();
+  const Task* last = nullptr;
+  for (const TaskPtr& task : seen.tasks) {
+    if (task_counts::IterationOf(*task) != run || !task_counts::HasFailed(*task)) continue;
+    if (last == nullptr || task->version > last->version) last = task.get();
   }
   const std::string& name = seen.service.spec().annotations().name();
-  const int code = last == nullptr ? 0 : last->status().container().exit_code();
+  const int code =
+      last != nullptr && last->status.container ? last->status.container->exit_code : 0;
   if (code == 0) return {Code::kAborted, absl::StrCat("job ", name, " failed: ", why)};
   return {Code::kAborted, absl::StrCat("job ", name, " failed with exit code ", code, ": ", why)};
 }
@@ -48,9 +49,9 @@ void Rollout::Watch(int index, const std::string& id) {
   // Each update of a job begins a new iteration, and only the tasks of that one are judged.
   const bool fresh =
       !unchanged && (step.action() != api::ReleasePlan::UPDATE || IsJob(step.spec()));
-  Judge judge(Aim::kSpec, plan_.max_failures(), fresh);
-  if (unchanged) judge.Inherit(step.stored().spec_version());
-  waits_.emplace(id, Wait{index, Tracker(std::move(judge))});
+  Tracker::Options options{.most_failures = plan_.max_failures(), .fresh = fresh};
+  if (unchanged) options.unchanged_version = step.stored().spec_version();
+  waits_.emplace(id, Wait{index, Tracker(options)});
 }
 
 std::vector<std::string> Rollout::Watched() const {
@@ -69,44 +70,43 @@ std::optional<SteadyTime> Rollout::ObservationDue(const std::string& id) const {
                                                         : std::optional(SteadyTime());
 }
 
-void Rollout::Observe(const std::string& id, const Observation* seen, SteadyTime now) {
+void Rollout::Observe(const std::string& id, const Observation* seen, SteadyTime now,
+                      WallTime date) {
   if (const auto run = earlier_runs_.find(id); run != earlier_runs_.end()) {
     run->second.seen = true;
     if (seen == nullptr || !IsAtWork(*seen)) earlier_runs_.erase(run);
   }
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
-  const int step = found->second.step;
-  const Result<bool> over = seen != nullptr
-                                ? Assess(*seen, now, &found->second)
-                                : Result<bool>(RemovedMeanwhile(NameOf(plan_.steps(step))));
-  if (!over.ok()) Fail(step, id, over.status());
+  Wait& wait = found->second;
+  Result<bool> over = RemovedMeanwhile(NameOf(plan_.steps(wait.step)));
+  if (seen != nullptr) {
+    wait.tracker.Advance(*seen, now, date);
+    wait.observed = true;
+    wait.due = wait.tracker.Due(now);
+    over = Assess(*seen, wait);
+  }
+  if (!over.ok()) Fail(wait.step, id, over.status());
   if (!over.ok() || *over) waits_.erase(found);
 }
 
-Result<bool> Rollout::Assess(const Observation& seen, SteadyTime now, Wait* wait) {
+Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
   const std::string& name = NameOf(seen.service);
-  const Progress& progress = wait->progress.emplace(wait->tracker.Advance(seen, now));
-  wait->due = wait->tracker.Due(now);
-  const Stage stage = wait->tracker.stage();
+  const Progress& progress = wait.tracker.progress();
+  const std::string& failure = wait.tracker.failure();
+  const Stage stage = wait.tracker.stage();
   // A global service wants no task until the orchestrator has seen it.
   const Stage usable =
-      progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait->step).spec());
-  const bool over = !progress.failed.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);
+      progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait.step).spec());
+  const bool over = !failure.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);
   if (over) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
-  if (!progress.failed.empty())
-    return IsJob(seen.service.spec()) ? JobFailure(seen, progress.failed)
-                                      : NotConverged(name, progress.failed);
+  if (!failure.empty())
+    return IsJob(seen.service.spec()) ? JobFailure(seen, failure) : NotConverged(name, failure);
   if (stage == Stage::kSettled) {
-    SWARM_ASSIGN_OR_RETURN(
-        const std::string problem,
-        ConfirmSettled(seen.service,
-                       HasFailedTask(seen) ? verdict_of_(seen.service) : task_counts::Verdict()));
-    for (const std::string& text : {progress.note, problem, std::string("converged")}) {
-      if (!text.empty()) Emit(api::RolloutEvent::PROGRESS, text, name);
-    }
+    if (!wait.tracker.note().empty()) Emit(api::RolloutEvent::PROGRESS, wait.tracker.note(), name);
+    Emit(api::RolloutEvent::PROGRESS, "converged", name);
   }
-  if (stage >= usable) Unblock(&nodes_[wait->step].waiting);
+  if (stage >= usable) Unblock(&nodes_[wait.step].waiting);
   return over;
 }
 
@@ -118,19 +118,19 @@ google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Rollout::Waiti
     line.set_service(run.name);
     line.set_advice(absl::StrCat(
         "its earlier run has to end first; if that hangs, run `swarmctl service remove ", run.name,
-        "` and deploy again"));
+        "` and repeat the command"));
     line.set_log_line(line.advice());
     line.set_status_line(line.advice());
   }
   std::vector<const Wait*> observed;
   for (const auto& [id, wait] : waits_) {
-    if (wait.progress) observed.push_back(&wait);
+    if (wait.observed) observed.push_back(&wait);
   }
   std::ranges::sort(observed, {}, [](const Wait* wait) {
-    return std::pair(wait->progress->reached, wait->step);
+    return std::pair(wait->tracker.stage() >= Stage::kReached, wait->step);
   });
   for (const Wait* wait : observed) {
-    const Progress& progress = *wait->progress;
+    const Progress& progress = wait->tracker.progress();
     api::RolloutProgress::Waiting& line = *out.Add();
     line.set_service(NameOf(plan_.steps(wait->step)));
     line.set_log_line(LogLine(progress));

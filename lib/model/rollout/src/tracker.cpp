@@ -1,10 +1,19 @@
 #include "rollout/tracker.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <chrono>
+#include <utility>
+
+#include "constraint/scheduled.h"
 
 namespace swarm::rollout {
 namespace {
+
+using task_counts::State;
+using task_counts::Verdict;
+using Update = pb::UpdateStatus;
 
 constexpr Duration kSettle = std::chrono::seconds(2);
 // A first start often takes a little longer than its health check allows.
@@ -20,28 +29,109 @@ bool HasLasted(bool holds, Duration duration, SteadyTime now, std::optional<Stea
 
 std::set<std::string> RunningTasks(const Observation& seen) {
   std::set<std::string> out;
-  for (const pb::Task& task : seen.tasks) {
-    if (task.status().state() == pb::RUNNING) out.insert(task.id());
+  for (const TaskPtr& task : seen.tasks) {
+    if (task->status.state == pb::RUNNING) out.insert(task->id);
   }
   return out;
 }
 
+// Whether the manager has watched the tasks already, or they cannot fail any more.
+bool NeedsNoSettling(const pb::Service& service) {
+  const auto update = service.update_status().state();
+  return service.spec().has_replicated_job() || constraint::AwaitsFirstRun(service) ||
+         update == Update::COMPLETED || update == Update::ROLLBACK_COMPLETED;
+}
+
+std::string NoteOn(const pb::Service& service, const Verdict& verdict) {
+  if (constraint::AwaitsFirstRun(service)) return "runs only at the times of its schedule";
+  if (verdict.state == State::kFailing)
+    return "its tasks run now, but it counts as failing: " + verdict.reason;
+  const bool per_node = service.spec().has_global() || service.spec().has_global_job();
+  if (!per_node || verdict.state != State::kStopped) return "";
+  return "runs nowhere yet: no node meets its constraints, has its executor and networks, and "
+         "takes new tasks";
+}
+
 }  // namespace
 
-Progress Tracker::Advance(const Observation& seen, SteadyTime now) {
-  Progress progress = judge_.Assess(seen);
-  const Duration timeout = progress.may_recover ? kTimeToRecover : kSettle;
-  if (HasLasted(!progress.stuck.empty(), timeout, now, &fails_at_) && progress.failed.empty()) {
-    progress.failed = progress.stuck;
+void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
+  const Verdict verdict = VerdictOn(seen, date);
+  const Slots slots = SlotsOf(seen);
+  progress_ = DescribeSlots(seen, slots, verdict.counts.wanted);
+  note_ = NoteOn(seen.service, verdict);
+  failure_.clear();
+  CountFailures(seen, slots);
+  ReadUpdate(seen.service, verdict);
+
+  const TaskPtr& stuck = verdict.given_up ? verdict.given_up : verdict.unready;
+  const bool may_recover = stuck && stuck->status.state == pb::STARTING;
+  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettle, now, &fails_at_) &&
+      failure_.empty()) {
+    failure_ = SlotAndReason(seen.service, *stuck) +
+               (verdict.given_up ? " (its restart policy does not start it again)" : "");
   }
-  const bool whole = progress.reached || progress.updated;
+
+  // A service can be well while replaced tasks are still stopping. A wait also covers those.
+  const bool reached = verdict.progress >= State::kRunning && progress_.idle();
+  const bool whole =
+      reached || (progress_.idle() && seen.service.update_status().state() == Update::UPDATING);
   auto running = whole ? RunningTasks(seen) : std::set<std::string>();
   if (running != running_) settles_at_.reset();
   running_ = std::move(running);
   const bool lasted = HasLasted(whole, kSettle, now, &settles_at_);
   stage_ = lasted ? Stage::kMonitored : Stage::kUnderWay;
-  if (progress.reached) stage_ = progress.sure || lasted ? Stage::kSettled : Stage::kReached;
-  return progress;
+  if (reached) stage_ = lasted || NeedsNoSettling(seen.service) ? Stage::kSettled : Stage::kReached;
+}
+
+// The store keeps only a few tasks of each slot, so the verdict cannot count up to --max-failures.
+void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
+  for (const auto& [name, tasks] : slots) {
+    const Task* last = nullptr;
+    for (const Task* task : tasks) {
+      if (!task_counts::HasFailed(*task)) continue;
+      // The failure of an earlier definition says nothing about the present one.
+      const bool current = seen.IsCurrent(*task);
+      if (current && last == nullptr) last = task;
+      if (!known_failures_.insert(task->id).second || !counts_failures_) continue;
+      latest_failure_ = SlotAndReason(seen.service, *task);
+      if (current) ++failures_[name];
+    }
+    if (last == nullptr || options_.most_failures == 0) continue;
+    // Only the newest task counts. On a drained node, an older one runs while its successors fail.
+    const TaskTime newest = tasks.front()->created_at;
+    const bool runs = std::ranges::any_of(tasks, [&](const Task* task) {
+      return task->status.state == pb::RUNNING && task->created_at == newest &&
+             seen.IsCurrent(*task);
+    });
+    if (const std::uint64_t count = failures_[name]; count >= options_.most_failures && !runs) {
+      failure_ = absl::StrCat(name, " failed ", count == 1 ? "once" : absl::StrCat(count, " times"),
+                              ": ", ReasonOf(*last));
+    }
+  }
+  counts_failures_ = true;
+}
+
+// A service may be well again after the command's update was paused or undone. The command has
+// failed all the same.
+void Tracker::ReadUpdate(const pb::Service& service, const Verdict& verdict) {
+  const Update::UpdateState state = service.update_status().state();
+  const std::string& message = service.update_status().message();
+  const std::string why = message.empty() ? "" : ": " + message;
+  // A rollback changes the version, so with the same one the service is still as it was asked for.
+  const bool unchanged = options_.unchanged_version == service.spec_version().index();
+  const bool wants_spec = options_.aim == Aim::kSpec && !unchanged;
+  if (state == Update::ROLLBACK_STARTED && wants_spec)
+    progress_.troubles.push_back("rolling back" + why);
+  const bool paused = unchanged ? verdict.progress == State::kPaused
+                                : state == Update::PAUSED || state == Update::ROLLBACK_PAUSED;
+  if (paused) {
+    failure_ = state == Update::PAUSED ? "the update is paused" : "the rollback is paused";
+  } else if (state == Update::ROLLBACK_COMPLETED && wants_spec) {
+    failure_ = "the service was rolled back";
+  } else {
+    return;
+  }
+  failure_ += why + (latest_failure_.empty() ? "" : "; " + latest_failure_);
 }
 
 std::optional<SteadyTime> Tracker::Due(SteadyTime now) const {
@@ -49,20 +139,6 @@ std::optional<SteadyTime> Tracker::Due(SteadyTime now) const {
     if (time > now) return time;
   }
   return std::nullopt;
-}
-
-bool HasFailedTask(const Observation& seen) {
-  return std::ranges::any_of(seen.tasks,
-                             [](const pb::Task& task) { return task_counts::HasFailed(task); });
-}
-
-Result<std::string> ConfirmSettled(const pb::Service& service,
-                                   const task_counts::Verdict& verdict) {
-  if (verdict.state != task_counts::State::kFailing) return std::string();
-  // A global service has no task for a node on which its restart policy has given up.
-  if (service.spec().has_global() && verdict.counts.running < verdict.counts.wanted)
-    return NotConverged(service.spec().annotations().name(), verdict.reason);
-  return "its tasks run now, but it counts as failing: " + verdict.reason;
 }
 
 std::string StatusLine(const Progress& progress) {

@@ -52,7 +52,7 @@ void CountStatus(const Task& task, bool add, ServiceTasks* tasks) {
 
 void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   Step(tasks->live, add);
-  if (task->slot == 0 && !IterationOf(*task)) StepIn(tasks->live_by_node, task->node_id, add);
+  if (task->slot == 0) StepIn(tasks->live_by_node, task->node_id, add);
   if (constraint::IsUnready(task->status.state, task->status.err)) Keep(tasks->unready, task, add);
   if (constraint::AwaitsPort(task->status.state, task->status.message))
     Step(tasks->awaiting_port, add);

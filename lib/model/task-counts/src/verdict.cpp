@@ -26,6 +26,8 @@ constexpr std::array kStateNames = {"failing",  "paused",  "degraded", "updating
                                     "starting", "running", "complete", "stopped"};
 
 constexpr std::size_t kFailuresRead = 8;
+// If the service has come to rest without all its tasks, an older failure may be the cause.
+constexpr std::size_t kFailuresReadAtRest = 1000;
 // A slot fails in a loop if it has three failures within kLoopSeconds, or two of which the last is
 // at most kLastFailureSeconds old.
 constexpr std::int64_t kLoopSeconds = 600;
@@ -70,17 +72,19 @@ class Judgement {
     // Its failure is the exit code of one user's command, and no problem of the cluster.
     if (constraint::IsOneOff(service_.spec())) {
       out_.state = tasks_.live == 0 && !tasks_.failed.empty() ? State::kStopped : Progress();
+      out_.progress = out_.state;
       return std::move(out_);
     }
     FindFailure();
-    if (!out_.task) FindUnreadyTask();
-    if (!out_.task) FindStoppedSlot();
+    FindUnreadyTask();
+    if (!out_.given_up) FindStoppedSlot();
     if (!out_.task) FindSlotOnSilentNode();
     if (!job_) {
       const std::uint64_t served = counts().running + (per_node_ ? 0 : counts().completed);
       counts().missing = counts().wanted - std::min(counts().wanted, served);
     }
-    out_.state = out_.task ? State::kFailing : Progress();
+    out_.progress = Progress();
+    out_.state = out_.task ? State::kFailing : out_.progress;
     if (!out_.task) out_.task = FirstFailureOfUpdate();
     if (IsPaused() && NeedsAttention(out_.state)) ExplainPause();
     return std::move(out_);
@@ -93,7 +97,7 @@ class Judgement {
     if (constraint::AwaitsFirstRun(service_)) return;
     counts().waiting = tasks_.waiting;
     counts().completed = tasks_.Statuses(service_.job_status().job_iteration().index()).completed;
-    counts().wanted = per_node_ ? tasks_.live + counts().completed
+    counts().wanted = per_node_ ? NodesWithLiveTasks() + counts().completed
                                 : service_.spec().replicated_job().total_completions();
   }
 
@@ -173,6 +177,9 @@ class Judgement {
     out_.reason = prefix + ReasonOf(*task);
   }
 
+  // The counts of a global service do not tell, so any of its nodes may lack a task.
+  bool HasEmptySlot() { return per_node_ || tasks_.live + counts().completed < counts().wanted; }
+
   void FindFailure() {
     if (!tasks_.unplaced.empty()) Blame(*tasks_.unplaced.begin());
     // An update that goes on after failures leaves the tasks that it could not replace.
@@ -182,9 +189,11 @@ class Judgement {
     const bool lacks =
         per_node_ || reached < counts().wanted || (given_up && counts().outdated > 0);
     std::set<std::pair<std::uint64_t, std::string>> slots;
+    const bool at_rest = !per_node_ && HasEmptySlot() && (job_ ? tasks_.live : tasks_.waiting) == 0;
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.failed) {
-      if (read++ == kFailuresRead || (!lacks && (job_ || AgeOf(*task) > kLoopSeconds))) break;
+      if (read++ >= (at_rest && !out_.given_up ? kFailuresReadAtRest : kFailuresRead)) break;
+      if (!lacks && (job_ || AgeOf(*task) > kLoopSeconds)) break;
       if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
       // The task that it was to replace serves again.
       if (!lacks && constraint::WasStandby(*task)) continue;
@@ -196,18 +205,22 @@ class Judgement {
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.unready) {
       if (read++ == kFailuresRead) return;
-      if (IsCurrent(*task) && running_.IsUp(task->node_id)) return Blame(task);
+      if (!IsCurrent(*task) || !running_.IsUp(task->node_id)) continue;
+      out_.unready = task;
+      return Blame(task);
     }
   }
 
   void FindStoppedSlot() {
-    if (!per_node_ && tasks_.live + counts().completed >= counts().wanted) return;
+    if (!HasEmptySlot()) return;
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.stopped) {
       if (read++ == kFailuresRead) return;
       if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
       if (const SlotHistory slot = HistoryOf(*task); slot.live || slot.recovered) continue;
       if (per_node_) ++counts().wanted;
+      out_.given_up = task;
+      if (out_.task) return;
       out_.task = task;
       out_.reason =
           "a task was lost with its node, and its restart policy allows no other: " + RestartHint();
@@ -254,6 +267,9 @@ class Judgement {
     if (per_node_) ++counts().wanted;
     const bool was_done = tasks_.completed_slots.contains({last->slot, ""});
     if (!per_node_ && was_done && counts().completed > 0) --counts().completed;
+    // The orchestrator has decided about a failed task once it no longer wants the task.
+    if (!out_.given_up && last->desired_state == pb::SHUTDOWN && HasEmptySlot())
+      out_.given_up = last;
   }
 
   bool IsPaused() const {
@@ -265,14 +281,17 @@ class Judgement {
     const Counts& have = counts();
     const auto update = service_.update_status().state();
     const bool reached = job_ ? have.completed >= have.wanted : have.missing == 0;
+    // The tasks on nodes that are down cannot change, so they must not keep the service under way.
+    const std::uint64_t started = tasks_.live - tasks_.waiting;
+    const std::uint64_t unreachable = started - std::min(started, have.running);
     // The task that has paused an update is restarted, and may have been the last to be replaced.
     if (IsPaused() && !(reached && all_current_)) return State::kPaused;
     if (update == pb::UpdateStatus::UPDATING || update == pb::UpdateStatus::ROLLBACK_STARTED ||
-        (!service_.has_update_status() && have.outdated > 0)) {
+        (!service_.has_update_status() && have.outdated > unreachable)) {
       return State::kUpdating;
     }
     if (have.wanted == 0 && have.completed == 0) return State::kStopped;
-    if (tasks_.awaiting_port > 0) return State::kStarting;
+    if (tasks_.awaiting_port > unreachable) return State::kStarting;
     if (have.running > 0 && (reached || job_)) return State::kRunning;
     return reached ? State::kComplete : State::kStarting;
   }

@@ -170,6 +170,19 @@ TEST_F(VerdictTest, AJobIsJudgedByItsNewestRun) {
   EXPECT_EQ(Ask().counts.missing, 0U);
 }
 
+TEST_F(VerdictTest, AGivenUpSlotIsFoundBehindManyNewerFailures) {
+  AddService(0, [](auto& spec) { spec.mutable_replicated_job()->set_total_completions(21); });
+  Add(0, pb::FAILED, "exit 1");
+  for (std::uint64_t slot = 1; slot <= 20; ++slot) {
+    Add(slot, pb::FAILED, "exit 2");
+    Add(slot, pb::COMPLETE);
+  }
+  EXPECT_EQ(Now(), "failing 0/21: exit 1");
+  EXPECT_EQ(Ask().given_up, world_.GetTask("t1"));
+  Add(0, pb::READY);
+  EXPECT_EQ(Ask().given_up, nullptr);
+}
+
 TEST_F(VerdictTest, AOneOffJobNeverCountsAsFailing) {
   AddService(0, [](pb::ServiceSpec& spec) {
     spec.mutable_replicated_job()->set_total_completions(1);

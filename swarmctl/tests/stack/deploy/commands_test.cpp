@@ -13,6 +13,7 @@
 #include "rollout/history.h"
 #include "stacks/cluster_state.h"
 #include "swarmd/v1/local_volumes.pb.h"
+#include "task_counts/verdict.h"
 #include "validation/writes.h"
 
 namespace swarm::ctl {
@@ -31,6 +32,7 @@ class StackCommandTest : public CommandTest {
     Answer("ListNetworks", Make<pb::ListNetworksResponse>(R"(networks { id: "n1" spec {
         annotations { name: "s_default" labels { key: "com.docker.stack.namespace" value: "s" } }
     } })"));
+    Answer("ListNodes", pb::ListNodesResponse());
     Answer("ListSecrets", pb::ListSecretsResponse());
     Answer("ListConfigs", pb::ListConfigsResponse());
     Serve("ListServices", &StackCommandTest::ListServices);
@@ -80,6 +82,8 @@ class StackCommandTest : public CommandTest {
       task.set_id(id);
       task.set_service_id(id);
       task.set_node_id(node_);
+      *task.mutable_spec() = services_.at(id).spec().task();
+      if (task_counts::IsJob(services_.at(id).spec())) task.mutable_job_iteration();
       const pb::TaskState state = states_.contains(id) ? states_.at(id) : pb::RUNNING;
       task.set_desired_state(state == pb::FAILED ? pb::SHUTDOWN : pb::RUNNING);
       task.mutable_status()->set_state(state);
@@ -295,6 +299,10 @@ TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   };
   EXPECT_EQ(target({{"a", scaled("1")}, {"b", scaled("1")}, {"b", scaled("3")}}), 1);
   EXPECT_EQ(target({{"b", scaled("1")}, {"b", scaled("2")}, {"b", scaled("3")}}), 2);
+  const std::string stopped = scaled("0") + " origin: UPDATE";
+  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("1")}}), 1) << "no outage";
+  EXPECT_EQ(target({{"a", scaled("1")}, {"a", stopped}, {"b", scaled("0")}}), 2);
+  EXPECT_EQ(target({{"a", scaled("1")}, {"b", stopped}, {"c", scaled("1")}}), 2);
 }
 
 TEST_F(StackCommandTest, AVersionConflictIsRetried) {
@@ -351,7 +359,7 @@ TEST_F(StackCommandTest, StacksAreListedInEveryFormat) {
   EXPECT_EQ(Run({"stack", "ls", "-q"}).out, "s\n");
   EXPECT_EQ(
       base::ParseJson(Run({"stack", "ls", "--format", "json"}).out),
-      base::ParseJson(R"([{"name": "s", "services": 2, "state": "updating", "problem": ""}])"));
+      base::ParseJson(R"([{"name": "s", "services": 2, "state": "running", "problem": ""}])"));
 }
 
 TEST_F(StackCommandTest, ARunIsNeitherPrunedNorCounted) {
@@ -367,7 +375,6 @@ TEST_F(StackCommandTest, ARunIsNeitherPrunedNorCounted) {
 
 TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
   Answer("ListClusters", pb::ListClustersResponse());
-  Answer("ListNodes", pb::ListNodesResponse());
   Answer("RemoveService", pb::RemoveServiceResponse());
   Answer("RemoveNetwork", pb::RemoveNetworkResponse());
   node_ = "home";

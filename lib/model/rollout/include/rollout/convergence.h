@@ -1,14 +1,14 @@
-// How far a service is from what was asked for, judged by what its manager tells.
+// What a waiting command sees of a service, and how it describes the progress. The decisions are
+// made by task_counts::Judge and by Tracker.
 #pragma once
 
 #include <cstdint>
 #include <map>
-#include <optional>
-#include <set>
 #include <string>
 #include <vector>
 
 #include "swarm/store.h"
+#include "task_counts/list_view.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -17,13 +17,24 @@ using task_counts::IsJob;
 
 // One look at a service.
 struct Observation {
+  bool IsCurrent(const Task& task) const;
+  bool IsOnDownNode(const Task& task) const;
+
   pb::Service service;
-  std::vector<pb::Task> tasks;
-  std::set<std::string> up_to_date;  // ids of the tasks that are as the service wants them
-  std::set<std::string> down_nodes;  // ids; what they report is old
+  std::vector<TaskPtr> tasks;
+  task_counts::Nodes nodes;  // a node that is not listed counts as up
 };
 
+task_counts::Verdict VerdictOn(const Observation& seen, WallTime now);
+
+// The tasks of each slot, newest first, by names such as "web.1". For a job, only its present run.
+using Slots = std::map<std::string, std::vector<const Task*>>;
+Slots SlotsOf(const Observation& seen);
+
 struct Progress {
+  // Whether no task has yet to start, complete or stop.
+  bool idle() const { return done == wanted && outdated == 0 && leftover == 0; }
+
   std::uint64_t wanted = 0;  // tasks that are to run, or to complete
   std::uint64_t done = 0;    // of them
   std::string word;          // "running" or "completed"; empty: nothing is wanted any more
@@ -33,50 +44,12 @@ struct Progress {
   std::uint64_t leftover = 0;                     // tasks that are still to be stopped
   std::vector<std::string> troubles;    // "web.1 and 2 more: no suitable node", one a reason
   std::vector<std::string> activities;  // "web.1 and 2 more: pulling nginx: 40%"
-  bool reached = false;                 // everything is as it should be, now
-  bool updated = false;                 // the same, but the manager may still monitor the update
-  bool sure = false;                    // the manager has watched it already: no need to wait more
-  std::string note;                     // what to know though nothing is wrong
-  std::string stuck;                    // why it will stay as it is, if nothing changes soon
-  bool may_recover = false;             // it is stuck only because a task is not healthy yet
-  std::string failed;                   // why it will never get there
 };
 
-// What a rollback leads to is success only when it was asked for.
-enum class Aim : unsigned char { kSpec, kRollback };
-
-// Judges one look after the other. A task slot that keeps failing makes it give up.
-class Judge {
- public:
-  // `most_failures`: of one slot; 0: any number. `fresh`: the service is new, so what has failed at
-  // the first look counts too.
-  Judge(Aim aim, std::uint64_t most_failures, bool fresh)
-      : aim_(aim), most_failures_(most_failures), first_(!fresh) {}
-
-  // The command has left the service as it was, so how an earlier update ended is not its failure.
-  void Inherit(std::uint64_t spec_version) { inherited_ = spec_version; }
-
-  Progress Assess(const Observation& seen);
-
- private:
-  using Slots = std::map<std::string, std::vector<const pb::Task*>>;
-
-  void Count(const Observation& seen, const Slots& slots, Progress* out);
-  void CountSlot(const Observation& seen, const std::vector<const pb::Task*>& tasks, bool job,
-                 Progress* out);
-  void CountFailures(const Observation& seen, const Slots& slots, Progress* out);
-  void ReadUpdate(const pb::Service& service, Progress* out) const;
-  void GiveUp(std::string why, Progress* out) const;
-
-  const Aim aim_;
-  const std::uint64_t most_failures_;
-  std::map<std::string, std::set<std::string>> failures_;  // ids of tasks by slot
-  std::set<std::string> before_;                           // those that had failed before
-  std::set<std::string> noted_;                            // whose failures are known
-  std::string latest_failure_;                             // "web.1: exit code 1"
-  std::optional<std::uint64_t> inherited_;                 // the version of the specification
-  bool first_;
-};
+// `wanted` is the verdict's count.
+Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_t wanted);
+// "web.1: exit code 1"
+std::string SlotAndReason(const pb::Service& service, const Task& task);
 
 // "3/5 running, 1 starting, 1 pending, 2 to be stopped", or "3/5 updated, 1 starting, 1 old still
 // running".
@@ -85,6 +58,7 @@ std::string ProgressText(const Progress& progress);
 std::string LogLine(const Progress& progress);
 
 // The task's error, or its message where that is what tells, in one line.
+std::string ReasonOf(const Task& task);
 std::string ReasonOf(const pb::Task& task);
 // Whether a reason says that a task waits for its data. It ends with the ways out, so it is not
 // cut.

@@ -77,6 +77,8 @@ std::vector<std::string> SparedLines(const ServicePlan& plan);
 
 // The caller adds how long and for what it waits.
 api::ReleasePlan MessageOf(const ServicePlan& plan);
+// False if the step writes nothing, or only repeats a failed attempt.
+bool ChangesService(const api::ReleasePlan::Step& step);
 // Sets the names of the services that the plan writes, removes and ignores.
 void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request);
 

@@ -4,7 +4,6 @@
 #pragma once
 
 #include <deque>
-#include <functional>
 #include <map>
 #include <optional>
 #include <set>
@@ -31,10 +30,10 @@ class Rollout {
     std::string method;  // the full name
     Payload request;
   };
-  using VerdictOf = std::function<task_counts::Verdict(const pb::Service&)>;
 
-  // The needs of the plan's steps must name steps.
-  Rollout(api::ReleasePlan plan, VerdictOf verdict_of);
+  // The needs of the plan's steps must name steps. `failing` has the names of the services that
+  // were failing before the release. Unless the plan changes them, they only cause a warning.
+  explicit Rollout(api::ReleasePlan plan, const std::set<std::string>& failing = {});
 
   // For a plan that an earlier leader has begun: call it first, with each service of the stack.
   // `rolled_back`: its failure_action has undone the plan's write.
@@ -45,8 +44,8 @@ class Rollout {
   void OnAnswer(const Result<Payload>& answer, SteadyTime now);
   // The IDs of the services that it waits for, in the plan's order.
   std::vector<std::string> Watched() const;
-  // `seen` is null if the service is gone.
-  void Observe(const std::string& id, const Observation* seen, SteadyTime now);
+  // `seen` is null if the service is gone. The times are those of Tracker::Advance.
+  void Observe(const std::string& id, const Observation* seen, SteadyTime now, WallTime date);
   // When to observe the service again, although nothing has changed.
   std::optional<SteadyTime> ObservationDue(const std::string& id) const;
   // When a write that has to wait is repeated.
@@ -76,6 +75,7 @@ class Rollout {
     std::vector<Dependant> waiting;    // they go on when it is healthy or complete
     int missing = 0;                   // its own needs that are not met yet
     std::string adopted_id;            // an earlier leader has written it
+    bool excused = false;              // it was failing before, and the plan does not change it
     bool written = false;
     bool skipped = false;
   };
@@ -91,7 +91,7 @@ class Rollout {
   struct Wait {
     int step;
     Tracker tracker;
-    std::optional<Progress> progress = {};
+    bool observed = false;
     std::optional<SteadyTime> due = SteadyTime();
   };
   struct EarlierRun {
@@ -100,6 +100,7 @@ class Rollout {
   };
 
   // In rollout.cpp: the order.
+  bool MustConverge(int index) const { return plan_.wait() && !nodes_[index].excused; }
   void Advance();
   void Begin(int index);
   void QueueRemoval(const Stored& service);
@@ -119,11 +120,10 @@ class Rollout {
   // In rollout_waits.cpp: the waits.
   void Watch(int index, const std::string& id);
   // Returns whether the wait is over.
-  Result<bool> Assess(const Observation& seen, SteadyTime now, Wait* wait);
+  Result<bool> Assess(const Observation& seen, const Wait& wait);
   google::protobuf::RepeatedPtrField<api::RolloutProgress::Waiting> Waiting() const;
 
   const api::ReleasePlan plan_;
-  const VerdictOf verdict_of_;
   std::vector<Node> nodes_;  // one for each step
   std::set<int> ready_;
   int decided_ = 0;  // the steps that are written or skipped

@@ -1,10 +1,11 @@
-// Follows one service over time, until it has converged or cannot.
+// Waits for one service: it adds time to the verdict, until the service has converged or cannot.
 #pragma once
 
+#include <cstdint>
+#include <map>
 #include <optional>
 #include <set>
 #include <string>
-#include <utility>
 
 #include "rollout/convergence.h"
 #include "swarm/runtime.h"
@@ -19,32 +20,55 @@ enum class Stage : unsigned char {
   kSettled,    // it has stayed so for a while, with the same tasks
 };
 
+// A rollback counts as success only if it was asked for.
+enum class Aim : unsigned char { kSpec, kRollback };
+
 class Tracker {
  public:
-  explicit Tracker(Judge judge) : judge_(std::move(judge)) {}
+  struct Options {
+    Aim aim = Aim::kSpec;
+    std::uint64_t most_failures = 0;  // of one slot during the wait; 0: any number
+    bool fresh = false;               // the tasks are new, so failures before the first look count
+    // Set if the command has left the service as it was, with this version of its specification.
+    // The outcome of an earlier update is then no failure of the command.
+    std::optional<std::uint64_t> unchanged_version = std::nullopt;
+  };
 
-  // A service that has been stuck for a while has `failed` set in the result.
-  Progress Advance(const Observation& seen, SteadyTime now);
+  explicit Tracker(Options options) : options_(options), counts_failures_(options.fresh) {}
+
+  // Timers use `now`. The verdict uses `date`, for the age of failures.
+  void Advance(const Observation& seen, SteadyTime now, WallTime date);
+
+  // These describe the last observation.
   Stage stage() const { return stage_; }
+  const Progress& progress() const { return progress_; }
+  // Why the service will not converge, or "".
+  const std::string& failure() const { return failure_; }
+  // What the user should know although the service has converged, or "".
+  const std::string& note() const { return note_; }
   // The next time after `now` at which the same observation means something else.
   std::optional<SteadyTime> Due(SteadyTime now) const;
 
  private:
-  Judge judge_;
-  Stage stage_ = Stage::kUnderWay;
+  void CountFailures(const Observation& seen, const Slots& slots);
+  void ReadUpdate(const pb::Service& service, const task_counts::Verdict& verdict);
+
+  Options options_;
+  bool counts_failures_;
+  std::set<std::string> known_failures_;           // the IDs of tasks
+  std::map<std::string, std::uint64_t> failures_;  // by slot
+  std::string latest_failure_;                     // "web.1: exit code 1"
   std::optional<SteadyTime> fails_at_;
   std::optional<SteadyTime> settles_at_;
   std::set<std::string> running_;  // the IDs of the tasks with which it is complete
+  Stage stage_ = Stage::kUnderWay;
+  Progress progress_;
+  std::string failure_;
+  std::string note_;
 };
 
 // The progress in one line, with the first trouble and the first activity.
 std::string StatusLine(const Progress& progress);
-
-// The verdict also knows the failures from before the wait. For a service that has settled, this
-// returns an error if it has not converged after all, or else what to say of it, or "".
-Result<std::string> ConfirmSettled(const pb::Service& service, const task_counts::Verdict& verdict);
-// Without a failed task, the verdict adds nothing.
-bool HasFailedTask(const Observation& seen);
 
 Status NotConverged(const std::string& service, const std::string& why);
 Status RemovedMeanwhile(const std::string& service);

@@ -1,4 +1,5 @@
-// Whether a service is well, and if not, why. Every view of a service's state shows this verdict.
+// Whether a service is well, and if not, why. Every view of a service's state shows this verdict,
+// and releases and --wait follow it.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -55,6 +56,12 @@ struct Verdict {
   // The task that `reason` is about, or else the first one that failed in the last update, which
   // may have been rolled back since. Null: there is none.
   TaskPtr task = nullptr;
+
+  // The remaining fields tell a waiting command whether to go on.
+  // The state that the service would have if its failures were ignored.
+  State progress = State::kRunning;
+  TaskPtr given_up = nullptr;  // the last task of a slot that the restart policy leaves empty
+  TaskPtr unready = nullptr;   // a task that lives, but is unhealthy or keeps its port closed
 };
 
 // Looks at the slots of a few of the newest failures only, however many tasks the service has.

@@ -7,6 +7,7 @@
 #include <vector>
 
 #include "swarm/store.h"
+#include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
 namespace swarm::volumes {
@@ -28,12 +29,14 @@ inline bool HasStoredData(const Reader& store, const pb::ServiceSpec& spec) {
   return found;
 }
 
+// `index` is kCopyNameIndex or kCopyUserIndex.
 inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
-                                                           const std::string& name) {
+                                                           const std::string& name,
+                                                           const char* index = kCopyNameIndex) {
   std::vector<::swarmd::v1::LocalVolume> copies;
   // The table has this index, so the search does not fail.
   (void)store.FindMessages(
-      Table::kResource, By::Custom(kCopyNameIndex, name), [&](const MessagePtr& message) {
+      Table::kResource, By::Custom(index, name), [&](const MessagePtr& message) {
         const auto& resource = static_cast<const pb::Resource&>(*message);
         ::swarmd::v1::LocalVolume copy;
         if (resource.kind() == kCopyKind && copy.ParseFromString(resource.payload().value())) {
@@ -42,6 +45,14 @@ inline std::vector<::swarmd::v1::LocalVolume> StoredCopies(const Reader& store,
         return true;
       });
   return copies;
+}
+
+// Whether a restore, an import or a copy has replaced some data of the service after `time`.
+inline bool WasRefilledSince(const Reader& store, const std::string& service, WallTime time) {
+  return std::ranges::any_of(
+      StoredCopies(store, service, kCopyUserIndex), [time](const auto& copy) {
+        return copy.has_refilled_at() && ToWallTime(copy.refilled_at()) > time;
+      });
 }
 
 }  // namespace swarm::volumes

@@ -1,0 +1,27 @@
+// Keeps releases from interrupting migrations. Every job without a schedule counts as a migration.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <set>
+#include <string>
+#include <vector>
+
+#include "rollout/plan.h"
+
+namespace swarm::rollout {
+
+// The direct dependencies of migrations, of those dependencies, and so on, by the services' names.
+using MigrationNeeds = google::protobuf::Map<std::string, api::ServiceNames>;
+
+// The needs of the plan's steps must name steps.
+MigrationNeeds NeedsOfMigrations(const api::ReleasePlan& plan);
+// Returns `names` and all services that they need, directly or not.
+std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeeds& needs);
+
+// Makes the plan wait for each stored migration that it would interrupt, by writing or removing the
+// migration or one of its dependencies. A migration of the plan itself starts only after the
+// updates of its dependencies. `earlier` is needed because a rollback's plan has no dependencies.
+void ProtectMigrations(const std::vector<const pb::Service*>& stored, const MigrationNeeds& earlier,
+                       api::ReleasePlan* plan);
+
+}  // namespace swarm::rollout

@@ -1,0 +1,111 @@
+#include "rollout/migrations.h"
+
+#include <cstdint>
+#include <utility>
+
+#include "constraint/scheduled.h"
+#include "constraint/silence.h"
+#include "task_counts/verdict.h"
+
+namespace swarm::rollout {
+namespace {
+
+MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan) {
+  MigrationNeeds out;
+  for (const api::ReleasePlan::Step& step : plan.steps()) {
+    api::ServiceNames& needs = out[NameOf(step)];
+    for (const api::ReleasePlan::Need& need : step.needs())
+      needs.add_names(NameOf(plan.steps(static_cast<int>(need.step()))));
+  }
+  return out;
+}
+
+// The condition `service_started` is met as soon as an update is stored, so the update would
+// replace the database's task under the migration. The added needs are optional, because the user
+// has not asked for a healthy dependency.
+void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {
+  std::set<std::string> migrations;
+  for (const api::ReleasePlan::Step& step : plan->steps()) {
+    if (step.action() != api::ReleasePlan::NONE && constraint::RunsOnce(step.spec()))
+      migrations.insert(NameOf(step));
+  }
+  const std::set<std::string> delayed = WithNeeds(std::move(migrations), DirectNeedsOf(*plan));
+  for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
+    if (!delayed.contains(NameOf(step))) continue;
+    std::set<std::uint32_t> updates;
+    for (const api::ReleasePlan::Need& need : step.needs()) {
+      const api::ReleasePlan::Step& needed = plan->steps(static_cast<int>(need.step()));
+      if (needed.action() == api::ReleasePlan::UPDATE && !task_counts::IsJob(needed.spec()))
+        updates.insert(need.step());
+    }
+    for (const api::ReleasePlan::Need& need : step.needs()) {
+      if (need.waits()) updates.erase(need.step());
+    }
+    for (const std::uint32_t index : updates) {
+      api::ReleasePlan::Need& need = *step.add_needs();
+      need.set_step(index);
+      need.set_waits(true);
+    }
+  }
+}
+
+}  // namespace
+
+std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeeds& needs) {
+  for (std::vector<std::string> open(names.begin(), names.end()); !open.empty();) {
+    const auto direct = needs.find(open.back());
+    open.pop_back();
+    if (direct == needs.end()) continue;
+    for (const std::string& name : direct->second.names()) {
+      if (names.insert(name).second) open.push_back(name);
+    }
+  }
+  return names;
+}
+
+MigrationNeeds NeedsOfMigrations(const api::ReleasePlan& plan) {
+  std::set<std::string> migrations;
+  for (const api::ReleasePlan::Step& step : plan.steps()) {
+    if (constraint::RunsOnce(step.spec())) migrations.insert(NameOf(step));
+  }
+  const MigrationNeeds all = DirectNeedsOf(plan);
+  MigrationNeeds out;
+  for (const std::string& name : WithNeeds(std::move(migrations), all)) out[name] = all.at(name);
+  return out;
+}
+
+void ProtectMigrations(const std::vector<const pb::Service*>& stored, const MigrationNeeds& earlier,
+                       api::ReleasePlan* plan) {
+  std::set<std::string> touched;
+  std::set<std::string> planned_jobs;
+  for (const api::ReleasePlan::Step& step : plan->steps()) {
+    if (constraint::RunsOnce(step.spec())) planned_jobs.insert(NameOf(step));
+    if (step.action() != api::ReleasePlan::NONE && !step.stored().id().empty())
+      touched.insert(NameOf(step));
+  }
+  for (const api::ReleasePlan::Stored& orphan : plan->orphans()) {
+    if (plan->prune()) touched.insert(orphan.name());
+  }
+  MigrationNeeds dependants;
+  for (const MigrationNeeds& needs : {earlier, DirectNeedsOf(*plan)}) {
+    for (const auto& [name, direct] : needs) {
+      for (const std::string& needed : direct.names()) dependants[needed].add_names(name);
+    }
+  }
+  // With the edges reversed, this finds the services that depend on a touched service.
+  const std::set<std::string> disturbed = WithNeeds(std::move(touched), dependants);
+  plan->clear_migrations();
+  for (const pb::Service* service : stored) {
+    // A one-off service that the plan turns into a job is thereby known to be a migration.
+    const bool is_migration = constraint::RunsOnce(service->spec()) ||
+                              (constraint::NeverRestarts(service->spec().task()) &&
+                               planned_jobs.contains(NameOf(*service)));
+    if (!is_migration || !disturbed.contains(NameOf(*service))) continue;
+    api::ReleasePlan::Stored& awaited = *plan->add_migrations();
+    awaited.set_id(service->id());
+    awaited.set_name(NameOf(*service));
+  }
+  StartMigrationsAfterUpdates(plan);
+}
+
+}  // namespace swarm::rollout

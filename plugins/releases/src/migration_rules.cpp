@@ -1,0 +1,138 @@
+#include "migration_rules.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+
+#include "base/canonical_bytes.h"
+#include "constraint/readiness.h"
+#include "constraint/scheduled.h"
+#include "constraint/silence.h"
+#include "domains/label.h"
+#include "rollout/migrations.h"
+#include "stack_state.h"
+#include "swarm/times.h"
+#include "task_counts/tally.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::releases {
+namespace {
+
+using rollout::NameOf;
+
+// Returns the rollback that has undone the release in which the job last ran, or null. A deployment
+// that has converged since then has accepted the job's work as it is.
+const api::Release* RollbackOver(const rollout::Releases& releases, const std::string& job) {
+  const api::Release* rollback = nullptr;
+  for (auto release = releases.rbegin(); release != releases.rend(); ++release) {
+    const auto service = release->services().find(job);
+    if (service == release->services().end()) break;
+    if (service->second.changed())
+      return rollback != nullptr && rollback->target() < release->number() ? rollback : nullptr;
+    if (rollback != nullptr) continue;
+    if (release->origin() == api::Release::ROLLBACK) rollback = &*release;
+    if (release->origin() == api::Release::DEPLOY && release->state() == api::Release::CONVERGED)
+      break;
+  }
+  return nullptr;
+}
+
+// Most migrations must not run twice on the same data, so a rollback alone repeats none.
+void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::ReleasePlan* plan,
+                          std::vector<std::string>* warnings) {
+  const rollout::MigrationNeeds needs = rollout::NeedsOfMigrations(*plan);
+  if (needs.empty()) return;
+  const rollout::Releases releases = ReleasesOf(recorder, store);
+  for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
+    const std::string& name = NameOf(step);
+    const auto job = recorder.services().find(name);
+    if (step.action() != api::ReleasePlan::NONE || !constraint::RunsOnce(step.spec()) ||
+        job == recorder.services().end())
+      continue;
+    const api::Release* rollback = RollbackOver(releases, name);
+    if (rollback == nullptr) continue;
+    const WallTime ran_at = ToWallTime(job->second->job_status().last_execution());
+    const auto is_restored = [&](const std::string& service) {
+      return volumes::WasRefilledSince(store, service, ran_at);
+    };
+    if (std::ranges::any_of(rollout::WithNeeds({name}, needs), is_restored)) {
+      step.set_action(api::ReleasePlan::REDO);
+    } else if (ran_at <= ToWallTime(rollback->created_at())) {
+      // The cluster cannot see the restore of a dump, or of a database outside the stack.
+      warnings->push_back(absl::StrCat(
+          "job ", name, " does not run again, because it ran before the rollback to release ",
+          rollback->target(), "; if you have restored its data since, run `swarmctl service ",
+          "restart ", name, " --wait`"));
+    }
+  }
+}
+
+// Only the user knows whether a service that is never restarted will end by itself.
+bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
+  const pb::ServiceSpec& spec = service.spec();
+  const bool is_server = !spec.endpoint().ports().empty() || domains::LabelOf(spec) != nullptr ||
+                         constraint::HasHealthCheck(spec.task());
+  if (is_server || task_counts::IsJob(spec) || !constraint::NeverRestarts(spec.task()))
+    return false;
+  bool runs = false;
+  (void)store.FindTasks(By::Service(service.id()), [&runs](const TaskPtr& task) {
+    runs = task_counts::IsLive(*task);
+    return !runs;
+  });
+  return runs;
+}
+
+std::string UnawaitedWarning(const std::string& name, const std::string& stack, const char* fate) {
+  const std::string key = name.substr(name.starts_with(stack + "_") ? stack.size() + 1 : 0);
+  return absl::StrCat(
+      "service ", name, " still runs, and ", fate,
+      ". If it is a migration, give a service `depends_on: {", key,
+      ": {condition: service_completed_successfully}}`, so that releases wait for it");
+}
+
+// Whether the plan ends the service's tasks.
+bool EndsTasksOf(const pb::Service& service, const api::ReleasePlan& plan) {
+  const auto step =
+      std::ranges::find(plan.steps(), NameOf(service), &NameOf<api::ReleasePlan::Step>);
+  if (step == plan.steps().end())
+    return plan.prune() &&
+           std::ranges::count(plan.orphans(), service.id(), &api::ReleasePlan::Stored::id) > 0;
+  // The plan waits for a service that it turns into a migration.
+  if (constraint::RunsOnce(step->spec())) return false;
+  return step->action() == api::ReleasePlan::REPLACE ||
+         (step->action() == api::ReleasePlan::UPDATE &&
+          base::CanonicalBytes(step->spec().task()) != base::CanonicalBytes(service.spec().task()));
+}
+
+}  // namespace
+
+std::vector<std::string> ApplyMigrationRules(const Recorder& recorder, const Reader& store,
+                                             api::ReleasePlan* plan) {
+  std::vector<std::string> warnings;
+  RedoUndoneMigrations(recorder, store, plan, &warnings);
+  std::vector<const pb::Service*> stored;
+  for (const auto& [name, service] : recorder.services()) {
+    stored.push_back(service.get());
+    if (MayBeRunningMigration(*service, store) && EndsTasksOf(*service, *plan))
+      warnings.push_back(
+          UnawaitedWarning(name, recorder.newest().stack(), "this release stops it"));
+  }
+  rollout::ProtectMigrations(stored, recorder.newest().migration_needs(), plan);
+  return warnings;
+}
+
+std::vector<std::string> UnawaitedWarnings(const Recorder& recorder, const Reader& store,
+                                           const api::ReleasePlan& plan) {
+  std::vector<std::string> warnings;
+  for (const api::ReleasePlan::Step& step : plan.steps()) {
+    const auto service = recorder.services().find(NameOf(step));
+    if (step.action() == api::ReleasePlan::NONE || service == recorder.services().end() ||
+        !MayBeRunningMigration(*service->second, store))
+      continue;
+    warnings.push_back(UnawaitedWarning(NameOf(step), recorder.newest().stack(),
+                                        "this release ends without its result"));
+  }
+  return warnings;
+}
+
+}  // namespace swarm::releases
