@@ -129,8 +129,8 @@ def expect_redirect_and_kept_logs():
                     "--resolve", "www.shop.localhost:443:" + NODE, "--write-out", "%{redirect_url}",
                     "https://www.shop.localhost/cart")
     expect("the redirect", target, "https://shop.localhost/cart")
-    kept = run("swarmctl", "service", "logs", "--removed", "last-words")
-    print(kept)
+    kept = run("swarmctl", "service", "logs", "--removed", "gone")
+    check(kept.endswith(" last-words\n"), "the kept logs are " + kept)
 
 
 def expect_grant():
@@ -214,6 +214,10 @@ def restic_repository():
 
 def state_folder():
     unpack("raft.tar.xz")
+    if FORMAT >= "5":
+        # The stored logs would otherwise expire after a week.
+        with open("n1.yaml", "a", encoding="utf-8") as settings:
+            settings.write("plugins: {agent: {use: agent, output_max_age: 876000h}}\n")
     with node():
         expect_objects(restored=False)
         records = stored("audit")
