@@ -1,0 +1,63 @@
+add_library(slow_sync MODULE slow_sync.cpp)
+target_link_libraries(slow_sync PRIVATE swarm_warnings)
+set_target_properties(slow_sync PROPERTIES LIBRARY_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
+
+foreach(part model rules)
+  add_test(NAME life_${part}_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/${part}_test.py)
+  set_tests_properties(life_${part}_test PROPERTIES LABELS unit TIMEOUT 60)
+endforeach()
+
+add_test(NAME data_ways_out_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/ways-out ${CMAKE_BINARY_DIR})
+set_tests_properties(data_ways_out_test PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)
+
+# life_suite(<name> <labels> [<option> ...] [PLAY <step> ...]). The timeout allows for the seeds of SWARM_SOAK.
+function(life_suite name labels)
+  cmake_parse_arguments(ARG "" "" PLAY ${ARGN})
+  if(ARG_PLAY)
+    list(JOIN ARG_PLAY " " steps)
+    list(APPEND ARG_UNPARSED_ARGUMENTS --play ${steps})
+  endif()
+  add_test(NAME ${name}
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/life-run ${CMAKE_BINARY_DIR} --no-shrink ${ARG_UNPARSED_ARGUMENTS})
+  set(timeout 1800)
+  if(labels STREQUAL faults)
+    set(timeout 10800)
+  endif()
+  set_tests_properties(${name} PROPERTIES LABELS "${labels}" TIMEOUT ${timeout} SKIP_RETURN_CODE 77)
+endfunction()
+
+set(ci "integration;waits")
+# What these faults allow does not depend on how busy the machine is.
+life_suite(life_test "${ci}" --seeds 1 2 --only move_tag reboot power_cut crash crash_without_swarmd reboot_database)
+# A leader change during a release, a reboot after a failed release, and a restart after the tag has moved.
+set(releases open_shop move_tag release:never-healthy:stop-first:1:same+await_command+wait:2+kill_swarmd:n1
+  release:crash:stop-first:1:same reboot:n1 release:good:start-first:1:flag rollback_shop)
+life_suite(life_releases_test "${ci}" --machines m PLAY ${releases})
+
+# One step against each rule for data.
+set(data add:a:database:volume add:b:database:image add:c:uploads:prepared deploy:same:prune
+  rename_service:a start_first:b new_version deploy:docker:prune boot_without_disk:n2 remove)
+life_suite(life_process_test "${ci}" --executor process PLAY ${data})
+life_suite(life_docker_test "${ci}" --executor docker PLAY ${data})
+# A relative path, with both clients in turn, and newer than a backup.
+life_suite(life_two_clients_test "${ci}" PLAY add:a:uploads:project deploy:same:prune backup deploy:docker-new:keep
+  new_version deploy:laptop:prune deploy:docker-new:keep rename_data:a deploy:same:prune restore deploy:laptop:prune)
+# Only the version that still runs mounts the folder that is deleted.
+life_suite(life_deleted_folder_test "${ci}" PLAY add:a:uploads:project deploy:same:prune new_version
+  deploy:same:prune deploy:docker-new:keep delete_old_checkouts deploy:same:prune)
+life_suite(life_outages_test "${ci}" PLAY open_shop prepare_outages short_silence only_manager_cut_off no_manager:45
+  long_silence stopped_worker dead_machine boot_without_manager)
+
+life_suite(life_seeds_test faults --seeds 3 4 5 6 --jobs 2)
+life_suite(life_every_fault_test faults --machines mmmw --every-fault)
+set_tests_properties(life_every_fault_test PROPERTIES RUN_SERIAL ON)
+life_suite(life_docker_releases_test faults --executor docker --machines m PLAY ${releases})
+life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
+function(life_sweep victim role machines)
+  life_suite(life_outages_of_${victim}_test faults --machines ${machines} PLAY open_shop prepare_outages add_postgresql
+    outage:${role}:cut_link:6 outage:${role}:cut_link:45 outage:${role}:stall:6 outage:${role}:stall:45)
+endfunction()
+foreach(role worker follower leader)
+  life_sweep(${role} ${role} mmmw)
+endforeach()
+life_sweep(only_manager leader mww)

@@ -1,8 +1,0 @@
-set(run ${CMAKE_CURRENT_SOURCE_DIR}/outage-run ${CMAKE_BINARY_DIR})
-add_test(NAME outages_test COMMAND ${run})
-set_tests_properties(outages_test PROPERTIES LABELS "integration;waits" TIMEOUT 1800 SKIP_RETURN_CODE 77)
-foreach(victim worker follower leader only-manager)
-  string(REPLACE "-" "_" suite outages_of_${victim}_test)
-  add_test(NAME ${suite} COMMAND ${run} --sweep ${victim} --seconds 6 45)
-  set_tests_properties(${suite} PROPERTIES LABELS faults TIMEOUT 1800 SKIP_RETURN_CODE 77)
-endforeach()
