@@ -104,7 +104,7 @@ def drain(life: Life, node: Node, how: str) -> Iterator[None]:
     # A database that moves starts on another node.
     life.history.now.changed |= {"db"} if how == "with-volumes" else set()
     life.allow(ending=[node])
-    flags = {"plain": [], "with-volumes": ["--move-volumes"], "by-force": ["--force"]}[how]
+    flags = {"with-volumes": ["--move-volumes"], "by-force": ["--force"]}.get(how, [])
     life.user.swarmctl("node", "drain", node.name, *flags)
     yield
     # The tasks stay if their successors cannot start.
@@ -186,7 +186,8 @@ def replace_machine(life: Life, node: Node) -> None:
     life.history.now.changed.add("db")
     life.allow(ending=[node], failing=cluster.nodes)
     if life.user.swarmctl("node", "drain", node.name, "--move-volumes", "--wait") is None:
-        return cluster.must("node activate " + node.name)
+        cluster.must("node activate " + node.name)
+        return
     life.user.check()
     life.user.backup = None
     cluster.remove(node)

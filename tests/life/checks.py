@@ -42,7 +42,7 @@ def nodes_are_ready(life: Life) -> None:
     cluster = life.cluster
     for node in cluster.nodes:
         node.check_running()
-    listed = sorted(cluster.get("/nodes"), key=lambda each: each["Description"].get("Hostname", ""))
+    listed = sorted(cluster.get("/nodes"), key=lambda each: str(each["Description"].get("Hostname")))
     names = [each["Description"].get("Hostname") for each in listed]
     check(names == [node.name for node in cluster.nodes], f"the nodes are {names}")
     for node, each in zip(cluster.nodes, listed):

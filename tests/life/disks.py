@@ -55,7 +55,7 @@ def writes_rows(spec):
 
 
 def settle(cluster):
-    """Returns whether the project has come to rest. The cluster's answers only tell when to look at the disks."""
+    """Returns whether the project has come to rest. The cluster's answers only tell when to look."""
     before = row_counts(cluster)
 
     def is_at_rest():

@@ -48,7 +48,7 @@ class Definition(NamedTuple):
 class Period:
     """The time from one settled state of the cluster to the next, which is usually one step."""
     events: list[Event] = field(default_factory=list)
-    # The services that the operator has changed, and the definitions of `web` that may therefore be rolled out.
+    # The services that the operator has changed, and the definitions of `web` that may be rolled out.
     changed: set[str] = field(default_factory=set)
     releases: list[Definition] = field(default_factory=list)
     # Whether the services were created anew, or brought back from a backup.

@@ -43,7 +43,7 @@ class Life:
         self.taken_for_off = collections.Counter[str]()
 
     def allow(self, ending: Iterable[Node] = (), failing: Iterable[Node] = ()) -> None:
-        """Until the cluster has settled, tasks may end on the first nodes, and visits may fail at the second."""
+        """Until the cluster has settled, tasks may end on some nodes, and visits may fail at some."""
         self.history.now.may_end |= {node.name for node in ending}
         self.history.now.may_fail |= {node.name for node in failing}
 
@@ -86,7 +86,8 @@ class Life:
         history, alive = self.history, set(self.containers("(?:web|db)").values())
         self.reports.collect()
         now = history.now
-        now.running = [task for name in ("web", "db") for task in history.tasks(name, "starts") if task.id in alive]
+        started = history.tasks("web", "starts") + history.tasks("db", "starts")
+        now.running = [task for task in started if task.id in alive]
         self.counters["migrations ended"] += len(now.tasks("migrate", "ends"))
         for name in "web", "db":
             self.counters["tasks released" if name in now.changed else "tasks restarted"] += len(
@@ -98,9 +99,8 @@ class Life:
     def check_silence(self) -> None:
         """The leader may take a machine for off only if the machine was off or cut off."""
         logs = "".join(read(node.log) for node in self.cluster.nodes)
-        earlier = self.taken_for_off
-        self.taken_for_off = collections.Counter(re.findall(r"machine answers nothing.*address=([\d.]+)", logs))
-        confirmed = self.taken_for_off - earlier
+        ever = collections.Counter(re.findall(r"machine answers nothing.*address=([\d.]+)", logs))
+        confirmed, self.taken_for_off = ever - self.taken_for_off, ever
         self.counters["machines confirmed as silent"] += confirmed.total()
         for node in self.cluster.nodes:
             check(node.was_silent or not confirmed[node.address], f"{node.name} lived, and was taken for off")

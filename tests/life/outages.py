@@ -43,7 +43,7 @@ def kill_proxy(life: Life, node: Node) -> None:
 
 
 def spread(life: Life, start_seconds: int = 0) -> dict[Path, str]:
-    """Gives each node a task of the site, and returns these containers. Later tasks need that long to start."""
+    """Gives each node a task of the site, and returns these containers. Later tasks start that slowly."""
     life.shop.set_start_seconds(0)
     if not all(node.containers("web") for node in life.cluster.nodes):
         for count in len({task["NodeID"] for task in wanted_tasks(life, "web")}), len(life.cluster.nodes):
@@ -117,8 +117,8 @@ def long_silence(life: Life) -> None:
 def only_manager_cut_off(life: Life) -> None:
     before, manager = spread(life), life.cluster.manager()
     with faults.cut_link(life, manager):
-        retry(lambda: check([task["Status"]["State"] for task in wanted_tasks(life, "web")] == ["running"] * 5,
-                            "no standbys run on the manager"))
+        retry(lambda: check([task["Status"]["State"] for task in wanted_tasks(life, "web")] ==
+                            ["running"] * 5, "no standbys run on the manager"))
         for worker in life.cluster.others(manager):
             life.visitors.order(worker)
     life.settle()

@@ -40,7 +40,8 @@ def start_client(life: Life, dice: random.Random) -> Client:
     output = Path(life.user.project.new_name("client"))
     with open(output, "w") as file:
         command = dice.choice(life.cluster.managers).command(*words, "--timeout", "120s")
-        return Client(number, subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file), output)
+        process = subprocess.Popen(command, stdin=subprocess.DEVNULL, stdout=file, stderr=file)
+    return Client(number, process, output)
 
 
 def kill_leader(life: Life) -> None:
@@ -61,7 +62,7 @@ def check_releases(life: Life, clients: list[Client]) -> None:
         if release["state"] == "CONVERGED":
             web, database = (re.findall(r"\bV=(\d+)", str(release["services"][name]))[0]
                              for name in ("shop_web", "shop_db"))
-            check(life.shop.definitions[web].behaviour not in BROKEN, f"the broken definition {web} converged")
+            check(life.shop.definitions[web].behaviour not in BROKEN, f"the broken web {web} has converged")
             check(life.shop.databases.get(web, database) == database,
                   f"a release has web {web} and db {database}, which are from different files")
             converged.add(web)

@@ -117,7 +117,7 @@ def whole_migration(history: History) -> Iterator[str]:
             if running:
                 yield f"{task} has started beside {min(running)}"
             # The managers replace the task of an unreachable node, and a drain stops it.
-            if task.node not in now.may_end and not (task.node in now.disturbed and task.node in now.may_fail):
+            if task.node not in now.may_end | (now.disturbed & now.may_fail):
                 running.add(task)
         elif task.service == "migrate" and kind == "ends":
             running.discard(task)

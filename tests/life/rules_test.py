@@ -11,8 +11,8 @@ from rules import RULES  # noqa: E402
 ONE, TWO = (Task("web", slot, "old" + slot, "n" + slot, "1", "1", "host" + slot) for slot in "12")
 DB = Task("db", "1", "db", "n2", "1", "loaded", "db-host")
 MIGRATION = Task("migrate", "0", "migration", "n1", "2", "loaded", "migration-host")
-RELEASE = {"changed": {"web"}, "releases": [Definition()]}
-REBOOT = {"may_end": {"n1", "n2"}}
+RELEASE: dict[str, Any] = {"changed": {"web"}, "releases": [Definition()]}
+REBOOT: dict[str, Any] = {"may_end": {"n1", "n2"}}
 
 
 def successor(task: Task, **changes: str) -> Task:
@@ -38,7 +38,7 @@ def broken(*periods: tuple[list[Event], dict[str, Any]]) -> set[str]:
     """The rules that the last period breaks. Before the first one, two replicas and the database run."""
     history, running = History(), list[Task]()
     history.images = {"1": {"1"}, "2": {"1"}, "3": {"2"}}
-    for events, facts in (comes(ONE) + comes(TWO) + starts(DB), {}), *periods:
+    for events, facts in [(comes(ONE) + comes(TWO) + starts(DB), dict[str, Any]()), *periods]:
         running = running + [task for kind, task in events if kind == "starts"]
         running = [task for task in running if Event("stops", task) not in events]
         history.periods.append(Period(events, running=running, slots={"1", "2"}, **facts))
@@ -92,7 +92,7 @@ class RulesTest(unittest.TestCase):
         self.assertEqual(broken((events, RELEASE | REBOOT)), {"parallelism"})
 
     def test_otherwise_no_task_stops_before_its_successor_serves(self) -> None:
-        for facts in {}, RELEASE | {"releases": [Definition(order="start-first")]}:
+        for facts in dict[str, Any](), RELEASE | {"releases": [Definition(order="start-first")]}:
             self.assertEqual(broken((comes(successor(ONE)) + stops(ONE), facts)), set())
             self.assertEqual(broken((stops(ONE) + comes(successor(ONE)), facts)), {"parallelism"})
 
@@ -112,7 +112,7 @@ class RulesTest(unittest.TestCase):
 
     def test_a_request_fails_only_where_that_is_allowed(self) -> None:
         failed = {"failed_visits": [("n1", "refused")]}
-        self.assertEqual(broken(([], failed | {"may_fail": {"n2"}, "may_end": {"n2"}})), {"no-failed-request"})
+        self.assertEqual(broken(([], failed | {"may_fail": {"n2"}})), {"no-failed-request"})
         self.assertEqual(broken(([], {"failed_orders": [("n1", "refused")]})), {"no-failed-request"})
         self.assertEqual(broken(([], failed | {"may_fail": {"n1"}})), set())
         both = stops(ONE) + stops(TWO) + comes(NEW_ONE) + comes(NEW_TWO)

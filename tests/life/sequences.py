@@ -44,7 +44,7 @@ class Generator:
 
     def draw(self, name: str, *given: str) -> str:
         arguments = [NODE[:len(self.roles)] if values is NODE else values for values in STEPS[name].arguments]
-        return ":".join([name, *given, *map(self.dice.choice, arguments[len(given):])])
+        return ":".join([name, *given, *(self.dice.choice(values) for values in arguments[len(given):])])
 
     def trouble(self, first: Step) -> str:
         hits = [first] + [self.choose(self.candidates(Kind.FAULT))] * (self.dice.random() < SECOND_FAULTS)
@@ -52,7 +52,8 @@ class Generator:
         return "+".join([self.draw(hit.name) for hit in hits] + length)
 
     def hit(self, action: Step, fault: Step) -> str:
-        return "+".join(filter(None, [self.draw(action.name), self.dice.choice(MOMENTS), self.trouble(fault)]))
+        parts = [self.draw(action.name), self.dice.choice(MOMENTS), self.trouble(fault)]
+        return "+".join(filter(None, parts))
 
     def text(self, step: Step) -> str:
         if step.kind is Kind.ACTION and self.dice.random() < HIT_ACTIONS:

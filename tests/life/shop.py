@@ -52,7 +52,7 @@ class Shop:
         self.databases: dict[str, str] = {}
         # The service `web` as it was when the cluster last settled.
         self.current, self.image = "", f"{NAME}:{TAGS[0]}"
-        # The definition that the cluster has acknowledged. It is None if the product chooses, as in a rollback.
+        # The definition that the cluster has acknowledged. It is None after a rollback.
         self.expected: str | None = None
         # The definitions of this period that look up the tag, and so may see it move.
         self.resolving: list[str] = []
@@ -73,7 +73,7 @@ class Shop:
         self.expected, self.resolving = self.current, []
 
     def announce(self, definition: Definition, resolves: bool = False) -> str:
-        """Tells the rules of a release of `web` that is about to begin, and returns its definition's number."""
+        """Tells the rules of a release of `web` that is about to begin, and returns its number."""
         number = self.expected = str(len(self.definitions) + 1)
         self.definitions[number] = definition
         self.history.now.changed.add("web")
@@ -110,9 +110,11 @@ class Shop:
         web = service(
             "web", "web", definition.behaviour, definition=number, ports=["8080:80"], secrets=["word"],
             image=next(f"{NAME}:{tag}" for tag in TAGS if name.endswith(tag) != (image == "tag")),
-            networks=["front", "back"], depends_on={"migrate": {"condition": "service_completed_successfully"}},
+            networks=["front", "back"],
+            depends_on={"migrate": {"condition": "service_completed_successfully"}},
             healthcheck={"test": "CMD /busybox wget -qO- 127.0.0.1".split(), "interval": "30s", "retries": 10,
-                         "start_period": "1h", "start_interval": "5s" if definition.behaviour in BROKEN else "1s"},
+                         "start_period": "1h",
+                         "start_interval": "5s" if definition.behaviour in BROKEN else "1s"},
             deploy={"replicas": file.replicas, "update_config": update, "rollback_config": update,
                     "labels": {"swarm.domain": DOMAIN + ":80"},
                     "restart_policy": {"delay": "8s" if definition.behaviour == "crash" else "1s",

@@ -84,5 +84,5 @@ def parse(text: str) -> list[Part]:
     first, *rest = map(parse_part, text.split("+"))
     if rest and (first.step.kind in (Kind.EDIT, Kind.DRILL) or
                  any(part.step.kind is not Kind.FAULT for part in rest)):
-        raise ValueError(f"{text} is no step: only faults can follow a +, and only after an action or a fault")
+        raise ValueError(f"{text} is no step: only faults can follow, and only an action or a fault")
     return [first, *rest]

@@ -1,4 +1,4 @@
-"""The user of the project, and their clients. The product may refuse any command, since a refusal loses no data."""
+"""The user of the project. The product may refuse any command, since a refusal loses no data."""
 import collections
 import contextlib
 import re

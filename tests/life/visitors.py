@@ -39,7 +39,7 @@ def fetch(node: Node, path: str, by_domain: bool) -> str:
 def visit(node: Node, by_domain: bool = False) -> Task:
     """Returns the task that has answered."""
     words = fetch(node, "/", by_domain).split()
-    check(len(words) == 1 + len(Task._fields) and words[0].startswith("word-"), f"{node.name} answers {words}")
+    check(len(words) == 1 + len(Task._fields) and words[0].startswith("word-"), f"the page says {words}")
     return Task(*words[1:])
 
 
@@ -65,7 +65,8 @@ class Visitors:
         check("committed" in fetch(node, "/cgi-bin/order?" + number, by_domain), "the order is not committed")
         self.committed.add(number)
 
-    def repeat(self, nodes: list[Node], request: Callable[[Node, bool], None], pause: float, name: str) -> None:
+    def repeat(self, nodes: list[Node], request: Callable[[Node, bool], None], pause: float,
+               name: str) -> None:
         def requests() -> None:
             for number, node in enumerate(itertools.cycle(nodes)):
                 if self.ending.wait(pause):
