@@ -111,7 +111,7 @@ def drain(life: Life, node: Node, how: str) -> Iterator[None]:
     with contextlib.suppress(*FAILURES):
         eventually("web leaves", lambda: len(life.cluster.nodes) == 1 or not node.containers("web"), 10, 0.5)
     life.user.check()
-    life.cluster.must("node activate " + node.name)
+    life.cluster.must("node activate " + node.name, done="already active")
 
 
 @step(Kind.ACTION, NODE, machines=SEVERAL, needs_shop=True)
@@ -151,20 +151,20 @@ def promote(life: Life, old: Node) -> Iterator[None]:
     """The worker takes the place of a manager."""
     cluster, new = life.cluster, life.cluster.worker()
     old = cluster.managers[0] if old is new else old
-    cluster.must("node promote " + new.name)
+    cluster.must("node promote " + new.name, done="already")
     yield
     cluster.managers.remove(old)
     cluster.managers.append(new)
-    cluster.must("node demote " + old.name)
+    cluster.must("node demote " + old.name, done="already")
 
 
 @step(Kind.ACTION, NODE, machines=THREE_MANAGERS)
 def demote(life: Life, node: Node) -> Iterator[None]:
     if node in life.cluster.managers:
         with life.cluster.avoiding(node):
-            life.cluster.must("node demote " + node.name)
+            life.cluster.must("node demote " + node.name, done="already")
             yield
-            life.cluster.must("node promote " + node.name)
+            life.cluster.must("node promote " + node.name, done="already")
 
 
 @step(Kind.ACTION, NODE, machines=SEVERAL)
@@ -186,7 +186,7 @@ def replace_machine(life: Life, node: Node) -> None:
     life.history.now.changed.add("db")
     life.allow(ending=[node], failing=cluster.nodes)
     if life.user.swarmctl("node", "drain", node.name, "--move-volumes", "--wait") is None:
-        cluster.must("node activate " + node.name)
+        cluster.must("node activate " + node.name, done="already active")
         return
     life.user.check()
     life.user.backup = None
