@@ -12,6 +12,8 @@ from node import Node, send
 from steps import NODE, SEVERAL, Kind, Numbers, step
 
 HELPERS = ("swarm-container", "swarm-names", "swarm-switch")
+# The manual promises 3 s. The rest allows for a busy machine.
+AVOIDED_SECONDS = 20
 Lasting = Iterator[None]
 Fault = Callable[..., contextlib.AbstractContextManager[None]]
 
@@ -29,6 +31,20 @@ def allow_silence(life: Life, node: Node) -> None:
     """The other nodes send requests to the machine's tasks until they notice its silence."""
     node.was_silent = True
     life.allow(failing=life.cluster.nodes)
+
+
+@contextlib.contextmanager
+def silence(life: Life, node: Node) -> Lasting:
+    """If nothing else happens, the other nodes avoid the tasks of a machine that answers nobody."""
+    allow_silence(life, node)
+    begin, now = time.monotonic(), life.history.now
+    yield
+    others = powered(life.cluster.others(node))
+    if time.monotonic() - begin > AVOIDED_SECONDS and now.disturbed == {node.name} and not life.command:
+        if {task.node for task in life.history.serving(life.history.before)} & {each.name for each in others}:
+            life.counters["silent machines avoided"] += 1
+            for other in others * 6:
+                life.visitors.visit(other)
 
 
 @contextlib.contextmanager
@@ -140,10 +156,10 @@ def reboot(life: Life, node: Node) -> Lasting:
 
 @fault(NODE, weight=3)
 def power_cut(life: Life, node: Node) -> Lasting:
-    allow_silence(life, node)
     life.allow(ending=[node])
-    node.cut_power()
-    yield
+    with silence(life, node):
+        node.cut_power()
+        yield
 
 
 @fault(machines=SEVERAL, weight=0.5)
@@ -156,9 +172,9 @@ def power_cut_all(life: Life) -> Lasting:
 
 @fault(NODE)
 def cut_link(life: Life, node: Node) -> Lasting:
-    allow_silence(life, node)
-    run("ip", "link", "set", node.name, "nomaster")
-    yield
+    with silence(life, node):
+        run("ip", "link", "set", node.name, "nomaster")
+        yield
     if node.is_on:
         run("ip", "link", "set", node.name, "master", "bridge")
 

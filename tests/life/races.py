@@ -1,5 +1,4 @@
 """Races deployments and rollbacks, and kills their clients and the leader after any line of their output."""
-import json
 import random
 import re
 import signal
@@ -7,7 +6,6 @@ import subprocess
 from pathlib import Path
 from typing import NamedTuple
 
-from cluster import retry
 from drills import drill, repair_web
 from life import Life
 from machines import check, eventually
@@ -54,18 +52,19 @@ def kill_leader(life: Life) -> None:
 
 def check_releases(life: Life, clients: list[Client]) -> None:
     """Each command is atomic or a rollback, so one whole release runs, and a good one."""
-    words = "stack history shop --format json".split()
-    history = json.loads(retry(lambda: life.cluster.manager().swarmctl(*words)))
-    check(history[-1]["state"] == "CONVERGED", f"the last release is {history[-1]['state']}")
-    converged = set()
+    history = life.shop.await_release()
+    shop, raced, converged = life.shop, {client.definition for client in clients}, set()
     for release in history:
-        if release["state"] == "CONVERGED":
-            web, database = (re.findall(r"\bV=(\d+)", str(release["services"][name]))[0]
-                             for name in ("shop_web", "shop_db"))
-            check(life.shop.definitions[web].behaviour not in BROKEN, f"the broken web {web} has converged")
-            check(life.shop.databases.get(web, database) == database,
-                  f"a release has web {web} and db {database}, which are from different files")
+        web, database = ("".join(re.findall(r"\bV=(\d+)", str(release["services"].get(name)))[:1])
+                         for name in ("shop_web", "shop_db"))
+        is_broken = web in shop.definitions and shop.definitions[web].behaviour in BROKEN
+        if release["state"] == "CONVERGED" and web in raced:
+            check(not is_broken, f"the broken definition {web} has converged")
+            check(shop.databases[web] == database, f"a release mixes web {web} with db {database}")
             converged.add(web)
+        # An earlier release may have converged with a broken site, if it changed only other services.
+        if release is history[-1] and (web in raced or not is_broken):
+            check(release["state"] == "CONVERGED", f"the last release is {release['state']}")
     for definition, process, output in clients:
         printed = output.read_text()
         print(printed, end="")
@@ -79,7 +78,10 @@ def check_releases(life: Life, clients: list[Client]) -> None:
 @drill(Numbers(map(str, range(1, 1000))), weight=2)
 def race(life: Life, seed: str) -> None:
     repair_web(life)
-    life.cluster.must("stack watch shop")
+    if life.shop.await_release()[-1]["state"] != "CONVERGED":
+        life.shop.deploy()
+        life.settle()
+        life.shop.await_release()
     dice, clients = random.Random(int(seed)), []
     # Racing releases with different numbers of replicas remove slots and create them again.
     if len({len(period.slots) for period in life.history.periods} - {0}) > 1:
@@ -94,5 +96,4 @@ def race(life: Life, seed: str) -> None:
             life.counters["killed " + victim] += 1
     for client in clients:
         client.process.wait(300)
-    life.shop.await_release()
     check_releases(life, clients)

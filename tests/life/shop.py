@@ -165,10 +165,15 @@ class Shop:
         Path(stack + ".yaml").write_text(json.dumps({"services": services, **objects}))
         self.cluster.must(f"stack deploy -c {stack}.yaml {stack}")
 
-    def await_release(self) -> None:
-        """The leader goes on with a release whose client has died."""
-        retry(lambda: self.cluster.manager().swarmctl("stack", "history", "shop"))
+    def releases(self) -> list[Json]:
+        words = "stack history shop --format json".split()
+        return list(json.loads(retry(lambda: self.cluster.manager().swarmctl(*words))))
+
+    def await_release(self) -> list[Json]:
+        """The leader goes on with a release whose client has died. Returns all releases."""
+        self.releases()
         self.cluster.attempt("stack", "watch", "shop", "--timeout", "90s")
+        return self.releases()
 
     def database_node(self) -> Node:
         return next(node for node in self.cluster.nodes if node.containers("db"))
