@@ -97,6 +97,8 @@ def move_tag(life: Life) -> Lasting:
 
 @fault(NODE, ("web", "db"), weight=2, needs_shop=True)
 def crash(life: Life, node: Node, service: str) -> Lasting:
+    """If the node has no task of the service, a task on another node crashes."""
+    node = next((each for each in [node, *powered(life.cluster.nodes)] if each.containers(service)), node)
     life.allow(ending=[node], failing=life.cluster.nodes)
     send(list(node.containers(service))[:1], signal.SIGKILL)
     yield

@@ -19,6 +19,8 @@ HIT_ACTIONS, SECOND_FAULTS = 0.4, 0.2
 MOMENTS = ("", "wait:0.2", "await_command", "await_command+wait:2", "await_command+wait:2")
 # The last one is longer than the managers wait for a silent node.
 SECONDS = (1, 1, 1, 1, 1, 5, 5, 5, 9, 25)
+# These faults have no length.
+INSTANT = ("move_tag", "crash", "kill_helper")
 
 
 def cluster_of(seed: int) -> str:
@@ -43,12 +45,14 @@ class Generator:
         return self.dice.choices(steps, [step.weight for step in steps])[0]
 
     def draw(self, name: str, *given: str) -> str:
-        arguments = [NODE[:len(self.roles)] if values is NODE else values for values in STEPS[name].arguments]
+        # The first machine usually leads, so it is drawn more often.
+        nodes = NODE[:1] + NODE[:len(self.roles)]
+        arguments = [nodes if values is NODE else values for values in STEPS[name].arguments]
         return ":".join([name, *given, *(self.dice.choice(values) for values in arguments[len(given):])])
 
     def trouble(self, first: Step) -> str:
         hits = [first] + [self.choose(self.candidates(Kind.FAULT))] * (self.dice.random() < SECOND_FAULTS)
-        length = [f"wait:{self.dice.choice(SECONDS)}"] * any(hit.name != "move_tag" for hit in hits)
+        length = [f"wait:{self.dice.choice(SECONDS)}"] * any(hit.name not in INSTANT for hit in hits)
         return "+".join([self.draw(hit.name) for hit in hits] + length)
 
     def hit(self, action: Step, fault: Step) -> str:
@@ -68,14 +72,17 @@ class Generator:
         return ["open_shop"] * self.with_shop + project + steps
 
     def sequence(self, count: int) -> list[str]:
-        """Most edits are deployed at once."""
+        """Most edits are deployed at once. Most failed releases meet a fault before anybody repairs them."""
         steps = self.candidates(Kind.EDIT, Kind.ACTION) + self.candidates(Kind.FAULT, Kind.DRILL)
-        texts = []
-        is_edited = False
+        texts, likely = [], list[Step]()
         for _ in range(count):
-            step = STEPS["deploy"] if is_edited and self.dice.random() < 0.8 else self.choose(steps)
-            is_edited = step.kind is Kind.EDIT or step.name == "remove"
+            step = self.choose(likely if likely and self.dice.random() < 0.8 else steps)
             texts.append(self.text(step))
+            likely = []
+            if step.kind is Kind.EDIT or step.name == "remove":
+                likely = [STEPS["deploy"]]
+            elif texts[-1].startswith(("release:crash", "release:never-healthy")):
+                likely = self.candidates(Kind.FAULT)
         return self.framed(texts)
 
     def every_fault(self) -> list[str]:
