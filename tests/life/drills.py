@@ -4,6 +4,7 @@ import contextlib
 import signal
 import time
 from collections.abc import Callable, Sequence
+from pathlib import Path
 from typing import Any
 
 import faults
@@ -170,6 +171,7 @@ def sole_manager_cut_off(life: Life) -> None:
 @drill(NODE, ("alone", "with-all"), Numbers(("80", "100")), machines="mmmw")
 def clock_ahead(life: Life, node: Node, who: str, days: str) -> None:
     """Nodes work again once their clocks are right. Certificates are due after 80 days, and over at 100."""
+    check(Path(node.build, "tests/libshifted_clock.so").exists(), "build the target shifted_clock first")
     nodes = [node] if who == "alone" else life.cluster.nodes
     life.allow(failing=life.cluster.nodes)
     for each in nodes:

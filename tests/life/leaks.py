@@ -24,8 +24,10 @@ def network_objects(node, process):
         yield from ("address" for each in link["addr_info"] if each["family"] == "inet")
     for entry in json.loads(node.type(enter + "nft --json list ruleset"))["nftables"]:
         for kind, item in entry.items():
-            yield f"nft table {item['name']}" if kind == "table" else "nft " + kind
-            yield from (f"nft element of {item['name']}" for _ in item.get("elem", []))
+            # The names of tables contain an id of the installation, and a new machine has another one.
+            name = re.sub("^swarmd[0-9a-f]+", "swarmd", item.get("name", ""))
+            yield "nft table " + name if kind == "table" else "nft " + kind
+            yield from ("nft element of " + name for _ in item.get("elem", []))
 
 
 def inventory(node):
