@@ -59,7 +59,7 @@ def find_leaks(life: Life) -> None:
     if baseline := life.baseline:
         life.shop.remove()
         life.shop.is_open = False
-        life.cluster.must("stack rm crash", done="(?i)nothing found|not found")
+        life.cluster.must("stack rm crash", done="(?i)nothing found|not found|nothing belongs")
         retry(lambda: baseline.check(life.cluster))
 
 

@@ -159,7 +159,7 @@ class Shop:
     def remove(self) -> None:
         self.history.now.is_new = True
         self.history.now.may_end |= {node.name for node in self.cluster.nodes}
-        self.cluster.must("stack rm shop", done="(?i)nothing found|not found")
+        self.cluster.must("stack rm shop", done="(?i)nothing found|not found|nothing belongs")
 
     def deploy_beside(self, stack: str, services: Json, **objects: Json) -> None:
         Path(stack + ".yaml").write_text(json.dumps({"services": services, **objects}))
