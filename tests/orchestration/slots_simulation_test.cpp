@@ -117,6 +117,7 @@ class Shop {
   }
 
   fakes::World world;
+  std::string crashing_image = "crash";
   std::size_t fewest_serving = 3;
   std::map<std::string, std::set<std::string>> slots_by_image;  // in which it was ever wanted
   bool has_overlapped = false;  // two tasks of one slot have run on living nodes
@@ -144,7 +145,7 @@ class Shop {
     });
   }
 
-  static pb::TaskState NextState(const Task& task) {
+  pb::TaskState NextState(const Task& task) const {
     const pb::TaskState state = task.status.state;
     const std::string& image = task.spec->container().image();
     if (state < pb::ASSIGNED || IsTerminal(state)) return state;
@@ -152,7 +153,7 @@ class Shop {
     if (state == pb::ASSIGNED) return image == "typo" ? pb::REJECTED : pb::READY;
     if (task.desired_state == pb::READY) return state;
     if (state == pb::READY || image == "stuck") return pb::STARTING;
-    return image == "crash" ? pb::FAILED : pb::RUNNING;
+    return image == crashing_image ? pb::FAILED : pb::RUNNING;
   }
   void Report(const std::string& id) {
     TaskPtr task = world.GetTask(id);
@@ -306,6 +307,49 @@ INSTANTIATE_TEST_SUITE_P(OrdersAndModes, SlotsTest,
                          testing::Combine(testing::Values(pb::UpdateConfig::STOP_FIRST,
                                                           pb::UpdateConfig::START_FIRST),
                                           testing::Bool()));
+
+TEST(SlotVersionsTest, AnUpdatedSlotWhoseRestartsFailPausesTheUpdate) {
+  Shop shop({});
+  shop.world.UpdateService("shop", [](pb::ServiceSpec& spec) {
+    spec.mutable_update()->mutable_delay()->set_seconds(20);
+  });
+  ASSERT_THAT(shop.Release("new"), ElementsAre("new", "old", "old"));
+  shop.crashing_image = "new";
+  for (const TaskPtr& task : shop.world.Running("shop")) {
+    if (task->spec->container().image() == "new") shop.world.SetState(task->id, pb::FAILED);
+  }
+  shop.Pass(20s);
+  EXPECT_EQ(shop.world.Service("shop")->update_status().state(), pb::UpdateStatus::PAUSED);
+  EXPECT_THAT(shop.Serving(), ElementsAre("old", "old"));
+}
+
+TEST(SlotVersionsTest, ASlotKeepsItsVersionAfterAToleratedFailure) {
+  Shop shop({.order = pb::UpdateConfig::START_FIRST});
+  shop.world.UpdateService("shop", [](pb::ServiceSpec& spec) {
+    spec.mutable_update()->set_failure_action(pb::UpdateConfig::CONTINUE);
+    spec.mutable_task()->mutable_restart()->set_condition(pb::RestartPolicy::ANY);
+    spec.mutable_task()->mutable_restart()->set_max_attempts(1);
+  });
+  shop.Pass(12s);
+  shop.Release("crash");
+  shop.Pass(20s);
+  ASSERT_EQ(shop.world.Service("shop")->update_status().state(), pb::UpdateStatus::COMPLETED);
+  ASSERT_THAT(shop.Serving(), ElementsAre("old", "old", "old"));
+  shop.Reboot();
+  shop.Pass(12s);
+  EXPECT_THAT(shop.Serving(), ElementsAre("old", "old", "old"));
+}
+
+TEST(SlotVersionsTest, ANodeThatHasMissedSeveralUpdatesRevivesNoOldVersion) {
+  Shop shop({.global = true});
+  shop.SetAvailability("n3", pb::NodeSpec::DRAIN);
+  shop.Pass(2s);
+  shop.Release("new");
+  shop.Release("crash");
+  shop.SetAvailability("n3", pb::NodeSpec::ACTIVE);
+  shop.Pass(2s);
+  EXPECT_THAT(shop.Serving(), ElementsAre("new"));
+}
 
 TEST(SlotHostnamesTest, OnlyASlotWithDataKeepsItsHostnameThroughUpdatesAndScaling) {
   for (const bool has_data : {false, true}) {

@@ -72,19 +72,24 @@ AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_e
   co_return co_await route->handler(api, call);
 }
 
-// An engine knows no container by the hostname that a task has inherited.
-std::optional<Request> WithContainerId(const Api& api, const Request& request) {
-  if (!request.path.starts_with("/containers/")) return std::nullopt;
+// An inherited hostname is the short ID of the slot's first container, which may still exist. A
+// lookup by that name is for the container that runs now, but `rm` or `kill` must not reach it.
+std::optional<TaskContainer> HeirToLookUp(const Api& api, const Request& request) {
+  if (request.method != "GET" || !request.path.starts_with("/containers/")) return std::nullopt;
   const ObjectPath path = SplitPath(request, "/containers/");
-  const std::optional<TaskContainer> heir = FindByHostname(api, path.object);
-  if (!heir || ShownTasks(api).Contains(*heir->task)) return std::nullopt;
-  Request by_id = request;
-  by_id.path = "/containers/" + heir->id() + path.action;
-  return by_id;
+  const bool looks_up = path.action == "/json" || path.action == "/stats" || path.action == "/top";
+  return looks_up ? FindByHostname(api, path.object) : std::nullopt;
+}
+
+Request WithContainerId(Request request, const TaskContainer& container) {
+  request.path = "/containers/" + container.id() + SplitPath(request, "/containers/").action;
+  return request;
 }
 
 AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  const std::optional<Request> by_id = WithContainerId(api, exchange->request());
+  std::optional<Request> by_id;
+  if (const auto heir = HeirToLookUp(api, exchange->request()))
+    by_id = WithContainerId(exchange->request(), *heir);
   const Request& sent = by_id ? *by_id : exchange->request();
   std::string object;
   const Route* route = FindRoute(api, sent, &object);
@@ -186,7 +191,9 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);
   }
-  const std::optional<Request> by_id = WithContainerId(api, head);
+  std::optional<Request> by_id;
+  if (const auto heir = HeirToLookUp(api, head); heir && !ShownTasks(api).Contains(*heir->task))
+    by_id = WithContainerId(head, *heir);
   const Request& asked = by_id ? *by_id : head;
   RouteTarget target = co_await api.engines.TargetFor(asked);
   if (by_id) {

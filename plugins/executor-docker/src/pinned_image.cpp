@@ -14,11 +14,6 @@ namespace {
 using swarmd::v1::PinImageRequest;
 using swarmd::v1::PinImageResponse;
 
-bool HasMovableTag(const std::string& image) {
-  return registry::ParseReference(image).ok() && !registry::IsImageId(image) &&
-         registry::WithoutDigest(image) == image;
-}
-
 // An image that was built on the engine has no digest in a registry, so its ID stands for it.
 PinImageRequest DescribeForPin(const Handle& handle, const nlohmann::json& image) {
   PinImageRequest found;
@@ -32,6 +27,7 @@ PinImageRequest DescribeForPin(const Handle& handle, const nlohmann::json& image
     if (!wanted.ok() || !known.ok() || known->FamiliarName() != wanted->FamiliarName() ||
         !registry::IsDigest(known->digest))
       continue;
+    found.set_has_other_digests(found.origin() == PinImageRequest::UNKNOWN);
     found.set_digest(known->digest);
     found.set_origin(PinImageRequest::UNKNOWN);
   }
@@ -59,7 +55,7 @@ Flow<PinImageResponse> Core::AskForPin(PinImageRequest request) {
 Flow<ImageChoice> Core::ChooseImage(Handle& handle) {
   const std::string tag = handle.task->spec().container().image();
   ImageChoice choice{.name = tag};
-  if (!loader_ || !HasMovableTag(tag)) co_return choice;
+  if (!loader_ || !registry::IsMovableTag(tag)) co_return choice;
   PinImageRequest question;
   question.set_task_id(handle.task_id);
   const PinImageResponse pin = co_await AskForPin(std::move(question));
@@ -87,7 +83,7 @@ Flow<bool> Core::OfferImage(Handle& handle, std::string image) {
 }
 
 Flow<bool> Core::AdoptImage(Handle& handle, std::string image_id) {
-  if (!loader_ || !HasMovableTag(handle.task->spec().container().image())) co_return true;
+  if (!loader_ || !registry::IsMovableTag(handle.task->spec().container().image())) co_return true;
   const nlohmann::json described = co_await DescribeImage(std::move(image_id));
   PinImageRequest found = DescribeForPin(handle, described);
   if (!registry::IsDigest(found.id())) co_return false;

@@ -12,6 +12,13 @@ namespace swarm::image_sharing {
 
 using services::kImagePins;
 
+namespace {
+
+// Each further node writes the whole record again. The others run the image that they find.
+constexpr std::size_t kMostNodeDigests = 256;
+
+}  // namespace
+
 struct PinKeeper::Question {
   // Completes the task's pin as far as the facts allow, and returns the answer.
   api::PinImageResponse Settle(api::ImagePin* pin) const;
@@ -31,7 +38,7 @@ struct PinKeeper::Question {
   api::PinImageRequest request;
   TaskPtr task;
   std::optional<api::Image> known = {};
-  std::string of_registry = {};
+  std::optional<std::string> of_registry = {};  // absent until the registry has been asked
   UnaryReply reply;
 };
 
@@ -43,9 +50,13 @@ std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
       return known->digest();
   }
   const bool is_pulled = request.origin() == api::PinImageRequest::PULLED;
-  if (is_pulled && is_manager) return request.digest();
+  const std::string confirmed = of_registry.value_or("");
+  if (is_manager && request.runs() && request.origin() != api::PinImageRequest::NODE)
+    return request.digest();
+  if (is_manager && is_pulled && confirmed.empty())
+    return of_registry || !request.has_other_digests() ? request.digest() : "";
   // If the two differ, the tag has moved during the worker's pull, or the worker lies.
-  return is_pulled || of_registry == request.digest() ? of_registry : "";
+  return is_pulled || confirmed == request.digest() ? confirmed : "";
 }
 
 api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
@@ -53,7 +64,7 @@ api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
   if (pin->digest().empty()) pin->set_digest(TrustedDigest(*pin));
   // What only this node vouches for must not reach other nodes.
   if (!request.digest().empty() && !own.contains(node) && !IsFound(pin->digest()) &&
-      (pin->digest().empty() || request.runs())) {
+      (pin->digest().empty() || request.runs()) && own.size() < kMostNodeDigests) {
     own[node] = request.digest();
   }
   const std::string& digest = own.contains(node) ? own.at(node) : pin->digest();
@@ -111,7 +122,8 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
   }
   const ViewPtr view = context_.Read();
   const TaskPtr task = view->GetTask(request.task_id());
-  if (!task || task->node_id != node || !PinsTags(*view) || !HasMovableTag(*task->spec))
+  if (!task || task->node_id != node || !PinsTags(*view) ||
+      !registry::IsMovableTag(task->spec->container().image()))
     return reply(Payload::Of(api::PinImageResponse()));
   const auto question = std::make_shared<Question>(Question{.node = node,
                                                             .is_manager = is_manager,

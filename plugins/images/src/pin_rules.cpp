@@ -9,9 +9,10 @@
 #include <vector>
 
 #include "constraint/defaults.h"
+#include "constraint/needs.h"
 #include "constraint/one_off.h"
 #include "kit/caller.h"
-#include "registry/reference.h"
+#include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
@@ -36,6 +37,19 @@ std::optional<api::Release> NewestRelease(const Reader& reader, const std::strin
   return services::kReleases.Get(reader, services::ReleaseKey(stack, newest));
 }
 
+// A deployer may announce a rollback and then only restart the service. That must not bring back
+// its own image, after an admin has replaced it and given the service more rights.
+bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  const auto container_of = [](const pb::ServiceSpec& spec) {
+    pb::ServiceSpec out;
+    *out.mutable_task()->mutable_container() = spec.task().container();
+    out.mutable_task()->mutable_container()->clear_pull_options();
+    return out;
+  };
+  return rollout::SameMeaning(container_of(a), container_of(b)) &&
+         rollout::SameLabelsForNodes(a, b);
+}
+
 // If a rollback of its stack has written the service, returns the digest that the service had in
 // the target release. That digest is empty if the release has not recorded it.
 std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Service& service) {
@@ -53,8 +67,7 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
       services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
   if (!is_its_write || !target || !target->services().contains(name)) return std::nullopt;
   const api::ReleasedService& then = target->services().at(name);
-  if (then.spec().task().container().image() != service.spec().task().container().image())
-    return std::nullopt;
+  if (!HaveSameContainer(then.spec(), service.spec())) return std::nullopt;
   return then.image_digest();
 }
 
@@ -107,10 +120,16 @@ bool PinsTags(const Reader& reader) {
   return constraint::RestartsTheSameTask(constraint::DefaultsOf(reader));
 }
 
-bool HasMovableTag(const pb::TaskSpec& task) {
-  const std::string& image = task.container().image();
-  const auto reference = registry::ParseReference(image);
-  return reference.ok() && reference->digest.empty() && !registry::IsImageId(image);
+bool HasNodeWithoutPins(const Reader& reader) {
+  const auto ignores_pins = [](const auto& node) {
+    if (!node->has_description() || node->status().state() == pb::NodeStatus::DOWN) return false;
+    const auto& labels = node->description().engine().labels();
+    const auto release = labels.find(std::string(constraint::kAgentVersionLabel));
+    return release == labels.end() || release->second.starts_with("0.2.") ||
+           release->second.starts_with("0.3.") || release->second.starts_with("0.4.");
+  };
+  const auto nodes = reader.Find<pb::Node>(By::All());
+  return nodes.ok() && std::ranges::any_of(*nodes, ignores_pins);
 }
 
 api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
@@ -118,7 +137,9 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePin current = PinScopeOf(service);
   if (!stored.pins().empty() && SameScope(stored.pins(0), current)) return stored;
 
-  std::vector<api::ImagePin> needed = ScopesInUse(reader, service);
+  // Every replica asks before the first pin is stored, so that case must not read all tasks.
+  std::vector<api::ImagePin> needed;
+  if (!stored.pins().empty()) needed = ScopesInUse(reader, service);
   const auto is_needed = [&needed](const api::ImagePin& pin) {
     return std::ranges::any_of(needed, [&pin](const auto& scope) { return SameScope(scope, pin); });
   };

@@ -9,8 +9,8 @@ namespace swarm::image_sharing {
 
 // Whether the cluster pins tags at all.
 bool PinsTags(const Reader& reader);
-// Whether the image is named by a tag alone.
-bool HasMovableTag(const pb::TaskSpec& task);
+// Whether a node resolves a tag for each task, as a Docker Engine and an older swarmd do.
+bool HasNodeWithoutPins(const Reader& reader);
 
 // The stored pins of the service, adapted to its present version. The first pin is that version's.
 // A changed image, a forced update and a new run of a job begin without a digest. A rollback has

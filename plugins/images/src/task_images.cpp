@@ -16,11 +16,6 @@ constexpr Duration kPinRetryDelay = std::chrono::seconds(1);
 // During an upgrade, a leader of the earlier release may lead for a while.
 constexpr Duration kAdoptionRetryDelay = std::chrono::seconds(5);
 
-bool HasTagOnly(const std::string& image) {
-  const auto name = images::FullName(image);
-  return name.ok() && PinnedDigest(*name).empty();
-}
-
 }  // namespace
 
 struct TaskImages::Question {
@@ -85,7 +80,7 @@ void TaskImages::Ask(const std::shared_ptr<Question>& question) {
 std::shared_ptr<void> TaskImages::Acquire(images::ImageRequest request,
                                           Function<void(std::string)> progress,
                                           Function<void(Result<images::UnpackedImage>)> done) {
-  if (!HasTagOnly(request.image))
+  if (!registry::IsMovableTag(request.image))
     return store_.Acquire(std::move(request), std::move(progress), std::move(done));
   const auto acquisition = std::make_shared<Acquisition>();
   api::PinImageRequest question;
@@ -155,7 +150,7 @@ void TaskImages::AcquireDigest(const AcquisitionPtr& acquisition,
 
 std::shared_ptr<void> TaskImages::Adopt(const images::ImageRequest& request,
                                         const std::string& manifest) {
-  if (!HasTagOnly(request.image) || !registry::IsDigest(manifest)) return nullptr;
+  if (!registry::IsMovableTag(request.image) || !registry::IsDigest(manifest)) return nullptr;
   api::PinImageRequest found = Describe(request, manifest);
   found.set_runs(true);
   return Pin(std::move(found), [](const api::PinImageResponse&) {});

@@ -11,9 +11,11 @@
 #include <utility>
 
 #include "constraint/defaults.h"
+#include "constraint/needs.h"
 #include "constraint/one_off.h"
 #include "kit/caller.h"
 #include "pin_keeper.h"
+#include "pin_rules.h"
 #include "registry/reference.h"
 #include "service/image_pins.h"
 #include "service/release_records.h"
@@ -98,6 +100,7 @@ class PinsTest : public testing::Test {
     request.set_digest(Digest(found));
     request.set_origin(found.empty() ? api::PinImageRequest::UNKNOWN : origin);
     request.set_runs(runs);
+    request.set_has_other_digests(has_other_digests_);
     const std::string node = world_.GetTask(task)->node_id;
     std::optional<std::string> digest;
     keeper_->Pin(node, node.starts_with("m"), request, [&digest](const Result<Payload>& answer) {
@@ -119,6 +122,7 @@ class PinsTest : public testing::Test {
   PinKeeper* keeper_ = nullptr;
   std::optional<api::Image> known_;
   std::string in_registry_;
+  bool has_other_digests_ = false;
   std::map<std::string, std::string> contents_;  // by digest
   int tasks_ = 0;
 };
@@ -202,6 +206,14 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
   EXPECT_EQ(Start("m1", "v3"), "v1");
   Force();
   EXPECT_EQ(Start("m1", "v3"), "v3");
+
+  rollback.add_to_write("web");
+  save(11, rollback);
+  Update([](pb::TaskSpec& task) {
+    task.mutable_container()->add_mounts()->set_source("/");
+    task.set_force_update(task.force_update() + 1);
+  });
+  EXPECT_EQ(Start("m1", "v4"), "v4") << "the old image must not get rights that it never had";
 }
 
 TEST_F(PinsTest, AWorkerAloneDecidesOnlyWhatItRunsItself) {
@@ -242,6 +254,37 @@ TEST_F(PinsTest, ATaskFromBeforeAnUpgradeKeepsItsImageAlthoughTheTagHasMoved) {
   SetKnown("17", false);
   EXPECT_EQ(Ask(AddTask("w1"), "15", api::PinImageRequest::UNKNOWN, true), "");
   EXPECT_EQ(Start("w1", "17"), "15");
+  EXPECT_EQ(Ask(AddTask("m1"), "15", api::PinImageRequest::UNKNOWN, true), "");
+  EXPECT_EQ(Start("w2", "17"), "15") << "a manager's word counts for all nodes";
+}
+
+TEST_F(PinsTest, TheRegistryChoosesAmongTheDigestsOfAnEnginesImage) {
+  has_other_digests_ = true;
+  in_registry_ = "new index";
+  EXPECT_EQ(Start("m1", "old index"), "new index");
+  Force();
+  in_registry_ = "";
+  Start("m1", "old index");
+  EXPECT_EQ(Ask(AddTask("w1")), "old index");
+}
+
+TEST_F(PinsTest, DockerEnginesAndEarlierReleasesFollowNoPins) {
+  const auto has_such_a_node = [this](const std::string& release) {
+    world_.Write([&](Transaction& tx) {
+      auto node = std::make_shared<pb::Node>();
+      node->set_id("n" + release);
+      auto& labels = *node->mutable_description()->mutable_engine()->mutable_labels();
+      if (!release.empty()) labels[std::string(constraint::kAgentVersionLabel)] = release;
+      return tx.Create(std::move(node));
+    });
+    const bool found = HasNodeWithoutPins(*world_.view());
+    world_.Write([&](Transaction& tx) { return tx.Delete(Table::kNode, "n" + release); });
+    return found;
+  };
+  EXPECT_TRUE(has_such_a_node(""));
+  EXPECT_TRUE(has_such_a_node("0.4.0"));
+  EXPECT_FALSE(has_such_a_node("0.5.0"));
+  EXPECT_FALSE(has_such_a_node("0.40.0"));
 }
 
 TEST_F(PinsTest, AOneOffCommandRunsTheImageOfItsService) {

@@ -5,9 +5,11 @@
 #include <string>
 #include <utility>
 
+#include "base/canonical_bytes.h"
 #include "constraint/eligibility.h"
 #include "service/up_to_date.h"
 #include "succession.h"
+#include "swarm/times.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -48,11 +50,26 @@ void ShutDown(const Slot& tasks, std::vector<Op>& ops) {
   }
 }
 
+// Whether the task had ended before the last update began, and was outdated even then.
+bool HasMissedAnUpdate(const pb::Service& service, const Task& task) {
+  if (services::IsOfCurrentVersion(service, task) || !service.has_previous_spec()) return false;
+  const auto& update = service.update_status();
+  if (update.has_started_at() &&
+      task.status.timestamp >= ToTaskTime(ToWallTime(update.started_at())))
+    return false;
+  const auto has_container_of = [&task](const pb::ServiceSpec& spec) {
+    return base::CanonicalBytes(spec.task().container()) ==
+           base::CanonicalBytes(task.spec->container());
+  };
+  return !has_container_of(service.previous_spec()) && !has_container_of(service.spec());
+}
+
 // A node that returns from an outage or a drain continues with the task that it had.
 Op FillSlot(Tools& tools, const pb::Service& service, const std::string& node_id,
             const Slot& tasks) {
   const TaskPtr last = TaskToContinue(service, tasks, *tools.context.Read());
-  const bool restarts = last && tools.restarts.ShouldRestart(*last);
+  const bool restarts =
+      last && !HasMissedAnUpdate(service, *last) && tools.restarts.ShouldRestart(*last);
   return {restarts ? Op::Kind::kRestart : Op::Kind::kCreate, tools.context.NewId(),
           SlotKey{0, node_id}, last};
 }

@@ -38,10 +38,12 @@ bool HasTakenOver(const pb::Service& service, const Task& next) {
   return next.desired_state == pb::RUNNING && (!constraint::StartsFirst(service) || Serves(next));
 }
 
+// Whether a task of the present version is to replace the task, or has failed to.
 bool HasUpToDateRival(const pb::Service& service, const Task& task, const Reader& reader) {
   bool found = false;
   FindInSlot(reader, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
-    found = other->id != task.id && IsWanted(*other) && IsUpToDate(service, *other, reader);
+    found = other->id != task.id && (IsWanted(*other) || HasFailed(*other)) &&
+            IsUpToDate(service, *other, reader);
     return !found;
   });
   return found;

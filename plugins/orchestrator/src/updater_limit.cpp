@@ -60,6 +60,8 @@ void Updater::ReviewSlot(const SlotKey& key) {
         down_.insert(key);
       } else if (!ToleratesFailures() && !FindsNoNode(*task) && !IsKept(*task, *view)) {
         restarting_.insert(key);
+        // The update would otherwise wait for ever for a slot whose restarts keep failing.
+        if (!IsTerminal(task->status.state)) taking_over_.insert(task->id);
       }
     }
   }

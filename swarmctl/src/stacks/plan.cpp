@@ -57,6 +57,7 @@ class Planner {
     WarnOfVolumes();
     PlanServices();
     RepeatMigrations();
+    WarnOfNewerMigrations();
     PlanPorts(state_.services.services(), &plan_);
     DescribeEffects(&plan_);
     const std::set<std::string> used = PayloadsUsedAfterwards();
@@ -226,6 +227,7 @@ class Planner {
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(&step);
       step.renews_image = HasNewImage(service, step);
+      if (!service.newest_digest.empty()) resolved_.insert(step.name());
       ChooseAction(stack_.name, network_names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {
         step.action = Action::kNone;
@@ -301,6 +303,28 @@ class Planner {
     }
   }
 
+  // Each run of a migration resolves its tag, so it may be newer than the service that waits for
+  // it.
+  void WarnOfNewerMigrations() {
+    for (const ServiceStep& step : plan_.services) {
+      const std::string image = rollout::FamiliarImage(step.spec.task().container().image());
+      if (!state_.pins_tags || !KeepsItsImage(step) || resolved_.contains(step.name()) ||
+          !(image.ends_with(":latest") || state_.moved_tags.contains(step.stored->id())))
+        continue;
+      for (const ServiceStep::Need& need : step.needs) {
+        const ServiceStep& job = plan_.services[need.step];
+        if (job.action == Action::kNone || !constraint::RunsOnce(job.spec) ||
+            rollout::FamiliarImage(job.spec.task().container().image()) != image)
+          continue;
+        Warn(
+            "service " + step.name(),
+            absl::StrCat("it keeps its image, but its migration ", job.name(), " runs what ", image,
+                         " means now; to keep them on one version, give both `pull_policy: "
+                         "always`, or give each version a tag of its own"));
+      }
+    }
+  }
+
   void JudgeUnchanged(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
     if (failed && !constraint::HasSchedule(step->spec)) {
@@ -366,6 +390,7 @@ class Planner {
   Plan plan_;
   PayloadPlanner<Secrets> secrets_;
   PayloadPlanner<Configs> configs_;
+  std::set<std::string> resolved_;  // the services whose tags were resolved on request
   std::map<std::string, std::string> network_ids_;    // of the stack's networks, by name
   std::map<std::string, std::string> network_names_;  // by ID
 };

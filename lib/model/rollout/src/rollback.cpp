@@ -40,13 +40,14 @@ bool RunsOtherContent(const api::ReleasedService& then, const pb::Service* store
          now.spec().task().force_update() != task.force_update();
 }
 
-// Where the leader pins no tags, only the image's name can say which content is meant.
+// For a node that follows no pins, only the image's name can say which content is meant.
 pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::Service* stored,
                                 const TagDigests& tags) {
   pb::ServiceSpec spec = service.spec();
   const std::string image = FamiliarImage(spec.task().container().image());
   const auto tag = tags.by_tag.find(image);
-  if (tags.are_pinned || IsUntouched(service, stored) || service.image_digest().empty() ||
+  const bool pin_suffices = tags.are_pinned && !tags.has_nodes_without_pins;
+  if (pin_suffices || IsUntouched(service, stored) || service.image_digest().empty() ||
       (tag != tags.by_tag.end() && tag->second == service.image_digest()))
     return spec;
   const std::string pinned = image + "@" + service.image_digest();
@@ -151,7 +152,7 @@ TagDigests DigestsOfTags(const api::ListImagesResponse& images) {
   std::ranges::sort(tagged, {}, [](const api::Image* image) {
     return std::pair(image->loaded(), ToWallTime(image->named_at()));
   });
-  TagDigests out{{}, images.pins_tags()};
+  TagDigests out{{}, images.pins_tags(), images.has_nodes_without_pins()};
   for (const api::Image* image : tagged) out.by_tag[FamiliarImage(image->name())] = image->digest();
   return out;
 }

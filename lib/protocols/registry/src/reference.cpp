@@ -131,6 +131,11 @@ bool IsDigest(std::string_view text) { return IsHex(text, "sha256:", 64); }
 
 bool IsImageId(std::string_view image) { return IsDigest(image) || IsHex(image, "", 64); }
 
+bool IsMovableTag(std::string_view image) {
+  const auto reference = ParseReference(image);
+  return reference.ok() && reference->digest.empty() && !IsImageId(image);
+}
+
 std::string_view WithoutDigest(std::string_view image) { return image.substr(0, image.find('@')); }
 
 std::string WithDigest(std::string_view image, std::string_view digest) {

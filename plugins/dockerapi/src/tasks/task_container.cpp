@@ -229,8 +229,7 @@ Async<Result<TaskContainer>> FindTaskContainer(Api& api, const std::string& text
   // Inspected containers have a slash before their names.
   const std::string name = text.starts_with('/') ? text.substr(1) : text;
   if (!MayNameTaskContainer(name)) co_return NoSuchContainer(api, text);
-  const std::optional<TaskContainer> heir = FindByHostname(api, name);
-  std::vector<TaskContainer> found = OwnTasksCalled(api, heir ? heir->id() : name);
+  std::vector<TaskContainer> found = OwnTasksCalled(api, name);
   if (found.empty() && api.manager.active()) {
     SWARM_CO_RETURN_IF_ERROR(co_await AddTasksCalled(api, name, &found));
   } else if (found.empty()) {

@@ -93,7 +93,10 @@ class ApplicationTest(ReleaseRig):
         self.assertIn("listens at 127.0.0.1:80", self.ctl(*self.site(2, "loopback"), "--atomic", code=255))
         self.assertEqual(self.answer(), "1")
         self.assertIn("CONTENT=1", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
-        self.ctl(*self.site(3), "--wait")
+        warnings = self.attempt(*self.site(3), "--wait").stderr
+        self.assertIn(b"it keeps its image, but its migration shop_migrate", warnings)
+        self.assertIn("CONTENT=1", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
+        self.ctl(*self.site(3), "--wait", "--resolve-image", "always")
         self.assertIn("CONTENT=2", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
 
     def try_restart_with_other_content(self):

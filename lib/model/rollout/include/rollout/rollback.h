@@ -27,6 +27,7 @@ struct TagDigests {
   std::map<std::string, std::string> by_tag;
   // Services keep their digests when a tag moves, and a rollback gives them those of its target.
   bool are_pinned = false;
+  bool has_nodes_without_pins = false;
 };
 TagDigests DigestsOfTags(const api::ListImagesResponse& images);
 

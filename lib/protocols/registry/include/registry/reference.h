@@ -30,6 +30,8 @@ Result<Reference> ParseReference(std::string_view image);
 // Whether `image` is the ID of an image on an engine, with or without "sha256:". It cannot be
 // pulled.
 bool IsImageId(std::string_view image);
+// Whether `image` has neither a digest nor an ID, so that its content can change.
+bool IsMovableTag(std::string_view image);
 
 // "sha256:" and 64 hexadecimal digits.
 bool IsDigest(std::string_view text);
