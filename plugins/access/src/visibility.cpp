@@ -263,6 +263,8 @@ Status Fill(const Viewpoint& from, const v1::ListRecordsResponse& in,
 
 Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListImagesResponse* out) {
   *out->mutable_warnings() = in.warnings();
+  out->set_pins_tags(in.pins_tags());
+  out->set_has_nodes_without_pins(in.has_nodes_without_pins());
   const Ownership names(from);
   for (const v1::Image& image : in.images()) {
     if (from.caller.stacks.empty() || names.SeesImage(image.name())) *out->add_images() = image;

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "engines/engine_api.h"
-#include "engines/finder.h"
 #include "engines/no_engine.h"
 #include "rights/client.h"
 #include "rights/pool_policy.h"
 #include "rights/records.h"
 #include "rights/route_rules.h"
 #include "tasks/exec.h"
+#include "tasks/hostnames.h"
 #include "tasks/task_container.h"
 
 namespace swarm::dockerapi {
@@ -72,24 +72,8 @@ AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_e
   co_return co_await route->handler(api, call);
 }
 
-// An inherited hostname is the short ID of the slot's first container, which may still exist. A
-// lookup by that name is for the container that runs now, but `rm` or `kill` must not reach it.
-std::optional<TaskContainer> HeirToLookUp(const Api& api, const Request& request) {
-  if (request.method != "GET" || !request.path.starts_with("/containers/")) return std::nullopt;
-  const ObjectPath path = SplitPath(request, "/containers/");
-  const bool looks_up = path.action == "/json" || path.action == "/stats" || path.action == "/top";
-  return looks_up ? FindByHostname(api, path.object) : std::nullopt;
-}
-
-Request WithContainerId(Request request, const TaskContainer& container) {
-  request.path = "/containers/" + container.id() + SplitPath(request, "/containers/").action;
-  return request;
-}
-
 AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
-  std::optional<Request> by_id;
-  if (const auto heir = HeirToLookUp(api, exchange->request()))
-    by_id = WithContainerId(exchange->request(), *heir);
+  const std::optional<Request> by_id = WithIdsForHostnames(api, exchange->request());
   const Request& sent = by_id ? *by_id : exchange->request();
   std::string object;
   const Route* route = FindRoute(api, sent, &object);
@@ -191,9 +175,9 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);
   }
-  std::optional<Request> by_id;
-  if (const auto heir = HeirToLookUp(api, head); heir && !ShownTasks(api).Contains(*heir->task))
-    by_id = WithContainerId(head, *heir);
+  const std::optional<TaskContainer> heir = HeirInPath(api, head);
+  if (heir && ShownTasks(api).Contains(*heir->task)) co_return ToHandler(stream_body);
+  const auto by_id = heir ? WithIdsForHostnames(api, head) : std::nullopt;
   const Request& asked = by_id ? *by_id : head;
   RouteTarget target = co_await api.engines.TargetFor(asked);
   if (by_id) {

@@ -192,7 +192,9 @@ TaskPtr Updater::LastFailedAttempt(const View& view, const SlotKey& key) {
 
 bool Updater::HasUsedItsAttempts(const View& view, const Task& old) {
   const TaskPtr last = LastFailedAttempt(view, SlotOf(old));
-  return last && old.status.state == pb::RUNNING && !tools_.restarts.ShouldRestart(*last);
+  if (!last || tools_.restarts.ShouldRestart(*last)) return false;
+  return old.status.state == pb::RUNNING ||
+         (IsWanted(old) && KeepsItsVersion(*service_, old, view));
 }
 
 void Updater::Keep(const pb::Service& service) {

@@ -321,8 +321,9 @@ void ReleaseService::GetTarget(const CallContext&, const api::GetRollbackTargetR
   AnswerAfterWrites(std::move(reply), [this, id = request.service_id()] {
     const ViewPtr view = context_.Read();
     const auto service = view->Get<pb::Service>(id);
-    return Payload::Of(service ? RollbackTarget(*service, kVersions.Get(*view, id))
-                               : api::GetRollbackTargetResponse());
+    if (!service || HasRenewedItsImage(*service, *view))
+      return Payload::Of(api::GetRollbackTargetResponse());
+    return Payload::Of(RollbackTarget(*service, kVersions.Get(*view, id)));
   });
 }
 

@@ -1,5 +1,9 @@
 #include "versions.h"
 
+#include <algorithm>
+#include <string>
+
+#include "service/image_pins.h"
 #include "service/up_to_date.h"
 #include "task_counts/verdict.h"
 
@@ -58,6 +62,19 @@ std::optional<api::ServiceVersions> VersionsAfter(const pb::Service& before, boo
     }
   }
   return out;
+}
+
+bool HasRenewedItsImage(const pb::Service& service, const Reader& reader) {
+  const std::string digest = services::PinnedDigestOf(reader, service);
+  if (digest.empty() || !service.has_previous_spec() ||
+      !SameVersion(service.spec(), service.previous_spec()))
+    return false;
+  api::ImagePin before = services::PinScopeOf(service);
+  before.set_force_update(service.previous_spec().task().force_update());
+  const auto pins = services::kImagePins.Get(reader, service.id()).value_or(api::ImagePins());
+  return std::ranges::any_of(pins.pins(), [&](const api::ImagePin& pin) {
+    return services::SameScope(pin, before) && !pin.digest().empty() && pin.digest() != digest;
+  });
 }
 
 api::GetRollbackTargetResponse RollbackTarget(const pb::Service& service,

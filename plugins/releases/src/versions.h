@@ -16,6 +16,10 @@ std::optional<api::ServiceVersions> VersionsAfter(const pb::Service& before, boo
                                                   std::optional<api::ServiceVersions> record,
                                                   const pb::Service& after);
 
+// Whether the last update was a restart that has brought another image. A rollback undoes just
+// that.
+bool HasRenewedItsImage(const pb::Service& service, const Reader& reader);
+
 api::GetRollbackTargetResponse RollbackTarget(const pb::Service& service,
                                               const std::optional<api::ServiceVersions>& record);
 

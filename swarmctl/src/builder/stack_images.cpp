@@ -16,6 +16,7 @@
 #include "registry/logins.h"
 #include "registry/pinning.h"
 #include "registry/reference.h"
+#include "rollout/rollback.h"
 #include "service/logins.h"
 
 namespace swarm::ctl {
@@ -254,9 +255,13 @@ class StackImages::Impl {
     if (!loaded_digests_) {
       loaded_digests_.emplace();
       if (!ClusterImages().ok()) return "";
+      // A worker still lists the earlier image of a tag that was loaded again.
+      swarmd::v1::ListImagesResponse loaded;
       for (const swarmd::v1::Image& image : ClusterImages()->images()) {
-        if (image.loaded()) (*loaded_digests_)[TaggedName(image.name())] = image.digest();
+        if (image.loaded()) *loaded.add_images() = image;
       }
+      for (const auto& [tag, digest] : rollout::DigestsOfTags(loaded).by_tag)
+        (*loaded_digests_)[TaggedName(tag)] = digest;
     }
     const auto found = loaded_digests_->find(name);
     return name.empty() || found == loaded_digests_->end() ? "" : found->second;
@@ -387,8 +392,9 @@ class StackImages::Impl {
     if (!ResolveMode().empty()) return ResolveMode() == "always";
     if (service.wanted->always_pulls) return true;
     // Where the leader pins no tags, a digest in the name must not stay there for ever.
-    return has_digest && !(ClusterImages().ok() && ClusterImages()->pins_tags());
+    return has_digest && !PinsTags();
   }
+  bool PinsTags() { return ClusterImages().ok() && ClusterImages()->pins_tags(); }
 
   // An image that was not built here goes before a build, and is never replaced by a push.
   Status WeighRegistry(ServiceImage& service) {
@@ -432,11 +438,11 @@ class StackImages::Impl {
         return PinImage(*answer, service.spec);
       }
       if (!answer.ok() && !service.name.empty()) {
+        const bool keeps_digest = !digest.empty() || stays_tag || (same && PinsTags());
         run_.Warn(service.subject() + ": " + services::RegistryOf(service.name) +
                   " gave no digest for " + service.name + ": " + answer.status().message() +
-                  (digest.empty() && !stays_tag
-                       ? "; each node finds out for itself what the tag means"
-                       : "; the service keeps the digest that it has"));
+                  (keeps_digest ? "; the service keeps the digest that it has"
+                                : "; each node finds out for itself what the tag means"));
       }
     }
     if (!same) return;

@@ -16,6 +16,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "registry/logins.h"
+#include "registry/reference.h"
 #include "service/warnings.h"
 #include "services/admission_warnings.h"
 #include "services/earlier_spec.h"
@@ -262,7 +263,11 @@ Status UpdateService(Invocation& run) {
   pb::UpdateServiceRequest request = UpdateOf(service);
   SWARM_RETURN_IF_ERROR(Apply(run, ServiceVerb::kUpdate, request.mutable_spec()));
   if (google::protobuf::util::MessageDifferencer::Equals(request.spec(), service.spec())) {
-    return {Code::kFailedPrecondition, "no changes detected"};
+    const bool names_tag = run.flags.Given("image") &&
+                           registry::IsMovableTag(service.spec().task().container().image());
+    return {Code::kFailedPrecondition,
+            names_tag ? "no changes detected\nto take the image that the tag means now, add --force"
+                      : "no changes detected"};
   }
   SWARM_ASSIGN_OR_RETURN(const auto response,
                          run.client.Call<pb::UpdateServiceResponse>("UpdateService", request));

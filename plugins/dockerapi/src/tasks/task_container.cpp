@@ -5,10 +5,8 @@
 #include <vector>
 
 #include "constraint/defaults.h"
-#include "constraint/hostname.h"
 #include "engines/engines.h"
 #include "swarm/objects.h"
-#include "swarm/times.h"
 #include "swarmd/v1/task_lists.pb.h"
 
 namespace swarm::dockerapi {
@@ -205,20 +203,6 @@ TaskContainer WithStoredMeta(const Api& api, TaskContainer own) {
 
 Manager ManagerForContainers(const Api& api) {
   return api.engines.any() ? api.manager.WithTimeout(std::chrono::seconds(3)) : api.manager;
-}
-
-std::optional<TaskContainer> FindByHostname(const Api& api, std::string_view hostname) {
-  if (!AsksAgent(api) || hostname.size() != constraint::kDefaultHostnameLength) return std::nullopt;
-  std::optional<TaskContainer> newest;
-  for (TaskContainer& one : api.own.Containers(hostname)) {
-    if (constraint::InheritedHostname(one.task->annotations()) != hostname ||
-        one.task->status().state() > pb::RUNNING)
-      continue;
-    if (!newest ||
-        ToWallTime(newest->task->meta().created_at()) < ToWallTime(one.task->meta().created_at()))
-      newest = std::move(one);
-  }
-  return newest;
 }
 
 bool MayNameTaskContainer(std::string_view text) {

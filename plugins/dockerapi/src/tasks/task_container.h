@@ -69,9 +69,6 @@ TaskContainer WithStoredMeta(const Api& api, TaskContainer own);
 // leader.
 Manager ManagerForContainers(const Api& api);
 
-// Programs take their hostname for the ID of their container. After a restart, that is the ID of
-// the slot's first container. Returns the container of this node that now runs under that hostname.
-std::optional<TaskContainer> FindByHostname(const Api& api, std::string_view hostname);
 // Whether FindTaskContainer could find anything by this text.
 bool MayNameTaskContainer(std::string_view text);
 // Finds a shown task by its container's name, ID, or at least four characters of that ID. Returns
