@@ -107,13 +107,15 @@ class Shop:
         name, self.databases[number] = self.image.split("@")[0], str(file.database)
         update = {"order": definition.order, "parallelism": definition.parallelism, "monitor": "500ms"}
         soon = {"condition": "on-failure", "delay": "1s"}
+        # Checks cost CPU time, but Docker Engines before version 25 ignore `start_interval`.
+        interval = "2s" if self.cluster.executor == "docker" else "30s"
         web = service(
             "web", "web", definition.behaviour, definition=number, ports=["8080:80"], secrets=["word"],
             image=next(f"{NAME}:{tag}" for tag in TAGS if name.endswith(tag) != (image == "tag")),
             networks=["front", "back"],
             depends_on={"migrate": {"condition": "service_completed_successfully"}},
-            healthcheck={"test": "CMD /busybox wget -qO- 127.0.0.1".split(), "interval": "30s", "retries": 10,
-                         "start_period": "1h",
+            healthcheck={"test": "CMD /busybox wget -qO- 127.0.0.1".split(), "interval": interval,
+                         "retries": 100, "start_period": "1h",
                          "start_interval": "5s" if definition.behaviour in BROKEN else "1s"},
             deploy={"replicas": file.replicas, "update_config": update, "rollback_config": update,
                     "labels": {"swarm.domain": DOMAIN + ":80"},
