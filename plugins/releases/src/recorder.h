@@ -4,10 +4,12 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "rollout/migrations.h"
 #include "rollout/rollback.h"
 #include "specs.h"
 #include "task_counts/verdict.h"
@@ -25,8 +27,11 @@ class Recorder {
   // `service` is null if it was removed or has left the stack. `user` may be empty.
   void Observe(const std::string& name, const ServicePtr& service, const std::string& user,
                WallTime now);
+  // `is_retry`: the release changes no service, and only starts failed tasks again.
   api::BeginReleaseResponse Begin(const api::BeginReleaseRequest& request, const std::string& user,
-                                  WallTime now);
+                                  WallTime now, bool is_retry = false);
+  // Later releases inherit them, because only a deployment knows `depends_on`.
+  void NoteMigrationNeeds(const rollout::MigrationNeeds& needs);
   // `reason` is that of a failure, unless a service's verdict has one.
   void End(const api::EndReleaseRequest& request,
            const std::string& reason = "the client has given up waiting");
@@ -36,6 +41,8 @@ class Recorder {
   bool TakeNeedOfDigests() { return std::exchange(needs_digests_, false); }
   // A restart that has given a service other content under its tag becomes a release.
   void AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now);
+  // The same where the leader pins tags. `pins` has the digests by the names of the services.
+  void AddPins(const std::map<std::string, std::string>& pins, WallTime now);
   // Call it after each change of the above or of a verdict. Returns whether to call it again soon.
   bool Assess(const Verdicts& verdicts, WallTime now);
 
@@ -52,11 +59,13 @@ class Recorder {
   enum class Health : unsigned char { kUnderWay, kWell, kFailing };
 
   bool awaits_writes() const { return !newest_.to_write().empty() || !newest_.to_remove().empty(); }
-  void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now);
+  void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now,
+                    bool is_retry = false);
   bool IsRepeated(const api::BeginReleaseRequest& request, const std::string& user) const;
   void Record(const std::string& name, const ServicePtr& service, WallTime now);
   bool TakeAnnounced(const std::string& name, bool removed, const std::string& user);
   bool Joins(const api::ReleasedService* known, const std::string& user, WallTime now) const;
+  void RecordRenewed(const std::map<std::string, std::string>& digests, WallTime now);
   void GiveUpWrites();
   void SetState(api::Release::State state, const std::string& reason);
   Health HealthOf(const Verdicts& verdicts);
@@ -69,6 +78,7 @@ class Recorder {
   bool needs_digests_ = false;
   std::map<std::string, std::string> restarted_by_;  // by the names of services
   std::optional<WallTime> written_at_;  // of the newest release's last write, if it was seen
+  std::set<std::string> failing_;       // the names of services, as of the last Assess
   Health health_ = Health::kUnderWay;
   WallTime health_since_;
   std::string trouble_;  // with kFailing

@@ -5,8 +5,10 @@
 #include <chrono>
 #include <utility>
 
+#include "constraint/defaults.h"
 #include "kit/caller.h"
 #include "records.h"
+#include "service/image_pins.h"
 #include "stack_state.h"
 #include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
@@ -149,12 +151,13 @@ void Rollouts::Drive(Entry& entry, Done done) {
 }
 
 void Rollouts::MakeSteps(Entry& entry, bool resumes) {
-  entry.steps.emplace(entry.record.request().plan(), [this](const pb::Service& service) {
-    const auto found = parts_.verdicts.find(service.id());
-    return found == parts_.verdicts.end() ? task_counts::Verdict() : found->second;
-  });
-  if (!resumes) return;
   const auto& recorded = parts_.recorder_of(entry.stack()).newest().services();
+  std::set<std::string> failing;
+  for (const auto& [name, service] : recorded) {
+    if (service.was_failing()) failing.insert(name);
+  }
+  entry.steps.emplace(entry.record.request().plan(), failing);
+  if (!resumes) return;
   (void)context_.Read()->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
     const auto known = recorded.find(rollout::NameOf(service));
@@ -174,7 +177,7 @@ SteadyTime Rollouts::Look(Entry& entry) {
     if (entry.changed.contains(id) ||
         entry.steps->ObservationDue(id).value_or(SteadyTime::max()) <= now) {
       const auto seen = ObserveService(*view, entry.stack(), id);
-      entry.steps->Observe(id, seen ? &*seen : nullptr, now);
+      entry.steps->Observe(id, seen ? &*seen : nullptr, now, context_.Now());
       if (seen) entry.next_look += std::ssize(seen->tasks) * kPausePerObservedTask;
     }
     due = std::min(due, entry.steps->ObservationDue(id).value_or(due));
@@ -290,6 +293,15 @@ void Rollouts::AskForTags(Function<void(rollout::TagDigests)> done) {
 }
 
 void Rollouts::RecordDigests(Recorder& recorder) {
+  const ViewPtr view = context_.Read();
+  if (constraint::RestartsTheSameTask(constraint::DefaultsOf(*view))) {
+    std::map<std::string, std::string> pins;
+    for (const auto& [name, service] : recorder.services()) {
+      std::string digest = services::PinnedDigestOf(*view, *service);
+      if (!digest.empty()) pins[name] = std::move(digest);
+    }
+    return recorder.AddPins(pins, context_.Now());
+  }
   if (!recorder.TakeNeedOfDigests()) return;
   AskForTags([this, stack = recorder.newest().stack(),
               number = recorder.newest().number()](const rollout::TagDigests& tags) {

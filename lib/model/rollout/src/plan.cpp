@@ -4,9 +4,9 @@
 
 #include <algorithm>
 
-#include "constraint/scheduled.h"
 #include "domains/mesh.h"
 #include "rollout/equivalence.h"
+#include "rollout/migrations.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -61,9 +61,16 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
   }
   if (stored.mode_case() != step->spec.mode_case()) return ChangeMode(step, plan);
   AlignWithStored(stored, &step->spec);
+  if (step->renews_image)
+    step->spec.mutable_task()->set_force_update(stored.task().force_update() + 1);
   step->action = SameMeaning(stored, step->spec) ? Action::kNone : Action::kUpdate;
   if (step->action == Action::kNone) return;
   step->changes = DiffServices(stored, step->spec, network_names);
+  const auto forced = std::ranges::find(step->changes, "task.force_update", &FieldChange::field);
+  if (step->renews_image && forced != step->changes.end()) {
+    const std::string& image = stored.task().container().image();
+    *forced = {"task.container.image", image, image + " with other content"};
+  }
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
                          domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
 }
@@ -96,13 +103,16 @@ api::ReleasePlan MessageOf(const ServicePlan& plan) {
   out.set_prune(plan.prune);
   for (const auto& [name, why] : plan.spared) out.add_spared(name);
   for (const pb::Service* orphan : plan.orphans) SetStored(*orphan, out.add_orphans());
-  std::set<const pb::Service*> migrations;
+  std::vector<const pb::Service*> stored = plan.orphans;
   for (const ServiceStep& step : plan.services) {
     api::ReleasePlan::Step& added = *out.add_steps();
     added.set_where(step.where);
     added.set_action(static_cast<api::ReleasePlan::Action>(step.action));
     *added.mutable_spec() = step.spec;
-    if (step.stored != nullptr) SetStored(*step.stored, added.mutable_stored());
+    if (step.stored != nullptr) {
+      SetStored(*step.stored, added.mutable_stored());
+      stored.push_back(step.stored);
+    }
     added.set_takes_port(!step.taken_ports.empty());
     for (const pb::Service* orphan : step.displaces) SetStored(*orphan, added.add_displaces());
     for (const pb::Service* orphan : step.predecessors)
@@ -112,13 +122,14 @@ api::ReleasePlan MessageOf(const ServicePlan& plan) {
       on.set_step(need.step);
       on.set_waits(need.waits);
       on.set_required(need.required);
-      const ServiceStep& needed = plan.services[need.step];
-      if (need.waits && needed.action != Action::kNone && needed.stored != nullptr &&
-          constraint::RunsOnce(needed.stored->spec()) && migrations.insert(needed.stored).second)
-        SetStored(*needed.stored, out.add_migrations());
     }
   }
+  ProtectMigrations(stored, {}, &out);
   return out;
+}
+
+bool ChangesService(const api::ReleasePlan::Step& step) {
+  return step.action() != api::ReleasePlan::NONE && step.action() != api::ReleasePlan::RERUN;
 }
 
 void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request) {

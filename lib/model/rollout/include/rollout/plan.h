@@ -39,6 +39,8 @@ struct ServiceStep {
   pb::ServiceSpec spec;
   const pb::Service* stored = nullptr;
   std::vector<FieldChange> changes;
+  // Set it before ChooseAction: the tasks are to get other content under the same image name.
+  bool renews_image = false;
   bool replaces_tasks = false;
   std::vector<Need> needs;
   // Published ports that other services of the stack have now and give up.
@@ -77,6 +79,8 @@ std::vector<std::string> SparedLines(const ServicePlan& plan);
 
 // The caller adds how long and for what it waits.
 api::ReleasePlan MessageOf(const ServicePlan& plan);
+// False if the step writes nothing, or only repeats a failed attempt.
+bool ChangesService(const api::ReleasePlan::Step& step);
 // Sets the names of the services that the plan writes, removes and ignores.
 void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request);
 
