@@ -132,7 +132,7 @@ def restore(life: Life) -> None:
     """The cluster returns to the services of its last backup."""
     if life.user.backup:
         life.shop.announce_rollback()
-        life.history.now.is_new = True
+        life.history.now.may_replace_all = True
         life.allow(ending=life.cluster.nodes)
         life.cluster.manager().stop()
         life.cluster.manager().start("--restore", life.user.backup)

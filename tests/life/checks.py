@@ -78,7 +78,7 @@ def web_is_at_rest(life: Life) -> None:
         if number not in broken:
             check(task["Status"]["State"] == "running", f"web.{slot} is {task['Status']}")
             good.append(task)
-        # With start-first, a successor waits until its predecessor can go.
+        # A broken task never runs, but it has to have tried.
         check(any((each.slot, each.definition) == (slot, number) for each in started),
               f"the definition {number} has not started in web.{slot}")
     check(len({task["Slot"] for task in good}) == len(good), "a slot of web has two tasks")

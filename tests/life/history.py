@@ -51,8 +51,8 @@ class Period:
     # The services that the operator has changed, and the definitions of `web` that may be rolled out.
     changed: set[str] = field(default_factory=set)
     releases: list[Definition] = field(default_factory=list)
-    # Whether the services were created anew, or brought back from a backup.
-    is_new: bool = False
+    # Whether all tasks may be replaced at once, as when the stack is created anew or the cluster is restored.
+    may_replace_all: bool = False
     # The nodes that a fault has hit, those whose tasks may end, and those at which visits may fail.
     disturbed: set[str] = field(default_factory=set)
     may_end: set[str] = field(default_factory=set)

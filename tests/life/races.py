@@ -33,7 +33,7 @@ def start_client(life: Life, dice: random.Random) -> Client:
         life.history.images[number] |= {task.image for task in life.history.tasks("web", "starts")}
     if kind == "loopback":
         # Its tasks are healthy, but nobody can reach them.
-        life.history.now.is_new = True
+        life.history.now.may_replace_all = True
     shop.announce_rollback()
     output = Path(life.user.project.new_name("client"))
     with open(output, "w") as file:
@@ -85,7 +85,7 @@ def race(life: Life, seed: str) -> None:
     dice, clients = random.Random(int(seed)), []
     # Racing releases with different numbers of replicas remove slots and create them again.
     if len({len(period.slots) for period in life.history.periods} - {0}) > 1:
-        life.history.now.is_new = True
+        life.history.now.may_replace_all = True
     for _ in range(dice.randint(1, 3)):
         clients.append(client := start_client(life, dice))
         lines = dice.randint(0, 16)

@@ -64,7 +64,7 @@ def same_hostname(history: History) -> Iterator[str]:
     """A slot keeps its hostname through restarts. The database has data, so releases keep its name too."""
     pairs = [(task, [old for old in earlier if old.definition == task.definition])
              for task, earlier in restarts(history)]
-    if not history.now.is_new:
+    if not history.now.may_replace_all:
         pairs += [(task, [old for old in history.before.running if same_slot(old, task)])
                   for task in history.now.tasks("db", "starts")]
     for task, earlier in pairs:
@@ -77,7 +77,7 @@ def parallelism(history: History) -> Iterator[str]:
     """Only a stop-first update stops a task before its successor serves, and only in as many slots as its
     parallelism allows. A slot stays out of service until a new task serves in it."""
     now, serving = history.now, set(history.serving(history.before))
-    if now.is_new:
+    if now.may_replace_all:
         return
     slots = history.before.slots & now.slots
     was_out = slots - {task.slot for task in serving}
@@ -166,5 +166,5 @@ def no_failed_request(history: History) -> Iterator[str]:
     failed = [each for each in now.failed_visits if each[0] not in now.may_fail]
     if not now.may_fail and not now.may_end and "db" not in now.changed:
         failed += now.failed_orders
-    if failed and not now.is_new and not was_without_replica(history):
+    if failed and not now.may_replace_all and not was_without_replica(history):
         yield f"{len(failed)} requests have failed, the first at {failed[0][0]}: {failed[0][1]}"

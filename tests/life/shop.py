@@ -152,14 +152,14 @@ class Shop:
         self.cluster.must(" ".join(self.prepare(definition, image)))
 
     def create(self) -> None:
-        self.history.now.is_new = True
+        self.history.now.may_replace_all = True
         self.history.now.changed.add("db")
         self.image = self.image.split("@")[0]
         self.deploy(self.definitions.get(self.current, Definition())._replace(behaviour="good"), "first")
         self.is_open = True
 
     def remove(self) -> None:
-        self.history.now.is_new = True
+        self.history.now.may_replace_all = True
         self.history.now.may_end |= {node.name for node in self.cluster.nodes}
         self.cluster.must("stack rm shop", done="(?i)nothing found|not found|nothing belongs")
 
