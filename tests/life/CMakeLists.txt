@@ -28,7 +28,8 @@ endfunction()
 
 set(ci "integration;waits")
 # What these faults allow does not depend on how busy the machine is.
-life_suite(life_test "${ci}" --seeds 1 2 --only move_tag reboot power_cut crash crash_without_swarmd reboot_database)
+life_suite(life_test "${ci}" --seeds 1 2 4 --steps 8
+  --only move_tag reboot power_cut crash crash_without_swarmd reboot_database)
 # A leader change during a release, a reboot after a failed release, and a restart after the tag has moved.
 set(releases open_shop move_tag release:never-healthy:stop-first:1:same+await_command+wait:2+kill_swarmd:n1
   release:crash:stop-first:1:same reboot:n1 release:good:start-first:1:flag rollback_shop)
