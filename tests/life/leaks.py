@@ -34,7 +34,9 @@ def inventory(node):
     held = ["process " + read(process / "comm").strip() for process in node.processes()]
     held += ["mount" for _ in read(node.path("/proc/1/mountinfo")).splitlines()]
     for top in "/var/lib", "/run", "/sys/fs/cgroup":
-        held += [f"{top}/{path}" for path in named_after_objects(node.path(top))]
+        # A node keeps the logs of removed tasks for a week.
+        held += [f"{top}/{path}" for path in named_after_objects(node.path(top))
+                 if "worker/output/" not in path]
     for process in [node.swarmd, *node.processes("swarm-switch")]:
         held += network_objects(node, process)
     return collections.Counter(held)
