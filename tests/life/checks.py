@@ -97,7 +97,10 @@ def other_services_run(life: Life) -> None:
         check("paused" in update or all(revision(task["Spec"]) == revision(service["Spec"]["TaskTemplate"])
                                         for task in tasks), f"{name} has outdated tasks")
         check_containers(life, name, tasks, set())
-    check(not life.containers("migrate"), "the migration still runs")
+    tasks = life.cluster.get('/tasks?filters={"service":["shop_migrate"]}')
+    runs = {task["Status"]["State"] for task in tasks if task["DesiredState"] not in ("shutdown", "remove")}
+    check(runs <= {"complete", "failed", "shutdown", "rejected"} and not life.containers("migrate"),
+          f"the migration is {runs}")
 
 
 @when_settled
