@@ -78,7 +78,7 @@ def web_is_at_rest(life: Life) -> None:
         if number not in broken:
             check(task["Status"]["State"] == "running", f"web.{slot} is {task['Status']}")
             good.append(task)
-        # With start-first, a successor waits until its predecessor can go.
+        # A broken task never runs, but it has to have tried.
         check(any((each.slot, each.definition) == (slot, number) for each in started),
               f"the definition {number} has not started in web.{slot}")
     check(len({task["Slot"] for task in good}) == len(good), "a slot of web has two tasks")
@@ -97,7 +97,10 @@ def other_services_run(life: Life) -> None:
         check("paused" in update or all(revision(task["Spec"]) == revision(service["Spec"]["TaskTemplate"])
                                         for task in tasks), f"{name} has outdated tasks")
         check_containers(life, name, tasks, set())
-    check(not life.containers("migrate"), "the migration still runs")
+    tasks = life.cluster.get('/tasks?filters={"service":["shop_migrate"]}')
+    runs = {task["Status"]["State"] for task in tasks if task["DesiredState"] not in ("shutdown", "remove")}
+    check(runs <= {"complete", "failed", "shutdown", "rejected"} and not life.containers("migrate"),
+          f"the migration is {runs}")
 
 
 @when_settled
