@@ -15,8 +15,8 @@ MAPS = {"labels", "Labels", "options", "Options", "modules", "plugins", "conditi
 # Flags with which a command prints other objects.
 VARIANTS = ("plugin ls --cluster", "stats --nodes", "stats --tasks", "volume ls --local",
             "volume inspect data")
-# `status` takes no template. The sample node has no proxy whose requests `gateway logs` could show. That command
-# prints the message LoggedRequest, which the kind `protocol` covers.
+# `status` takes no template. The sample node has no proxy whose requests `gateway logs` could show.
+# That command prints the message LoggedRequest, which the kind `protocol` covers.
 WITHOUT_SAMPLE = ("template status", "swarmctl gateway logs", "template gateway logs")
 # Routes of Docker's API that answer with no JSON, or with that of a registry or an engine.
 OTHER_ANSWERS = re.compile(r"/_ping|/plugins|/distribution/.*|.*/(logs|archive|get|export|changes|ws)")

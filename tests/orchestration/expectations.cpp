@@ -194,7 +194,14 @@ class Check {
     if (running > 1) Say(any, "runs twice in its slot");
     const bool start_first = service.spec().update().order() == pb::UpdateConfig::START_FIRST ||
                              service.spec().rollback().order() == pb::UpdateConfig::START_FIRST;
-    if (wanted > (start_first || UpdateUnderWay(service) || AwaitsSuccessor(any) ? 2u : 1u)) {
+    // A task on a drained node may wait both for its restart elsewhere and for its update.
+    const auto is_draining = [this](const TaskPtr& task) {
+      const auto node = reader_.Get<pb::Node>(task->node_id);
+      return task->desired_state <= pb::RUNNING && node &&
+             node->spec().availability() == pb::NodeSpec::DRAIN;
+    };
+    const std::size_t most = start_first || UpdateUnderWay(service) || AwaitsSuccessor(any) ? 2 : 1;
+    if (wanted > most + (start_first && std::ranges::any_of(tasks, is_draining) ? 1 : 0)) {
       Say(any, "is wanted " + std::to_string(wanted) + " times in its slot");
     }
     const std::uint64_t attempts = service.spec().task().restart().max_attempts();

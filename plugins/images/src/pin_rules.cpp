@@ -11,6 +11,7 @@
 #include "constraint/defaults.h"
 #include "constraint/needs.h"
 #include "constraint/one_off.h"
+#include "constraint/scheduled.h"
 #include "kit/caller.h"
 #include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
@@ -29,7 +30,9 @@ const api::ImagePin* FindPin(const api::ImagePins& pins, const api::ImagePin& sc
   return found == pins.pins().end() ? nullptr : &*found;
 }
 
-std::optional<api::Release> NewestRelease(const Reader& reader, const std::string& stack) {
+std::optional<api::Release> NewestRelease(const Reader& reader, const pb::Service& service) {
+  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
+  if (stack.empty()) return std::nullopt;
   const std::string prefix = services::ReleaseKeyPrefix(stack);
   std::uint64_t newest = 0;
   for (const std::string& key : services::kReleases.Keys(reader, prefix))
@@ -53,8 +56,7 @@ bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
 // If a rollback of its stack has written the service, returns the digest that the service had in
 // the target release. That digest is empty if the release has not recorded it.
 std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Service& service) {
-  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
-  const auto newest = stack.empty() ? std::nullopt : NewestRelease(reader, stack);
+  const auto newest = NewestRelease(reader, service);
   if (!newest || newest->origin() != api::Release::ROLLBACK) return std::nullopt;
   const std::string& name = service.spec().annotations().name();
   const auto written = newest->services().find(name);
@@ -63,12 +65,35 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
       std::ranges::count(newest->to_write(), name) > 0 ||
       (written != newest->services().end() && written->second.changed() &&
        written->second.spec().task().force_update() == service.spec().task().force_update());
+  const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
   const auto target =
       services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
   if (!is_its_write || !target || !target->services().contains(name)) return std::nullopt;
   const api::ReleasedService& then = target->services().at(name);
   if (!HaveSameContainer(then.spec(), service.spec())) return std::nullopt;
   return then.image_digest();
+}
+
+// A deployment that runs a migration again must not give it a newer image than the services with
+// the same tag have. If it gives them a new image, it also forces an update of the migration.
+bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
+                           const api::ImagePin& last) {
+  const std::string& image = job.spec().task().container().image();
+  if (!constraint::RunsOnce(job.spec()) || last.image() != image ||
+      last.force_update() != job.spec().task().force_update())
+    return false;
+  const auto newest = NewestRelease(reader, job);
+  if (!newest || newest->origin() != api::Release::DEPLOY) return false;
+  const std::string& name = job.spec().annotations().name();
+  const auto written = newest->services().find(name);
+  const bool is_its_write = std::ranges::count(newest->to_write(), name) > 0 ||
+                            (written != newest->services().end() &&
+                             written->second.version() == job.spec_version().index());
+  return is_its_write && std::ranges::any_of(newest->services(), [&image](const auto& entry) {
+           const pb::ServiceSpec& spec = entry.second.spec();
+           return (spec.has_replicated() || spec.has_global()) &&
+                  spec.task().container().image() == image;
+         });
 }
 
 // `swarmctl run` is to run the image of the service that it copies.
@@ -151,6 +176,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     inherited = FindPin(stored, current);
   } else if (constraint::IsOneOff(service.spec())) {
     inherited = FindOriginalsPin(reader, service.spec(), &of_original);
+  } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
+    inherited = &stored.pins(0);
   } else if (previous.image() == current.image() &&
              !rollout::SameLabelsForNodes(service.previous_spec(), service.spec())) {
     // The update was forced for the labels' sake, and nobody has asked for a new image.

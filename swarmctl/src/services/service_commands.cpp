@@ -235,7 +235,7 @@ Status UndoLastUpdate(Invocation& run, const pb::Service& service) {
   ShowAdmissionWarnings(run, response);
   if (LastUpdateWasRestart(service)) {
     run.Warn(
-        "the last update only restarted the service, so the same version goes on; "
+        "the last update only restarted the service, so its settings stay as they are; "
         "`swarmctl service history " +
         service.spec().annotations().name() + "` shows earlier changes");
   }

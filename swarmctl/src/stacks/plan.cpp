@@ -11,6 +11,7 @@
 #include "constraint/readiness.h"
 #include "constraint/scheduled.h"
 #include "output/words.h"
+#include "registry/reference.h"
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "service/warnings.h"
@@ -39,6 +40,10 @@ pb::Mount::VolumeOptions CreationOptions(const pb::Mount::VolumeOptions& all) {
   return out;
 }
 
+bool HaveSameImage(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
+  return a.task().container().image() == b.task().container().image();
+}
+
 class Planner {
  public:
   Planner(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now)
@@ -57,7 +62,7 @@ class Planner {
     WarnOfVolumes();
     PlanServices();
     RepeatMigrations();
-    WarnOfNewerMigrations();
+    RenewImagesOfMigrations();
     PlanPorts(state_.services.services(), &plan_);
     DescribeEffects(&plan_);
     const std::set<std::string> used = PayloadsUsedAfterwards();
@@ -227,7 +232,6 @@ class Planner {
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
       Link(&step);
       step.renews_image = HasNewImage(service, step);
-      if (!service.newest_digest.empty()) resolved_.insert(step.name());
       ChooseAction(stack_.name, network_names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {
         step.action = Action::kNone;
@@ -282,7 +286,7 @@ class Planner {
     if (step.stored == nullptr || IsJob(step.spec)) return false;
     return step.action == Action::kNone ||
            (state_.pins_tags && step.action == Action::kUpdate && !step.renews_image &&
-            step.spec.task().container().image() == step.stored->spec().task().container().image());
+            HaveSameImage(step.spec, step.stored->spec()));
   }
 
   // Nobody knows whether the files in a folder of a node are new, and Compose runs the job each
@@ -297,31 +301,30 @@ class Planner {
         ServiceStep& job = plan_.services[need.step];
         if (need.waits && job.action == Action::kNone && constraint::RunsOnce(job.spec) &&
             ((state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
+             (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
              std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
           job.action = Action::kRepeat;
       }
     }
   }
 
-  // Each run of a migration resolves its tag, so it may be newer than the service that waits for
-  // it.
-  void WarnOfNewerMigrations() {
-    for (const ServiceStep& step : plan_.services) {
-      const std::string image = rollout::FamiliarImage(step.spec.task().container().image());
-      if (!state_.pins_tags || !KeepsItsImage(step) || resolved_.contains(step.name()) ||
-          !(image.ends_with(":latest") || state_.moved_tags.contains(step.stored->id())))
+  // The leader lets a migration keep its digest if a service has the same tag. So the migration
+  // must be told when that service gets a new image.
+  void RenewImagesOfMigrations() {
+    for (ServiceStep& job : plan_.services) {
+      const auto gets_new_image = [&](const ServiceStep& step) {
+        return step.stored != nullptr && !IsJob(step.spec) && HaveSameImage(step.spec, job.spec) &&
+               !KeepsItsImage(step);
+      };
+      const bool runs_again = job.action == Action::kUpdate || job.action == Action::kRepeat ||
+                              job.action == Action::kRerun;
+      if (!state_.pins_tags || !runs_again || !constraint::RunsOnce(job.spec) ||
+          !HaveSameImage(job.spec, job.stored->spec()) ||
+          !registry::IsMovableTag(job.spec.task().container().image()) ||
+          std::ranges::none_of(plan_.services, gets_new_image))
         continue;
-      for (const ServiceStep::Need& need : step.needs) {
-        const ServiceStep& job = plan_.services[need.step];
-        if (job.action == Action::kNone || !constraint::RunsOnce(job.spec) ||
-            rollout::FamiliarImage(job.spec.task().container().image()) != image)
-          continue;
-        Warn(
-            "service " + step.name(),
-            absl::StrCat("it keeps its image, but its migration ", job.name(), " runs what ", image,
-                         " means now; to keep them on one version, give both `pull_policy: "
-                         "always`, or give each version a tag of its own"));
-      }
+      job.renews_image = true;
+      ChooseAction(stack_.name, network_names_, &job, &plan_);
     }
   }
 
@@ -390,7 +393,6 @@ class Planner {
   Plan plan_;
   PayloadPlanner<Secrets> secrets_;
   PayloadPlanner<Configs> configs_;
-  std::set<std::string> resolved_;  // the services whose tags were resolved on request
   std::map<std::string, std::string> network_ids_;    // of the stack's networks, by name
   std::map<std::string, std::string> network_names_;  // by ID
 };

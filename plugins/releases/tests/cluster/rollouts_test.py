@@ -1,5 +1,6 @@
 #!/usr/bin/python3
 """What the leader does with a release whose client, grant or application fails."""
+import json
 import re
 import signal
 
@@ -86,6 +87,15 @@ class ApplicationTest(ReleaseRig):
         self.ctl(*deploy)
         self.assertEqual(len(self.ctl("service", "ps", "slow_app", "--all", "-q").split()), 1)
 
+    def recorded_digests(self):
+        def of_newest_release():
+            releases = json.loads(self.ctl("stack", "history", "shop", "--format", "json"))
+            services = max(releases, key=lambda one: int(one["number"]))["services"]
+            return {one["image_digest"] for one in services.values()}
+
+        until(lambda: "" not in of_newest_release())
+        return of_newest_release()
+
     def try_closed_port_and_reused_tag(self):
         self.ctl(*self.site(1), "--wait")
         self.load_image("2")
@@ -93,10 +103,12 @@ class ApplicationTest(ReleaseRig):
         self.assertIn("listens at 127.0.0.1:80", self.ctl(*self.site(2, "loopback"), "--atomic", code=255))
         self.assertEqual(self.answer(), "1")
         self.assertIn("CONTENT=1", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
-        warnings = self.attempt(*self.site(3), "--wait").stderr
-        self.assertIn(b"it keeps its image, but its migration shop_migrate", warnings)
+        self.ctl(*self.site(3), "--wait")
         self.assertIn("CONTENT=1", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
+        first = self.recorded_digests()
+        self.assertEqual(len(first), 1, "the migration has run the tag's new image")
         self.ctl(*self.site(3), "--wait", "--resolve-image", "always")
+        until(lambda: len(self.recorded_digests()) == 1 and self.recorded_digests() != first)
         self.assertIn("CONTENT=2", self.ctl("exec", "shop_web", "--", "/busybox", "env"))
 
     def try_restart_with_other_content(self):
