@@ -28,7 +28,8 @@ using UpdateOrder = pb::UpdateConfig::UpdateOrder;
 enum class Mishap : std::uint8_t { kNewLeader, kReboot, kDrain, kDeadNode, kSlowReboot };
 
 // The service "shop" has three slots on three nodes, which take one step every 100 ms. The image
-// "stuck" never becomes healthy, "crash" fails before it does, and "typo" cannot be pulled.
+// "stuck" never becomes healthy, "crash" fails before it does, "exit" just after it, and "typo"
+// cannot be pulled.
 class Shop {
  public:
   struct Options {
@@ -153,6 +154,7 @@ class Shop {
     if (state == pb::ASSIGNED) return image == "typo" ? pb::REJECTED : pb::READY;
     if (task.desired_state == pb::READY) return state;
     if (state == pb::READY || image == "stuck") return pb::STARTING;
+    if (state == pb::RUNNING && image == "exit") return pb::FAILED;
     return image == crashing_image ? pb::FAILED : pb::RUNNING;
   }
   void Report(const std::string& id) {
@@ -307,6 +309,12 @@ INSTANTIATE_TEST_SUITE_P(OrdersAndModes, SlotsTest,
                          testing::Combine(testing::Values(pb::UpdateConfig::STOP_FIRST,
                                                           pb::UpdateConfig::START_FIRST),
                                           testing::Bool()));
+
+TEST(SlotVersionsTest, AVersionThatExitsRightAfterItsStartTakesOneSlot) {
+  Shop shop({});
+  EXPECT_THAT(shop.Release("exit"), testing::Contains("old").Times(2));
+  EXPECT_THAT(shop.slots_by_image["exit"], testing::SizeIs(1));
+}
 
 TEST(SlotVersionsTest, AnUpdatedSlotWhoseRestartsFailPausesTheUpdate) {
   Shop shop({});

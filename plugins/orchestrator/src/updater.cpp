@@ -668,7 +668,7 @@ void Updater::Later(Duration delay, void (Updater::*then)()) {
 }
 
 void Updater::SlotDone() {
-  if (!over()) FreeWorkerAfter(delay_);
+  if (!over()) FreeWorkerAfter(std::max(delay_, RestOfProbation()));
 }
 
 void Updater::FreeWorkerAfter(Duration delay) {

@@ -7,6 +7,7 @@
 #include <functional>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <unordered_map>
@@ -91,6 +92,8 @@ class Updater : public std::enable_shared_from_this<Updater> {
   // Notes whether a slot that is not being updated has stopped serving, or serves again.
   void ReviewSlot(const SlotKey& key);
   std::size_t SlotsOnTrial();
+  // How long a slot that is done still counts, because the new version has only just started.
+  Duration RestOfProbation();
   // How many further slots may be begun now.
   std::size_t FreeWorkers();
   void FillAgain();
@@ -157,6 +160,7 @@ class Updater : public std::enable_shared_from_this<Updater> {
   // The update has completed before, and now returns to the slots that it had to pass by.
   bool is_through_ = false;
   TaskTime began_;
+  std::optional<SteadyTime> first_done_at_;
   pb::UpdateStatus::UpdateState status_ = pb::UpdateStatus::UNKNOWN;  // that it stands for
 
   Stage stage_ = Stage::kReplacing;

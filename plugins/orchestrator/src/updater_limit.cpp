@@ -8,6 +8,8 @@
 #include <string>
 #include <utility>
 
+#include "constraint/defaults.h"
+#include "constraint/readiness.h"
 #include "updater.h"
 
 namespace swarm::orchestrator {
@@ -15,6 +17,7 @@ namespace {
 
 // No event of a task tells that a lost node has been drained.
 constexpr Duration kLookForLostNodes = std::chrono::seconds(5);
+constexpr Duration kProbation = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -91,6 +94,17 @@ std::size_t Updater::SlotsOnTrial() {
     return node && node->spec().availability() != pb::NodeSpec::DRAIN &&
            !with_old_task.contains(id);
   });
+}
+
+// Without a health check, a program that exits at its start is reported as running first.
+Duration Updater::RestOfProbation() {
+  if (pending_.empty() || ToleratesFailures() ||
+      constraint::HasHealthCheck(service_->spec().task()) ||
+      !constraint::WaitsForSuccessors(constraint::DefaultsOf(cluster_.get())))
+    return Duration::zero();
+  const SteadyTime now = tools_.context.SteadyNow();
+  if (!first_done_at_) first_done_at_ = now;
+  return *first_done_at_ + std::min(monitor_, kProbation) - now;
 }
 
 std::size_t Updater::FreeWorkers() {
