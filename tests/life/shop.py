@@ -160,6 +160,7 @@ class Shop:
 
     def remove(self) -> None:
         self.history.now.may_replace_all = True
+        self.history.now.changed.add("web")
         self.history.now.may_end |= {node.name for node in self.cluster.nodes}
         self.cluster.must("stack rm shop", done="(?i)nothing found|not found|nothing belongs")
 
