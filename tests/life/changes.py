@@ -1,11 +1,13 @@
 """What the operator does to the shop and to the cluster."""
 import contextlib
+import re
 from collections.abc import Iterator
 
-from cluster import FAILURES
+from checks import wanted_tasks
+from cluster import FAILURES, retry
 from history import Definition
 from life import Life
-from machines import eventually
+from machines import check, eventually
 from node import Node
 from steps import NODE, ONE_MANAGER, SEVERAL, THREE_MANAGERS, Kind, Numbers, step
 
@@ -127,6 +129,14 @@ def backup(life: Life) -> None:
     life.user.backup, life.backed_up = file, set(life.written)
 
 
+def find_moved_database(life: Life, home: Node) -> None:
+    """If the volume has moved since the backup, the database waits until the operator follows its hint."""
+    tasks = wanted_tasks(life, "db")
+    for hint in re.findall(r"`swarmctl (volume forget [^`]*)`", str(tasks)):
+        life.cluster.manager().swarmctl(*hint.split())
+    check([task.get("NodeID") for task in tasks] == [home.id], f"the database is not on {home.name}: {tasks}")
+
+
 @step(Kind.DRILL, machines=ONE_MANAGER, weight=1.5)
 def restore(life: Life) -> None:
     """The cluster returns to the services of its last backup."""
@@ -134,10 +144,13 @@ def restore(life: Life) -> None:
         life.shop.announce_rollback()
         life.history.now.may_replace_all = True
         life.allow(ending=life.cluster.nodes)
+        home = life.shop.database_node() if life.shop.is_open else None
         life.cluster.manager().stop()
         life.cluster.manager().start("--restore", life.user.backup)
         life.written = set(life.backed_up)
         life.user.releases.clear()
+        if home:
+            retry(lambda: find_moved_database(life, home))
 
 
 @step(Kind.ACTION, weight=0.5)
