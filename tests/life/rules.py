@@ -94,8 +94,10 @@ def parallelism(history: History) -> Iterator[str]:
         elif kind == "answers":
             proven.add(task)
         elif kind == "stops":
-            serving.discard(task)
-            is_replaced = any(same_slot(task, other) for other in serving)
+            # A fault may end a successor just when its predecessor has been told to stop.
+            if task.node not in now.may_end or task in history.before.running:
+                serving.discard(task)
+            is_replaced = any(same_slot(task, other) for other in serving - {task})
             if task in proven and not is_replaced and task.node not in now.may_end:
                 out.add(task.slot)
                 # An update replaces the tasks of an unreachable node in either order.

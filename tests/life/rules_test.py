@@ -96,6 +96,11 @@ class RulesTest(unittest.TestCase):
             self.assertEqual(broken((comes(successor(ONE)) + stops(ONE), facts)), set())
             self.assertEqual(broken((stops(ONE) + comes(successor(ONE)), facts)), {"parallelism"})
 
+    def test_a_fault_may_end_a_successor_that_has_served(self) -> None:
+        new = NEW_ONE._replace(node="n3")
+        facts = RELEASE | {"releases": [Definition(order="start-first")], "may_end": {"n3"}}
+        self.assertEqual(broken((comes(new) + stops(new) + stops(ONE) + comes(successor(new)), facts)), set())
+
     def test_a_migration_runs_alone_to_its_end_with_its_database(self) -> None:
         begins, ends, changed = starts(MIGRATION), [Event("ends", MIGRATION)], {"changed": {"db"}}
         restart, second = stops(DB) + starts(successor(DB)), successor(MIGRATION)
