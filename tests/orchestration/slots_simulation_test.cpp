@@ -168,7 +168,8 @@ class Shop {
   }
   // The leader changes with every mishap. `node` is where the update is at work.
   void Step(const std::string& node) {
-    if (steps_left_ == 0 || --steps_left_ > 0) return;
+    if (steps_left_ == 0) return;
+    if (--steps_left_ > 0) return;
     world.Stop();
     if (mishap_ == Mishap::kReboot) Reboot();
     StartComponents(world);

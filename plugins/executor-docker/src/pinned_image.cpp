@@ -79,7 +79,8 @@ Flow<bool> Core::OfferImage(Handle& handle, std::string image) {
   if (handle.image.is_pulled && found.origin() == PinImageRequest::UNKNOWN)
     found.set_origin(PinImageRequest::PULLED);
   const PinImageResponse pin = co_await AskForPin(std::move(found));
-  co_return pin.digest().empty();
+  const bool is_accepted = pin.digest().empty();
+  co_return is_accepted;
 }
 
 Flow<bool> Core::AdoptImage(Handle& handle, std::string image_id) {
