@@ -801,9 +801,9 @@ plugins:
       difference: 2
     # Keeps the images of a node and shares them within the cluster.
     - use: images
-      # When a registry is asked what a tag means. always: before each task, but use the cluster's
-      # image if the registry fails. missing: only if this node has no such image. never: use only
-      # images of this node and of other nodes. One of: always, missing, never.
+      # When a registry is asked what a tag means. always: each time that a service needs it, but
+      # use the cluster's image if the registry fails. missing: only if this node has no such image.
+      # never: use only images of this node and of other nodes. One of: always, missing, never.
       pull: always
       # By registry, the mirrors that are asked before it, separated by commas: {docker.io:
       # "mirror.example.com:5000"}.
