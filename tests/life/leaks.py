@@ -25,7 +25,7 @@ def network_objects(node, process):
     for entry in json.loads(node.type(enter + "nft --json list ruleset"))["nftables"]:
         for kind, item in entry.items():
             # The names of tables contain an id of the installation, and a new machine has another one.
-            name = re.sub("^swarmd[0-9a-f]+", "swarmd", item.get("name", ""))
+            name = re.sub("^swarm[0-9a-f]{8}", "swarm", item.get("name", ""))
             yield "nft table " + name if kind == "table" else "nft " + kind
             yield from ("nft element of " + name for _ in item.get("elem", []))
 
