@@ -87,7 +87,11 @@ class Cluster:
     def remove(self, node):
         self.must("leave --force", at=node, done="not part")
         with self.avoiding(node):
-            self.must(f"node remove --force {node.name}", done="not found")
+            self.must(f"node remove --force {node.name}", done="not found|must be demoted")
+            # A manager that could not tell the others of its leaving is still a member of their group.
+            if node in self.managers:
+                self.must(f"node demote {node.name}", done="not found|already")
+                self.must(f"node remove --force {node.name}", done="not found")
 
     def boot(self, node, with_disk=True):
         node.boot()
