@@ -362,8 +362,9 @@ plugins:
       # tls_name: ""
       # # Name of the node. Empty: the engine's hostname.
       # hostname: ""
-      # # When to pull images. always: before each task, but use the engine's image if the registry
-      # # fails. missing: only if the engine has no such image. One of: always, missing, never.
+      # # When to pull images. always: whenever a tag is resolved, but use the engine's image if the
+      # # registry fails. missing: only if the engine has no such image. One of: always, missing,
+      # # never.
       # pull: always
       # # Longest time for one pull. 0: unlimited. Allowed: 0s to 24h.
       # pull_timeout: 0s
