@@ -217,7 +217,7 @@ def state_folder():
     if FORMAT >= "5":
         # The stored logs would otherwise expire after a week.
         with open("n1.yaml", "a", encoding="utf-8") as settings:
-            settings.write("plugins: {agent: {use: agent, output_max_age: 876000h}}\n")
+            settings.write("plugins: {agent: {use: agent, output_max_age: 100000h}}\n")
     with node():
         expect_objects(restored=False)
         records = stored("audit")
