@@ -203,7 +203,8 @@ def restic_repository():
     Path("n1.yaml").write_text("version: 3\nnode: {on_stop: leave}\n", encoding="utf-8")
     run("install", "--mode", "600", STORED / "repository.key", ".")
     with swarmd():
-        eventually("the node answers", lambda: output("swarmctl", "info") != "")
+        eventually("the node waits for a cluster",
+                   lambda: "swarmctl init" in output("sh", "-c", "swarmctl node ls 2>&1"))
         run("swarmctl", "init", "--advertise-addr", NODE, "--from", os.path.abspath("repository"),
             "--key-file", "repository.key")
         expect("service", sorted(one["id"] for one in shown("service", "ls")),
