@@ -104,6 +104,10 @@ class Shop:
         """Writes the file of the next release, and returns the command that deploys it.
         `image`: `same`, or how the operator asks for the newest image: `first`, `tag`, `flag` or `policy`."""
         number, file = self.announce(definition, resolves=image != "same"), self.file
+        if image == "tag":
+            # A name that a failed update has left in some slots keeps its digest.
+            self.history.images[number] |= {task.image for task in self.history.before.running
+                                            if task.service == "web" and task.definition != self.current}
         name, self.databases[number] = self.image.split("@")[0], str(file.database)
         update = {"order": definition.order, "parallelism": definition.parallelism, "monitor": "500ms"}
         soon = {"condition": "on-failure", "delay": "1s"}
