@@ -36,29 +36,54 @@ enum class Code : std::uint8_t {
   kUnauthenticated = 16,
 };
 
-// Tells errors of one code apart where callers act on the difference. Ask for the cause instead of
-// searching the message.
+// Tells errors of one code apart where callers act on the difference. Give the cause where an error
+// is made, and ask for it instead of searching the message.
+//
+// A cause travels with the answer to a call, also through a manager that forwards the call. If the
+// peer is a Docker Engine or an older release, the rpc layer derives the cause from the peer's
+// text. Causes marked "local" describe the files and connections of this process, so they do not
+// travel. The numbers are part of the protocol: append new causes.
 enum class Cause : std::uint8_t {
   kOther = 0,
-  // These are known only within the process that found the error, because a call to another
-  // process carries only code and message.
-  kUnknownAuthority = 1,  // the peer's certificate leads to none of the trusted roots
-  kCertificateExpired = 2,
-  kCertificateNotYetValid = 3,
-  kConnectionRefused = 4,
-  kNoSuchFile = 5,
-  kNoPermission = 6,  // of the operating system
-  kIsDirectory = 7,
-  kDiskFull = 8,
-  // The protocol fixes the messages of these, so they are also known of a peer's answer.
-  kSequenceConflict = 9,  // the object has changed since it was read
+  kUnknownAuthority = 1,        // local: the peer's certificate leads to none of the trusted roots
+  kCertificateExpired = 2,      // local
+  kCertificateNotYetValid = 3,  // local
+  kConnectionRefused = 4,       // local
+  kNoSuchFile = 5,              // local
+  kNoPermission = 6,            // local: the operating system refuses
+  kIsDirectory = 7,             // local
+  kDiskFull = 8,                // local
+  kSequenceConflict = 9,        // the object has changed since it was read
   kNameConflict = 10,
   kTooLarge = 11,  // for one entry of the managers' log
   kNoLeader = 12,
   kNodeRemoved = 13,
   kSafeMode = 14,
   kInUse = 15,
-  kUnknownMethod = 16,  // the peer is of an earlier release, or lacks a plugin
+  kUnknownMethod = 16,       // the peer is of an earlier release, or lacks a plugin
+  kNotConnected = 17,        // local: no connection was made, and no other cause says why
+  kConnectionLost = 18,      // local: the call may have arrived
+  kHandshakeFailed = 19,     // local: the TLS handshake
+  kHandshakeTimedOut = 20,   // local
+  kCertificateRefused = 21,  // local: the peer does not know the CA of our certificate
+  kRootNotYetValid = 22,     // local: the certificate of the cluster's CA
+  kPeerUnreachable = 23,     // the answering node cannot reach another node, such as the leader
+  kNotServedNow = 24,        // the node starts, stops or no longer leads; no handler has run
+  kNotManager = 25,
+  kWrongRole = 26,  // the caller's certificate has no role that may call the method
+  kMalformedToken = 27,
+  kWrongToken = 28,
+  kOtherCluster = 29,       // the join token names another CA
+  kClonedNode = 30,         // another machine is served as this node
+  kOtherLog = 31,           // the two managers have different logs of one cluster
+  kMemberRemoved = 32,      // the caller is no longer a member of the managers' group
+  kMemberUnreachable = 33,  // the leader cannot connect to a manager that wants to join
+  kNodeNotDown = 34,
+  kNotAttachable = 35,
+  kMissingSecretOrConfig = 36,
+  kListTooLong = 37,  // for one message; the caller can ask for it in parts
+  kWrongKey = 38,     // the data exists, and was encrypted with another key
+  kLocked = 39,       // another program holds a lock on the data
 };
 
 // The cause that stands for a value of `errno`, or kOther.
@@ -78,6 +103,7 @@ class [[nodiscard]] SWARM_EXPORT Status {
 
   bool ok() const { return code_ == Code::kOk; }
   Code code() const { return code_; }
+  // The cause that was given. A message that equals a text of swarm/store_errors.h implies one.
   Cause cause() const;
   const std::string& message() const { return message_; }
 
@@ -88,7 +114,12 @@ class [[nodiscard]] SWARM_EXPORT Status {
   // stays OK.
   Status WithContext(std::string_view context) const;
 
-  friend bool operator==(const Status& a, const Status& b) = default;
+  // The same code and cause with another message, for example with a hint after this one.
+  Status WithMessage(std::string message) const { return {code_, std::move(message), cause()}; }
+
+  friend bool operator==(const Status& a, const Status& b) {
+    return a.code_ == b.code_ && a.message_ == b.message_ && a.cause() == b.cause();
+  }
 
  private:
   Code code_ = Code::kOk;
