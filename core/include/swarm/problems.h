@@ -12,6 +12,7 @@
 #include <memory>
 #include <set>
 #include <string>
+#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -43,7 +44,13 @@ struct Problem {
   Severity severity = Severity::kWarning;
   WallTime since = {};       // zero: not known
   std::string command = {};  // what to type next. Empty: the first `swarmctl ...` in `summary`
+  std::string run_on = {};   // the ID of the node on whose machine `command` must be typed
 };
+
+// Returns a Problem::key. `kind` and `what` together name the kind of problem.
+inline std::string ProblemKey(std::string_view kind, std::string_view id, std::string_view what) {
+  return std::string(kind).append("/").append(id).append("/").append(what);
+}
 
 class ProblemCheck {
  public:
@@ -51,7 +58,8 @@ class ProblemCheck {
 
   virtual ~ProblemCheck() = default;
   // Adds what is wrong now. Called on the leader every few seconds, one call at a time, on a loop
-  // that is not the plugin's. It must be quick.
+  // that is not the plugin's. It must be quick: after two seconds, the problem is that the check
+  // does not answer.
   virtual void Check(const View& view, WallTime now, std::vector<Problem>* out) noexcept = 0;
 };
 
@@ -79,6 +87,8 @@ struct ProblemList {
   std::set<std::string, std::less<>> undecided;
   // The managers differ, so an earlier leader may have had checks that this one lacks.
   bool may_lack_checks = false;
+  // What nobody has examined, such as "the network paths from e1, which is a Docker Engine".
+  std::vector<std::string> unchecked = {};
 };
 
 // For plugins that show problems. The plugin controlapi provides it in the scope kManager.

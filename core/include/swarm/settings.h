@@ -82,6 +82,8 @@ struct NodeInfo {
   std::string join_address;
   // Join through that address even if there is a log.
   bool force_join = false;
+  // While this manager leads, the leader scope does not start.
+  bool safe_mode = false;
 };
 
 }  // namespace swarm

@@ -8,6 +8,7 @@
 #include <cstdio>
 
 #include "base/journal.h"
+#include "base/log_faults.h"
 #include "base/log_levels.h"
 #include "base/spdlog_level.h"
 
@@ -104,6 +105,7 @@ Logger::Logger() = default;
 
 Logger::Logger(std::shared_ptr<spdlog::logger> backend, std::vector<LogField> fields)
     : backend_(std::move(backend)),
+      faults_(std::make_shared<LogFaults>()),
       fields_(std::make_shared<const std::vector<LogField>>(std::move(fields))) {}
 
 Logger Logger::With(std::string_view key, std::string_view value) const {
@@ -112,8 +114,10 @@ Logger Logger::With(std::string_view key, std::string_view value) const {
   if (fields_) fields = *fields_;
   std::erase_if(fields, [&](const LogField& f) { return f.key == key; });
   fields.push_back({std::string(key), std::string(value)});
-  return Logger(key == kModuleKey ? LogLevels::ForModule(backend_, value) : backend_,
-                std::move(fields));
+  Logger child = *this;
+  if (key == kModuleKey) child.backend_ = LogLevels::ForModule(backend_, value);
+  child.fields_ = std::make_shared<const std::vector<LogField>>(std::move(fields));
+  return child;
 }
 
 Logger Logger::ForModule(std::string_view module) const { return With(kModuleKey, module); }
@@ -123,6 +127,38 @@ bool Logger::Enabled(LogLevel level) const {
 }
 
 void Logger::Write(LogLevel level, std::string_view message, std::vector<LogField> fields) const {
+  if (faults_ && level >= LogLevel::kWarn)
+    faults_->Count(message, FaultOf(message, fields), std::chrono::steady_clock::now());
+  Print(level, message, fields);
+}
+
+void Logger::Notice(std::string_view message, const std::vector<LogField>& fields) const {
+  Print(LogLevel::kWarn, message, fields);
+}
+
+RaisedFault Logger::Raise(std::string_view message, const std::vector<LogField>& fields,
+                          LogLevel level) const {
+  Print(level, message, fields);
+  // Callers test the result to see whether they have logged the fault already.
+  if (!faults_) return std::make_shared<int>();
+  return faults_->Raise(FaultOf(message, fields), std::chrono::steady_clock::now());
+}
+
+std::vector<LoggedFault> Logger::Faults() const {
+  return faults_ ? faults_->List(std::chrono::steady_clock::now()) : std::vector<LoggedFault>();
+}
+
+LoggedFault Logger::FaultOf(std::string_view message, const std::vector<LogField>& fields) const {
+  LoggedFault out{"swarmd", std::string(message)};
+  for (const LogField& field : *fields_) {
+    if (field.key == kModuleKey) out.module = field.value;
+  }
+  for (const LogField& field : fields) AppendField(out.text, false, field.key, field.value);
+  return out;
+}
+
+void Logger::Print(LogLevel level, std::string_view message,
+                   const std::vector<LogField>& fields) const {
   if (!Enabled(level)) return;
   const bool json = backend_->name() == kJsonName;
   std::string line;

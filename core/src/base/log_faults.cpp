@@ -1,0 +1,67 @@
+#include "base/log_faults.h"
+
+#include <algorithm>
+
+namespace swarm {
+namespace {
+
+// Most faults that a restart or a change of leader causes are over by then.
+constexpr auto kRaisedFor = std::chrono::seconds(20);
+constexpr auto kRepeatedFor = std::chrono::seconds(30);
+constexpr int kLeastLines = 3;
+constexpr auto kShortestQuiet = std::chrono::seconds(30);
+constexpr std::size_t kMostSeries = 256;
+
+}  // namespace
+
+void LogFaults::Count(std::string_view message, LoggedFault line, Time now) {
+  const std::lock_guard lock(mutex_);
+  DropEnded(now);
+  std::pair key(line.module, std::string(message));
+  if (series_.size() >= kMostSeries && !series_.contains(key)) return;
+  Series& series =
+      series_.try_emplace(std::move(key), Series{{std::move(line), now}, now}).first->second;
+  series.longest_gap = std::max(series.longest_gap, now - std::exchange(series.last, now));
+  series.lines = std::min(series.lines + 1, kLeastLines);
+}
+
+RaisedFault LogFaults::Raise(LoggedFault line, Time now) {
+  const auto fault = std::make_shared<const Fault>(Fault{std::move(line), now});
+  const std::lock_guard lock(mutex_);
+  // Thousands of objects may fail at once, so this runs only when the list has to grow.
+  if (raised_.size() == raised_.capacity())
+    std::erase_if(raised_, [](const auto& one) { return one.expired(); });
+  raised_.push_back(fault);
+  return fault;
+}
+
+// A retry may double its pause each time, and its fault lasts until the next attempt is overdue.
+void LogFaults::DropEnded(Time now) {
+  std::erase_if(series_, [now](const auto& one) {
+    const Series& series = one.second;
+    return now - series.last > std::max<Time::duration>(kShortestQuiet, series.longest_gap * 9 / 4);
+  });
+}
+
+std::vector<LoggedFault> LogFaults::List(Time now) {
+  const std::lock_guard lock(mutex_);
+  DropEnded(now);
+  std::map<std::string, Fault> oldest;
+  const auto add = [&oldest](const Fault& fault) {
+    Fault& known = oldest.try_emplace(fault.line.module, fault).first->second;
+    if (fault.began < known.began) known = fault;
+  };
+  for (const auto& [key, series] : series_) {
+    if (series.lines >= kLeastLines && series.last - series.fault.began >= kRepeatedFor)
+      add(series.fault);
+  }
+  for (const auto& weak : raised_) {
+    if (const auto fault = weak.lock(); fault && now - fault->began >= kRaisedFor) add(*fault);
+  }
+  std::vector<LoggedFault> out;
+  out.reserve(oldest.size());
+  for (auto& [module, fault] : oldest) out.push_back(std::move(fault.line));
+  return out;
+}
+
+}  // namespace swarm

@@ -1,0 +1,47 @@
+// Finds the warnings and errors that last: see swarm/log.h.
+#pragma once
+
+#include <chrono>
+#include <map>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <string_view>
+#include <utility>
+#include <vector>
+
+#include "swarm/log.h"
+
+namespace swarm {
+
+// Threading: [any]. It writes no log, so it works while the log's disk hangs.
+class SWARM_EXPORT LogFaults {
+ public:
+  using Time = std::chrono::steady_clock::time_point;
+
+  // The lines of one module with the same `message` form a series.
+  void Count(std::string_view message, LoggedFault line, Time now);
+  RaisedFault Raise(LoggedFault line, Time now);
+  // See Logger::Faults.
+  std::vector<LoggedFault> List(Time now);
+
+ private:
+  struct Fault {
+    LoggedFault line;
+    Time began;
+  };
+  struct Series {
+    Fault fault;
+    Time last;
+    Time::duration longest_gap = {};
+    int lines = 0;
+  };
+
+  void DropEnded(Time now);
+
+  std::mutex mutex_;
+  std::map<std::pair<std::string, std::string>, Series> series_;  // by module and message
+  std::vector<std::weak_ptr<const Fault>> raised_;
+};
+
+}  // namespace swarm
