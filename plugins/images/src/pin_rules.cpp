@@ -125,11 +125,26 @@ std::vector<api::ImagePin> ScopesInUse(const Reader& reader, const pb::Service& 
   return scopes;
 }
 
-api::ImagePin ScopeOfPreviousVersion(const pb::Service& service) {
+api::ImagePin ScopeOfVersion(const pb::Service& service, const pb::ServiceSpec& spec) {
   api::ImagePin scope = PinScopeOf(service);
-  scope.set_image(service.previous_spec().task().container().image());
-  scope.set_force_update(service.previous_spec().task().force_update());
+  scope.set_image(spec.task().container().image());
+  scope.set_force_update(spec.task().force_update());
   return scope;
+}
+
+std::optional<pb::ServiceSpec> LastVersionThatRan(const Reader& reader,
+                                                  const pb::Service& service) {
+  const auto versions = services::kVersions.Get(reader, service.id());
+  return versions && versions->specs_size() > 0 ? std::optional(versions->specs(0)) : std::nullopt;
+}
+
+// To skip several failed versions, `swarmctl service rollback` writes an ordinary update.
+bool ReturnsTo(const pb::ServiceSpec& ran, const pb::Service& service) {
+  const std::uint64_t forced = service.spec().task().force_update();
+  return HaveSameContainer(ran, service.spec()) &&
+         !HaveSameContainer(ran, service.previous_spec()) &&
+         (forced == ran.task().force_update() ||
+          forced == service.previous_spec().task().force_update());
 }
 
 bool IsRollingBack(const pb::Service& service) {
@@ -168,7 +183,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   const auto is_needed = [&needed](const api::ImagePin& pin) {
     return std::ranges::any_of(needed, [&pin](const auto& scope) { return SameScope(scope, pin); });
   };
-  const api::ImagePin previous = ScopeOfPreviousVersion(service);
+  const api::ImagePin previous = ScopeOfVersion(service, service.previous_spec());
+  const std::optional<pb::ServiceSpec> ran = LastVersionThatRan(reader, service);
   const std::optional<std::string> of_rollback = DigestOfRollback(reader, service);
   const api::ImagePin* inherited = nullptr;
   api::ImagePins of_original;
@@ -178,6 +194,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     inherited = FindOriginalsPin(reader, service.spec(), &of_original);
   } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
     inherited = &stored.pins(0);
+  } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
+    inherited = FindPin(stored, ScopeOfVersion(service, *ran));
   } else if (previous.image() == current.image() &&
              !rollout::SameLabelsForNodes(service.previous_spec(), service.spec())) {
     // The update was forced for the labels' sake, and nobody has asked for a new image.
@@ -193,6 +211,7 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   }
 
   needed.push_back(previous);
+  if (ran) needed.push_back(ScopeOfVersion(service, *ran));
   api::ImagePins out;
   *out.add_pins() = current;
   for (api::ImagePin& pin : *stored.mutable_pins()) {

@@ -182,6 +182,21 @@ TEST_F(PinsTest, TheRollbackOfAServiceReturnsToItsImage) {
   EXPECT_EQ(Start("m1", "v3"), "v1");
 }
 
+TEST_F(PinsTest, AReturnPastFailedVersionsGetsTheImageOfTheLastVersionThatRan) {
+  Start("m1", "v1");
+  api::ServiceVersions versions;
+  *versions.add_specs() = world_.Service("web")->spec();
+  world_.Write([&](Transaction& tx) { return services::kVersions.Put(tx, "web", versions); });
+  for (const char* broken : {"a", "b"}) {
+    SetImage(broken);
+    Start("m1", broken);
+  }
+  SetImage("image");
+  EXPECT_EQ(Start("m1", "v2"), "v1");
+  Force();
+  EXPECT_EQ(Start("m1", "v2"), "v2");
+}
+
 TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
   Start("m1", "v2");
   const auto save = [this](std::uint64_t number, const api::Release& release) {

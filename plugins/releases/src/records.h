@@ -14,9 +14,7 @@ namespace swarm::releases {
 
 using services::HistoryKind;
 using services::kReleases;
-// By the IDs of services.
-inline constexpr kit::Records<api::ServiceVersions> kVersions(HistoryKind(services::kVersionsKind,
-                                                                          "service-versions-"));
+using services::kVersions;
 
 // By the derived IDs of stacks.
 inline constexpr kit::Records<api::StoredRollout> kRollouts(
