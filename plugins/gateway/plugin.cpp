@@ -71,7 +71,7 @@ void CheckMachine(const Settings& settings, machine_check::Report& report) {
 }
 
 constexpr UnitDescriptor kUnits[] = {
-    UnitOf<NodeGateway>(Scope::kNode, "", "agent"),
+    UnitOf<NodeGateway>(Scope::kNode, "", "agent,network-overlay"),
     UnitOf<WorkerLink>(Scope::kNode, own_tasks::Departure::kRole),
     UnitOf<ManagerLink>(Scope::kManager, own_tasks::Departure::kRole),
     {"component/1", Scope::kLeader, "store/1", "", &CreateKeeper},

@@ -23,11 +23,11 @@ swarm_add_test(name_publisher_test LABEL integration WAITS SOURCES tests/name_pu
 # Which nodes this one reaches.
 swarm_add_library(network_overlay_reach
   SOURCES src/icmp_echoes.cpp src/reach.cpp src/host_routes.cpp src/mtu_search.cpp src/port_checks.cpp
-          src/syn_probe.cpp
-  LINK swarm_links)
+          src/syn_probe.cpp src/task_checks.cpp
+  LINK swarm_links swarm_network_report)
 target_include_directories(network_overlay_reach PUBLIC src)
 swarm_add_test(network_overlay_reach_test LABEL unit
-  SOURCES tests/reach_test.cpp tests/port_checks_test.cpp
+  SOURCES tests/reach_test.cpp tests/port_checks_test.cpp tests/task_checks_test.cpp
   LINK network_overlay_reach swarm_core_internal)
 
 
@@ -88,7 +88,7 @@ swarm_with_debians_kernel(network_overlay_switch_test "*.Encrypts*")
 swarm_add_protocol(network_overlay_records records)
 swarm_add_plugin(network-overlay
   SOURCES src/exchange.cpp src/members.cpp src/overlay.cpp
-          src/overlay_networks.cpp src/overlay_repair.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
+          src/overlay_networks.cpp src/overlay_paths.cpp src/overlay_repair.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp src/subnet_overlaps.cpp
           src/overlay_names.cpp src/overlay_snapshot.cpp src/own_names.cpp

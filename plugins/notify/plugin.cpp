@@ -23,7 +23,7 @@ Result<std::unique_ptr<Instance>> Create(InstanceContext& host) {
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(kReceivers.Unreadable());
+  return DeclareProblems(kReceivers.Unreadable(), &FindFailingReceivers);
 }
 
 constexpr UnitDescriptor kUnits[] = {

@@ -20,6 +20,8 @@ struct Environment {
   std::string program;         // argv[0] as typed
   std::string default_socket;  // where neither -s nor SWARM_SOCKET names one, the usual path
   std::function<Result<std::shared_ptr<Channel>>(const std::string& socket)> connect;
+  // The same for one remote address, without asking whether the manager has a leader.
+  std::function<Result<std::shared_ptr<Channel>>(const std::string& address)> connect_unchecked;
   std::function<WallTime()> now;
   std::function<SteadyTime()> steady;
   // Waits; false when the user has interrupted the program.

@@ -74,11 +74,13 @@ class Monitoring::Door {
   void Listen() {
     const Result<std::string> bound = server_.Listen(address_);
     if (bound.ok()) {
+      unserved_.reset();
       return logger_.Info("pages for monitoring are served", {{"key", key_}, {"address", *bound}});
     }
-    if (!std::exchange(told_, true)) {
-      logger_.Error("the pages are not served yet; it is tried again",
-                    {{"key", key_}, {"error", bound.status().message()}});
+    if (!unserved_) {
+      unserved_ =
+          logger_.Raise("the pages are not served yet; it is tried again",
+                        {{"key", key_}, {"error", bound.status().message()}}, LogLevel::kError);
     }
     again_ = loop_->After(kListenAgain, [this] { Listen(); });
   }
@@ -86,7 +88,7 @@ class Monitoring::Door {
   const std::string key_;
   const std::string address_;
   const Logger logger_;
-  bool told_ = false;
+  RaisedFault unserved_;
   std::unique_ptr<Timer> again_;
   http::Server server_;
   const std::unique_ptr<Loop> loop_;

@@ -171,6 +171,7 @@ void Node::Life::Identified(NodeIdentity identity, const std::vector<Peer>& know
     config_.node.safe_mode = false;
     logger_.Warn("--safe-mode is ignored, because this node is a worker or founds a cluster");
   }
+  info_.safe_mode = config_.node.safe_mode;
   managers_ = std::make_shared<KnownManagers>(
       *setup_.network, runtime_.NewRandom(), identity_.node_id,
       Then([this](const std::vector<Peer>& peers) { SaveManagers(peers); }));

@@ -207,6 +207,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   std::unique_ptr<RemovedNodes> removed_;
   std::vector<std::unique_ptr<Registration>> safe_mode_refusals_;
   std::unique_ptr<Timer> safe_mode_timer_;
+  RaisedFault follows_in_safe_mode_;
   std::vector<std::unique_ptr<Instance>> instances_;  // executors, then the agent
   std::vector<std::pair<std::string, Executor*>> executors_;
   Agent* agent_ = nullptr;

@@ -19,11 +19,11 @@ void RefusalLog::Note(const CallContext& context, const Status& why) {
   }
   if (!skipped) return;
   const auto& caller = context.caller();
-  logger_.Warn("refused a call", {{"method", context.method()},
-                                  {"peer", context.remote_address()},
-                                  {"caller", caller ? caller->node_id : "no certificate"},
-                                  {"error", why.message()},
-                                  {"repeated", std::to_string(*skipped)}});
+  logger_.Notice("refused a call", {{"method", context.method()},
+                                    {"peer", context.remote_address()},
+                                    {"caller", caller ? caller->node_id : "no certificate"},
+                                    {"error", why.message()},
+                                    {"repeated", std::to_string(*skipped)}});
 }
 
 }  // namespace swarm::node

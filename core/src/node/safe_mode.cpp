@@ -74,7 +74,7 @@ void Node::Life::CheckLeaderInSafeMode() {
         // A dispatcher answers a heartbeat without a session in one of these two ways.
         const Code code = reply.status().code();
         if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later();
-        logger_.Warn(
+        follows_in_safe_mode_ = logger_.Raise(
             "the leader is not in safe mode and acts on services. This node's agent follows it, so "
             "that the node is not declared down. To stop all action, start every manager with "
             "--safe-mode");

@@ -237,7 +237,7 @@ class Gate::Core : public std::enable_shared_from_this<Core> {
     }
     const auto skipped = refusals_.Line(base::HostOf(address) + " " + why.message(), Now());
     if (!skipped) return;
-    options_.logger.Warn(
+    options_.logger.Notice(
         message,
         {{"peer", address}, {"error", why.message()}, {"repeated", std::to_string(*skipped)}});
   }

@@ -25,7 +25,7 @@ void FindEndingGrants(const View& view, WallTime now, std::vector<Problem>* out)
     if (life <= kShortGrant.count() + 1) continue;
     const std::int64_t warn_at = end - std::min<std::int64_t>(kWarning.count(), life / 4);
     if (seconds < warn_at) continue;
-    out->push_back({"grant/" + id + "/ends", "Grant", grant.name(),
+    out->push_back({ProblemKey("grant", id, "ends"), "Grant", grant.name(),
                     "ends at " + kit::DateText(ToWallTime(grant.expires_at())) +
                         ": `swarmctl access renew " + grant.name() + " --out " + grant.name() +
                         "-renewed` renews it"});

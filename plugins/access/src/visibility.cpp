@@ -6,6 +6,7 @@
 
 #include "access/redaction.h"
 #include "access/task_error.h"
+#include "conditions/labels.h"
 #include "ownership.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -39,6 +40,11 @@ bool Show(const Viewpoint& from, const pb::Node& node, pb::Node* out) {
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
   out->clear_attachment();
 #pragma GCC diagnostic pop
+  // A line of the log may be about any stack.
+  for (const auto& [label, text] : node.description().engine().labels()) {
+    if (label.starts_with(conditions::kLoggedPrefix))
+      out->mutable_description()->mutable_engine()->mutable_labels()->erase(label);
+  }
   return true;
 }
 

@@ -100,9 +100,11 @@ void ServerQueue::EndAll(const Status& why) {
 
 // Only the first error of a series is logged, so a dead server fills no log.
 void ServerQueue::Record(const std::string& failure) {
-  if (!failure.empty() && server_.state() != "failing") {
-    logger_.Warn("an admission server fails: see `swarmctl admission ls`",
-                 {{"server", server_.name()}, {"error", failure}});
+  if (failure.empty()) {
+    failing_.reset();
+  } else if (!failing_) {
+    failing_ = logger_.Raise("an admission server fails: see `swarmctl admission ls`",
+                             {{"server", server_.name()}, {"error", failure}});
   }
   server_.set_state(failure.empty() ? "ok" : "failing");
   if (!failure.empty()) server_.set_last_error(failure);

@@ -49,6 +49,7 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   const std::shared_ptr<Loop> loop_;
   const Logger logger_;
   swarmd::v1::AdmissionServer server_;
+  RaisedFault failing_;
   const Duration timeout_;
   const std::unique_ptr<http::Transport> transport_;
   std::map<std::uint64_t, Entry> entries_;  // by their numbers, which rise

@@ -99,10 +99,14 @@ void Core::OnSessionEnd(const Status& why) {
   const bool starting = session_id_.empty() &&
                         parts_.runtime.clock().SteadyNow() < begun_ + kStart &&
                         (why.code() == Code::kUnimplemented || why.code() == Code::kUnavailable);
-  parts_.log.Write(starting ? LogLevel::kDebug : LogLevel::kWarn,
-                   "The session with the manager has ended",
-                   {{"error", why.ToString()},
-                    {"retry_in_ms", std::to_string(delay / std::chrono::milliseconds(1))}});
+  const std::vector<LogField> fields = {
+      {"error", why.ToString()},
+      {"retry_in_ms", std::to_string(delay / std::chrono::milliseconds(1))}};
+  if (starting) {
+    parts_.log.Debug("The session with the manager has ended", fields);
+  } else {
+    parts_.log.Notice("The session with the manager has ended", fields);
+  }
   if (why.code() == Code::kPermissionDenied &&
       why.message().find("node " + parts_.parameters.node_id + " was removed from swarm") !=
           std::string::npos) {

@@ -46,9 +46,10 @@ void CsiPlugins::OnInfo(const std::string& name,
                         const Result<csi::wire::NodeGetInfoResponse>& response) {
   // Only plugins that attach volumes to nodes have to know this call.
   if (!response.ok() && response.status().code() != Code::kUnimplemented) {
-    if (!silent_.insert(name).second) return;
-    return log_.Warn("A CSI plugin does not answer",
-                     {{"plugin", name}, {"error", response.status().ToString()}});
+    if (silent_.contains(name)) return;
+    silent_[name] = log_.Raise("A CSI plugin does not answer",
+                               {{"plugin", name}, {"error", response.status().ToString()}});
+    return;
   }
   silent_.erase(name);
   pb::NodeCSIInfo info =

@@ -100,8 +100,8 @@ std::vector<LogLine> LogReader::Take(std::size_t bytes) {
     } else if (mark_.time != 0 || !moved) {
       state_ = State::kStarved;
     } else {
-      parts_.log.Warn("Output was left out: it came faster than it could be sent, without times",
-                      {{"task.id", task_id_}});
+      parts_.log.Notice("Output was left out: it came faster than it could be sent, without times",
+                        {{"task.id", task_id_}});
       End();
     }
   }

@@ -31,6 +31,16 @@ conditions::Messages NodeConditions::Read() {
   return out;
 }
 
+std::map<std::string, std::string> NodeConditions::Labels() noexcept {
+  const std::lock_guard lock(mutex_);
+  return labels_;
+}
+
+void NodeConditions::SetLabels(std::map<std::string, std::string> labels) {
+  const std::lock_guard lock(mutex_);
+  labels_ = std::move(labels);
+}
+
 void NodeConditions::DropExpired() {
   std::erase_if(raised_,
                 [now = clock_.SteadyNow()](const Raised& one) { return one.until <= now; });

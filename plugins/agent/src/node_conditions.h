@@ -24,6 +24,8 @@ class NodeConditions final : public Provides<conditions::Registry> {
   void Start(Function<void(Status)> done) noexcept override { done({}); }
   void Stop(Function<void()> done) noexcept override { done(); }
   void Set(const void* source, std::string_view name, std::string message) noexcept override;
+  std::map<std::string, std::string> Labels() noexcept override;
+  void SetLabels(std::map<std::string, std::string> labels);
 
   // Each condition that holds, with the message of its oldest source.
   conditions::Messages Read();
@@ -39,7 +41,8 @@ class NodeConditions final : public Provides<conditions::Registry> {
 
   const Clock& clock_;
   std::mutex mutex_;
-  std::vector<Raised> raised_;  // guarded by mutex_; the oldest first
+  std::vector<Raised> raised_;                 // guarded by mutex_; the oldest first
+  std::map<std::string, std::string> labels_;  // guarded by mutex_
 };
 
 }  // namespace swarm::agent

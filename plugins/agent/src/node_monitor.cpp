@@ -6,8 +6,11 @@
 #include <utility>
 
 #include "base/status_text.h"
+#include "network_report/labels.h"
 #include "swarm/bind.h"
+#include "swarm/task_networks.h"
 #include "swarmd/v1/usage.pb.h"
+#include "usage_machine.h"
 
 namespace swarm::agent {
 namespace {
@@ -38,6 +41,7 @@ NodeMonitor::NodeMonitor(InstanceContext& context, const AgentParameters& agent,
     : context_(context),
       loop_(std::move(loop)),
       raised_(dynamic_cast<NodeConditions*>(context.Find<conditions::Registry>())),
+      networks_(agent.networks),
       low_(ReadDiskThreshold(context.settings(), "low")),
       full_(ReadDiskThreshold(context.settings(), "full")),
       folders_(WatchedFolders(context, agent)) {}
@@ -97,21 +101,54 @@ void NodeMonitor::Publish() {
   if (std::string why = writer_->Stall(); !why.empty()) {
     found.emplace(conditions::kDiskStalled, std::move(why));
   }
+  const MachineSample machine = SampleMachine(context_.runtime().files());
+  if (std::string why = JudgeMemory(machine, own_.contains(conditions::kLowMemory)); !why.empty())
+    found.emplace(conditions::kLowMemory, std::move(why));
   for (auto& [name, message] : found) {
     // The first message stays, because each change of the description renews the session.
     const auto held = own_.extract(name);
     message = held ? held.mapped() : base::StatusText(message, conditions::kLongestMessage);
     if (!held)
-      context_.logger().Warn("This node has a condition",
-                             {{"condition", name}, {"reason", message}});
+      context_.logger().Notice("This node has a condition",
+                               {{"condition", name}, {"reason", message}});
   }
   for (const auto& [name, message] : std::exchange(own_, found)) {
     context_.logger().Info("A condition of this node has ended", {{"condition", name}});
   }
   if (raised_ != nullptr) found.merge(raised_->Read());
-  const bool changed = std::exchange(published_, found) != found;
+  published_ = std::move(found);
+  Labels own = OwnLabels();
+  Labels of_networks = NetworkFaults();
+  const bool changed = own != labels_ || of_networks != network_faults_;
+  labels_ = std::move(own);
+  network_faults_ = std::move(of_networks);
   SetGauges();
-  if (changed) changed_();
+  if (!changed) return;
+  if (raised_ != nullptr) raised_->SetLabels(labels_);
+  changed_();
+}
+
+NodeMonitor::Labels NodeMonitor::OwnLabels() const {
+  constexpr std::size_t kMostLogged = 8;
+  Labels out;
+  for (const LoggedFault& fault : context_.logger().Faults()) {
+    if (out.size() == kMostLogged) break;
+    out[std::string(conditions::kLoggedPrefix) + fault.module] =
+        base::StatusText(fault.text, conditions::kLongestMessage);
+  }
+  for (const auto& [name, message] : published_)
+    out[std::string(conditions::kLabelPrefix) + name] = message;
+  return out;
+}
+
+NodeMonitor::Labels NodeMonitor::NetworkFaults() const {
+  pb::NodeDescription description;
+  if (networks_ != nullptr) networks_->Describe(&description);
+  Labels out;
+  for (const auto& [label, value] : description.engine().labels()) {
+    if (network_report::ReportsFault(label, value)) out[label] = value;
+  }
+  return out;
 }
 
 void NodeMonitor::SetGauges() {
@@ -139,9 +176,9 @@ void NodeMonitor::SetGauges() {
 }
 
 void NodeMonitor::Describe(pb::NodeDescription* description) const {
-  for (const std::string_view name : conditions::kNames)
-    conditions::SetLabel(name, "", description);
-  for (const auto& [name, message] : published_) conditions::SetLabel(name, message, description);
+  if (!description->has_engine()) return;
+  conditions::ClearLabels(description);
+  description->mutable_engine()->mutable_labels()->insert(labels_.begin(), labels_.end());
 }
 
 void NodeMonitor::Report(::swarmd::v1::UsageReport* report) const {

@@ -1,8 +1,9 @@
-// Watches this machine's disks, and publishes the node's conditions: in its description, its usage
-// reports and its metrics. Nothing on the agent's loop waits for a disk.
-// Threading: [loop], the agent's.
+// Watches this machine's disks and memory, and publishes the node's conditions: in its description,
+// its usage reports and its metrics. The description also gets the faults that the node keeps
+// logging. Nothing on the agent's loop waits for a disk. Threading: [loop], the agent's.
 #pragma once
 
+#include <map>
 #include <memory>
 #include <string>
 #include <vector>
@@ -25,7 +26,7 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   // [blocking]
   ~NodeMonitor();
 
-  // Calls `changed` whenever the conditions have changed, until Stop.
+  // Calls `changed` whenever the leader should hear of a change at once, until Stop.
   void Start(std::shared_ptr<const TaskWriter> writer, Function<void()> changed);
   void Stop();
 
@@ -33,14 +34,19 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   void Report(::swarmd::v1::UsageReport* report) const;
 
  private:
+  using Labels = std::map<std::string, std::string>;
+
   void OnTick();
   void OnSamples(std::vector<DiskSample> disks);
   void Publish();
+  Labels OwnLabels() const;
+  Labels NetworkFaults() const;
   void SetGauges();
 
   InstanceContext& context_;
   const std::weak_ptr<Loop> loop_;
   NodeConditions* const raised_;  // by plugins; may be null
+  TaskNetworks* const networks_;  // may be null
   const DiskThreshold low_;
   const DiskThreshold full_;
   const std::vector<std::string> folders_;
@@ -52,6 +58,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   std::vector<DiskSample> disks_;  // the fullest first
   conditions::Messages own_;       // those that this object has found
   conditions::Messages published_;
+  Labels labels_;
+  Labels network_faults_;
   std::vector<std::shared_ptr<Gauge>> gauges_;
 };
 

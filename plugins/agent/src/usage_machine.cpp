@@ -52,6 +52,7 @@ MachineSample ParseMachineSample(std::string_view stat, std::string_view meminfo
   const auto available = NumbersAfter(meminfo, "MemAvailable:");
   if (!total.empty() && !available.empty() && total[0] >= available[0]) {
     out.memory_bytes = (total[0] - available[0]) * 1024;
+    out.available_bytes = available[0] * 1024;
   }
   return out;
 }
@@ -59,6 +60,17 @@ MachineSample ParseMachineSample(std::string_view stat, std::string_view meminfo
 MachineSample SampleMachine(FileSystem& files) {
   return ParseMachineSample(BeginningOf(files, "/proc/stat"), BeginningOf(files, "/proc/meminfo"),
                             static_cast<std::uint64_t>(sysconf(_SC_CLK_TCK)));
+}
+
+std::string JudgeMemory(const MachineSample& sample, bool held) {
+  constexpr std::uint64_t kEnough = 512 << 20;
+  if (!sample.memory_bytes) return {};
+  const std::uint64_t total = *sample.memory_bytes + sample.available_bytes;
+  const std::uint64_t least = std::min(total / 20, kEnough);
+  if (sample.available_bytes >= (held ? least + (least / 4) : least)) return {};
+  return "only " + std::to_string(sample.available_bytes >> 20) + " of " +
+         std::to_string(total >> 20) +
+         " MiB are available, so the kernel may kill processes: limit, move or stop a service";
 }
 
 }  // namespace swarm::agent

@@ -3,6 +3,7 @@
 
 #include <cstdint>
 #include <optional>
+#include <string>
 #include <string_view>
 
 #include "swarm/files.h"
@@ -13,6 +14,7 @@ namespace swarm::agent {
 struct MachineSample {
   std::optional<std::uint64_t> cpu_nanos;  // since the machine started
   std::optional<std::uint64_t> memory_bytes;
+  std::uint64_t available_bytes = 0;  // known together with `memory_bytes`
 };
 
 // `stat` and `meminfo` are the beginnings of these files.
@@ -20,5 +22,9 @@ MachineSample ParseMachineSample(std::string_view stat, std::string_view meminfo
                                  std::uint64_t ticks_per_second);
 // The kernel answers from memory, so this may run on a shared loop.
 MachineSample SampleMachine(FileSystem& files);
+
+// The message of the condition low-memory, or nothing. If the condition `held` before, it needs a
+// quarter more room to end.
+std::string JudgeMemory(const MachineSample& sample, bool held);
 
 }  // namespace swarm::agent

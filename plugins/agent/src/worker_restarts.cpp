@@ -92,8 +92,8 @@ void Worker::PrepareRestart(const std::string& id, const VolumeLists& lists) {
   if (may.ok()) may = Expand(&task);
   if (may.ok()) may = CheckStorageIsLocal(task, lists, ReadProc(parts_.files, "self/mounts"));
   if (!may.ok()) {
-    return parts_.log.Warn("A task has ended, and only a manager can restart it",
-                           {{"task.id", id}, {"reason", may.message()}});
+    return parts_.log.Notice("A task has ended, and only a manager can restart it",
+                             {{"task.id", id}, {"reason", may.message()}});
   }
   RestartableOf(entry.runner)
       ->ForgetRun(Bind(parts_.weak_loop, weak_from_this(), [this, id](const Status& forgotten) {
@@ -109,11 +109,11 @@ void Worker::Restart(const std::string& id) {
   RecordRestart(task, parts_.clock.SteadyNow(), &restarts.history);
   restarts.reason = entry.status.err().empty() ? "exit code 0" : entry.status.err();
   const std::string count = std::to_string(restarts.history.count);
-  parts_.log.Warn("Restarting a task, because no manager answers",
-                  {{"task.id", id},
-                   {"service", task.service_annotations().name()},
-                   {"attempt", count},
-                   {"reason", restarts.reason}});
+  parts_.log.Notice("Restarting a task, because no manager answers",
+                    {{"task.id", id},
+                     {"service", task.service_annotations().name()},
+                     {"attempt", count},
+                     {"reason", restarts.reason}});
   // The managers take no state back, so they must not hear of the end.
   parts_.forget(id);
   // Under another name, because the task stays.

@@ -179,11 +179,13 @@ void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, b
 
   std::string_view rest = lines;
   const Status status = output.files.Append(&rest);
-  if (!status.ok() && !output.failing) {
-    logger_.Error("the audit log cannot be written; calls go on, and their records are lost",
-                  {{"error", status.message()}});
+  if (status.ok()) {
+    output.failing.reset();
+  } else if (!output.failing) {
+    output.failing =
+        logger_.Raise("the audit log cannot be written; calls go on, and their records are lost",
+                      {{"error", status.message()}}, LogLevel::kError);
   }
-  output.failing = !status.ok();
   // The line about the loss is the last, so it is among those that an error has left.
   const auto left = static_cast<std::uint64_t>(std::ranges::count(rest, '\n'));
   const std::uint64_t unwritten = left - (tells_loss && left > 0 ? 1 : 0);

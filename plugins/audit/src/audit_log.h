@@ -71,7 +71,7 @@ class AuditLog {
     FileSeries files;
     std::uint64_t lost = 0;  // records that no line tells of yet
     SteadyTime next_loss_line = SteadyTime::min();
-    bool failing = false;
+    RaisedFault failing = nullptr;
   };
   using UnwrittenLines = std::array<std::string, kSeriesCount>;  // at most one each
 

@@ -235,9 +235,10 @@ void Autoscaler::Complain(const std::string& service_id, const std::string& what
   std::string& last = known_[service_id].complaint;
   if (last == what) return;
   last = what;
+  known_[service_id].fault.reset();
   if (what.empty()) return;
-  context_.logger().Warn("service keeps its number of replicas",
-                         {{"service.id", service_id}, {"error", what}});
+  known_[service_id].fault = context_.logger().Raise("service keeps its number of replicas",
+                                                     {{"service.id", service_id}, {"error", what}});
 }
 
 }  // namespace swarm::autoscaler

@@ -52,6 +52,7 @@ class Autoscaler final : public ComponentLogic {
     Memory memory;
     UsageWindow usage;
     std::string complaint;
+    RaisedFault fault;
     Status unanswered;  // why its questions have had no answer, since the first of them
     // The version of the service whose scaling admission has refused, and when to try again.
     std::uint64_t refused_version = 0;

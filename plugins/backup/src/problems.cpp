@@ -1,5 +1,7 @@
 #include "problems.h"
 
+#include <utility>
+
 #include "base/strings.h"
 #include "coverage.h"
 #include "kit/text.h"
@@ -36,10 +38,10 @@ std::string OverdueText(const Item& item) {
 }  // namespace
 
 void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
-  const auto add = [out](const std::string& stack, const char* what, const char* summary,
+  const auto add = [out](const std::string& stack, std::string key, const char* summary,
                          const char* recovery, const BackupFaults& faults,
                          const std::string& command) {
-    out->push_back({.key = "backup/" + stack + "/" + what,
+    out->push_back({.key = std::move(key),
                     .subject = stack.empty() ? "The cluster" : "Stack",
                     .name = stack,
                     .summary = summary,
@@ -51,7 +53,8 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
                     .command = "swarmctl backup " + command});
   };
   if (IsOnStandby(view)) {
-    return add("", "standby", "makes no backups and runs no scheduled jobs", "makes backups again",
+    return add("", ProblemKey("backup", "", "standby"),
+               "makes no backups and runs no scheduled jobs", "makes backups again",
                {{"it was recovered from a backup; once the former cluster is gone, run `swarmctl "
                  "backup resume`"}},
                "resume   # once the former cluster is gone");
@@ -72,19 +75,22 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
       unverified[item.copy.stack()].Add(item.Describe() + ": " + item.status.verified().error(),
                                         ToWallTime(item.status.verified().failed_at()));
     if (item.status.pruned().has_failed_at())
-      add("", "prune", "cannot remove old backups", "removes old backups again",
+      add("", ProblemKey("backup", "", "prune"), "cannot remove old backups",
+          "removes old backups again",
           {{item.status.pruned().error()}, ToWallTime(item.status.pruned().failed_at())}, "ls");
   }
   for (const auto& [stack, faults] : overdue)
-    add(stack, "overdue", "lacks a recent backup", "has recent backups", faults, "run");
+    add(stack, ProblemKey("backup", stack, "overdue"), "lacks a recent backup",
+        "has recent backups", faults, "run");
   // Under the same key, or receivers would hear of a recovery when the backup becomes overdue.
   for (const auto& [stack, faults] : failed) {
     if (!overdue.contains(stack))
-      add(stack, "overdue", "has a failed backup", "has recent backups", faults, "run");
+      add(stack, ProblemKey("backup", stack, "overdue"), "has a failed backup",
+          "has recent backups", faults, "run");
   }
   for (const auto& [stack, faults] : unverified)
-    add(stack, "verify", "has a backup that failed its verification", "has verified backups",
-        faults, "verify");
+    add(stack, ProblemKey("backup", stack, "verify"), "has a backup that failed its verification",
+        "has verified backups", faults, "verify");
 }
 
 }  // namespace swarm::backup

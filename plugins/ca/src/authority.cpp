@@ -278,8 +278,8 @@ void Authority::NoteStranger(const CallContext& context) {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   if (stranger_noted_ && now - *stranger_noted_ < std::chrono::seconds(1)) return;
   stranger_noted_ = now;
-  parts_.logger.Warn("refused to admit a node without a valid join token",
-                     {{"peer", context.remote_address()}});
+  parts_.logger.Notice("refused to admit a node without a valid join token",
+                       {{"peer", context.remote_address()}});
 }
 
 void Authority::Renew(const std::string& node_id, const pb::IssueNodeCertificateRequest& request,

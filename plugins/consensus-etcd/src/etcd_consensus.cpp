@@ -243,11 +243,13 @@ void EtcdConsensus::Publish() {
     member.reachable = member.self || (informed && state.alive.contains(known.id()));
   }
   Status availability = CurrentAvailability();
-  if (running_ && std::exchange(unavailable_, !availability.ok()) != !availability.ok()) {
+  if (running_ && (unavailable_ == nullptr) != availability.ok()) {
     if (availability.ok()) {
+      unavailable_.reset();
       context_.log.Info("etcd can be used again");
     } else {
-      context_.log.Error("etcd cannot be used", {{"error", availability.message()}});
+      unavailable_ = context_.log.Raise("etcd cannot be used", {{"error", availability.message()}},
+                                        LogLevel::kError);
     }
   }
   view_.Set(std::move(members), std::move(availability));

@@ -109,7 +109,7 @@ class EtcdConsensus final : public Provides<Consensus>,
   std::uint64_t last_term_ = 0;
   std::int64_t leader_lease_ = 0;
   SteadyTime abstain_until_;
-  bool unavailable_ = false;  // as it was last logged
+  RaisedFault unavailable_;
   bool removed_ = false;
   std::vector<Function<void()>> removal_watchers_;
   std::string wanted_public_key_;  // empty: the one that the group has

@@ -148,7 +148,7 @@ void Leadership::Append(const records::Blob& blob, const records::Position& posi
 
 void Leadership::Commit() {
   write_times_->Observe(context_.Now() - batch_begun_);
-  if (std::exchange(refusing_, false)) context_.log.Info("etcd accepts changes again");
+  if (std::exchange(refusing_, nullptr)) context_.log.Info("etcd accepts changes again");
   const ProposalEpoch current = parts_.proposals.current_epoch();
   Index index(position_.value.index() - batch_.proposals.size());
   std::vector<CommittedEntry> entries;
@@ -167,8 +167,9 @@ void Leadership::Commit() {
 void Leadership::EndBatch(const Status& outcome) {
   std::vector<consensus::Refusal> refusals;
   if (!outcome.ok()) {
-    if (!std::exchange(refusing_, true)) {
-      context_.log.Error("etcd refuses changes", {{"error", outcome.message()}});
+    if (!refusing_) {
+      refusing_ = context_.log.Raise("etcd refuses changes", {{"error", outcome.message()}},
+                                     LogLevel::kError);
     }
     refusals = parts_.proposals.Refuse(batch_, outcome);
   } else if (batch_.refusal) {

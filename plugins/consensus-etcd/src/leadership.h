@@ -83,7 +83,7 @@ class Leadership {
   std::uint64_t batches_ended_ = 0;
   std::vector<Function<void(Status)>> confirmed_;  // these wait for the end of the batch
   bool writing_ = false;
-  bool refusing_ = false;  // etcd has refused the last batch
+  RaisedFault refusing_;  // etcd has refused the last batch
   bool snapshotting_ = false;
   bool closed_ = false;
   std::unique_ptr<Timer> snapshot_pause_;

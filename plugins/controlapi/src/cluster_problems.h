@@ -1,4 +1,5 @@
-// Finds what is wrong in the cluster: with services, jobs, updates, nodes and their certificates.
+// Finds what is wrong in the cluster: with services, jobs, updates, nodes, networks and
+// certificates.
 #pragma once
 
 #include <cstddef>
@@ -6,7 +7,9 @@
 #include <memory>
 #include <string>
 #include <unordered_map>
+#include <vector>
 
+#include "leader_facts.h"
 #include "swarm/problems.h"
 #include "swarm/store.h"
 #include "task_counts/monitor.h"
@@ -23,7 +26,7 @@ class ClusterProblems {
     verdicts_.clear();
     rollbacks_.clear();
   }
-  ProblemList Look(const View& view, WallTime now);
+  ProblemList Look(const View& view, const LeaderFacts& facts, WallTime now);
 
  private:
   struct Rollback {
@@ -37,7 +40,8 @@ class ClusterProblems {
   };
 
   void LookAtRollbacks(WallTime now, ProblemList* out);
-  void LookAtNodes(const View& view, WallTime now, ProblemList* out);
+  void LookAtCertificates(const std::vector<const pb::Node*>& nodes, const View& view, WallTime now,
+                          ProblemList* out);
   // Returns whether it had to parse the certificate.
   bool LookAtCertificate(const pb::Node& node, bool may_parse, WallTime now, ProblemList* out);
 

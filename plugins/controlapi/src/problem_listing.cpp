@@ -6,6 +6,7 @@
 #include <set>
 
 #include "kit/text.h"
+#include "plugin_list/plugin_list.h"
 #include "service/releases.h"
 #include "swarm/times.h"
 
@@ -42,7 +43,8 @@ std::string QuotedCommand(const std::string& text) {
                                     : text.substr(begin + 1, text.find('`', begin + 1) - begin - 1);
 }
 
-swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const View& view) {
+swarmd::v1::ListProblemsResponse ListingOf(ProblemList list, const View& view) {
+  std::vector<Problem>& problems = list.problems;
   constexpr std::size_t kLongestText = 1000;
   constexpr std::array kSeverities = {"warning", "degraded", "outage"};
   // Of two alike, the earlier one is more often the cause.
@@ -71,7 +73,14 @@ swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const 
     // The detail may quote what a task has printed.
     out.set_command(kit::PrintableLine(
         problem.command.empty() ? QuotedCommand(problem.summary) : problem.command, kLongestText));
+    if (const auto node = view.Get<pb::Node>(problem.run_on)) {
+      out.set_run_on(node->id());
+      out.mutable_command()->append("   # on " +
+                                    kit::PrintableLine(plugin_list::NameOf(*node), 100));
+    }
   }
+  for (const std::string& text : list.unchecked)
+    response.add_unchecked(kit::PrintableLine(text, kLongestText));
   AddReleases(view, &response);
   return response;
 }

@@ -9,7 +9,7 @@
 
 namespace swarm::controlapi {
 
-swarmd::v1::ListProblemsResponse ListingOf(std::vector<Problem> problems, const View& view);
+swarmd::v1::ListProblemsResponse ListingOf(ProblemList list, const View& view);
 // The first `swarmctl ...` in a text, or "".
 std::string QuotedCommand(const std::string& text);
 

@@ -4,9 +4,12 @@
 #include <chrono>
 #include <utility>
 
+#include "node_problems.h"
+#include "plugin_list/plugin_list.h"
 #include "problem_listing.h"
+#include "swarm/external_log.h"
 #include "swarm/rpc_typed.h"
-#include "swarmd/v1/problems.pb.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -26,11 +29,14 @@ ProblemService::ProblemService(InstanceContext& host, Store& store)
 
 void ProblemService::Start(Function<void(Status)> done) noexcept {
   monitor_ = task_counts::FindMonitor(host_, store_);
-  checks_ = host_.FindAll(ProblemCheck::kRole);
+  checks_.emplace(host_.runtime(), loop_, host_.FindAll(ProblemCheck::kRole));
+  consensus_ = host_.Find<Consensus>();
+  conditions_ = host_.Find<conditions::Registry>();
+  paths_ = dynamic_cast<attachment::Paths*>(host_.Find<TaskNetworks>());
   if (FindMetrics(host_).shown()) loop_->Post([this] { Measure(); });
   const auto list = [this](const CallContextPtr&, const auto& /*request*/, UnaryReply reply) {
     List([this, reply = std::move(reply)](ProblemList found) mutable {
-      reply(Payload::Of(ListingOf(std::move(found.problems), *store_.Read())));
+      reply(Payload::Of(ListingOf(std::move(found), *store_.Read())));
     });
   };
   const auto discard = [this](const CallContextPtr&, const auto& request, UnaryReply reply) {
@@ -38,8 +44,14 @@ void ProblemService::Start(Function<void(Status)> done) noexcept {
       Discard(id, found, std::move(reply));
     });
   };
-  const Status served =
+  const auto managers = [this](const CallContextPtr&, const auto& /*request*/, UnaryReply reply) {
+    reply(Payload::Of(ListManagers()));
+  };
+  Status served =
       Serve("ListProblems", MakeUnaryHandler<swarmd::v1::ListProblemsRequest>(OnLoop(list)));
+  if (served.ok())
+    served =
+        Serve("ListManagers", MakeUnaryHandler<swarmd::v1::ListManagersRequest>(OnLoop(managers)));
   if (!served.ok()) return done(served);
   done(Serve("DiscardRecord", MakeUnaryHandler<swarmd::v1::DiscardRecordRequest>(OnLoop(discard))));
 }
@@ -54,9 +66,11 @@ Status ProblemService::Serve(const std::string& method, std::shared_ptr<UnaryHan
 void ProblemService::Stop(Function<void()> done) noexcept {
   registrations_.clear();
   loop_->Stop();
+  checks_.reset();
   measure_timer_.reset();
   watching_.reset();
   waiting_.clear();
+  answering_.clear();
   done();
 }
 
@@ -80,23 +94,72 @@ void ProblemService::Watch() {
       }));
 }
 
+// Callers that come during a run wait for the next one, so that no answer is older than its
+// question.
 void ProblemService::Answer() {
+  if (!answering_.empty() || waiting_.empty()) return;
+  answering_.swap(waiting_);
+  watching_->idle.reset();
+  checks_->Run(store_.Read(), host_.runtime().clock().Now(),
+               [this](CheckRunner::Results of_plugins) { EndAnswer(std::move(of_plugins)); });
+}
+
+void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
   watching_->idle = loop_->After(kProblemWatchTtl, [this] {
     watching_.reset();
     cluster_.ForgetServices();
   });
-  const ViewPtr view = store_.Read();
-  const WallTime now = host_.runtime().clock().Now();
+  ProblemList list = cluster_.Look(*store_.Read(), Facts(), host_.runtime().clock().Now());
   // Those of plugins come before the services, which may be more than a reader follows.
-  std::vector<Problem> of_plugins;
-  for (void* check : checks_) static_cast<ProblemCheck*>(check)->Check(*view, now, &of_plugins);
-  ProblemList list = cluster_.Look(*view, now);
-  list.problems.insert(list.problems.begin(), of_plugins.begin(), of_plugins.end());
-  for (auto& done : std::exchange(waiting_, {})) done(list);
+  list.problems.insert(list.problems.begin(), of_plugins.problems.begin(),
+                       of_plugins.problems.end());
+  for (const std::string& file : of_plugins.hung) {
+    list.problems.push_back({.key = ProblemKey("plugin", file, "hung"),
+                             .subject = "Plugin",
+                             .name = file,
+                             .summary = "does not answer its check for problems",
+                             .recovery = "answers again",
+                             .notify_after = std::chrono::minutes(1),
+                             .command = kRestartSwarmd,
+                             .run_on = host_.node().node_id});
+    list.unchecked.push_back("whatever the plugin " + file + " watches");
+    list.may_lack_checks = true;
+  }
+  for (auto& done : std::exchange(answering_, {})) done(list);
+  Answer();
+}
+
+LeaderFacts ProblemService::Facts() const {
+  const NodeInfo& node = host_.node();
+  LeaderFacts facts{node.node_id, node.hostname, node.advertise_address, node.safe_mode};
+  if (consensus_ != nullptr) facts.members = consensus_->Members();
+  if (conditions_ != nullptr) facts.own_labels = conditions_->Labels();
+  if (paths_ != nullptr) facts.paths = paths_->LastReport();
+  return facts;
+}
+
+swarmd::v1::ListManagersResponse ProblemService::ListManagers() const {
+  swarmd::v1::ListManagersResponse out;
+  const ViewPtr view = store_.Read();
+  for (const Member& member : Facts().members) {
+    auto& manager = *out.add_managers();
+    const auto node = view->Get<pb::Node>(member.node_id);
+    manager.set_node_id(member.node_id);
+    manager.set_name(node ? plugin_list::NameOf(*node) : member.node_id);
+    manager.set_address(member.address);
+    manager.set_self(member.self);
+    manager.set_leader(member.leader);
+    manager.set_reachable(member.self || member.reachable);
+  }
+  out.set_own_address(host_.node().advertise_address);
+  if (const auto* log = dynamic_cast<const ExternalLog*>(consensus_))
+    out.set_log_error(log->Availability().message());
+  return out;
 }
 
 void ProblemService::Discard(const std::string& id, const ProblemList& list, UnaryReply reply) {
-  if (std::ranges::count(list.problems, "record/" + id + "/unreadable", &Problem::key) == 0) {
+  if (std::ranges::count(list.problems, ProblemKey("record", id, "unreadable"), &Problem::key) ==
+      0) {
     return reply(Status(Code::kNotFound, "no record that cannot be read has the ID " + id +
                                              "\nhint: `swarmctl problem ls` names such records"));
   }

@@ -4,14 +4,18 @@
 
 #include <map>
 #include <memory>
+#include <optional>
 #include <string>
 #include <vector>
 
+#include "check_runner.h"
 #include "cluster_problems.h"
+#include "conditions/condition.h"
 #include "swarm/bind.h"
 #include "swarm/metrics.h"
 #include "swarm/problems.h"
 #include "swarm/rpc.h"
+#include "swarmd/v1/problems.pb.h"
 
 namespace swarm::controlapi {
 
@@ -40,6 +44,9 @@ class ProblemService final : public Provides<Problems> {
   Status Serve(const std::string& method, std::shared_ptr<UnaryHandler> handler);
   void Watch();
   void Answer();
+  void EndAnswer(CheckRunner::Results of_plugins);
+  LeaderFacts Facts() const;
+  swarmd::v1::ListManagersResponse ListManagers() const;
   void Discard(const std::string& id, const ProblemList& list, UnaryReply reply);
   void Measure();
 
@@ -47,12 +54,17 @@ class ProblemService final : public Provides<Problems> {
   Store& store_;
   const std::shared_ptr<Loop> loop_;
   std::shared_ptr<task_counts::Monitor> monitor_;
-  std::vector<void*> checks_;
+  std::optional<CheckRunner> checks_;
+  // Each of these three may be null.
+  const Consensus* consensus_ = nullptr;
+  conditions::Registry* conditions_ = nullptr;
+  attachment::Paths* paths_ = nullptr;
   std::vector<std::unique_ptr<Registration>> registrations_;
   // The rest belongs to the loop.
   ClusterProblems cluster_;
   std::shared_ptr<Watching> watching_;
   std::vector<Function<void(ProblemList)>> waiting_;
+  std::vector<Function<void(ProblemList)>> answering_;
   std::map<std::string, std::shared_ptr<Gauge>> gauges_;  // by kind
   std::unique_ptr<Timer> measure_timer_;
 };

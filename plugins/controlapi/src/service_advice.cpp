@@ -46,20 +46,26 @@ WallTime BeginOfFailures(const Task& last, const pb::Service& service, const Vie
   return since;
 }
 
-// The verdict remembers a crash loop for minutes after it has ended. A successor that has not
-// outlived the failed task proves nothing.
-bool RunsAgain(const Task& failed, const View& view, WallTime now) {
+// Whether another task of the slot serves: an earlier one that was to be replaced, or a successor.
+// A successor that has not outlived the failed task proves nothing.
+bool SlotServes(const Task& failed, const View& view, WallTime now) {
   const WallTime ended = BoundedWallTime(TaskTimestamp(failed));
   const Duration lifetime = ended - std::clamp(BoundedWallTime(failed.created_at),
                                                ended - std::chrono::minutes(10), ended);
-  bool runs = false;
+  bool serves = false;
   (void)view.FindTasks(SlotOfTask(failed), [&](const TaskPtr& task) {
-    runs = task->service_id == failed.service_id && task->status.state == pb::RUNNING &&
-           task->status.err.empty() && task->created_at > failed.created_at &&
-           BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime - lifetime;
-    return !runs;
+    if (task->service_id != failed.service_id || task->id == failed.id ||
+        task->status.state != pb::RUNNING || task->desired_state > pb::RUNNING ||
+        !task->status.err.empty() ||
+        constraint::AwaitsPort(task->status.state, task->status.message))
+      return true;
+    const auto node = view.Get<pb::Node>(task->node_id);
+    serves = node && node->status().state() != pb::NodeStatus::DOWN &&
+             (task->created_at < failed.created_at ||
+              BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime - lifetime);
+    return !serves;
   });
-  return runs;
+  return serves;
 }
 
 bool HasOpenPorts(const pb::Service& service, const View& view) {
@@ -80,14 +86,12 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   if (state <= pb::STARTING && !constraint::IsUnready(state, error) &&
       rollout::WaitsForVolume(error)) {
     // The other ways out need a file, or give up the data.
-    std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
-    if (cure.starts_with("swarmctl backup restore"))
-      return cure + "   # only if the data is lost for good";
+    const std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
     return cure.starts_with("swarmctl node activate") ? cure : "swarmctl volume ls --local";
   }
   const std::int64_t limit = task.spec->resources().limits().memory_bytes();
   if (state == pb::FAILED && error.find("out of memory") != std::string::npos) {
-    return limit <= 0 ? "swarmctl top"
+    return limit <= 0 ? "swarmctl stats --nodes"
                       : "swarmctl service update " + name + " --memory-limit " +
                             std::to_string((limit >> 20) * 2) + "MiB";
   }
@@ -115,9 +119,10 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
   const pb::Service& service = *verdict.service;
   // The only task of a crash loop runs now and then, and so does one whose port is closed.
   const bool closed = constraint::AwaitsPort(task.status.state, task.status.message);
-  const bool serves =
-      verdict.counts.outdated > 0 || (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
-                                      (!closed || HasOpenPorts(service, view)));
+  const bool slot_serves = SlotServes(task, view, now);
+  const bool serves = slot_serves || verdict.counts.outdated > 0 ||
+                      (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
+                       (!closed || HasOpenPorts(service, view)));
   problem->severity =
       serves || task_counts::IsJob(service.spec()) ? Severity::kDegraded : Severity::kOutage;
   problem->since = BeginOfFailures(task, service, view);
@@ -127,9 +132,10 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
     problem->severity = Severity::kWarning;
     problem->command = "swarmctl service logs " + problem->name + " --tail 20";
   }
-  if (verdict.counts.missing == 0 && task_counts::HasFailed(task) && RunsAgain(task, view, now)) {
+  if (verdict.counts.missing == 0 && verdict.counts.waiting == 0 && verdict.counts.outdated == 0 &&
+      task_counts::HasFailed(task) && slot_serves) {
     problem->severity = Severity::kWarning;
-    problem->detail += "; it runs again now, and this warning ends within ten minutes";
+    problem->detail += "; it runs again now, and this warning ends within a minute";
     problem->command = "swarmctl service ps --all " + problem->name;
   }
   if (const auto node = view.Get<pb::Node>(task.node_id);

@@ -110,10 +110,10 @@ void Hub::AskDrivers(const std::shared_ptr<Assignee>& assignee) {
 void Hub::OnValue(const std::shared_ptr<Assignee>& assignee, const AssignmentSet::Wish& wish,
                   Result<secret_driver::Value> value) {
   if (!value.ok()) {
-    parts_.log.Warn("A task gets no value for a secret, and will fail",
-                    {{"secret", wish.secret->spec().annotations().name()},
-                     {"task.id", wish.task->id},
-                     {"error", value.status().message()}});
+    parts_.log.Notice("A task gets no value for a secret, and will fail",
+                      {{"secret", wish.secret->spec().annotations().name()},
+                       {"task.id", wish.task->id},
+                       {"error", value.status().message()}});
   }
   assignee->set.Grant(wish.task->id, value.ok() ? WithValue(wish, *std::move(value)) : nullptr);
   if (assignee->HasNews()) assignee->feed->Wake();

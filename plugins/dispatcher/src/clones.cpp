@@ -109,7 +109,7 @@ void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
     writes_->ReportNode(record->id, ConnectedReport(record->id));
   });
   if (!std::exchange(record->clone, message).empty()) return;
-  parts_.log.Warn("A node was cloned", {{"node.id", node.id()}, {"error", message}});
+  parts_.log.Notice("A node was cloned", {{"node.id", node.id()}, {"error", message}});
   writes_->ReportNode(node.id(), ConnectedReport(node.id()));
 }
 

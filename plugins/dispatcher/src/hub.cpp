@@ -7,6 +7,7 @@
 #include <utility>
 
 #include "base/cluster_name.h"
+#include "base/host_port.h"
 #include "constraint/defaults.h"
 #include "constraint/silence.h"
 #include "service/size.h"
@@ -23,6 +24,19 @@ constexpr std::size_t kBulkBatchSize = 200;
 constexpr Duration kNamesInterval = std::chrono::milliseconds(250);
 
 bool IsOlder(const Commit& commit, Index since) { return commit.index && *commit.index <= since; }
+
+// With several managers, the others tell the nodes of a new address.
+bool HasOnlyManagerMoved(const std::vector<std::shared_ptr<const pb::Node>>& nodes,
+                         const NodeInfo& self) {
+  const std::string now = base::HostOf(self.advertise_address);
+  bool moved = false;
+  for (const auto& node : nodes) {
+    if (node->role() != pb::MANAGER) continue;
+    if (node->id() != self.node_id) return false;
+    moved = !now.empty() && !node->status().addr().empty() && node->status().addr() != now;
+  }
+  return moved;
+}
 
 }  // namespace
 
@@ -69,13 +83,14 @@ void Hub::Start() {
   WatchMachines();
   auto nodes = view->Find<pb::Node>(By::All());
   if (!nodes.ok()) return;
+  const bool moved = HasOnlyManagerMoved(*nodes, parts_.node);
   for (const auto& node : *nodes) {
     if (node->status().state() == pb::NodeStatus::DOWN) {
       if (constraint::IsInMassLoss(*node)) mass_lost_.insert(node->id());
       given_up_.OnNode(*node, false);
       OrphanAfter(node->id(), parts_.options.orphan_after);
     } else {
-      MarkUnknown(node);
+      MarkUnknown(node, moved && node->id() != parts_.node.node_id);
     }
   }
 }

@@ -99,7 +99,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   bool RunsTasks(const std::string& node_id) const;
   void OnSessionClosed(NodeRecord* record);
   Payload SessionMessage(const NodeRecord& record) const;
-  void MarkUnknown(const std::shared_ptr<const pb::Node>& node);
+  void MarkUnknown(const std::shared_ptr<const pb::Node>& node, bool manager_moved = false);
   // How long the node may be silent.
   Duration Grace(const NodeRecord& record, Duration period) const;
   void Arm(NodeRecord* record, Duration grace);

@@ -73,7 +73,7 @@ void Hub::DetectMassLoss() {
     return record.session_id.empty() || now > record.next_heartbeat + slack;
   });
   if (found.empty()) return;
-  parts_.log.Warn(
+  parts_.log.Notice(
       "Most nodes fell silent at once; their tasks are kept until other nodes can take them. "
       "Check this manager's network",
       {{"silent", std::to_string(found.size())},

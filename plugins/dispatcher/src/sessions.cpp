@@ -248,7 +248,7 @@ void Hub::Heartbeat(const CallContext& context, const pb::HeartbeatRequest& requ
   reply(Payload::Of(std::move(response)));
 }
 
-void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
+void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node, bool manager_moved) {
   auto& record = nodes_[node->id()];
   record = std::make_unique<NodeRecord>();
   record->id = node->id();
@@ -260,7 +260,9 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   const Duration usual = silence_timeout_ + Times(period_, parts_.options.unknown_grace_multiplier);
   const Duration restored = RestoreGraceLeft(
       *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
-  report.message = restored > usual ? kAwaitedAfterRestore : kLeaderChange;
+  report.message = kLeaderChange;
+  if (manager_moved || constraint::HasMissedMove(*node)) report.message = constraint::kManagerMoved;
+  if (restored > usual) report.message = kAwaitedAfterRestore;
   // The leader before this one was still waiting for the other nodes of a mass loss.
   if (node->status().message() == kReturned) {
     report.message = kReturned;
@@ -306,8 +308,8 @@ void Hub::CheckForStall(SteadyTime due) {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   if (now - due < std::max(period_ / 2, kShortestStall) || due < stalled_until_) return;
   stalled_until_ = now;
-  parts_.log.Warn("This manager has stood still; nodes get more time for their heartbeats",
-                  {{"ms", std::to_string((now - due) / std::chrono::milliseconds(1))}});
+  parts_.log.Notice("This manager has stood still; nodes get more time for their heartbeats",
+                    {{"ms", std::to_string((now - due) / std::chrono::milliseconds(1))}});
   none_down_before_ =
       std::max(none_down_before_, now + Times(period_, parts_.options.grace_multiplier));
   for (auto& [id, record] : nodes_) record->awaited = true;
@@ -334,8 +336,11 @@ void Hub::MarkDown(const std::string& node_id) {
     parts_.log.Info("A node has shut down", {{"node.id", node_id}});
     ReportDown(node_id, kShutDown);
   } else {
-    parts_.log.Warn("A node stopped reporting", {{"node.id", node_id}});
-    ReportDown(node_id, record.session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);
+    parts_.log.Notice("A node stopped reporting", {{"node.id", node_id}});
+    const std::string_view unheard = constraint::HasMissedMove(*record.node)
+                                         ? constraint::kManagerMoved
+                                         : kHeartbeatFailureUnknown;
+    ReportDown(node_id, record.session_id.empty() ? unheard : kHeartbeatFailure);
   }
   silent_.erase(node_id);
   returned_.erase(node_id);

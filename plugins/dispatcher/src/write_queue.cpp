@@ -54,7 +54,7 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
     return;
   }
   constraint::ClearOutages(stored);
-  for (const std::string_view name : conditions::kNames) conditions::SetLabel(name, "", stored);
+  conditions::ClearLabels(stored);
   stored->mutable_engine()->mutable_labels()->erase(std::string(constraint::kShuttingDownLabel));
   for (const auto& [key, value] : reported.engine().labels()) {
     (*stored->mutable_engine()->mutable_labels())[key] = value;

@@ -112,12 +112,13 @@ void Sources::OnRead(const std::shared_ptr<Source>& source, const Result<Address
   const std::string error = nothing ? "it names no engine any more" : engines.status().message();
   if (!error.empty()) {
     if (std::exchange(source->error, error) != error) {
-      logger_.Warn("a list of engines cannot be used; those that are known stay",
-                   {{"list", source->name}, {"reason", error}});
+      source->fault = logger_.Raise("a list of engines cannot be used; those that are known stay",
+                                    {{"list", source->name}, {"reason", error}});
     }
     return;
   }
   source->error.clear();
+  source->fault.reset();
   if (*engines == source->last) return;
   source->last = *engines;
   changed_(source->name, *engines);

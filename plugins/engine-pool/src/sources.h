@@ -44,6 +44,7 @@ class Sources {
     Addresses last;
     std::string error;  // as it was logged
     std::unique_ptr<Timer> timer;
+    RaisedFault fault = nullptr;
   };
   void Read(const std::shared_ptr<Source>& source);
   void OnRead(const std::shared_ptr<Source>& source, const Result<Addresses>& engines);

@@ -116,8 +116,8 @@ Flow<StepResult> Core::Create(Handle& handle) {
       const bool has_own = co_await HasImage(image);
       if (!has_own) co_return co_await CreateFromCluster(handle, known->id, pulled);
     }
-    parts_.log.Warn("pulling an image failed; using the engine's own if it has it",
-                    {{"image", image}, {"error", pulled.message()}});
+    parts_.log.Notice("pulling an image failed; using the engine's own if it has it",
+                      {{"image", image}, {"error", pulled.message()}});
     if (!handle.image.pinned_service.empty())
       pulled = images::WithPinAdvice(pulled, handle.image.pinned_service);
   }
@@ -163,8 +163,9 @@ Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
     const engine::Reply made = co_await Make(std::move(make));
     if (!made.ok()) co_return FailureOf(made, "creating volume " + Text(body["Name"]) + " failed");
     if (volumes_->NoteIgnoredOptions(body, made)) {
-      parts_.log.Warn("the engine ignores a mount's options, because its volume exists with others",
-                      {{"task.id", handle.task_id}, {"volume", Text(body["Name"])}});
+      parts_.log.Notice(
+          "the engine ignores a mount's options, because its volume exists with others",
+          {{"task.id", handle.task_id}, {"volume", Text(body["Name"])}});
     }
   }
   std::vector<volumes::BindFolder> folders = volumes::BindFoldersOf(*handle.task);
@@ -267,8 +268,8 @@ Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pull
     if (const auto answer = made.Json(); answer.ok()) {
       handle.container_id = Text(At(*answer, "Id"));
       for (const auto& warning : At(*answer, "Warnings")) {
-        parts_.log.Warn("the engine warns of a task's container",
-                        {{"task.id", handle.task_id}, {"warning", Text(warning)}});
+        parts_.log.Notice("the engine warns of a task's container",
+                          {{"task.id", handle.task_id}, {"warning", Text(warning)}});
       }
     }
     co_return StepResult::Ok();

@@ -35,7 +35,7 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
   constexpr Duration kProxyDelay = std::chrono::minutes(1);
   const auto found = kAlertsRecord.Get(view, "").value_or(api::CertificateAlerts());
   for (const auto& failing : found.failing()) {
-    out->push_back({.key = "domain/" + failing.host() + "/errors",
+    out->push_back({.key = ProblemKey("domain", failing.host(), "errors"),
                     .subject = "Domain",
                     .name = failing.host(),
                     .summary = "answers most requests with an error",
@@ -49,18 +49,19 @@ void FindCertificateProblems(const View& view, WallTime /*now*/, std::vector<Pro
   }
   for (const auto& alert : found.alerts()) {
     if (!alert.secret_name().empty()) {
-      out->push_back({"secret/" + alert.secret_name() + "/ends", "The certificate in the secret",
-                      alert.secret_name(), "must be replaced", alert.text(),
-                      "is no longer needed"});
+      out->push_back({ProblemKey("secret", alert.secret_name(), "ends"),
+                      "The certificate in the secret", alert.secret_name(), "must be replaced",
+                      alert.text(), "is no longer needed"});
       out->back().urgent = alert.untrusted();
     } else if (!alert.host().empty()) {
-      out->push_back({"domain/" + alert.host() + "/order", "Domain", alert.host(),
+      out->push_back({ProblemKey("domain", alert.host(), "order"), "Domain", alert.host(),
                       "gets no new certificate", alert.text(),
                       "no longer waits for a certificate"});
       out->back().stack = alert.stack();
     } else {
-      out->push_back({"gateway/orders/wait", "The gateway", "", "cannot order certificates",
-                      alert.text(), "no longer waits to order certificates", kProxyDelay});
+      out->push_back({ProblemKey("gateway", "orders", "wait"), "The gateway", "",
+                      "cannot order certificates", alert.text(),
+                      "no longer waits to order certificates", kProxyDelay});
     }
     if (alert.untrusted()) out->back().severity = Severity::kOutage;
     out->back().since = WallTime(std::chrono::milliseconds(alert.since()));
@@ -75,14 +76,18 @@ void FindUnprotectedSites(const View& view, WallTime /*now*/, std::vector<Proble
   for (const ServicePtr& service : *services) {
     const auto labels = ReadRuleLabels(service->spec(), false);
     if (!labels.ok() || !labels->protects()) continue;
-    return out->push_back({"gateway/managers/rules",
+    return out->push_back({ProblemKey("gateway", "managers", "rules"),
                            "The gateway",
                            "",
                            "may open protected sites",
                            managers.message(),
                            "protects its sites",
                            {},
-                           true});
+                           true,
+                           "",
+                           Severity::kWarning,
+                           {},
+                           "swarmctl node ls"});
   }
 }
 

@@ -130,10 +130,8 @@ Status Haproxy::Start(const WantedSites& wanted) {
     listeners = OpenListeners(options_.addresses, 0);
   }
   if (listeners.sockets.empty()) return listeners.error;
-  // The watchdog starts one too, which must not look healthy.
-  MapEntries entries = {
-      {kFingerprintKey, Fingerprint(wanted)},
-      {kHealthyUntilKey, HealthyUntil(earlier != 0 && listeners.lacking.empty())}};
+  MapEntries entries = {{kFingerprintKey, Fingerprint(wanted)},
+                        {kHealthyUntilKey, HealthyUntil(listeners.lacking.empty())}};
   if (!listeners.lacking.empty()) entries[kLackingKey] = base::Join(listeners.lacking, ",");
   StartFiles files(options_.folder, STDERR_FILENO + 1 + listeners.sockets.size());
   Status status;
@@ -237,11 +235,8 @@ bool Haproxy::HasReplacedCode() const {
   return false;
 }
 
-std::string HealthyUntil(bool healthy) {
-  // A restart of swarmd takes less.
-  constexpr int kSeconds = 30;
-  return std::to_string(healthy ? (std::time(nullptr) / 5 * 5) + kSeconds : 0);
-}
+// The verdict does not expire, because the proxy goes on serving while swarmd is away.
+std::string HealthyUntil(bool healthy) { return healthy ? "99999999999" : "0"; }
 
 std::string Haproxy::Fingerprint(const WantedSites& wanted) const {
   struct stat program{};

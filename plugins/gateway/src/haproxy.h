@@ -24,7 +24,7 @@ struct HaproxyOptions {
   std::vector<std::string> addresses;  // at which it listens; none: all
 };
 
-// The value for kHealthyUntilKey. It changes every five seconds.
+// The value for kHealthyUntilKey.
 std::string HealthyUntil(bool healthy);
 
 class Haproxy {

@@ -4,6 +4,7 @@
 #include <chrono>
 #include <utility>
 #include "base/strings.h"
+#include "swarm/task_networks.h"
 
 namespace swarm::gateway {
 namespace {
@@ -29,9 +30,53 @@ NodeProxy::NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions option
       clock_(context.runtime().clock()),
       log_(context.logger()),
       metrics_(FindMetrics(context)),
+      paths_(dynamic_cast<attachment::Paths*>(context.Find<TaskNetworks>())),
       failed_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
       watchdog_(companion::FindProgram(context.runtime().files(), "swarm-gateway", ""), options),
-      haproxy_(std::move(options)) {}
+      haproxy_(std::move(options)) {
+  timer_ = loop_.After(kCheckEvery, [this] { TellHealthWithoutSites(); });
+}
+
+bool NodeProxy::IsHealthy(const SiteLoader& loader) const {
+  return loader.Get(kLackingKey).empty() && (paths_ == nullptr || paths_->LastReport()->can_serve);
+}
+
+// A proxy that an earlier swarmd has left keeps serving while no manager answers.
+void NodeProxy::TellHealthWithoutSites() {
+  timer_ = loop_.After(kCountEvery, [this] { TellHealthWithoutSites(); });
+  const bool can_serve = paths_ == nullptr || paths_->LastReport()->can_serve;
+  // The watchdog may have started a new process, which takes itself for healthy.
+  if ((can_serve && told_health_ == true) || !haproxy_.Runs()) return;
+  SiteLoader loader([this](const std::string& command) { return haproxy_.Ask(command); });
+  if (loader.Read().ok() && !loader.Get(kFingerprintKey).empty() &&
+      loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok())
+    told_health_ = can_serve;
+}
+
+void NodeProxy::NoteBrokenPaths() {
+  // The networks report a fault only after it has lasted for about so long.
+  constexpr Duration kUntilReported = std::chrono::seconds(25);
+  constexpr std::size_t kRemembered = 64;
+  const auto report = paths_ != nullptr ? paths_->LastReport() : nullptr;
+  if (!report) return;
+  // The last node of a cluster is cut off too, but it may need no other.
+  const bool cut_off = report->cut_off && !report->can_serve;
+  if (!cut_off && report->broken_ports.empty()) return;
+  const WallTime now = clock_.Now();
+  if (broken_.empty() || broken_.back().until < now - kUntilReported)
+    broken_.push_back({now - kUntilReported, now});
+  if (broken_.size() > kRemembered) broken_.pop_front();
+  BrokenPaths& present = broken_.back();
+  present.until = now + kCheckEvery;
+  present.cut_off = present.cut_off || cut_off;
+  for (const auto& [host, site] : wanted_->by_host) {
+    for (const api::Site::Route& route : site.routes()) {
+      const auto port =
+          static_cast<std::uint16_t>(std::max(route.mesh_port(), route.guarded_port()));
+      if (report->broken_ports.contains(port)) present.service_ids.insert(route.service_id());
+    }
+  }
+}
 
 void NodeProxy::Serve(const WantedSites& wanted, Function<void(const std::string&)> report) {
   wanted_ = &wanted;
@@ -58,7 +103,9 @@ void NodeProxy::End() {
 }
 
 void NodeProxy::Tick() {
+  const auto fired = std::move(timer_);
   if (!watchdog_.IsArmed()) UpdateWatchdog();
+  NoteBrokenPaths();
   const bool asked = changed_;
   const std::string before = error_;
   const Result<bool> done = Step();
@@ -99,8 +146,7 @@ Result<bool> NodeProxy::Step() {
   ReplaceIfNeeded();
   // A process of release 0.3 has another map, and cannot be changed.
   if (loader_->Get(kFingerprintKey).empty()) SWARM_RETURN_IF_ERROR(defect_);
-  SWARM_RETURN_IF_ERROR(
-      loader_->Put(kHealthyUntilKey, HealthyUntil(loader_->Get(kLackingKey).empty())));
+  SWARM_RETURN_IF_ERROR(loader_->Put(kHealthyUntilKey, HealthyUntil(IsHealthy(*loader_))));
   CountRequests();
   if (changed_) return loader_->Step(*wanted_);
   SWARM_RETURN_IF_ERROR(haproxy_.Ask("show version").status());
@@ -161,7 +207,7 @@ void NodeProxy::ReplaceIfNeeded() {
 api::ListRequestsResponse NodeProxy::Answer(const api::RequestQuery& query) const {
   const auto lines =
       haproxy_.Ask(query.request().failed() ? "show events failed" : "show events all");
-  api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "");
+  api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "", broken_);
   if (!lines.ok() && wanted_ != nullptr && !wanted_->by_host.empty())
     out.add_warnings(lines.status().message());
   return out;

@@ -2,11 +2,13 @@
 // Threading: [loop], a blocking one.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <memory>
 #include <optional>
 #include <string>
 
+#include "attachment/paths.h"
 #include "conditions/condition.h"
 #include "haproxy.h"
 #include "request_log.h"
@@ -39,11 +41,16 @@ class NodeProxy {
   void ReplaceIfNeeded();
   void SetError(std::string error);
   void CountRequests();
+  bool IsHealthy(const SiteLoader& loader) const;
+  void TellHealthWithoutSites();
+  void NoteBrokenPaths();
 
   Loop& loop_;
   const Clock& clock_;
   const Logger log_;
   Metrics& metrics_;
+  attachment::Paths* const paths_;  // may be null
+  std::deque<BrokenPaths> broken_;  // the oldest first
   conditions::Condition failed_;
   Watchdog watchdog_;
   Status watchdog_status_;
@@ -51,7 +58,8 @@ class NodeProxy {
   std::optional<SiteLoader> loader_;  // while the process is known to answer
   const WantedSites* wanted_ = nullptr;
   Function<void(const std::string&)> report_;
-  bool changed_ = false;  // the process may lack something
+  std::optional<bool> told_health_;  // by TellHealthWithoutSites
+  bool changed_ = false;             // the process may lack something
   std::string error_;
   Status defect_;  // of a process that serves nevertheless
   SteadyTime next_inspection_;

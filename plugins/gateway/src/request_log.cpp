@@ -32,7 +32,9 @@ std::string RefusalOf(std::uint32_t status) {
 // HAProxy's manual.
 std::string FailureOf(const std::string& state, std::uint32_t status) {
   constexpr std::pair<std::string_view, const char*> kCauses[] = {
-      {"SC", "no task accepts the connection: none is healthy, or they listen at another port"},
+      {"SC",
+       "no task accepts the connection: none is healthy, they listen at another port, or this node "
+       "cannot reach them"},
       {"sC",
        "a task has not accepted the connection in time: it is starting, or its node cannot be "
        "reached"},
@@ -57,6 +59,20 @@ std::int64_t NumberIn(const std::string& text) {
   return std::clamp<std::int64_t>(std::strtoll(text.c_str(), nullptr, 10), 0, INT64_MAX / 1000);
 }
 
+// The proxy sees only that a connection has failed, and would blame the application.
+void BlameNetwork(const std::string& state, const std::deque<BrokenPaths>& broken,
+                  api::LoggedRequest* request) {
+  const WallTime time = ToWallTime(request->time());
+  const auto then = std::ranges::find_if(
+      broken, [time](const BrokenPaths& one) { return one.from <= time && time <= one.until; });
+  if (then == broken.end() || request->status() < 500) return;
+  const std::string why =
+      "this node could not reach tasks on other nodes: see `swarmctl network check`";
+  const bool is_the_cause = (state == "SC" || state == "sC") &&
+                            (then->cut_off || then->service_ids.contains(request->service_id()));
+  request->set_failure(is_the_cause ? why : request->failure() + "; meanwhile, " + why);
+}
+
 api::LoggedRequest RequestOf(const std::vector<std::string>& words) {
   api::LoggedRequest out;
   SetTimestamp(WallTime(std::chrono::microseconds(NumberIn(words[0]))), out.mutable_time());
@@ -74,7 +90,8 @@ api::LoggedRequest RequestOf(const std::vector<std::string>& words) {
 
 }  // namespace
 
-api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::string_view lines) {
+api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::string_view lines,
+                                      const std::deque<BrokenPaths>& broken) {
   const std::set<std::string> services(query.service_ids().begin(), query.service_ids().end());
   const std::string& host = query.request().host();
   api::ListRequestsResponse out;
@@ -94,6 +111,7 @@ api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::strin
     api::LoggedRequest request = RequestOf(words);
     // The proxy also takes a request for failed whose second attempt has succeeded.
     if (query.request().failed() && request.failure().empty()) continue;
+    BlameNetwork(words[2], broken, &request);
     out.set_more(std::cmp_greater_equal(out.requests_size(), query.request().limit()));
     if (!out.more()) *out.add_requests() = std::move(request);
   }

@@ -1,6 +1,7 @@
 // What a node makes of its proxy's log and counters. Threading: [any]; pure.
 #pragma once
 
+#include <deque>
 #include <map>
 #include <set>
 #include <string>
@@ -11,8 +12,17 @@ namespace swarm::gateway {
 
 inline constexpr int kMostListedRequests = 1000;
 
+// A time in which this node could not reach tasks on other nodes.
+struct BrokenPaths {
+  WallTime from;
+  WallTime until;
+  bool cut_off = false;                    // from all other nodes
+  std::set<std::string> service_ids = {};  // otherwise from the tasks of these
+};
+
 // `lines` are those of one of the proxy's rings.
-api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::string_view lines);
+api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::string_view lines,
+                                      const std::deque<BrokenPaths>& broken = {});
 
 // Finds the hosts at which most requests have failed for a minute.
 class FailingHosts {

@@ -362,8 +362,8 @@ void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
   if (!outcome.error.empty()) {
     stored.mutable_orders()->set_unreachable(outcome.unreachable);
     OrderFailed(authority_, outcome.error, outcome.refused_until, now, &stored);
-    context_.logger().Warn("the order of a certificate has failed",
-                           {{"domain", name}, {"error", outcome.error}});
+    context_.logger().Notice("the order of a certificate has failed",
+                             {{"domain", name}, {"error", outcome.error}});
   }
   unsaved_hosts_.insert(name);
   reviews_.Set(name, 0);

@@ -177,11 +177,13 @@ void ImageUpdates::Take(const Image& image, Watched& watched,
     const std::string& why = answer.status().message();
     const std::string reason = IsSilence(code) ? "no answer" : why;
     if (std::exchange(watched.complaint, reason) == reason) return;
-    return context_.logger().Warn("cannot tell whether there is a new image",
-                                  {{"image", image.name}, {"error", why}});
+    watched.fault = context_.logger().Raise("cannot tell whether there is a new image",
+                                            {{"image", image.name}, {"error", why}});
+    return;
   }
   watched.known = *answer;
   watched.complaint.clear();
+  watched.fault.reset();
   RollOut(image, watched);
 }
 
@@ -196,8 +198,8 @@ void ImageUpdates::OnSilence(const Watched& watched, const Status& why) {
     if (!probe || other.asked_at < probe->asked_at) probe = &other;
   }
   if (probe) probe->due = due;
-  if (!silent_.insert(watched.registry).second) return;
-  context_.logger().Warn(
+  if (silent_.contains(watched.registry)) return;
+  silent_[watched.registry] = context_.logger().Raise(
       "an image registry does not answer; services keep their images until it does",
       {{"registry", watched.registry}, {"error", why.message()}});
 }

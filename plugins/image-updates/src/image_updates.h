@@ -36,6 +36,7 @@ class ImageUpdates final : public ComponentLogic {
     bool unanswered = false;  // its last question
     registry::Pinned known;
     std::string complaint;  // in the log already
+    RaisedFault fault = nullptr;
   };
 
   void Follow(const pb::Service& service);
@@ -63,7 +64,7 @@ class ImageUpdates final : public ComponentLogic {
   registry::Client client_;
   std::map<Image, Watched> images_;
   std::map<std::string, Image> followed_;    // by service
-  std::set<std::string> silent_;             // registries that did not answer last
+  std::map<std::string, RaisedFault> silent_;             // registries that did not answer last
   std::map<std::string, Status> unwritten_;  // by service: why its last rollout failed
   std::set<std::string> spared_;             // services whose label does not say so yet
   SteadyTime next_question_{};

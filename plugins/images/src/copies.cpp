@@ -81,11 +81,12 @@ void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedIm
   const auto own = store_.Find("image@" + copy.image.digest());
   if (image.ok() && own.ok() && own->id == image->id &&
       std::ranges::includes(own->platforms, copy.image.platforms()))
-    return;
+    return copy.fault.reset();
   store_.Release(lease);
   if (!image.ok() && kCopyRetries.At(copy.failures - 1) < kLongestCopyRetry) {
-    context_.logger.Warn("this manager has no copy of a loaded image yet; trying again",
-                         {{"image", copy.image.name()}, {"error", image.status().message()}});
+    copy.fault =
+        context_.logger.Raise("this manager has no copy of a loaded image yet; trying again",
+                              {{"image", copy.image.name()}, {"error", image.status().message()}});
   }
   copy.retry =
       context_.loop->After(kCopyRetries.At(copy.failures++), [this, lease] { Fetch(lease); });

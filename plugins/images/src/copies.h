@@ -41,6 +41,7 @@ class Copies {
     std::shared_ptr<void> fetch = nullptr;
     std::unique_ptr<Timer> retry = nullptr;
     int failures = 0;
+    RaisedFault fault = nullptr;
   };
   struct PulledCopy {
     api::ImageOrder::Pull order;

@@ -70,13 +70,14 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     auto made = gossip::Participant::Make(
         std::move(parts), {options_.name, options_.address, options_.port, kSwarmdMeta}, *this);
     if (!made.ok()) {
-      if (!reported_) {
-        log_.Warn("This node is not on overlay networks yet", {{"error", made.status().message()}});
+      if (!deaf_) {
+        deaf_ = log_.Raise("This node is not on overlay networks yet",
+                           {{"error", made.status().message()}});
       }
-      reported_ = true;
       retry_ = loop_.After(kRetry, [this] { Begin(); });
       return;
     }
+    deaf_.reset();
     participant = *std::move(made);
     participant->SetKeys(keys);
     participant->Meet(others);
@@ -115,7 +116,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   const Options options_;
   std::atomic<bool>& listening_;
   Events events_;
-  bool reported_ = false;
+  RaisedFault deaf_;
   std::unique_ptr<Timer> retry_;
 
   // What the participant is told once it can listen.
@@ -169,6 +170,12 @@ void Exchange::KeepWhileMachinesAnswer(std::vector<std::string> given_up) {
   Post([given_up = std::move(given_up)](Inside& inside) {
     inside.given_up = given_up;
     if (inside.participant) inside.participant->KeepWhileMachinesAnswer(given_up);
+  });
+}
+
+void Exchange::NoteAnswer(std::string member) {
+  Post([member = std::move(member)](Inside& inside) {
+    if (inside.participant) inside.participant->NoteAnswer(member);
   });
 }
 

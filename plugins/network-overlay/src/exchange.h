@@ -54,6 +54,7 @@ class Exchange {
   void Meet(std::vector<std::string> addresses);
   void ConfirmSilence(bool confirm);
   void KeepWhileMachinesAnswer(std::vector<std::string> given_up);
+  void NoteAnswer(std::string member);
   void Recall(std::vector<gossip::KnownMember> members);
   void Attach(std::string network);
   void Detach(std::string network);

@@ -11,8 +11,6 @@ namespace swarm::network_overlay {
 
 // What a swarmd says of itself as a member. Docker Engines say nothing.
 inline constexpr const char* kSwarmdMeta = "swarmd";
-// The engine label with Members::Roll.
-inline constexpr const char* kMembersLabel = "swarm.network.members";
 
 class Members {
  public:

@@ -264,6 +264,8 @@ void Overlay::Stop(Function<void()> done) {
   repair_.reset();
   reconcile_.reset();
   helper_watch_.reset();
+  paths_watch_.reset();
+  task_checks_.Set({});
   hung_label_.reset();
   host_watch_.reset();
   caught_up_.reset();

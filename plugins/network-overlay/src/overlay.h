@@ -4,6 +4,7 @@
 #pragma once
 
 #include <deque>
+#include <functional>
 #include <map>
 #include <memory>
 #include <optional>
@@ -13,6 +14,7 @@
 #include <utility>
 #include <vector>
 
+#include "attachment/paths.h"
 #include "conditions/condition.h"
 #include "exchange.h"
 #include "host_watch.h"
@@ -27,6 +29,7 @@
 #include "swarm/runtime.h"
 #include "swarm/task_networks.h"
 #include "switch.h"
+#include "task_checks.h"
 #include "task_plan.h"
 
 namespace swarm::network_overlay {
@@ -62,6 +65,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     attachment::SilentMachines::Watcher silent = nullptr;  // [any]
     // The member at this address answers again.
     Function<void(const std::string& address)> answers = nullptr;
+    Function<void(std::shared_ptr<const attachment::PathReport>)> report_paths = nullptr;
   };
   explicit Overlay(Parts parts);
   ~Overlay();
@@ -146,6 +150,16 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void ReportHung(const std::string& program);
   void ReportDisputes(Network& network);
   void ReportOverlaps();
+
+  // overlay_paths.cpp: whether visitors get through
+  std::unique_ptr<SynProbe> SendProbe(bool from_switch, const std::string& address,
+                                      std::uint16_t port);
+  void CheckTasksOf(const std::vector<PublishedService>& services);
+  void WatchPaths();
+  void DescribeFailingPorts(const std::map<std::string, std::set<std::uint16_t>>& failing);
+  bool NoteWhetherAlone();
+  void KeepRoutesTo(const ReachPeer& peer);
+  bool NeedsOtherNodes() const;
 
   // overlay_address.cpp: where other nodes reach this one
   void Begin(const std::string& address);
@@ -265,7 +279,12 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   SteadyTime next_apply_;   // not earlier, unless it is urgent
   bool apply_is_urgent_ = false;
   std::unique_ptr<PathMonitor> reach_;  // null: there are no other nodes to measure
-  std::set<std::string> gone_;          // addresses whose connections are to end
+  TaskChecks task_checks_{parts_.runtime.clock(), std::bind_front(&Overlay::SendProbe, this)};
+  std::unique_ptr<Timer> paths_watch_;
+  std::optional<SteadyTime> alone_since_;
+  // The IDs of services whose tasks went with a lost node, since another node last answered.
+  std::set<std::string> lost_services_;
+  std::set<std::string> gone_;  // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;

@@ -4,6 +4,7 @@
 
 #include "addresses.h"
 #include "host_routes.h"
+#include "network_report/labels.h"
 #include "overlay.h"
 #include "swarm/bind.h"
 
@@ -42,6 +43,7 @@ void Overlay::Begin(const std::string& address) {
   UseAddress();
   repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
   WatchHelpers();
+  WatchPaths();
 }
 
 // An address that the machine has never had is taken for that of a NAT. One that it has had may be
@@ -67,7 +69,7 @@ void Overlay::UseAddress() {
                     {{"address", TunnelAddress()}, {"private", private_.tunnels}});
   }
   if (parts_.options.optional) DecideOffer(ListenAddress());
-  parts_.describe(kMembersLabel, members_.Roll(address_));
+  parts_.describe(network_report::kMembersLabel, members_.Roll(address_));
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address_);
   switch_->SetTunnelAddress(reachable ? TunnelAddress() : "", private_.tunnels);

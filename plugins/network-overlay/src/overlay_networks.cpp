@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "addresses.h"
+#include "network_report/labels.h"
 #include "overlay.h"
 #include "records.h"
 #include "swarm/bind.h"
@@ -106,8 +107,10 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   if (member.alive && !member.suspect && parts_.answers) parts_.answers(member.address);
   StartResyncTimer(member);
   const bool changed = members_.Note(member);
-  parts_.describe(kMembersLabel, members_.Roll(address_));
+  parts_.describe(network_report::kMembersLabel, members_.Roll(address_));
   if (!changed) return;
+  if (const auto ingress = networks_.find(ingress_); reach_ && ingress != networks_.end())
+    reach_->SetPeers(OtherNodes(ingress->second));
   std::vector<std::string> addresses;
   for (auto& [id, network] : networks_) {
     std::vector<Endpoint> theirs;
@@ -217,6 +220,8 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
 void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
   const auto endpoint = network.endpoints.extract(id);
   if (endpoint.empty()) return;
+  if (const Endpoint& gone = endpoint.mapped(); gone.lost && gone.ready && !gone.service_id.empty())
+    lost_services_.insert(gone.service_id);
   names_.Remove(network.network.id, id);
   Forget(endpoint.mapped().address);
   Changed(network);
@@ -343,7 +348,16 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
     if (!endpoint.service_id.empty()) tasks.insert(endpoint.address);
   }
   std::set<std::string> swarmds;
-  for (const auto& [id, record] : ingress.swarmds) swarmds.insert(record.value);
+  // A swarmd may gossip at another address than that of its tunnels, so its record names it.
+  std::set<std::string> lost_swarmds;
+  for (const auto& [id, record] : ingress.swarmds) {
+    swarmds.insert(record.value);
+    if (members_.IsLost(record.owner)) lost_swarmds.insert(record.value);
+  }
+  std::set<std::string> living;
+  for (const auto& [name, member] : members_.all()) {
+    if (member.alive) living.insert(member.address);
+  }
   std::map<std::string, std::string> nodes;
   for (const RemotePeer& peer : ingress.peers.Owners(members_)) {
     const std::string address = WithoutPrefix(peer.address);
@@ -352,8 +366,11 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
   }
   std::vector<ReachPeer> out;
   out.reserve(nodes.size());
-  for (const auto& [node, address] : nodes)
-    out.push_back({node, address, swarmds.contains(address)});
+  for (const auto& [node, address] : nodes) {
+    const bool swarmd = swarmds.contains(address);
+    const bool lost = swarmd && lost_swarmds.contains(address) && !living.contains(node);
+    out.push_back({node, address, swarmd, lost});
+  }
   return out;
 }
 
@@ -398,8 +415,14 @@ void Overlay::ApplyPublished() {
     uplink.switch_end = switch_->switch_end();
     uplink.gateway_subnet = parts_.options.gateway_subnet;
     set = published_.Set(*switch_, uplink, services);
-    parts_.describe(kRefusedPortsLabel, published_.Problem());
+    parts_.describe(network_report::kRefusedPortsLabel, published_.Problem());
   }
+  // A port that this node cannot open has no way to try.
+  const std::set<std::uint16_t> refused = published_.Refused(Protocol::kTcp);
+  std::erase_if(services, [&refused](const PublishedService& service) {
+    return !service.internal && refused.contains(service.published);
+  });
+  CheckTasksOf(services);
   if (set.ok() && exchange_ && ingress != networks_.end()) {
     if (!reach_) Measure(ingress->second);
     if (reach_) reach_->SetServices(services);

@@ -4,6 +4,7 @@
 
 #include "addresses.h"
 #include "host_firewall.h"
+#include "network_report/labels.h"
 #include "overlay.h"
 #include "subnet_overlaps.h"
 
@@ -11,7 +12,6 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr Duration kBetweenHelperChecks = std::chrono::seconds(3);
-constexpr const char* kHungHelperLabel = "swarm.network.problem.helper";
 constexpr Duration kHungHelperShown = std::chrono::minutes(1);
 
 }  // namespace
@@ -102,9 +102,10 @@ void Overlay::ReportHung(const std::string& program) {
       program + " hung and was replaced; if that recurs, check this machine's load and memory";
   parts_.log.Warn(text);
   hung_.Raise(text);
-  parts_.describe(kHungHelperLabel, text + ".");
-  hung_label_ = parts_.loop->After(kHungHelperShown,
-                                   [this] { parts_.describe(kHungHelperLabel, std::nullopt); });
+  parts_.describe(network_report::kHungHelperLabel, text + ".");
+  hung_label_ = parts_.loop->After(kHungHelperShown, [this] {
+    parts_.describe(network_report::kHungHelperLabel, std::nullopt);
+  });
 }
 
 void Overlay::ReportOverlaps() {

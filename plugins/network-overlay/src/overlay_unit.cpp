@@ -78,7 +78,11 @@ Status OverlayUnit::Begin() {
                      },
                      [this](bool offers) { offers_overlays_ = offers; }, conditions_,
                      [this](const attachment::SilentMachine& machine) { OnSilent(machine); },
-                     [this](const std::string& address) { OnSilent({address, {}, true, true}); }});
+                     [this](const std::string& address) { OnSilent({address, {}, true, true}); },
+                     [this](std::shared_ptr<const attachment::PathReport> report) {
+                       const std::lock_guard lock(mutex_);
+                       paths_ = std::move(report);
+                     }});
   // The node registers before a manager tells it its address, so until then every address counts.
   if (options_.optional)
     overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);
@@ -169,6 +173,11 @@ void OverlayUnit::WatchMachines(std::weak_ptr<Watcher> watcher) noexcept {
   for (const auto& [address, since] : recent) {
     if (const auto alive = watcher.lock()) (*alive)({address, since, true});
   }
+}
+
+std::shared_ptr<const attachment::PathReport> OverlayUnit::LastReport() noexcept {
+  const std::lock_guard lock(mutex_);
+  return paths_;
 }
 
 void OverlayUnit::OnSilent(const attachment::SilentMachine& machine) {

@@ -23,6 +23,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::PeerSource,
                           public attachment::ServiceNameSink,
                           public attachment::SilentMachines,
+                          public attachment::Paths,
                           public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
@@ -50,6 +51,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   void SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept override;
   std::string HostAddress() noexcept override;
   void WatchMachines(std::weak_ptr<Watcher> watcher) noexcept override;
+  std::shared_ptr<const attachment::PathReport> LastReport() noexcept override;
 
  private:
   template <class Fn>
@@ -70,6 +72,8 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   std::string host_address_;                      // guarded by mutex_
   std::vector<std::weak_ptr<Watcher>> watchers_;  // guarded by mutex_
   std::map<std::string, SteadyTime> confirmed_;   // silent machines; guarded by mutex_
+  // Guarded by mutex_.
+  std::shared_ptr<const attachment::PathReport> paths_ = std::make_shared<attachment::PathReport>();
 };
 
 }  // namespace swarm::network_overlay

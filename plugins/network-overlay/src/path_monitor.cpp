@@ -5,6 +5,7 @@
 
 #include "addresses.h"
 #include "host_routes.h"
+#include "network_report/labels.h"
 #include "packet_sizes.h"
 #include "switch_names.h"
 #include "syn_probe.h"
@@ -21,15 +22,15 @@ PathMonitor::PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes)
       reach_(parts_.loop, parts_.clock,
              {parts_.tunnel_port, parts_.ingress_mtu,
               TunnelOverhead(parts_.ingress_encrypted, IsIpv6(parts_.address))},
-             [this] { parts_.describe(kFaultsLabel, reach_.Text()); }),
+             [this] { parts_.describe(network_report::kFaultsLabel, reach_.Text()); }),
       ports_(parts_.clock, {parts_.address, parts_.node_switch.switch_end(), parts_.gossip_port},
              [this](bool from_switch, const std::string& address, std::uint16_t port) {
                return Send(from_switch, address, port);
              }),
       path_mtu_(parts_.node_switch.PathMtu()) {
   reach_.Use(std::move(echoes), MakeHostRoutes(parts_.tunnel_port));
-  parts_.describe(kFaultsLabel, "");
-  parts_.describe(kTriedLabel, "");
+  parts_.describe(network_report::kFaultsLabel, "");
+  parts_.describe(network_report::kTriedLabel, "");
   parts_.describe(kForwardingLabel, std::nullopt);
   Tick();
 }
@@ -62,7 +63,9 @@ void PathMonitor::Tick() {
   tick_ = parts_.loop.After(kBetweenPortChecks, [this] { Tick(); });
   if (parts_.probe_ports) {
     std::vector<ReachPeer> answering = peers_;
-    std::erase_if(answering, [this](const ReachPeer& peer) { return reach_.IsSilent(peer.node); });
+    std::erase_if(answering, [this](const ReachPeer& peer) {
+      return peer.lost || reach_.IsSilent(peer.node);
+    });
     ports_.Set(answering, published_);
     ports_.Tick();
   }
@@ -110,7 +113,7 @@ void PathMonitor::DescribeTried() {
   if (sizes.answered != 0) tried += " mtu/" + std::to_string(sizes.answered);
   if (ports_.tried_forwarding()) tried += " forwarding";
   if (ports_.tried_ports()) tried += " ports";
-  if (std::exchange(tried_, tried) != tried) parts_.describe(kTriedLabel, tried_);
+  if (std::exchange(tried_, tried) != tried) parts_.describe(network_report::kTriedLabel, tried_);
 }
 
 }  // namespace swarm::network_overlay

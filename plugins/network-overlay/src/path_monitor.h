@@ -23,8 +23,6 @@
 
 namespace swarm::network_overlay {
 
-// What has been tried: "tunnels mtu/1500 forwarding ports". Empty until the first round has ended.
-inline constexpr const char* kTriedLabel = "swarm.network.tried";
 inline constexpr const char* kForwardingLabel = "swarm.network.problem.forwarding";
 
 class PathMonitor {
@@ -52,6 +50,8 @@ class PathMonitor {
     reach_.Tell(node, port, works);
   }
   void SetServices(const std::vector<PublishedService>& services);
+  const std::vector<ReachPeer>& peers() const { return peers_; }
+  const Reach& reach() const { return reach_; }
 
  private:
   std::unique_ptr<SynProbe> Send(bool from_switch, const std::string& address, std::uint16_t port);

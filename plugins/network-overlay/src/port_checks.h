@@ -32,6 +32,8 @@ class SynProbe {
   virtual ~SynProbe() = default;
   // Whether a listener has answered by now.
   virtual bool Accepted() = 0;
+  // Whether a reset has come instead.
+  virtual bool Refused() { return false; }
 };
 
 struct PortCheckOptions {

@@ -89,6 +89,14 @@ std::optional<std::string> PublishedPorts::Problem() const {
   return text + (in_use ? ", or end that program, which `ss -anp` names." : ".");
 }
 
+std::set<std::uint16_t> PublishedPorts::Refused(Protocol protocol) const {
+  std::set<std::uint16_t> ports;
+  for (const auto& port : refused_) {
+    if (port.first == protocol) ports.insert(port.second);
+  }
+  return ports;
+}
+
 Status PublishedPorts::Set(Switch& to, const Uplink& uplink,
                            std::vector<PublishedService> services) {
   TakeAll(uplink.name, services);

@@ -19,9 +19,6 @@
 
 namespace swarm::network_overlay {
 
-// The engine label with PublishedPorts::Problem.
-inline constexpr const char* kRefusedPortsLabel = "swarm.network.problem.ports";
-
 // Threading: one user at a time, in the host's namespace.
 class PublishedPorts {
  public:
@@ -39,6 +36,8 @@ class PublishedPorts {
   bool NeedsRepair(Switch& in);
   // Why ports do not answer on this node, and the cure.
   std::optional<std::string> Problem() const;
+  // The ports that this node cannot open.
+  std::set<std::uint16_t> Refused(Protocol protocol) const;
 
  private:
   struct Known {

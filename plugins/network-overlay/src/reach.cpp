@@ -19,11 +19,10 @@ using std::chrono::seconds;
 // the rate does not depend on how many nodes there are.
 constexpr Duration kBetweenNodes = milliseconds(500);
 constexpr Duration kPatience = seconds(2);
-constexpr Duration kAgainIfGood = seconds(10);
-constexpr Duration kAgainIfNot = seconds(5);
+constexpr Duration kAgainIfSettled = seconds(5);
 constexpr Duration kAgainIfTurning = seconds(1);
-// Half a minute: by then others have noticed a node that is down.
-constexpr int kLostEchoes = 6;
+// A quarter of a minute: by then gossip has noticed a machine that is off.
+constexpr int kLostEchoes = 5;
 // Of what others have told. One node after the other is tried, so this takes longer if there are
 // many.
 constexpr int kFailuresTold = 5;
@@ -48,6 +47,7 @@ struct Reach::Peer {
   Verdict tunnel;
   MtuSearch search;
   int route_mtu = 0;
+  bool answered = false;                 // in the last round
   std::map<std::string, Verdict> ports;  // that others have told of
 };
 
@@ -70,7 +70,12 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
     known.insert(peer.node);
     auto& own = peers_[peer.node];
     if (!own) own = std::make_unique<Peer>();
-    if (std::exchange(own->known, peer).ingress_address == peer.ingress_address) continue;
+    const ReachPeer before = std::exchange(own->known, peer);
+    if (before.lost && !peer.lost) {
+      own->tunnel = {};
+      own->ports.clear();
+    }
+    if (before.ingress_address == peer.ingress_address) continue;
     ReadRoute(*own);
     own->due = clock_.SteadyNow();
     own->question.reset();
@@ -120,6 +125,11 @@ bool Reach::IsSilent(const std::string& node) const {
   return tunnel.fault() || (!tunnel.good() && !tunnel.turning());
 }
 
+bool Reach::HasAnswered(const std::string& node) const {
+  const auto found = peers_.find(node);
+  return found != peers_.end() && found->second->answered;
+}
+
 void Reach::Tick() {
   tick_ = loop_.After(kBetweenNodes, [this] { Tick(); });
   if (!echoes_) return;
@@ -150,7 +160,8 @@ void Reach::Judge(Peer& peer) {
   if (!peer.question->last_answered && now - peer.question->asked < kPatience) return;
   const int largest = peer.question->largest_answered;
   peer.question.reset();
-  peer.tunnel.Add(largest != 0, kLostEchoes);
+  peer.answered = largest != 0;
+  peer.tunnel.Add(peer.answered, kLostEchoes);
   // If nothing arrives, it is not because of the size.
   if (largest != 0) peer.search.Add(largest);
   // Routers have answered the probe by now.
@@ -158,10 +169,9 @@ void Reach::Judge(Peer& peer) {
   if (largest != 0 && peer.search.busy()) {
     // Before all others, because large packets are lost meanwhile.
     peer.due = SteadyTime::min();
-  } else if (peer.tunnel.turning()) {
-    peer.due = now + kAgainIfTurning;
   } else {
-    peer.due = now + (peer.tunnel.good() ? kAgainIfGood : kAgainIfNot);
+    const bool settled = peer.tunnel.fault() != peer.answered;
+    peer.due = now + (settled ? kAgainIfSettled : kAgainIfTurning);
   }
 }
 
@@ -172,13 +182,19 @@ void Reach::ReadRoute(Peer& peer) {
 }
 
 void Reach::AskNext() {
+  const SteadyTime now = clock_.SteadyNow();
+  // In a large cluster, a verdict that is open must not wait for a whole round. Nor must a lost
+  // node that answers, because its routes stay only as long as it is seen to.
+  const auto rank = [](const Peer& peer) {
+    const bool is_open = peer.tunnel.fault() ? peer.answered : !peer.tunnel.good();
+    return std::pair(!is_open && !(peer.known.lost && peer.answered), peer.due);
+  };
   Peer* next = nullptr;
   for (const auto& [node, peer] : peers_) {
-    if (peer->question || peer->known.ingress_address.empty()) continue;
-    if (next == nullptr || peer->due < next->due) next = peer.get();
+    if (peer->question || peer->known.ingress_address.empty() || peer->due > now) continue;
+    if (next == nullptr || rank(*peer) < rank(*next)) next = peer.get();
   }
-  const SteadyTime now = clock_.SteadyNow();
-  if (next == nullptr || next->due > now) return;
+  if (next == nullptr) return;
   if (routes_) routes_->Probe(next->known.node);
   std::vector<int> sizes = next->search.Probes();
   // Its answer says that no other one is still to come.
@@ -194,6 +210,7 @@ void Reach::AskNext() {
 void Reach::Update() {
   std::vector<std::string> faults;
   for (const auto& [node, peer] : peers_) {
+    if (peer->known.lost) continue;
     const int size = peer->search.size();
     if (peer->tunnel.fault()) {
       faults.push_back(node + " udp/" + std::to_string(options_.tunnel_port));

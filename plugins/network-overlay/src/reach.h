@@ -18,10 +18,6 @@
 
 namespace swarm::network_overlay {
 
-// The engine label with Reach::Text. Set it also when the text is empty: it says that this node
-// measures.
-inline constexpr const char* kFaultsLabel = "swarm.network.faults";
-
 class Echoes {
  public:
   virtual ~Echoes() = default;
@@ -45,6 +41,9 @@ struct ReachPeer {
   std::string node;             // its address, by which faults name it
   std::string ingress_address;  // without prefix length; empty: it is not asked for echoes
   bool swarmd = true;           // false: a Docker Engine, which does not follow the path MTU
+  // Gossip holds it for dead. Its silence is then no fault of a tunnel, or the death of one machine
+  // would change the labels of all others.
+  bool lost = false;
 };
 
 struct ReachOptions {
@@ -64,7 +63,7 @@ class Reach {
 
   // What to ask through. Null: the switch is closed. Replaces an earlier one.
   void Use(std::unique_ptr<Echoes> echoes, std::unique_ptr<HostRoutes> routes = nullptr);
-  // The other nodes that live. One that is down is no fault of the network.
+  // The other nodes whose tasks have routes here.
   void SetPeers(const std::vector<ReachPeer>& peers);
   // What was seen elsewhere. `port`: "tcp/7946".
   void Tell(const std::string& node, const std::string& port, bool works);
@@ -80,6 +79,8 @@ class Reach {
   Sizes Measured() const;
   // Whether the node has not answered for some rounds, so that other probes would tell nothing new.
   bool IsSilent(const std::string& node) const;
+  // Whether the node has answered the last round.
+  bool HasAnswered(const std::string& node) const;
 
   // "10.0.0.3 udp/4789; 10.0.0.4 mtu/1450", in order. If there are very many, the last entry only
   // counts: "120 more". The size is a fault only where the nodes cannot keep to a smaller one.

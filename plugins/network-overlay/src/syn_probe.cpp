@@ -6,6 +6,7 @@
 #include <sys/random.h>
 #include <sys/socket.h>
 
+#include <algorithm>
 #include <array>
 #include <utility>
 
@@ -15,42 +16,53 @@
 namespace swarm::network_overlay {
 namespace {
 
-bool TakePacket(int socket) {
-  char byte = 0;
-  return recv(socket, &byte, 1, MSG_DONTWAIT) >= 0;
+// The socket's filter cuts each answer to a length that tells its kind.
+constexpr int kAccepted = 1;
+constexpr int kRefused = 2;
+
+// Returns the length, or 0 if no packet waits.
+int TakePacket(int socket) {
+  std::array<char, kRefused> bytes{};
+  return static_cast<int>(
+      std::max<ssize_t>(recv(socket, bytes.data(), bytes.size(), MSG_DONTWAIT), 0));
 }
 
 class RawSynProbe final : public SynProbe {
  public:
   RawSynProbe(base::Fd raw, base::Fd port) : raw_(std::move(raw)), port_(std::move(port)) {}
 
-  bool Accepted() override { return accepted_ = accepted_ || TakePacket(raw_.get()); }
+  bool Accepted() override { return Answer() == kAccepted; }
+  bool Refused() override { return Answer() == kRefused; }
 
  private:
+  int Answer() { return answer_ = answer_ != 0 ? answer_ : TakePacket(raw_.get()); }
+
   const base::Fd raw_;
   const base::Fd port_;  // keeps other connections from the source port
-  bool accepted_ = false;
+  int answer_ = 0;
 };
 
-// Lets the socket receive only the SYN-ACK that answers `sequence` at `port`. Raw sockets of IPv6
-// see no IP header.
+// Lets the socket receive only the SYN-ACK or the reset that answers `sequence` at `port`. Raw
+// sockets of IPv6 see no IP header.
 bool ReceiveOnlyAnswer(int socket, bool ipv6, std::uint16_t port, std::uint32_t sequence) {
-  std::array<sock_filter, 10> code = {{
+  std::array<sock_filter, 12> code = {{
       {static_cast<std::uint16_t>(BPF_LDX | (ipv6 ? BPF_IMM : BPF_B | BPF_MSH)), 0, 0, 0},
       {BPF_LD | BPF_H | BPF_IND, 0, 0, 2},
-      {BPF_JMP | BPF_JEQ, 0, 6, port},
+      {BPF_JMP | BPF_JEQ, 0, 8, port},
       {BPF_LD | BPF_IND, 0, 0, 8},
-      {BPF_JMP | BPF_JEQ, 0, 4, sequence + 1},
+      {BPF_JMP | BPF_JEQ, 0, 6, sequence + 1},
       {BPF_LD | BPF_B | BPF_IND, 0, 0, 13},
       {BPF_ALU | BPF_AND, 0, 0, TH_SYN | TH_ACK | TH_RST},
       {BPF_JMP | BPF_JEQ, 0, 1, TH_SYN | TH_ACK},
-      {BPF_RET, 0, 0, 1},
+      {BPF_RET, 0, 0, kAccepted},
+      {BPF_JMP | BPF_JEQ, 0, 1, TH_RST | TH_ACK},
+      {BPF_RET, 0, 0, kRefused},
       {BPF_RET, 0, 0, 0},
   }};
   const sock_fprog program{static_cast<std::uint16_t>(code.size()), code.data()};
   if (setsockopt(socket, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof program) != 0) return false;
   // These came before the filter.
-  while (TakePacket(socket)) {
+  while (TakePacket(socket) != 0) {
   }
   return true;
 }

@@ -37,8 +37,23 @@ Status RemoveReceiver(Transaction& tx, const std::string& name) {
 
 }  // namespace
 
-Notifier::Notifier(ComponentContext& context, InstanceContext& host,
+void FindFailingReceivers(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
+  for (const auto& [name, id, stored] : kReceivers.List(view)) {
+    const api::Receiver& receiver = stored.receiver();
+    if (!receiver.failing() || !CheckReceiverName(name).ok()) continue;
+    // Only admins may see the error, which can name the receiver's host.
+    out->push_back({.key = ProblemKey("receiver", id, "failing"),
+                    .subject = "The webhook",
+                    .name = name,
+                    .summary = "does not accept notifications, so it tells nobody of problems",
+                    .recovery = "accepts notifications again",
+                    .notify_after = std::chrono::minutes(15),
+                    .since = ToWallTime(receiver.last_error_at()),
+                    .command = "swarmctl notify test " + name});
+  }
+}
 
+Notifier::Notifier(ComponentContext& context, InstanceContext& host,
                    std::unique_ptr<http::Transport> transport)
     : context_(context),
       heading_("swarmd on " + Literal(host.node().hostname) + ":"),

@@ -84,4 +84,6 @@ class Notifier final : public ComponentLogic {
   kit::ServedMethods methods_;
 };
 
+void FindFailingReceivers(const View& view, WallTime now, std::vector<Problem>* out);
+
 }  // namespace swarm::notify

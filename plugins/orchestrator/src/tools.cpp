@@ -39,8 +39,8 @@ std::uint64_t Tools::Creatable(const pb::Service& service, std::uint64_t existin
   const std::uint64_t room = allowed - std::min(allowed, existing);
   if (missing <= room) {
     over_limit.erase(service.id());
-  } else if (over_limit.insert(service.id()).second) {
-    context.logger().Warn(
+  } else if (!over_limit.contains(service.id())) {
+    over_limit[service.id()] = context.logger().Raise(
         "service gets fewer tasks than it asks for; scale it down, or make it smaller",
         {{"service.id", service.id()},
          {"service", service.spec().annotations().name().substr(0, 64)},

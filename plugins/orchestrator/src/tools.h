@@ -26,7 +26,7 @@ struct Tools {
   TaskWrites& writes;
   ClusterPtr cluster;
   // The services that have been reported as beyond the limits.
-  std::set<std::string> over_limit{};
+  std::map<std::string, RaisedFault> over_limit{};
   // The services whose next portion of tasks is to follow without a pause.
   std::set<std::string> unfinished{};
 

@@ -66,6 +66,7 @@ class Driver final : private MemberDisk::Owner {
   void ReportUnreachable(RaftId id);
   void ReportSnapshot(RaftId id, bool arrived);
   void ReportActivity(RaftId id, bool active);
+  void ReportHeard(RaftId id) { table_.NoteHeard(id); }
   // `by`: the member that says so, or kNobody if it is certain.
   void ReportRemoved(RaftId by = kNobody);
   void ReportOtherLog(const Status& refusal);

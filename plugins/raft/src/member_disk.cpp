@@ -414,6 +414,7 @@ void MemberDisk::CollectGarbage(const OwnSnapshot& snapshot) {
 void MemberDisk::OnSnapshotSaved(const OwnSnapshot& snapshot) {
   const Index index = snapshot.mark.index;
   snapshotting_ = false;
+  unsaved_snapshot_.reset();
   // A snapshot from the leader may have come in between.
   if (index > snapshot_index_) {
     snapshot_index_ = index;
@@ -448,8 +449,8 @@ void MemberDisk::OnSnapshotFailed(const Status& why) {
   // Each attempt copies the whole store, so wait for a number of entries.
   next_snapshot_try_ = applied_ + (1 + rules_.interval / 10);
   if (why.code() != Code::kCancelled) {
-    log_.Warn("Cannot save a snapshot; the log grows until one succeeds",
-              {{"error", why.message()}});
+    unsaved_snapshot_ = log_.Raise("Cannot save a snapshot; the log grows until one succeeds",
+                                   {{"error", why.message()}});
   }
 }
 

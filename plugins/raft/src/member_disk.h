@@ -201,6 +201,7 @@ class MemberDisk {
   std::uint64_t bytes_since_snapshot_ = 0;  // of the entries that were applied
   std::uint64_t snapshot_bytes_ = 0;        // of the last one
   Index next_snapshot_try_;
+  RaisedFault unsaved_snapshot_;
   bool snapshotting_ = false;
   std::unique_ptr<Timer> snapshot_retry_;
   wal::KeyRotation rotation_;

@@ -70,9 +70,22 @@ void MemberTable::SetActive(RaftId id, bool active) {
   const std::lock_guard lock(mutex_);
   const auto member = members_.find(id);
   if (member == members_.end()) return;
-  std::optional<SteadyTime>& silent_since = member->second.silent_since;
-  if (silent_since.has_value() != active) return;
-  silent_since = active ? std::nullopt : std::optional(clock_.SteadyNow());
+  if (active) member->second.heard = false;
+  SetSilent(member->second, !active);
+}
+
+// A member behind a closed port keeps asking for votes. Only its first call counts, or it would
+// seem reachable most of the time.
+void MemberTable::NoteHeard(RaftId id) {
+  const std::lock_guard lock(mutex_);
+  const auto member = members_.find(id);
+  if (member == members_.end() || !member->second.silent_since) return;
+  if (!std::exchange(member->second.heard, true)) SetSilent(member->second, false);
+}
+
+void MemberTable::SetSilent(Known& known, bool silent) {
+  if (known.silent_since.has_value() == silent) return;
+  known.silent_since = silent ? std::optional(clock_.SteadyNow()) : std::nullopt;
   Count();
 }
 

@@ -27,7 +27,10 @@ class MemberTable {
   void SetMembership(const consensus::Membership& membership);
   // 0: nobody. `ready`: it takes proposals, as far as this member knows.
   void SetLeader(RaftId leader, bool ready);
+  // The outcome of a call to the member.
   void SetActive(RaftId id, bool active);
+  // The member has called this one, which usually means that it is back.
+  void NoteHeard(RaftId id);
   void SetLastEntry(Position last);
 
   LeaderInfo Leader() const;
@@ -52,9 +55,11 @@ class MemberTable {
     std::string node_id;
     std::string address;
     std::optional<SteadyTime> silent_since;  // absent: it was reached
+    bool heard = false;                      // while silent, since a call to it last succeeded
   };
   Member Describe(RaftId id, const Known& known, SteadyTime now) const;
   // With mutex_.
+  void SetSilent(Known& known, bool silent);
   void Count();
 
   const Clock& clock_;

@@ -271,7 +271,7 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
   if (message->type == MessageType::kVote) {
     return AfterDialBack(*std::move(message), std::move(done));
   }
-  driver_->ReportActivity(from, true);
+  driver_->ReportHeard(from);
   driver_->Receive(*std::move(message));
   done(Status::Ok());
 }

@@ -14,7 +14,7 @@ void FindSlowReleases(const View& view, WallTime now, std::vector<Problem>* out)
     if (all.empty() || all.back().to_write().empty()) continue;
     const WallTime begun = ToWallTime(all.back().created_at());
     if (now - begun < std::chrono::minutes(1)) continue;
-    out->push_back({.key = "release/" + id + "/slow",
+    out->push_back({.key = ProblemKey("release", id, "slow"),
                     .subject = "Stack",
                     .name = stack,
                     .summary = "has services that still wait for their dependencies",

@@ -23,7 +23,7 @@ bool HoldsUpLaterRuns(const Schedule& schedule, WallTime begun, WallTime now) {
 Problem ProblemOf(const pb::Service& job, WallTime begun) {
   const pb::Annotations& annotations = job.spec().annotations();
   const auto stack = annotations.labels().find(access::kStackLabel);
-  return {.key = "job/" + job.id() + "/hung",
+  return {.key = ProblemKey("job", job.id(), "hung"),
           .subject = "Job",
           .name = annotations.name(),
           .summary = "misses its scheduled runs",

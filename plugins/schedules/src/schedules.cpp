@@ -127,10 +127,10 @@ void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
   }
   if (outcome.wrong.ok()) {
     complaints_.erase(service_id);
-  } else if (std::string& last = complaints_[service_id]; last != outcome.wrong.message()) {
+  } else if (auto& [last, fault] = complaints_[service_id]; last != outcome.wrong.message()) {
     last = outcome.wrong.message();
-    context_.logger().Warn("service has no schedule because its labels are wrong",
-                           {{"service.id", service_id}, {"error", last}});
+    fault = context_.logger().Raise("service has no schedule because its labels are wrong",
+                                    {{"service.id", service_id}, {"error", last}});
   }
   if (changed_.contains(service_id)) {
     // Perhaps after the visit.

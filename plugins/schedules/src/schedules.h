@@ -36,9 +36,10 @@ class Schedules final : public ComponentLogic {
   ComponentContext& context_;
   const Options options_;
   const automation::Author author_;
-  std::map<std::string, Due> times_;               // when to look at each service again
-  std::set<std::string> changed_;                  // since their last visit began
-  std::map<std::string, std::string> complaints_;  // the last one about each service
+  std::map<std::string, Due> times_;  // when to look at each service again
+  std::set<std::string> changed_;     // since their last visit began
+  // The last one about each service.
+  std::map<std::string, std::pair<std::string, RaisedFault>> complaints_;
   kit::Reconciler reconciler_{
       context_, {.name = "schedules"}, std::bind_front(&Schedules::Reconcile, this)};
 };

@@ -52,12 +52,17 @@ void Reconciler::Finish(const std::string& key, const Reconciled& outcome) {
   const bool repeated = std::exchange(entry.logged_error, error) == error;
   if (outcome.status.ok()) {
     entry.failures = 0;
+    entry.fault.reset();
   } else {
     delay = options_.backoff.At(entry.failures++);
     failures_->Add();
-    if (!repeated)
-      context_.logger().Warn("a step has failed, and is tried again",
-                             {{"reconciler", options_.name}, {"key", key}, {"error", error}});
+    if (!repeated) {
+      RaisedFault fault =
+          context_.logger().Raise("a step has failed, and is tried again",
+                                  {{"reconciler", options_.name}, {"key", key}, {"error", error}});
+      // An error whose text keeps changing is still one fault.
+      if (!entry.fault) entry.fault = std::move(fault);
+    }
   }
   // A step that fails may have queued its own key, which must not undo the backoff.
   if (std::exchange(entry.queued, false) && outcome.status.ok()) {

@@ -200,21 +200,21 @@ CheckFn UntypedRecords::CheckOf(const Message& prototype) const {
                                                               std::vector<Problem>* out) mutable {
     Versions before = std::exchange(readable, {});
     const std::unique_ptr<Message> value(prototype.New());
-    records.ForEach(
-        view, records.WithPrefix(""),
-        [&](const std::string&, const std::string& id, const MessagePtr& object) {
-          const Stored stored = PartsOf(*object);
-          const std::uint64_t version = stored.meta.version().index();
-          if (auto known = before.extract(id); known && known.mapped() == version) {
-            readable.insert(std::move(known));
-          } else if (!stored.has_value || records.Parse(*object, value.get())) {
-            readable[id] = version;
-          } else {
-            out->push_back({"record/" + id + "/unreadable", "Record", stored.annotations.name(),
-                            "cannot be read: " + CureFor(id), "", "is no longer a problem"});
-          }
-          return true;
-        });
+    records.ForEach(view, records.WithPrefix(""),
+                    [&](const std::string&, const std::string& id, const MessagePtr& object) {
+                      const Stored stored = PartsOf(*object);
+                      const std::uint64_t version = stored.meta.version().index();
+                      if (auto known = before.extract(id); known && known.mapped() == version) {
+                        readable.insert(std::move(known));
+                      } else if (!stored.has_value || records.Parse(*object, value.get())) {
+                        readable[id] = version;
+                      } else {
+                        out->push_back({ProblemKey("record", id, "unreadable"), "Record",
+                                        stored.annotations.name(), "cannot be read: " + CureFor(id),
+                                        "", "is no longer a problem"});
+                      }
+                      return true;
+                    });
   };
 }
 

@@ -98,6 +98,9 @@ Environment WithCredentials(const Environment& environment, const std::string& f
                             const SshOptions& ssh, const CheckCluster& check) {
   const auto connector = std::make_shared<RemoteConnector>(environment, folder, ssh);
   Environment out = environment;
+  out.connect_unchecked = [connector](const std::string& address) {
+    return connector->Connect(address);
+  };
   out.connect = [&environment, folder, check,
                  connector](const std::string& socket) -> Result<std::shared_ptr<Channel>> {
     if (!IsRemoteAddress(socket)) {

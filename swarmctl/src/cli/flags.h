@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <initializer_list>
 #include <map>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -72,8 +73,16 @@ class Flags {
   // `words` words and one more.
   Status Parse(std::vector<std::string>& arguments, std::size_t words = kAnyNumber);
 
-  // Whether the flag was given.
+  // Gives a flag the value that a context has for it.
+  Status Imply(const std::string& name, const std::string& value) {
+    std::vector<std::string> words = {"--" + name + "=" + value};
+    implied_.insert(name);
+    return Parse(words);
+  }
+
+  // Whether the flag was given or implied.
   bool Given(std::string_view name) const;
+  bool Typed(std::string_view name) const { return Given(name) && !implied_.contains(name); }
   bool Bool(std::string_view name) const;
   std::string String(std::string_view name) const;
   std::vector<std::string> Strings(std::string_view name) const;
@@ -99,6 +108,7 @@ class Flags {
 
   std::vector<FlagSpec> specs_;
   std::map<std::string, Value, std::less<>> given_;
+  std::set<std::string, std::less<>> implied_;
 };
 
 using gotext::ParseCsv;

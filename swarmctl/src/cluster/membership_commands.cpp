@@ -227,15 +227,23 @@ Status Init(Invocation& run, bool after_installation) {
 }
 
 Status JoinCluster(Invocation& run) {
-  if (run.arguments.size() != 2 || run.arguments[0].starts_with("SWMTKN-")) {
+  const auto misused = [&run] {
     return run.Misused(
         "name a manager's address, then the join token; `swarmctl node join-command` on a manager "
         "prints both");
+  };
+  if (run.arguments.empty() || run.arguments.size() > 2 || run.arguments[0].starts_with("SWMTKN-"))
+    return misused();
+  const bool has_token = run.arguments.size() == 2;
+  if (!has_token) {
+    const auto node = CallNode(run, "GetMembership", {});
+    if (!node.ok() || node->state() != State::WORKER) return misused();
   }
   swarmd::v1::JoinClusterRequest request;
   request.set_address(WithUsualPort(run.arguments[0]));
   // "$(cat FILE)" keeps the file's byte-order mark and carriage return.
-  SWARM_ASSIGN_OR_RETURN(const std::string token, DecodeCredential(run.arguments[1], "the token"));
+  SWARM_ASSIGN_OR_RETURN(const std::string token,
+                         DecodeCredential(has_token ? run.arguments[1] : "", "the token"));
   request.set_token(Trim(token));
   if (request.token() == "-") {
     SWARM_ASSIGN_OR_RETURN(*request.mutable_token(), ReadSecret(run, "Join token: "));
@@ -395,7 +403,7 @@ Command JoinClusterCommand() {
       Completes::kNothing,
       "ADDRESS is a manager's; its port is 4242 unless you name one. The token decides whether\n"
       "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input.\n"
-      "A worker can be given a new address of its own cluster. It keeps its role and its tasks."};
+      "A worker needs no token for a new address of its own cluster. It keeps its role and tasks."};
 }
 
 Command LeaveCommand() {

@@ -88,10 +88,9 @@ Result<CheckCluster> ApplyContext(const Environment& environment, Flags* flags) 
   if (context->managers.empty()) return CheckCluster();
   std::vector<std::string> order = context->managers;
   std::ranges::rotate(order, std::ranges::find(order, context->preferred));
-  std::vector<std::string> words = {"--socket=" + base::Join(order, ",")};
+  SWARM_RETURN_IF_ERROR(flags->Imply("socket", base::Join(order, ",")));
   if (flags->String("credentials").empty())
-    words.push_back("--credentials=" + context->credentials);
-  SWARM_RETURN_IF_ERROR(flags->Parse(words));
+    SWARM_RETURN_IF_ERROR(flags->Imply("credentials", context->credentials));
   return CheckCluster([&environment, name, context, first = order.front()](
                           const std::string& id, const std::string& address) -> Status {
     if (context->cluster_id.empty() || (id == context->cluster_id && address != first)) {

@@ -1,13 +1,56 @@
 #include "monitoring/problem_text.h"
 
+#include <absl/strings/str_replace.h>
+#include <absl/strings/str_split.h>
+
 #include <climits>
 
+#include "contexts/contexts.h"
 #include "kit/text.h"
+#include "manager/ssh_tunnel.h"
 #include "output/display.h"
 #include "output/output.h"
 #include "output/words.h"
+#include "wait/failure_cause.h"
 
 namespace swarm::ctl {
+namespace {
+
+std::optional<SshAddress> MachineOf(const std::string& node_id, const Environment& environment) {
+  const auto contexts = ReadContexts(environment);
+  if (!contexts.ok()) return std::nullopt;
+  for (const auto& [name, context] : contexts->by_name) {
+    const auto machine = context.machines.find(node_id);
+    if (machine == context.machines.end()) continue;
+    if (auto address = ParseSshAddress(machine->second, false); address.ok())
+      return *std::move(address);
+  }
+  return std::nullopt;
+}
+
+std::string ThroughSsh(const SshAddress& machine, const std::vector<std::string>& commands) {
+  const bool is_root = machine.destination.starts_with("root@");
+  const std::string remote = is_root ? Join(commands, "; ") : "sudo " + Join(commands, "; sudo ");
+  return std::string(is_root ? "ssh " : "ssh -t ") +
+         (machine.port.empty() ? "" : "-p " + machine.port + " ") + machine.destination + " '" +
+         absl::StrReplaceAll(remote, {{"'", R"('\'')"}}) + "'";
+}
+
+}  // namespace
+
+std::string CommandAsTyped(const swarmd::v1::ListedProblem& problem, const Invocation& run) {
+  const std::string& whole = problem.command();
+  const std::size_t comment = std::min(whole.find("   # "), whole.size());
+  std::vector<std::string> commands = absl::StrSplit(whole.substr(0, comment), "; ");
+  if (!problem.run_on().empty()) {
+    const auto machine = MachineOf(problem.run_on(), run.environment);
+    return machine ? ThroughSsh(*machine, commands) : whole;
+  }
+  for (std::string& command : commands) {
+    if (command.starts_with("swarmctl ")) command += ConnectionFlags(run.flags);
+  }
+  return Join(commands, "; ") + whole.substr(comment);
+}
 
 std::vector<std::string> LinesOfProblem(const swarmd::v1::ListedProblem& problem, std::size_t width,
                                         WallTime now) {

@@ -9,10 +9,16 @@
 
 namespace swarm::ctl {
 
+class Invocation;
+
 inline constexpr const char* kListProblems = "/swarmd.v1.Problems/ListProblems";
 
 // `width` is that of the terminal, or 0. The command is never wrapped, so that it can be copied.
 std::vector<std::string> LinesOfProblem(const swarmd::v1::ListedProblem& problem, std::size_t width,
                                         WallTime now);
+
+// The problem's command as this user has to type it: with the flags that select the cluster, or
+// through ssh if it is for a machine whose address a context has.
+std::string CommandAsTyped(const swarmd::v1::ListedProblem& problem, const Invocation& run);
 
 }  // namespace swarm::ctl

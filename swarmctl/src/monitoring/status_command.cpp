@@ -4,6 +4,7 @@
 #include "cli/command.h"
 #include "cli/errors.h"
 #include "kit/caller.h"
+#include "monitoring/findings.h"
 #include "monitoring/problem_text.h"
 #include "output/listing.h"
 #include "tasks/service_reports.h"
@@ -14,38 +15,20 @@ namespace {
 using swarmd::v1::ListedProblem;
 
 constexpr std::size_t kProblemsShown = 20;
-constexpr const char* kNoLeaderKey = "cluster/leader/missing";
 
-// The manager's own words say which managers answer.
-ListedProblem NoLeaderProblem(const Status& error) {
-  ListedProblem out;
-  out.set_key(kNoLeaderKey);
-  out.set_severity("outage");
-  out.set_urgent(true);
-  // A context's error has one line for each of its managers.
-  const std::string& text = error.message();
-  out.set_text(text.starts_with("no manager answers")
-                   ? "The cluster has no leader:" + text.substr(text.find('\n'))
-                   : text);
-  out.set_command("systemctl restart swarmd   # on each manager that does not answer");
-  return out;
-}
-
-Result<std::vector<ListedProblem>> ProblemsOfStack(Invocation& run, const std::string& stack) {
-  const auto found = run.client.CallService<swarmd::v1::ListProblemsResponse>(
-      kListProblems, swarmd::v1::ListProblemsRequest());
-  if (found.status().cause() == Cause::kNoLeader)
-    return std::vector{NoLeaderProblem(found.status())};
-  if (found.status().code() == Code::kUnimplemented)
-    return Bad(
-        "only a swarmd manager of release 0.4.0 or later reports problems, and it must lead\nhint: "
-        "run this at such a manager, or use `swarmctl service ls` and `swarmctl node ls`");
-  SWARM_RETURN_IF_ERROR(found.status());
+std::vector<ListedProblem> ProblemsOfStack(const Findings& findings, const std::string& stack) {
   std::vector<ListedProblem> out;
-  for (const ListedProblem& one : found->problems()) {
+  for (const ListedProblem& one : findings.list.problems()) {
     if (stack.empty() || one.stack() == stack || (one.stack().empty() && one.urgent()))
       out.push_back(one);
   }
+  return out;
+}
+
+std::string LinesOfUnchecked(const Findings& findings) {
+  std::string out;
+  for (const std::string& text : findings.list.unchecked())
+    out += "Not checked: " + Escaped(text) + ".\n";
   return out;
 }
 
@@ -75,24 +58,32 @@ Status ShowStatus(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   if (form == Form::kTemplate) return run.Misused("--format must be text or json");
   const std::string stack = run.arguments.empty() ? "" : run.arguments.front();
-  SWARM_ASSIGN_OR_RETURN(const auto problems, ProblemsOfStack(run, stack));
+  SWARM_ASSIGN_OR_RETURN(const Findings findings, AskForFindings(run));
+  std::vector<ListedProblem> problems = ProblemsOfStack(findings, stack);
+  const std::string unchecked = LinesOfUnchecked(findings);
   // Also to see whether the stack exists.
-  if (problems.empty() || (!stack.empty() && problems.front().key() != kNoLeaderKey)) {
+  if (problems.empty() || (!stack.empty() && findings.has_leader)) {
     SWARM_ASSIGN_OR_RETURN(const std::string states, StatesOfServices(run, stack));
     if (form == Form::kText && problems.empty())
-      run.out += "No problems. Services: " + Escaped(states) + ".\n";
+      run.out += (unchecked.empty() ? "No problems."
+                                    : "The check is incomplete, and has found nothing wrong.") +
+                 (" Services: " + Escaped(states) + ".\n");
   }
   run.exit_code = problems.empty() ? 0 : 1;
   if (form == Form::kJson) {
     ShowJson(run, problems);
+    run.err += unchecked;
     return Status::Ok();
   }
-  for (std::size_t i = 0; i < std::min(problems.size(), kProblemsShown); ++i)
+  for (std::size_t i = 0; i < std::min(problems.size(), kProblemsShown); ++i) {
+    problems[i].set_command(CommandAsTyped(problems[i], run));
     run.out +=
         (i > 0 ? "\n" : "") + Join(LinesOfProblem(problems[i], run.Width(), run.now), "\n") + "\n";
+  }
   if (problems.size() > kProblemsShown)
     run.out += "\nand " + std::to_string(problems.size() - kProblemsShown) +
                " more: see `swarmctl problem ls`\n";
+  if (!unchecked.empty()) run.out += (problems.empty() ? "" : "\n") + unchecked;
   return Status::Ok();
 }
 

@@ -60,8 +60,8 @@ std::string QuotedOutput(const std::string& output) {
 
 std::string ConnectionFlags(const Flags& flags) {
   std::string out;
-  for (const char* flag : {flags.Given("context") ? "context" : "socket", "credentials"}) {
-    if (flags.Given(flag) && !flags.String(flag).empty())
+  for (const char* flag : {"context", "socket", "credentials"}) {
+    if (flags.Typed(flag) && !flags.String(flag).empty())
       out.append(" --").append(flag).append(" ").append(flags.String(flag));
   }
   return out;

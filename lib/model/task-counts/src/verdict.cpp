@@ -32,6 +32,8 @@ constexpr std::size_t kFailuresReadAtRest = 1000;
 // at most kLastFailureSeconds old.
 constexpr std::int64_t kLoopSeconds = 600;
 constexpr std::int64_t kLastFailureSeconds = 120;
+// The loop is over once a task has run for so long. Its next failure resumes it.
+constexpr std::int64_t kStableSeconds = 45;
 
 bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
                const pb::Annotations& service, const pb::Endpoint& endpoint) {
@@ -51,6 +53,8 @@ std::string ReasonOf(const Task& task) {
 struct SlotHistory {
   bool recovered = false;  // a later task runs or has done its work
   bool live = false;       // some task runs or is on its way
+  bool stable = false;     // a task has run for kStableSeconds
+  bool waits = false;      // a task is on its way
   int recent_failures = 0;
 };
 
@@ -159,6 +163,9 @@ class Judgement {
     (void)view_.FindTasks(by, [&](const TaskPtr& task) {
       if (task->service_id != service_.id()) return true;
       out.live = out.live || IsLive(*task);
+      out.waits = out.waits || IsWaiting(*task);
+      out.stable = out.stable || (IsLive(*task) && task->status.state == pb::RUNNING &&
+                                  AgeOf(*task) >= kStableSeconds && IsCurrent(*task));
       if (task_counts::HasFailed(*task)) {
         if (AgeOf(*task) <= kLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
       } else if (task->created_at > failed.created_at ||
@@ -257,7 +264,9 @@ class Judgement {
   void JudgeSlot(const TaskPtr& last, bool lacks) {
     const SlotHistory slot = HistoryOf(*last);
     const int loop = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
-    const bool done = slot.recovered && !slot.live;
+    // The stable task may also be an earlier one, whose successors failed until a drain was
+    // cancelled.
+    const bool done = (slot.recovered && !slot.live) || (slot.stable && !slot.waits);
     if (slot.recent_failures >= loop && !done) Blame(last, "fails again and again: ");
     // While a task of an earlier definition serves the slot, a pause says more than a failure.
     const bool served = IsPaused() && counts().running >= counts().wanted && slot.live;

@@ -94,11 +94,11 @@ class Author::Write : public std::enable_shared_from_this<Write> {
     if (status.ok() && changed_) {
       shared_->recorded.erase(service_id_);
       for (const std::string& warning : review_->TakeWarnings()) {
-        context_.logger().Warn(warning, {{"service.id", service_id_}});
+        context_.logger().Notice(warning, {{"service.id", service_id_}});
       }
       if (!overridden_.empty()) {
-        context_.logger().Warn("with the defaults 3, a plugin would have refused this change",
-                               {{"service.id", service_id_}, {"reason", overridden_}});
+        context_.logger().Notice("with the defaults 3, a plugin would have refused this change",
+                                 {{"service.id", service_id_}, {"reason", overridden_}});
       }
       record = true;
     } else if (!status.ok() && status == change_.refusal) {

@@ -41,6 +41,11 @@ void DeadMembers::AddUnconfirmed(const Member& member) {
   entries_.try_emplace(member.name, Entry{member, expired, expired, expired});
 }
 
+void DeadMembers::NoteAnswer(const std::string& name) {
+  const auto found = entries_.find(name);
+  if (found != entries_.end()) found->second.answered = clock_.SteadyNow();
+}
+
 std::vector<Member> DeadMembers::Answering() const {
   std::vector<Member> out;
   for (const auto& [name, entry] : entries_) {
@@ -77,9 +82,7 @@ void DeadMembers::Probe(Entry& entry) {
   machines_.Connect(member.name,
                     {AddressText(member.address), static_cast<std::uint16_t>(member.port)},
                     [this, name = member.name](Code code) {
-                      const auto found = entries_.find(name);
-                      if (found != entries_.end() && code != kSilentMachine)
-                        found->second.answered = clock_.SteadyNow();
+                      if (code != kSilentMachine) NoteAnswer(name);
                     });
 }
 

@@ -26,6 +26,7 @@ class DeadMembers {
   void Add(const Member& member);
   // Another member has told of it. Its records are shown once its machine has answered.
   void AddUnconfirmed(const Member& member);
+  void NoteAnswer(const std::string& name);
   void Remove(const std::string& name) { entries_.erase(name); }
   // Those whose machines answer, for members that have started since they died.
   std::vector<Member> Answering() const;

@@ -152,6 +152,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     Look();
   }
   void ConfirmSilence(bool confirm) override { machines_.SetConfirming(confirm); }
+  void NoteAnswer(const std::string& member) override { dead_.NoteAnswer(member); }
   void KeepWhileMachinesAnswer(std::vector<std::string> given_up) override {
     dead_.KeepWhileMachinesAnswer(given_up);
   }

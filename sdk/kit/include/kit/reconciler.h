@@ -63,6 +63,7 @@ class Reconciler {
     bool running = false;
     std::int64_t failures = 0;
     std::string logged_error;
+    RaisedFault fault;
     std::unique_ptr<Timer> timer;
   };
 

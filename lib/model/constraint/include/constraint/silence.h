@@ -18,6 +18,9 @@ inline constexpr std::string_view kSilenceSuffix = "; its tasks are kept until o
 // The fault may then be that of the leader's own link.
 inline constexpr std::string_view kMassLossSuffix =
     "; most nodes fell silent at once, so its tasks are kept until other nodes can take them";
+// The beginning of the status message of a node that knows only a former address of the manager.
+inline constexpr std::string_view kManagerMoved =
+    "has not connected since the manager's address has changed";
 // The label of a standby. Its value is the ID of the task that is kept.
 inline constexpr const char* kStandbyLabel = "swarm.standby-for";
 // A label of the cluster: for how long a machine may be silent before its node is down.
@@ -40,6 +43,9 @@ inline bool IsInMassLoss(const pb::Node& node) {
 inline bool KeepsTasks(const pb::Node& node) {
   return IsInMassLoss(node) || (node.status().state() == pb::NodeStatus::DOWN &&
                                 node.status().message().ends_with(kSilenceSuffix));
+}
+inline bool HasMissedMove(const pb::Node& node) {
+  return node.status().message().starts_with(kManagerMoved);
 }
 
 // Whether it was made as one, and has not got its slot.

@@ -5,6 +5,7 @@
 //   stalled_.Clear();
 #pragma once
 
+#include <map>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -24,6 +25,9 @@ class Registry {
   virtual ~Registry() = default;
   // An empty message clears. A condition holds as long as any source has raised it.
   virtual void Set(const void* source, std::string_view name, std::string message) noexcept = 0;
+  // The engine labels for this node's conditions and logged faults. A leader whose disk is full
+  // cannot store its own.
+  virtual std::map<std::string, std::string> Labels() noexcept = 0;
 };
 
 // One source of one condition. Its end clears the condition.

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <functional>
+#include <iterator>
 #include <map>
 #include <string>
 #include <string_view>
@@ -14,6 +15,8 @@ namespace swarm::conditions {
 
 // The condition's name follows, and the label's value is the message.
 inline constexpr std::string_view kLabelPrefix = "swarm.condition.";
+// The name of a module follows, and the value is a fault that it keeps logging: see swarm/log.h.
+inline constexpr std::string_view kLoggedPrefix = "swarm.logged.";
 
 using Messages = std::map<std::string, std::string, std::less<>>;  // by the condition's name
 
@@ -29,6 +32,15 @@ inline void SetLabel(std::string_view name, std::string_view message,
   } else {
     labels[key] = std::string(message);
   }
+}
+
+// Removes the labels of conditions and of logged faults.
+inline void ClearLabels(docker::swarmkit::v1::NodeDescription* node) {
+  for (const std::string_view name : kNames) SetLabel(name, "", node);
+  if (!node->has_engine()) return;
+  auto& labels = *node->mutable_engine()->mutable_labels();
+  for (auto next = labels.begin(); next != labels.end();)
+    next = next->first.starts_with(kLoggedPrefix) ? labels.erase(next) : std::next(next);
 }
 
 // Empty unless the node is ready, because its last report may not hold any more.

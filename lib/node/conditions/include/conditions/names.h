@@ -16,9 +16,11 @@ inline constexpr std::string_view kGatewayFailed = "gateway-failed";
 inline constexpr std::string_view kHelperHung = "helper-hung";
 inline constexpr std::string_view kLowDiskSpace = "low-disk-space";
 inline constexpr std::string_view kLowInodes = "low-inodes";
+inline constexpr std::string_view kLowMemory = "low-memory";
 
-inline constexpr std::array kNames = {kCloned,        kDiskFull,   kDiskSlow,     kDiskStalled,
-                                      kGatewayFailed, kHelperHung, kLowDiskSpace, kLowInodes};
+inline constexpr std::array kNames = {kCloned,       kDiskFull,      kDiskSlow,
+                                      kDiskStalled,  kGatewayFailed, kHelperHung,
+                                      kLowDiskSpace, kLowInodes,     kLowMemory};
 
 inline constexpr std::size_t kLongestMessage = 300;  // characters
 

@@ -97,6 +97,8 @@ class Participant {
   // From now on, the records of a dead member of this kind are shown while its machine answers,
   // unless its address is among `given_up`.
   virtual void KeepWhileMachinesAnswer(std::vector<std::string> given_up) = 0;
+  // The machine of this dead member has answered in another way than at the port of gossip.
+  virtual void NoteAnswer(const std::string& member) = 0;
   // Members from before a restart. They are looked for, and count as dead until they answer.
   virtual void Recall(const std::vector<KnownMember>& members) = 0;
 

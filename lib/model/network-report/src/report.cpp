@@ -1,0 +1,282 @@
+#include "network_report/report.h"
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "base/host_port.h"
+#include "base/strings.h"
+#include "network_report/labels.h"
+#include "swarm/placement.h"
+#include "swarm/times.h"
+#include "words.h"
+
+namespace swarm::network_report {
+namespace {
+
+// Nodes describe themselves every 20 seconds, so a label may not know of a later change.
+constexpr Duration kUntilLabelsKnow = std::chrono::seconds(30);
+// The smallest MTU that a network with IPv6 can have.
+constexpr int kLeastInsideForIpv6 = 1280;
+
+bool IsOwnMachine(const std::string& address) {
+  return address.empty() || address.starts_with("127.") || address == "0.0.0.0";
+}
+
+// Managers may know the address of a node on their own machine only as a local one.
+std::string NodeAddress(const Node& node) {
+  const std::string& seen = node.status().addr();
+  const std::string as_manager = base::HostOf(node.manager_status().addr());
+  return IsOwnMachine(seen) && !as_manager.empty() ? as_manager : seen;
+}
+
+bool CarriesNetworks(const Node& node) {
+  const auto& plugins = node.description().engine().plugins();
+  return std::any_of(plugins.begin(), plugins.end(), [](const auto& plugin) {
+    return plugin.type() == "Network" && plugin.name() == "overlay";
+  });
+}
+
+bool IsReady(const Node& node) { return node.status().state() == pb::NodeStatus::READY; }
+
+bool HasLabel(const Node& node, std::string_view label) {
+  return node.description().engine().labels().contains(std::string(label));
+}
+
+std::string LabelOf(const Node& node, const char* label) {
+  return HasLabel(node, label) ? node.description().engine().labels().at(label) : "";
+}
+
+bool HasOwnNetworksOnly(const Node& node) {
+  return HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel));
+}
+
+// Older nodes do not say when they have.
+bool HasMeasured(const Node& node) {
+  return HasLabel(node, kTriedLabel) ? !LabelOf(node, kTriedLabel).empty()
+                                     : HasLabel(node, kFaultsLabel);
+}
+
+const std::string& NameOf(const Node& node) { return node.description().hostname(); }
+
+// Nodes that hear each other's gossip.
+struct Circle {
+  const Node* speaker = nullptr;  // the one that tells of it
+  std::set<std::string> addresses;
+  // Those that managers know no node by. A node can be set to gossip at another address.
+  std::vector<std::string> strangers;
+
+  bool Has(const Node& node) const {
+    return &node == speaker ||
+           (addresses.contains(NodeAddress(node)) && !HasLabel(node, kAloneLabel));
+  }
+};
+
+class Reading {
+ public:
+  Reading(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now)
+      : nodes_(nodes), now_(now) {
+    report_.has_ingress = has_ingress;
+    for (const Node* node : nodes) {
+      for (const std::string& address : {node->status().addr(), NodeAddress(*node)}) {
+        // A machine that has joined again has the address of its former node.
+        const Node*& known = by_address_[address];
+        if (known == nullptr || (IsReady(*node) && !IsReady(*known))) known = node;
+      }
+    }
+  }
+
+  Report Read() && {
+    FindLargestCircle();
+    report_.alone = std::ranges::count_if(nodes_, [](const Node* node) {
+                      return IsReady(*node) && CarriesNetworks(*node) && !HasOwnNetworksOnly(*node);
+                    }) < 2;
+    for (const Node* node : nodes_) ReadNode(*node);
+    for (const Node* node : nodes_) {
+      if (IsReady(*node)) ReadFailingPorts(*node);
+    }
+    DropEchoesOfTaskFaults();
+    return std::move(report_);
+  }
+
+ private:
+  const Node* NodeAt(const std::string& address) const {
+    const auto found = by_address_.find(address);
+    return found == by_address_.end() ? nullptr : found->second;
+  }
+  void Note(const Node& node, const std::string& text) {
+    report_.notes.push_back(NameOf(node) + text);
+  }
+  void NoteUntested(const Node& node, const std::string& text) {
+    Note(node, text);
+    if (!report_.alone) report_.untested.push_back(NameOf(node));
+  }
+  void NoteUncertain(const Node& node, const std::string& text) {
+    report_.certain = false;
+    NoteUntested(node, text);
+  }
+  void NoteUnmeasured(const Node& node) {
+    NoteUncertain(node, report_.has_ingress
+                            ? " has not measured yet; ask again in half a minute"
+                            : " cannot measure without an ingress network; create one with "
+                              "`swarmctl network create --name ingress --ingress`");
+  }
+
+  // Of two that are equally large, a manager's.
+  void FindLargestCircle() {
+    const auto rank = [](const Circle& circle) {
+      const Node& speaker = *circle.speaker;
+      return std::pair(circle.addresses.size(),
+                       speaker.has_manager_status() || speaker.role() == pb::MANAGER);
+    };
+    for (const Node* node : nodes_) {
+      if (!IsReady(*node) || !HasLabel(*node, kMembersLabel)) continue;
+      const std::vector<std::string> addresses = base::Split(LabelOf(*node, kMembersLabel), ' ');
+      Circle circle{node, {addresses.begin(), addresses.end()}, {}};
+      if (IsOwnMachine(addresses.front())) continue;
+      if (circle_.speaker == nullptr || rank(circle) > rank(circle_)) circle_ = std::move(circle);
+    }
+    for (const std::string& address : circle_.addresses) {
+      if (NodeAt(address) == nullptr) circle_.strangers.push_back(address);
+    }
+  }
+
+  void ReadNode(const Node& node) {
+    if (!IsReady(node)) return Note(node, " is not ready, so it is left out");
+    ReadProblems(node);
+    const bool measures = HasLabel(node, kFaultsLabel) || HasLabel(node, kMembersLabel);
+    if (!CarriesNetworks(node))
+      return Note(node, " carries no networks: it has no plugin for them");
+    if (!measures && HasLabel(node, kExecutorsLabel)) return NoteUnmeasured(node);
+    if (HasOwnNetworksOnly(node))
+      return Note(node, " has a loopback address, so its networks are for its own tasks");
+    if (AddOutsider(node)) return;
+    if (!measures) {
+      ++report_.engines;
+      return NoteUntested(node, " does not check whom it reaches: only swarmd does, not Docker");
+    }
+    ReadResults(node);
+    if (report_.alone) return;
+    if (!HasMeasured(node) || !report_.has_ingress) {
+      NoteUnmeasured(node);
+    } else if (!HasLabel(node, kTriedLabel)) {
+      NoteUntested(node, " tries only gossip and tunnels; upgrade its swarmd");
+    }
+  }
+
+  void ReadProblems(const Node& node) {
+    std::map<std::string, std::string> by_kind;
+    for (const auto& [label, text] : node.description().engine().labels()) {
+      if (label.starts_with(kProblemLabels)) by_kind[label.substr(kProblemLabels.size())] = text;
+    }
+    for (const auto& [kind, text] : by_kind) {
+      report_.faults.push_back(
+          {&node, "", NodeAddress(node), "", "problem/" + kind, 0, text.empty() ? kind : text});
+    }
+  }
+
+  // Adds the node if it is not in the circle, and returns whether it did.
+  bool AddOutsider(const Node& node) {
+    if (circle_.speaker == nullptr || circle_.Has(node)) return false;
+    // Gossip also misses a node whose swarmd restarts, and the speaker's label then has just
+    // changed.
+    const auto is_new = [this](const Node& one) {
+      return now_ - ToWallTime(one.meta().updated_at()) < kUntilLabelsKnow;
+    };
+    const bool says_so = HasLabel(node, kAloneLabel);
+    if (!says_so && !circle_.strangers.empty() && !HasLabel(node, kMembersLabel)) {
+      // One of ours that measures and has no circle of its own is in another node's.
+      if (HasLabel(node, kFaultsLabel)) return false;
+      NoteUncertain(node, " has no contact with the others on port 7946, unless it is " +
+                              base::Join(circle_.strangers, " or "));
+    } else if (!says_so && (is_new(node) || is_new(*circle_.speaker))) {
+      NoteUncertain(node, " has not met the others yet; ask again in half a minute");
+    } else {
+      report_.faults.push_back({&node, NameOf(*circle_.speaker), NodeAddress(node),
+                                NodeAddress(*circle_.speaker), kNoGossip});
+    }
+    return true;
+  }
+
+  // Of a node that has measured.
+  void ReadResults(const Node& node) {
+    ++report_.measured;
+    int path_mtu = 0;
+    for (const std::string& word : base::Split(LabelOf(node, kTriedLabel), ' ')) {
+      if (word == "forwarding") ++report_.forwarding;
+      if (word == "ports") ++report_.ports;
+      path_mtu = NumberBehind(word, "mtu/").value_or(path_mtu);
+    }
+    if (path_mtu != 0 && (report_.path_mtu == 0 || path_mtu < report_.path_mtu)) {
+      report_.path_mtu = path_mtu;
+      report_.ipv6_needs_fragments =
+          path_mtu < kLeastInsideForIpv6 + TunnelBytesAt(NodeAddress(node));
+    }
+    for (const std::string& part : base::Split(LabelOf(node, kFaultsLabel), ';')) {
+      const std::string entry(base::Trim(part));
+      if (entry.empty()) continue;
+      const std::size_t space = entry.find(' ');
+      Fault fault{&node, "", NodeAddress(node), "", entry, path_mtu};
+      if (space != std::string::npos && !entry.ends_with(" more")) {
+        fault.to = entry.substr(0, space);
+        fault.what = entry.substr(space + 1);
+        const Node* peer = NodeAt(fault.to);
+        // A node that is down is no fault of the network.
+        if (peer != nullptr && peer->status().state() == pb::NodeStatus::DOWN) continue;
+        fault.peer = peer == nullptr ? fault.to : NameOf(*peer);
+      }
+      report_.faults.push_back(std::move(fault));
+    }
+  }
+
+  void ReadFailingPorts(const Node& node) {
+    using Cause = FailingPort::Cause;
+    for (const std::string& entry : base::SplitNonEmpty(LabelOf(node, kFailingPortsLabel), " ")) {
+      const std::string where = entry.substr(0, entry.find('/'));
+      FailingPort failing{.node = &node, .peer = NodeAt(where)};
+      if (where == kOwnTasks) failing.cause = Cause::kOwnTask;
+      if (where == kTakenTcp) failing.cause = Cause::kTakenTcp;
+      if (where == kTakenUdp) failing.cause = Cause::kTakenUdp;
+      if (failing.cause == Cause::kOtherNode && failing.peer != nullptr && !IsReady(*failing.peer))
+        continue;
+      for (const std::string& word : base::SplitNonEmpty(entry.substr(where.size()), "/,")) {
+        failing.port = static_cast<std::uint16_t>(NumberBehind(word, "").value_or(0));
+        if (failing.port != 0) report_.failing_ports.push_back(failing);
+      }
+    }
+  }
+
+  // A task that does not even answer its own node is no fault of the paths to it. The other tasks
+  // that do not answer are one, unless a fault of the two nodes explains it already.
+  void DropEchoesOfTaskFaults() {
+    std::set<std::pair<const Node*, std::uint16_t>> own;
+    for (const FailingPort& one : report_.failing_ports) {
+      if (one.cause == FailingPort::Cause::kOwnTask) own.emplace(one.node, one.port);
+    }
+    std::erase_if(report_.failing_ports,
+                  [&own](const FailingPort& one) { return own.contains({one.peer, one.port}); });
+    std::set<std::pair<const Node*, std::string>> explained;
+    for (const Fault& fault : report_.faults) explained.emplace(fault.node, fault.peer);
+    for (const FailingPort& one : report_.failing_ports) {
+      if (one.peer == nullptr || !explained.emplace(one.node, NameOf(*one.peer)).second) continue;
+      report_.faults.push_back(
+          {one.node, NameOf(*one.peer), NodeAddress(*one.node), NodeAddress(*one.peer), "tasks"});
+    }
+  }
+
+  const std::vector<const Node*>& nodes_;
+  const WallTime now_;
+  std::map<std::string, const Node*> by_address_;
+  Circle circle_;
+  Report report_;
+};
+
+}  // namespace
+
+Report ReadReport(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now) {
+  return Reading(nodes, has_ingress, now).Read();
+}
+
+}  // namespace swarm::network_report

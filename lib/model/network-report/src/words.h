@@ -1,0 +1,27 @@
+// The numbers in the entries of the labels.
+#pragma once
+
+#include <optional>
+#include <string>
+#include <string_view>
+
+namespace swarm::network_report {
+
+inline std::optional<int> NumberBehind(const std::string& what, std::string_view kind) {
+  if (!what.starts_with(kind)) return std::nullopt;
+  const std::string digits = what.substr(kind.size());
+  if (digits.empty() || digits.size() > 5 ||
+      digits.find_first_not_of("0123456789") != std::string::npos) {
+    return std::nullopt;
+  }
+  return std::stoi(digits);
+}
+
+// What the tunnel adds to a packet.
+inline int TunnelBytesAt(const std::string& address) {
+  constexpr int kOverIpv4 = 50;
+  constexpr int kOverIpv6 = 70;
+  return address.find(':') == std::string::npos ? kOverIpv4 : kOverIpv6;
+}
+
+}  // namespace swarm::network_report

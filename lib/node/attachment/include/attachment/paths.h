@@ -1,0 +1,36 @@
+// What a node's networks have measured of the paths to other nodes and to tasks.
+#pragma once
+
+#include <cstdint>
+#include <memory>
+#include <set>
+#include <string>
+
+#include "swarm/export.h"
+
+namespace swarm::attachment {
+
+struct PathReport {
+  // False if this node has no tunnels, so that `answering` says nothing.
+  bool has_tunnels = false;
+  // The ingress addresses of the other nodes that answer through the tunnels. A node does so while
+  // its tasks are connected, even if its swarmd is stopped.
+  std::set<std::string> answering;
+  // This node reaches none of the other nodes.
+  bool cut_off = false;
+  // The ports of the routing mesh that lead to a task on another node which cannot be reached.
+  std::set<std::uint16_t> broken_ports;
+  // False if requests for domains would fail here because of this node's network.
+  bool can_serve = true;
+};
+
+// Optional: TaskNetworks that also derive from it measure their paths.
+// Threading: [any].
+class SWARM_EXPORT Paths {
+ public:
+  virtual ~Paths() = default;
+  // Never null.
+  virtual std::shared_ptr<const PathReport> LastReport() noexcept = 0;
+};
+
+}  // namespace swarm::attachment

@@ -1,0 +1,39 @@
+// What the leader knows of the cluster's health besides the store.
+#pragma once
+
+#include <algorithm>
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "attachment/paths.h"
+#include "swarm/consensus.h"
+#include "swarm/settings.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::controlapi {
+
+struct LeaderFacts {
+  enum class Tunnel : unsigned char { kUnknown, kAnswers, kSilent };
+
+  // A tunnel answers while the node's tasks are connected, whether or not its swarmd runs.
+  Tunnel TunnelTo(const pb::Node& node) const {
+    if (!paths->has_tunnels || node.attachments().empty()) return Tunnel::kUnknown;
+    const auto answers = [this](const pb::NetworkAttachment& one) {
+      return !one.addresses().empty() &&
+             paths->answering.contains(one.addresses(0).substr(0, one.addresses(0).find('/')));
+    };
+    return std::ranges::any_of(node.attachments(), answers) ? Tunnel::kAnswers : Tunnel::kSilent;
+  }
+
+  std::string node_id;
+  std::string hostname;
+  std::string address;  // at which the nodes reach this manager
+  bool safe_mode = false;
+  std::vector<Member> members = {};
+  std::map<std::string, std::string> own_labels = {};  // see conditions::Registry::Labels
+  std::shared_ptr<const attachment::PathReport> paths = std::make_shared<attachment::PathReport>();
+};
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,154 @@
+#include "network_problems.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <set>
+#include <utility>
+
+#include "domains/mesh.h"
+#include "network_report/report.h"
+#include "node_problems.h"
+#include "plugin_list/plugin_list.h"
+#include "service_problems.h"
+#include "swarm/times.h"
+
+namespace swarm::controlapi {
+namespace {
+
+using network_report::FailingPort;
+using network_report::Fault;
+using Cause = FailingPort::Cause;
+
+// The nodes have waited for a quarter of a minute already. Their reports outlast a repair by some
+// seconds, and that must send no alarm.
+constexpr Duration kNetworkPatience = std::chrono::seconds(15);
+
+void AddFaultsOfNode(const pb::Node& node, const std::vector<const Fault*>& faults,
+                     ProblemList* out) {
+  std::string detail = Sentence(*faults.front());
+  if (faults.size() > 1) absl::StrAppend(&detail, " (and ", faults.size() - 1, " more)");
+  out->problems.push_back({.key = ProblemKey("node", node.id(), "network"),
+                           .subject = "Node",
+                           .name = plugin_list::NameOf(node),
+                           .summary = "has a network fault",
+                           .detail = std::move(detail),
+                           .recovery = "no longer has a network fault",
+                           .notify_after = kNetworkPatience,
+                           .urgent = true,
+                           .severity = Severity::kDegraded,
+                           .since = ToWallTime(node.meta().updated_at()),
+                           .command = "swarmctl network check"});
+}
+
+void AddFaults(const network_report::Report& report, ProblemList* out) {
+  std::set<const pb::Node*> with_taken_ports;
+  for (const FailingPort& one : report.failing_ports) {
+    if (one.cause >= Cause::kTakenTcp) with_taken_ports.insert(one.node);
+  }
+  std::map<std::string, std::vector<const Fault*>> by_node;
+  for (const Fault& fault : report.faults) {
+    // These two are the condition helper-hung, and a problem of the service.
+    if (fault.what == "problem/helper" ||
+        (fault.what == "problem/ports" && with_taken_ports.contains(fault.node)))
+      continue;
+    by_node[fault.node->id()].push_back(&fault);
+  }
+  std::vector<std::string> without_routes;
+  for (const auto& [id, faults] : by_node) {
+    const pb::Node& node = *faults.front()->node;
+    AddFaultsOfNode(node, faults, out);
+    without_routes.push_back(plugin_list::NameOf(node));
+  }
+  // A grant for some stacks sees this, but not the problems of nodes.
+  if (!without_routes.empty())
+    out->unchecked.push_back("the connections between tasks on " + SomeNames(without_routes) +
+                             " and other nodes; see `swarmctl network check`");
+}
+
+// How the service's users know a port of the routing mesh. Empty if it is not the service's.
+std::string NameOfPort(const pb::Service& service, const FailingPort& failing) {
+  const auto protocol =
+      failing.cause == Cause::kTakenUdp ? pb::PortConfig::UDP : pb::PortConfig::TCP;
+  for (const pb::PortConfig& port : service.endpoint().ports()) {
+    if (port.published_port() == failing.port && port.protocol() == protocol)
+      return absl::StrCat(protocol == pb::PortConfig::UDP ? "UDP" : "TCP", " port ", failing.port);
+  }
+  for (const auto& [target, mesh_port] : domains::MeshPortsOf(service.endpoint())) {
+    if (mesh_port == failing.port && failing.cause < Cause::kTakenTcp)
+      return absl::StrCat("port ", target, " of its domain");
+  }
+  return "";
+}
+
+void AddFailingPort(const pb::Service& service, const FailingPort& failing, const std::string& port,
+                    Problem* problem) {
+  const std::string node = plugin_list::NameOf(*failing.node);
+  problem->since = ToWallTime(failing.node->meta().updated_at());
+  if (failing.cause == Cause::kOtherNode) {
+    const std::string peer =
+        failing.peer != nullptr ? plugin_list::NameOf(*failing.peer) : "another node";
+    problem->detail = node + " gets no answer from its task on " + peer + " at " + port;
+    problem->command = "swarmctl network check";
+  } else if (failing.cause == Cause::kOwnTask) {
+    problem->detail = "its task on " + node + " no longer accepts connections at " + port;
+    problem->command =
+        "swarmctl service logs " + service.spec().annotations().name() + " --tail 20";
+  } else {
+    problem->detail = node + " cannot open " + port +
+                      ". End the program that uses it there, or publish another port";
+    problem->command = absl::StrCat("ss -ap", failing.cause == Cause::kTakenUdp ? "u" : "t",
+                                    "n sport = :", failing.port);
+    problem->run_on = failing.node->id();
+  }
+}
+
+void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, ProblemList* out) {
+  if (all.empty()) return;
+  std::multimap<std::uint32_t, const FailingPort*> by_port;
+  for (const FailingPort& one : all) by_port.emplace(one.port, &one);
+  (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
+    const auto& service = static_cast<const pb::Service&>(*message);
+    std::set<std::uint32_t> ports;
+    for (const pb::PortConfig& port : service.endpoint().ports())
+      ports.insert(port.published_port());
+    for (const auto& mesh : domains::MeshPortsOf(service.endpoint())) ports.insert(mesh.second);
+    Problem problem = ProblemOf(service, ProblemKey("service", service.id(), "unreachable"),
+                                "cannot be reached everywhere", "");
+    std::set<const pb::Node*> nodes;
+    for (const std::uint32_t number : ports) {
+      for (auto [at, end] = by_port.equal_range(number); at != end; ++at) {
+        const std::string port = NameOfPort(service, *at->second);
+        if (port.empty()) continue;
+        if (nodes.empty()) AddFailingPort(service, *at->second, port, &problem);
+        nodes.insert(at->second->node);
+      }
+    }
+    if (nodes.empty()) return true;
+    if (nodes.size() > 1)
+      absl::StrAppend(&problem.detail, " (", nodes.size(), " nodes are affected)");
+    problem.recovery = "can be reached again";
+    problem.notify_after = kNetworkPatience;
+    problem.severity = Severity::kDegraded;
+    out->problems.push_back(std::move(problem));
+    return true;
+  });
+}
+
+}  // namespace
+
+void FindNetworkProblems(const std::vector<const pb::Node*>& nodes, const View& view, WallTime now,
+                         ProblemList* out) {
+  const auto is_attached = [](const pb::Node* node) { return !node->attachments().empty(); };
+  const network_report::Report report =
+      network_report::ReadReport(nodes, std::ranges::any_of(nodes, is_attached), now);
+  AddFaults(report, out);
+  AddFailingPorts(report.failing_ports, view, out);
+  if (!report.untested.empty())
+    out->unchecked.push_back("the network paths from " + SomeNames(report.untested) +
+                             "; `swarmctl network check` says why");
+}
+
+}  // namespace swarm::controlapi

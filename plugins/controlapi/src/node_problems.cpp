@@ -1,0 +1,231 @@
+#include "node_problems.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <map>
+#include <utility>
+
+#include "base/host_port.h"
+#include "base/strings.h"
+#include "conditions/labels.h"
+#include "constraint/availability.h"
+#include "constraint/silence.h"
+#include "kit/text.h"
+#include "plugin_list/plugin_list.h"
+#include "swarm/times.h"
+
+namespace swarm::controlapi {
+namespace {
+
+// A manager that restarts is back by then.
+constexpr std::chrono::milliseconds kUnreachableAfter = std::chrono::seconds(15);
+
+class NodeReview {
+ public:
+  // `argument` names the node in a command.
+  NodeReview(const pb::Node& node, std::string argument, const LeaderFacts& facts, WallTime now,
+             ProblemList* out)
+      : node_(node), argument_(std::move(argument)), facts_(facts), now_(now), out_(out) {}
+
+  void Run() {
+    const auto state = node_.status().state();
+    // A new leader does not know yet which nodes live, and only those that do report conditions.
+    if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
+    if (state == pb::NodeStatus::DOWN) return AddDown();
+    // The leader waits much longer before it takes the node for down.
+    if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10)) AddSilent();
+    AddIfUnreachable();
+    std::map<std::string, std::string> labels;
+    if (node_.id() == facts_.node_id) labels = facts_.own_labels;
+    if (state == pb::NodeStatus::READY) {
+      for (const auto& label : node_.description().engine().labels()) {
+        if (IsAboutFault(label.first)) labels.insert(label);
+      }
+    }
+    for (const auto& [label, text] : labels) AddLabel(label, text);
+  }
+
+ private:
+  static bool IsAboutFault(std::string_view label) {
+    return label.starts_with(conditions::kLabelPrefix) ||
+           label.starts_with(conditions::kLoggedPrefix) ||
+           label.starts_with(constraint::kUnavailablePrefix);
+  }
+  // A node's object has no time for its state, but rarely changes for another reason.
+  WallTime Since() const { return ToWallTime(node_.meta().updated_at()); }
+
+  Problem& Add(std::string key, std::string summary, std::string detail, std::string recovery) {
+    return out_->problems.emplace_back(Problem{.key = std::move(key),
+                                               .subject = "Node",
+                                               .name = plugin_list::NameOf(node_),
+                                               .summary = std::move(summary),
+                                               .detail = std::move(detail),
+                                               .recovery = std::move(recovery),
+                                               .urgent = true,
+                                               .severity = Severity::kDegraded,
+                                               .since = Since()});
+  }
+  void TypeThere(std::string command, Problem& problem) const {
+    problem.command = std::move(command);
+    problem.run_on = node_.id();
+  }
+  void AdviseReconnecting(Problem& problem) const {
+    TypeThere(constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
+              problem);
+  }
+
+  void AddDown() {
+    std::string detail = node_.status().message();
+    if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers &&
+        !constraint::HasMissedMove(node_)) {
+      detail +=
+          ". Its machine answers, so its swarmd is stopped or cannot connect to " + facts_.address;
+    }
+    detail += ". If the machine is gone for good, run ";
+    if (node_.spec().desired_role() == pb::MANAGER)
+      detail += "`swarmctl node demote " + argument_ + "`, then ";
+    detail += "`swarmctl node remove " + argument_ + "`";
+    AdviseReconnecting(Add(ProblemKey("node", node_.id(), "down"), "is down", std::move(detail),
+                           "is ready again"));
+  }
+
+  void AddSilent() {
+    Problem& problem =
+        Add(ProblemKey("node", node_.id(), "silent"), "has not reported to the leader",
+            constraint::HasMissedMove(node_) ? "the manager's address has changed" : "",
+            "has a known state again");
+    problem.notify_after = std::chrono::days(1);
+    AdviseReconnecting(problem);
+  }
+
+  void AddIfUnreachable() {
+    const auto member = std::ranges::find(facts_.members, node_.id(), &Member::node_id);
+    if (member == facts_.members.end() || member->self || member->reachable) return;
+    const std::chrono::milliseconds silence(member->unreachable_ms);
+    if (silence < kUnreachableAfter) return;
+    const std::string& seen_at = node_.status().addr();
+    const std::string old = base::HostOf(member->address);
+    std::string detail = absl::StrCat(
+        "the leader ", facts_.hostname, " cannot connect to ", member->address,
+        ", so the cluster survives one failure less. Open that TCP port between the managers");
+    if (!seen_at.empty() && seen_at != old)
+      absl::StrAppend(&detail, ". If the node's address has changed to ", seen_at,
+                      ", restart its swarmd");
+    Problem& problem =
+        Add(ProblemKey("node", node_.id(), "unreachable"), "is an unreachable manager",
+            std::move(detail), "is a reachable manager again");
+    problem.notify_after = std::chrono::seconds(30);
+    problem.since = now_ - silence;
+    problem.command = "swarmctl node ls";
+    if (!seen_at.empty() && seen_at != old) TypeThere(kRestartSwarmd, problem);
+  }
+
+  // A node can send any labels.
+  void AddLabel(const std::string& label, const std::string& text) {
+    constexpr std::size_t kLongestName = 40;
+    const std::string name =
+        kit::PrintableLine(label.substr(label.find('.', label.find('.') + 1) + 1), kLongestName);
+    if (label.starts_with(conditions::kLabelPrefix)) {
+      if (std::ranges::count(conditions::kNames, name) > 0) AddCondition(name, text);
+    } else if (label.starts_with(conditions::kLoggedPrefix)) {
+      Problem& problem = Add(ProblemKey("node", node_.id(), "logged-" + name),
+                             "keeps logging a fault", name + ": " + text, "no longer logs a fault");
+      problem.urgent = false;
+      problem.severity = Severity::kWarning;
+      problem.notify_after = std::chrono::minutes(2);
+      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
+    } else {
+      Problem& problem =
+          Add(ProblemKey("node", node_.id(), "executor-" + name), "cannot start tasks",
+              "executor " + name + ": " + text, "can start tasks again");
+      problem.notify_after = std::chrono::minutes(1);
+      TypeThere("swarmd check", problem);
+    }
+  }
+
+  void AddCondition(const std::string& name, const std::string& message) {
+    Problem& problem = Add(ProblemKey("node", node_.id(), name), "has the condition " + name,
+                           message, "no longer has the condition " + name);
+    const bool short_of_room = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
+    const bool stops_tasks = name == conditions::kDiskFull || name == conditions::kDiskStalled ||
+                             name == conditions::kGatewayFailed;
+    if (stops_tasks) problem.severity = Severity::kOutage;
+    if (short_of_room || name == conditions::kLowMemory) problem.severity = Severity::kWarning;
+    problem.command = "swarmctl node inspect " + argument_;
+    if (short_of_room || name == conditions::kDiskFull)
+      problem.command = "swarmctl image prune; swarmctl volume ls --node " + argument_;
+    if (name == conditions::kLowMemory) {
+      problem.command = "swarmctl stats";
+      problem.notify_after = std::chrono::minutes(1);
+    }
+  }
+
+  const pb::Node& node_;
+  const std::string argument_;
+  const LeaderFacts& facts_;
+  const WallTime now_;
+  ProblemList* const out_;
+};
+
+void AddSafeMode(const LeaderFacts& facts, ProblemList* out) {
+  out->problems.push_back(
+      {.key = ProblemKey("cluster", "leader", "safe-mode"),
+       .subject = "The leader",
+       .name = facts.hostname,
+       .summary = "is in safe mode",
+       .detail = "it starts and replaces no task, and the states of nodes and tasks are out of "
+                 "date. When your repairs are done, restart every manager without --safe-mode",
+       .recovery = "has left safe mode",
+       .urgent = true,
+       .severity = Severity::kDegraded,
+       .command = std::string("sed -i s/--safe-mode// /etc/default/swarmd; ") + kRestartSwarmd,
+       .run_on = facts.node_id});
+  out->unchecked.emplace_back("whether nodes and tasks run, because the leader is in safe mode");
+}
+
+void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
+  // They also differ during an upgrade.
+  constexpr Duration kUpgradeTime = std::chrono::hours(1);
+  std::erase_if(nodes,
+                [](const pb::Node* node) { return node->spec().desired_role() != pb::MANAGER; });
+  const std::vector<std::string> differences = plugin_list::DifferencesOfManagers(nodes);
+  if (differences.empty()) return;
+  out->may_lack_checks = true;
+  out->problems.push_back({ProblemKey("cluster", "plugins", "differ"), "The managers", "",
+                           "differ, as `swarmctl plugin ls --cluster` shows", differences.front(),
+                           "are alike again", kUpgradeTime});
+}
+
+}  // namespace
+
+void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFacts& facts,
+                      WallTime now, ProblemList* out) {
+  if (facts.safe_mode) AddSafeMode(facts, out);
+  std::map<std::string_view, int> uses;
+  for (const pb::Node* node : nodes) ++uses[node->description().hostname()];
+  std::vector<std::string> unheard;
+  for (const pb::Node* node : nodes) {
+    // A node chooses its own name, which must not reach a shell unchecked.
+    const std::string& name = node->description().hostname();
+    const bool is_usable = uses[name] == 1 && node->spec().annotations().name().empty() &&
+                           kit::CheckName(name, "").ok();
+    NodeReview(*node, is_usable ? name : node->id(), facts, now, out).Run();
+    if (node->status().state() != pb::NodeStatus::READY)
+      unheard.push_back(plugin_list::NameOf(*node));
+  }
+  if (!unheard.empty())
+    out->unchecked.push_back("the tasks and the visitors of " + SomeNames(unheard) +
+                             ", from which the leader has no report");
+  AddIfManagersDiffer(nodes, out);
+}
+
+std::string SomeNames(const std::vector<std::string>& names) {
+  constexpr std::ptrdiff_t kShown = 3;
+  if (std::ssize(names) <= kShown) return base::Join(names, ", ");
+  return absl::StrCat(base::Join(std::vector(names.begin(), names.begin() + kShown), ", "), " and ",
+                      std::ssize(names) - kShown, " more");
+}
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,156 @@
+#include "service_problems.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <chrono>
+#include <utility>
+
+#include "access/task_error.h"
+#include "constraint/silence.h"
+#include "kit/caller.h"
+#include "node_problems.h"
+#include "plugin_list/plugin_list.h"
+#include "service_advice.h"
+#include "swarm/times.h"
+
+namespace swarm::controlapi {
+namespace {
+
+using task_counts::State;
+using task_counts::Verdict;
+
+// A task that fails once is usually replaced within this time.
+constexpr Duration kServicePatience = std::chrono::seconds(15);
+
+// The end of such a problem is not told, so each update has keys of its own.
+std::string UpdateKey(const pb::Service& service) {
+  const pb::UpdateStatus& update = service.update_status();
+  return ProblemKey("service", service.id(),
+                    "update-" + absl::StrCat(update.state(), "-", update.started_at().seconds(),
+                                             ".", update.started_at().nanos()));
+}
+
+std::string WhyUpdateStopped(const pb::Service& service, const TaskPtr& failed) {
+  if (failed && !failed->status.err.empty()) {
+    return access::ErrorWithoutValues(failed->status.err, *failed);
+  }
+  return access::ErrorWithoutValues(service.update_status().message(), service.spec().task());
+}
+
+// Returns a node that has stopped reporting while a task of the service may still serve on it.
+std::shared_ptr<const pb::Node> QuietHomeOf(const pb::Service& service, const View& view,
+                                            const LeaderFacts& facts) {
+  constexpr int kTasksRead = 100;
+  std::shared_ptr<const pb::Node> home;
+  int read = 0;
+  (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
+    const bool ran = task->status.state == pb::RUNNING && task->desired_state <= pb::COMPLETE;
+    const auto node = ran ? view.Get<pb::Node>(task->node_id) : nullptr;
+    if (node && constraint::KeepsTasks(*node) &&
+        facts.TunnelTo(*node) != LeaderFacts::Tunnel::kSilent)
+      home = node;
+    return !home && ++read < kTasksRead;
+  });
+  return home;
+}
+
+Problem ProblemOfQuietHome(const pb::Service& service, const pb::Node& home,
+                           const LeaderFacts& facts) {
+  const bool answers = facts.TunnelTo(home) == LeaderFacts::Tunnel::kAnswers;
+  Problem problem =
+      ProblemOf(service, ProblemKey("service", service.id(), "unwatched"), "is not watched",
+                "its node " + plugin_list::NameOf(home) +
+                    " does not report to the leader, and no other node can take over. " +
+                    (answers ? "The machine answers, so the task probably still serves"
+                             : "The task may still serve"));
+  problem.recovery = "is watched again";
+  // The problem of the node comes at once, and says enough about a short silence.
+  problem.notify_after = std::chrono::minutes(5);
+  problem.severity = Severity::kDegraded;
+  problem.since = ToWallTime(home.meta().updated_at());
+  problem.command =
+      constraint::HasMissedMove(home) ? "swarmctl join " + facts.address : kRestartSwarmd;
+  problem.run_on = home.id();
+  return problem;
+}
+
+// `task` is the cause.
+void AddWithAdvice(Problem problem, const Verdict& verdict, const Task& task, const View& view,
+                   const LeaderFacts& facts, WallTime now, ProblemList* out) {
+  AddAdvice(verdict, task, view, now, &problem);
+  if (const auto home = QuietHomeOf(*verdict.service, view, facts)) {
+    const bool is_the_cause = task.node_id == home->id() ||
+                              (constraint::IsStandby(task) && task.status.state < pb::ASSIGNED);
+    if (is_the_cause) problem = ProblemOfQuietHome(*verdict.service, *home, facts);
+    problem.severity = std::min(problem.severity, Severity::kDegraded);
+  }
+  out->problems.push_back(std::move(problem));
+}
+
+void AddIfPaused(const Verdict& verdict, WallTime now, ProblemList* out) {
+  const pb::Service& service = *verdict.service;
+  const auto update = service.update_status().state();
+  // The task that has paused it may have been restarted, and have been the last to be replaced.
+  const bool over =
+      verdict.state >= State::kRunning &&
+      ToWallTime(service.update_status().started_at()) < now - std::chrono::minutes(1);
+  if (over || (update != pb::UpdateStatus::PAUSED && update != pb::UpdateStatus::ROLLBACK_PAUSED))
+    return;
+  Problem& problem = out->problems.emplace_back(ProblemOf(
+      service, UpdateKey(service),
+      update == pb::UpdateStatus::PAUSED ? "has a paused update" : "has a paused rollback",
+      WhyUpdateStopped(service, verdict.task)));
+  problem.since = ToWallTime(service.update_status().started_at());
+  problem.command = update == pb::UpdateStatus::PAUSED ? RollbackCommand(problem)
+                                                       : "swarmctl service restart " + problem.name;
+}
+
+}  // namespace
+
+Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
+                  std::string detail) {
+  const pb::Annotations& annotations = service.spec().annotations();
+  Problem out{std::move(key), task_counts::IsJob(service.spec()) ? "Job" : "Service",
+              annotations.name(), std::move(summary), std::move(detail)};
+  const auto stack = annotations.labels().find(access::kStackLabel);
+  if (stack != annotations.labels().end()) out.stack = stack->second;
+  return out;
+}
+
+void FindServiceProblems(const Verdict& verdict, const View& view, const LeaderFacts& facts,
+                         WallTime now, ProblemList* out) {
+  const pb::Service& service = *verdict.service;
+  const bool job = task_counts::IsJob(service.spec());
+  if (verdict.state == State::kFailing && verdict.task) {
+    Problem problem =
+        ProblemOf(service, ProblemKey("service", service.id(), "fails"), "fails", verdict.reason);
+    problem.recovery = job ? "has completed" : "has recovered";
+    problem.notify_after = kServicePatience;
+    AddWithAdvice(std::move(problem), verdict, *verdict.task, view, facts, now, out);
+  } else if (verdict.state == State::kStarting || verdict.state == State::kUpdating ||
+             verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {
+    out->undecided.insert("service/" + service.id());
+    if (const TaskPtr stuck = StuckTaskOf(service, view, now)) {
+      const std::string why =
+          stuck->status.err.empty() ? std::string(stuck->status.message) : stuck->status.err;
+      Problem problem = ProblemOf(
+          service, ProblemKey("service", service.id(), "waits"),
+          stuck->status.state == pb::RUNNING ? "does not answer yet" : "cannot start a task",
+          access::ErrorWithoutValues(why, *stuck));
+      problem.recovery = "no longer waits";
+      problem.notify_after = std::chrono::minutes(5);
+      AddWithAdvice(std::move(problem), verdict, *stuck, view, facts, now, out);
+    }
+  }
+  AddIfPaused(verdict, now, out);
+}
+
+Problem ProblemOfRollback(const pb::Service& service, const TaskPtr& failed) {
+  Problem problem =
+      ProblemOf(service, UpdateKey(service), "is rolled back, because its update has failed",
+                WhyUpdateStopped(service, failed));
+  problem.command = "swarmctl service ps --all " + problem.name;
+  return problem;
+}
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,22 @@
+// Turns the verdict on a service into problems, with the command to run next.
+#pragma once
+
+#include <string>
+
+#include "leader_facts.h"
+#include "swarm/problems.h"
+#include "swarm/store.h"
+#include "task_counts/verdict.h"
+
+namespace swarm::controlapi {
+
+// A problem with the subject, the name and the stack of the service.
+Problem ProblemOf(const pb::Service& service, std::string key, std::string summary,
+                  std::string detail);
+
+void FindServiceProblems(const task_counts::Verdict& verdict, const View& view,
+                         const LeaderFacts& facts, WallTime now, ProblemList* out);
+// `service` is as it was when the rollback began. `failed` may be null.
+Problem ProblemOfRollback(const pb::Service& service, const TaskPtr& failed);
+
+}  // namespace swarm::controlapi

@@ -1,0 +1,152 @@
+// Whether visitors get through this node to the tasks, and who is told if they do not.
+#include <algorithm>
+#include <utility>
+
+#include "addresses.h"
+#include "base/strings.h"
+#include "network_report/labels.h"
+#include "overlay.h"
+#include "syn_probe.h"
+
+namespace swarm::network_overlay {
+namespace {
+
+// A node that starts, or whose only peer restarts, is alone for some seconds.
+constexpr Duration kAloneAfter = std::chrono::seconds(15);
+// Labels go to all managers.
+constexpr std::size_t kMostFailingNodes = 16;
+constexpr std::size_t kMostFailingPorts = 16;
+
+std::string FailingEntry(std::string_view where, const std::set<std::uint16_t>& ports) {
+  std::vector<std::string> numbers;
+  for (const std::uint16_t port : ports) {
+    if (numbers.size() < kMostFailingPorts) numbers.push_back(std::to_string(port));
+  }
+  return std::string(where) + "/" + base::Join(numbers, ",");
+}
+
+TaskTarget TargetOf(const PublishedService& service, const PublishedTask& task, std::string node) {
+  const std::string& ingress = task.ingress_address;
+  if (service.internal) {
+    // See domains::kMeshSubnet.
+    const std::string own = "127.76" + ingress.substr(ingress.find('.', ingress.find('.') + 1));
+    return {std::move(node), service.published, true, own, service.published};
+  }
+  if (node.empty()) return {"", service.published, false, task.gateway_address, task.target};
+  return {std::move(node), service.published, false, ingress, service.published};
+}
+
+}  // namespace
+
+std::unique_ptr<SynProbe> Overlay::SendProbe(bool from_switch, const std::string& address,
+                                             std::uint16_t port) {
+  if (!from_switch) return SendSyn(address, port);
+  std::unique_ptr<SynProbe> probe;
+  const Status sent = switch_->InSwitch([&] { probe = SendSyn(address, port); });
+  return sent.ok() ? std::move(probe) : nullptr;
+}
+
+// The tasks of lost nodes are left out, for the reason that ReachPeer::lost gives.
+void Overlay::CheckTasksOf(const std::vector<PublishedService>& services) {
+  std::map<std::string, std::string> nodes;  // by the task's address on the ingress network
+  if (const auto ingress = networks_.find(ingress_); ingress != networks_.end()) {
+    for (const RemotePeer& peer : ingress->second.peers.Owners(members_))
+      nodes[WithoutPrefix(peer.address)] = peer.node;
+    for (const auto& [id, endpoint] : ingress->second.endpoints) {
+      if (endpoint.lost) nodes.erase(endpoint.address);
+    }
+  }
+  std::set<TaskTarget> targets;
+  for (const PublishedService& service : services) {
+    if (service.protocol != Protocol::kTcp || !parts_.options.probe_ports) continue;
+    for (const PublishedTask& task : service.tasks) {
+      const auto node = nodes.find(task.ingress_address);
+      const bool is_here = !task.gateway_address.empty();
+      if (task.ready && (is_here || node != nodes.end()))
+        targets.insert(TargetOf(service, task, is_here ? "" : node->second));
+    }
+  }
+  task_checks_.Set(targets);
+}
+
+void Overlay::WatchPaths() {
+  paths_watch_ = parts_.loop->After(std::chrono::seconds(1), [this] { WatchPaths(); });
+  if (switch_->open()) task_checks_.Tick();
+  const auto failing = task_checks_.FailingPorts();
+  DescribeFailingPorts(failing);
+  const bool alone = NoteWhetherAlone();
+
+  auto report = std::make_shared<attachment::PathReport>();
+  report->has_tunnels = exchange_ != nullptr;
+  for (const auto& [node, ports] : failing) {
+    if (!node.empty()) report->broken_ports.insert(ports.begin(), ports.end());
+  }
+  const std::vector<ReachPeer> none;
+  const std::vector<ReachPeer>& peers = reach_ ? reach_->peers() : none;
+  for (const ReachPeer& peer : peers) {
+    if (!reach_->reach().IsSilent(peer.node)) report->answering.insert(peer.ingress_address);
+    if (peer.lost && reach_->reach().HasAnswered(peer.node)) KeepRoutesTo(peer);
+  }
+  report->cut_off = (alone || !peers.empty()) && report->answering.empty();
+  if (!report->answering.empty()) lost_services_.clear();
+  report->can_serve = !task_checks_.AllDomainsFail() && !(report->cut_off && NeedsOtherNodes());
+  if (parts_.report_paths) parts_.report_paths(std::move(report));
+}
+
+void Overlay::DescribeFailingPorts(const std::map<std::string, std::set<std::uint16_t>>& failing) {
+  std::vector<std::string> entries;
+  for (const auto& [protocol, word] : {std::pair(Protocol::kTcp, network_report::kTakenTcp),
+                                       std::pair(Protocol::kUdp, network_report::kTakenUdp)}) {
+    if (const auto ports = published_.Refused(protocol); !ports.empty())
+      entries.push_back(FailingEntry(word, ports));
+  }
+  for (const auto& [node, ports] : failing) {
+    if (entries.size() < kMostFailingNodes)
+      entries.push_back(FailingEntry(node.empty() ? network_report::kOwnTasks : node, ports));
+  }
+  parts_.describe(network_report::kFailingPortsLabel,
+                  entries.empty() ? std::nullopt : std::optional(base::Join(entries, " ")));
+}
+
+bool Overlay::NoteWhetherAlone() {
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  const bool expects_others = exchange_ && !(managers_.empty() && members_.empty());
+  const auto lives = [](const auto& member) { return member.second.alive; };
+  if (!expects_others || std::ranges::any_of(members_.all(), lives)) {
+    alone_since_.reset();
+  } else if (!alone_since_) {
+    alone_since_ = now;
+  }
+  const bool alone = alone_since_ && now - *alone_since_ >= kAloneAfter;
+  parts_.describe(network_report::kAloneLabel,
+                  alone ? std::optional<std::string>("true") : std::nullopt);
+  return alone;
+}
+
+// Gossip may be blocked while the tunnel works, and then the node's tasks still serve.
+void Overlay::KeepRoutesTo(const ReachPeer& peer) {
+  const auto ingress = networks_.find(ingress_);
+  if (!exchange_ || ingress == networks_.end()) return;
+  for (const auto& [id, record] : ingress->second.swarmds) {
+    if (record.value == peer.ingress_address) exchange_->NoteAnswer(record.owner);
+  }
+}
+
+// Whether this node has no task for any domain, or lacks a service that other nodes have or had.
+bool Overlay::NeedsOtherNodes() const {
+  std::set<std::string> missing = lost_services_;
+  std::set<std::string> here;
+  bool serves_domain = false;
+  for (const auto& [network_id, network] : networks_) {
+    for (const auto& [id, endpoint] : network.endpoints) {
+      if (!endpoint.ready || endpoint.service_id.empty()) continue;
+      (endpoint.member.empty() ? here : missing).insert(endpoint.service_id);
+      serves_domain =
+          serves_domain || (endpoint.member.empty() &&
+                            std::ranges::any_of(endpoint.ports, &PublishedPort::internal));
+    }
+  }
+  return !serves_domain || !std::ranges::includes(here, missing);
+}
+
+}  // namespace swarm::network_overlay

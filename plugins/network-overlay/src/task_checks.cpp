@@ -1,0 +1,78 @@
+#include "task_checks.h"
+
+#include <algorithm>
+#include <chrono>
+
+namespace swarm::network_overlay {
+namespace {
+
+constexpr Duration kTaskPatience = std::chrono::milliseconds(1500);
+constexpr Duration kShortestRound = std::chrono::seconds(5);
+// Two seconds each. A new task drops the packets for closed ports during its first ten seconds.
+constexpr int kLostTaskProbes = 7;
+
+}  // namespace
+
+void TaskChecks::Set(const std::set<TaskTarget>& targets) {
+  std::erase_if(checks_, [&targets](const auto& check) { return !targets.contains(check.first); });
+  for (const TaskTarget& target : targets) {
+    const auto [check, fresh] = checks_.try_emplace(target);
+    if (fresh) check->second.due = clock_.SteadyNow();
+  }
+}
+
+void TaskChecks::Tick() {
+  const SteadyTime now = clock_.SteadyNow();
+  std::vector<std::pair<const TaskTarget, Check>*> due;
+  for (auto& entry : checks_) {
+    Check& check = entry.second;
+    if (check.sent) Judge(check, now);
+    if (!check.sent && check.due <= now) due.push_back(&entry);
+  }
+  // If a thousand tasks fail at once, some verdicts must come without waiting for all the others.
+  const auto last = due.begin() + std::min<std::ptrdiff_t>(std::ssize(due), kProbesPerTick);
+  std::ranges::partial_sort(due, last, {}, [](const auto* entry) {
+    return std::pair(-entry->second.doubts, entry->second.due);
+  });
+  due.erase(last, due.end());
+  for (auto* entry : due) {
+    const TaskTarget& target = entry->first;
+    entry->second.sent = now;
+    entry->second.probe = send_(!target.for_domain, target.address, target.probed_port);
+  }
+}
+
+void TaskChecks::Judge(Check& check, SteadyTime now) const {
+  const bool accepted = check.probe && check.probe->Accepted();
+  const bool refused = check.probe && check.probe->Refused();
+  if (check.probe && !accepted && !refused && now - *check.sent < kTaskPatience) return;
+  check.has_accepted = check.has_accepted || accepted;
+  // A probe that could not be sent says nothing against the task.
+  const bool works = accepted || !check.probe || (refused && !check.has_accepted);
+  check.verdict.Add(works, kLostTaskProbes);
+  check.doubts = works == check.verdict.fault() ? check.doubts + 1 : 0;
+  // A refusal comes at once, and must not count faster than silence does.
+  check.due = *check.sent + (check.doubts > 0 ? kTaskPatience : kShortestRound);
+  check.sent.reset();
+  check.probe.reset();
+}
+
+std::map<std::string, std::set<std::uint16_t>> TaskChecks::FailingPorts() const {
+  std::map<std::string, std::set<std::uint16_t>> out;
+  for (const auto& [target, check] : checks_) {
+    if (check.verdict.fault()) out[target.node].insert(target.port);
+  }
+  return out;
+}
+
+bool TaskChecks::AllDomainsFail() const {
+  bool any = false;
+  for (const auto& [target, check] : checks_) {
+    if (!target.for_domain) continue;
+    if (!check.verdict.fault()) return false;
+    any = true;
+  }
+  return any;
+}
+
+}  // namespace swarm::network_overlay

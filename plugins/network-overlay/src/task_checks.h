@@ -1,0 +1,70 @@
+// Tries the way from this node to each task that serves a domain or a published TCP port.
+//
+// A probe is only the first packet of a connection, so the task's program never sees it. A task
+// that has refused all probes so far has no fault, because many services publish ports that they
+// do not use.
+#pragma once
+
+#include <cstdint>
+#include <map>
+#include <memory>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "port_checks.h"
+#include "swarm/function.h"
+#include "swarm/runtime.h"
+#include "verdict.h"
+
+namespace swarm::network_overlay {
+
+struct TaskTarget {
+  std::string node;        // the address of the task's node; empty: this node
+  std::uint16_t port = 0;  // of the routing mesh
+  bool for_domain = false;
+  // Where the probe goes: from the host for a domain, as the proxy's requests do, and otherwise
+  // from the switch, which is where the task is chosen.
+  std::string address;
+  std::uint16_t probed_port = 0;
+
+  friend auto operator<=>(const TaskTarget&, const TaskTarget&) = default;
+};
+
+// Threading: one user at a time.
+class TaskChecks {
+ public:
+  // Tick sends no more, however many tasks there are.
+  static constexpr std::size_t kProbesPerTick = 16;
+
+  TaskChecks(const Clock& clock, PortChecks::Send send) : clock_(clock), send_(std::move(send)) {}
+
+  void Set(const std::set<TaskTarget>& targets);
+  // Reads the answers and sends probes. Call it once a second.
+  void Tick();
+
+  // The ports with a task that fails, by TaskTarget::node.
+  std::map<std::string, std::set<std::uint16_t>> FailingPorts() const;
+  // Whether domains have tasks, and every one of them fails.
+  bool AllDomainsFail() const;
+
+ private:
+  struct Check {
+    SteadyTime due;
+    std::optional<SteadyTime> sent;
+    std::unique_ptr<SynProbe> probe;
+    Verdict verdict;
+    int doubts = 0;  // answers in a row that contradict the verdict
+    bool has_accepted = false;
+  };
+
+  void Judge(Check& check, SteadyTime now) const;
+
+  const Clock& clock_;
+  PortChecks::Send send_;
+  std::map<TaskTarget, Check> checks_;
+};
+
+}  // namespace swarm::network_overlay

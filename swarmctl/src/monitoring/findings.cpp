@@ -1,0 +1,144 @@
+#include "monitoring/findings.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <utility>
+
+#include "access/remote.h"
+#include "base/strings.h"
+#include "cli/errors.h"
+#include "monitoring/problem_text.h"
+#include "swarm/problems.h"
+
+namespace swarm::ctl {
+namespace {
+
+using swarmd::v1::ListedProblem;
+using swarmd::v1::ListManagersResponse;
+using Manager = ListManagersResponse::Manager;
+using Answer = std::shared_ptr<Mailbox<Result<Payload>>>;
+
+// The leader gives a plugin's check two seconds, and an election takes about as long.
+constexpr Duration kFindingsPatience = std::chrono::seconds(3);
+constexpr Duration kManagersPatience = std::chrono::seconds(2);
+
+std::optional<ListManagersResponse> ManagersKnownTo(Client& client) {
+  const auto answer = client.Begin("/swarmd.v1.Problems/ListManagers",
+                                   Payload::Of(swarmd::v1::ListManagersRequest()));
+  if (!answer.ok() || !(*answer)->Wait(kManagersPatience)) return std::nullopt;
+  const Result<Payload> payload = (*answer)->Take();
+  if (!payload.ok()) return std::nullopt;
+  const auto list = payload->As<ListManagersResponse>();
+  return list.ok() && !(*list)->managers().empty() ? std::optional(**list) : std::nullopt;
+}
+
+// A context lets its client connect only to a manager that has a leader.
+std::optional<ListManagersResponse> ManagersKnownToAny(Invocation& run) {
+  const std::string socket = run.flags.String("socket");
+  if (!IsRemoteAddress(socket)) return ManagersKnownTo(run.client);
+  for (const std::string& address : base::SplitNonEmpty(socket, ", ")) {
+    Client client([&] { return run.environment.connect_unchecked(address); }, {});
+    if (auto list = ManagersKnownTo(client)) return list;
+  }
+  return std::nullopt;
+}
+
+void ExplainMissingLeader(const ListManagersResponse& list, ListedProblem* out) {
+  std::vector<std::string> answering;
+  std::vector<std::string> silent;
+  const Manager* self = &list.managers(0);
+  const Manager* first_silent = nullptr;
+  for (const Manager& manager : list.managers()) {
+    if (manager.self()) self = &manager;
+    if (!manager.reachable() && first_silent == nullptr) first_silent = &manager;
+    (manager.reachable() ? answering : silent)
+        .push_back(manager.name() + " (" + manager.address() + ")");
+  }
+  const Manager* to_visit = self;
+  std::string text;
+  std::string command = "journalctl --unit swarmd --priority warning --lines 20";
+  if (!list.log_error().empty()) {
+    text = list.log_error();
+  } else if (!list.own_address().empty() && list.own_address() != self->address()) {
+    text = absl::StrCat(
+        "the address of ", self->name(), " has changed from ", self->address(), " to ",
+        list.own_address(),
+        ".\nManagers can move only one at a time. Give most of them their former addresses back.");
+  } else if (answering.size() > silent.size()) {
+    text = "most managers answer, but they have not elected one yet.";
+  } else {
+    text =
+        absl::StrCat("it needs ", (list.managers_size() / 2) + 1, " of its ", list.managers_size(),
+                     " managers.\n", self->name(), " cannot reach ", base::Join(silent, ", "),
+                     ".\nStart them, or open their port. Only if they are lost for good, run "
+                     "`swarmctl init --force-new-cluster` on ",
+                     self->name(), ".");
+    to_visit = first_silent;
+    command = "systemctl restart swarmd";
+  }
+  out->set_text("The cluster has no leader: " + text +
+                "\nRunning tasks go on, but nothing can be changed.");
+  out->set_command(command + "   # on " + to_visit->name());
+  out->set_run_on(to_visit->node_id());
+}
+
+// Without `managers`, the answering manager is of an earlier release, and only `error` has its
+// words.
+Findings WithoutLeader(const std::optional<ListManagersResponse>& managers, const Status& error) {
+  Findings out{.list = {}, .has_leader = false};
+  ListedProblem& problem = *out.list.add_problems();
+  problem.set_key(ProblemKey("cluster", "leader", "missing"));
+  problem.set_severity("outage");
+  problem.set_urgent(true);
+  problem.set_text(error.message());
+  problem.set_command("systemctl restart swarmd   # on each manager that does not answer");
+  if (managers) ExplainMissingLeader(*managers, &problem);
+  out.list.add_unchecked("all nodes and services, because only a leader knows their state");
+  return out;
+}
+
+Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& answer) {
+  if (answer.status().cause() == Cause::kNoLeader)
+    return WithoutLeader(ManagersKnownToAny(run), answer.status());
+  if (answer.status().code() == Code::kUnimplemented)
+    return Bad(
+        "only a swarmd manager of release 0.4.0 or later reports problems, and it must lead\nhint: "
+        "run this at such a manager, or use `swarmctl service ls` and `swarmctl node ls`");
+  SWARM_RETURN_IF_ERROR(answer.status());
+  SWARM_ASSIGN_OR_RETURN(const auto list, answer->As<swarmd::v1::ListProblemsResponse>());
+  return Findings{*list};
+}
+
+}  // namespace
+
+Result<Findings> AskForFindings(Invocation& run) {
+  const auto ask = [&run] {
+    return run.client.Begin(kListProblems, Payload::Of(swarmd::v1::ListProblemsRequest()));
+  };
+  const Result<Answer> first = ask();
+  if (!first.ok()) return FindingsIn(run, first.status());
+  if ((*first)->Wait(kFindingsPatience)) return FindingsIn(run, (*first)->Take());
+
+  const auto managers = ManagersKnownTo(run.client);
+  std::string slow = "the manager at " + run.flags.String("socket");
+  if (managers) {
+    const auto leader = std::ranges::find_if(managers->managers(), &Manager::leader);
+    if (leader == managers->managers().end()) return WithoutLeader(managers, Status::Ok());
+    slow = "the leader " + leader->name();
+  }
+  // The first call may wait for a former leader that hangs.
+  const bool waits_on = run.client.timeout().has_value();
+  if (const Result<Answer> second = managers ? ask() : first; second.ok() && !(*first)->Wait({})) {
+    if (waits_on || (*second)->Wait(managers ? kFindingsPatience : Duration()))
+      return FindingsIn(run, (*second)->Take());
+  }
+  if ((*first)->Wait({})) return FindingsIn(run, (*first)->Take());
+  return Bad("nothing was checked, because " + slow +
+             " does not answer\nhint: ask another manager, or wait longer with --timeout 1m. If it "
+             "hangs, run `systemctl restart swarmd` on its machine");
+}
+
+}  // namespace swarm::ctl
