@@ -1,9 +1,11 @@
 # Helpers that need nothing of the core's library, so that small programs can link them too.
 pkg_check_modules(absl_strings REQUIRED IMPORTED_TARGET GLOBAL absl_strings)
 add_library(swarm_basics STATIC src/child_process.cpp src/crc32c.cpp src/encoding.cpp src/fd.cpp
-  src/hang_detector.cpp src/host_port.cpp src/ip_address.cpp src/runes.cpp src/strings.cpp src/units.cpp)
+  src/foreign_texts.cpp src/hang_detector.cpp src/host_port.cpp src/ip_address.cpp src/runes.cpp src/strings.cpp src/units.cpp)
 target_include_directories(swarm_basics PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>)
 target_link_libraries(swarm_basics PRIVATE $<BUILD_INTERFACE:swarm_warnings> PkgConfig::absl_strings)
+# It uses the enumerations and constants of the SDK's headers, but no function of the core.
+set_source_files_properties(src/foreign_texts.cpp PROPERTIES INCLUDE_DIRECTORIES ${CMAKE_SOURCE_DIR}/core/include)
 # A program gets only the objects that it uses, and loads Abseil only if one of them needs it.
 set_target_properties(swarm_basics PROPERTIES UNITY_BUILD OFF)
 # The kit links it. Its headers are not installed.

@@ -6,4 +6,4 @@ swarm_add_library(swarm_constraint
           src/availability.cpp src/silence.cpp
   LINK swarm::api swarm_basics swarm_cluster_defaults)
 target_link_libraries(swarm_constraint PRIVATE swarm_base swarm_domains swarm_privileges)
-swarm_add_test(constraint_test LABEL unit SOURCES tests/constraint_test.cpp LINK swarm_constraint)
+swarm_add_test(constraint_test LABEL unit SOURCES tests/constraint_test.cpp tests/reasons_test.cpp LINK swarm_constraint)

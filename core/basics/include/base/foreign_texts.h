@@ -1,0 +1,49 @@
+// The only place that recognises texts of SwarmKit, gRPC, Docker Engines and our older releases.
+// These senders give no cause with an error, so its text is all that tells what happened.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <cstddef>
+#include <cstdint>
+#include <string_view>
+
+#include "swarm/status.h"
+
+namespace swarm::foreign {
+
+// The cause of an error that arrived without one. The message may quote a user's text, so do not
+// use this for errors of this release.
+Cause CauseOfText(Code code, std::string_view message);
+// The same for the few messages that a user's text cannot imitate. Plugins make these errors
+// without a cause.
+Cause ImpliedCause(Code code, std::string_view message);
+
+enum class Phrase : std::uint8_t {
+  kGrpcNotSent,
+  kGrpcConnectionLost,
+  kGrpcAnswerOfPeer,  // in a call's debug string
+  kNetworkUsedByTask,
+  kEngineStopping,  // or its containerd is away
+  kEngineRefusesVersion,
+  kEngineAllowsOneNetwork,
+  kEngineLacksImage,
+  kEngineNamesImage,
+  kEngineNamesNetwork,
+  kPullBegins,
+  kLayerComplete,
+  kProxyWarning,  // of the gateway of an older release
+};
+
+bool Says(std::string_view text, Phrase phrase);
+
+// Whether an error with Cause::kNodeRemoved is about this node, and not about a forwarding manager.
+bool NamesRemovedNode(std::string_view message, std::string_view node_id);
+// Whether a warning of the gateway of an older release is about this secret.
+bool WarnsOfSecret(std::string_view warning, std::string_view secret_name);
+// SwarmKit ends a stream of logs with a warning if some nodes were unreachable. Returns its text,
+// or "" for any other error.
+std::string_view WarningAtEndOfLogs(std::string_view message);
+// Where a task's error may begin to quote the content of a secret or config, or npos.
+std::size_t BeginOfTemplateError(std::string_view error);
+
+}  // namespace swarm::foreign

@@ -1,0 +1,210 @@
+// The reasons of tasks and nodes on which code decides. This file composes and recognises them.
+//
+// SwarmKit's statuses have no field for a code, and a leading Docker Engine drops fields that it
+// does not know. So each reason is encoded as a fixed marker in the status's text. The markers are
+// stored, and other releases read them: never change one. The words after a marker are free.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <algorithm>
+#include <cstdint>
+#include <optional>
+#include <string>
+#include <string_view>
+#include <utility>
+
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::constraint {
+
+namespace pb = ::docker::swarmkit::v1;
+
+// The message of a RUNNING task about which there is nothing more to say.
+inline constexpr const char* kStartedMessage = "started";
+// The message of a RUNNING task whose domain's port is closed. After a timeout it is the error too.
+inline constexpr const char* kClosedPortPrefix = "it accepts no connection on port ";
+// The message of a RUNNING task that its agent has restarted by itself.
+inline constexpr std::string_view kRestartedPrefix = "restarted ";
+// The message of a RUNNING task whose executor is no longer configured. Its error is current,
+// unlike that of other running tasks, which is left from an operation that was repeated.
+inline constexpr std::string_view kExecutorMissingMessage = "executor missing";
+// The message of a task in the state SHUTDOWN that has ended because its machine did.
+inline constexpr std::string_view kNodeShutDownMessage = "node shut down";
+// The error of a STARTING task that may start unhealthy. An executor reports it as its progress.
+inline constexpr const char* kUnhealthyPrefix = "unhealthy since its start";
+// The scheduler's error for a task that it cannot place.
+inline constexpr std::string_view kNoNodePrefix = "no suitable node";
+inline constexpr const char* kStatusTooLargeError = "the status is too large to be stored";
+
+namespace markers {
+inline constexpr std::string_view kExit = "task: non-zero exit (";
+inline constexpr std::string_view kKilled = "): out of memory";
+inline constexpr std::string_view kKilledEarlier =
+    "): one of its processes was killed earlier: out of memory";
+inline constexpr std::string_view kVolume = "waiting for volume ";
+inline constexpr std::string_view kFolder = "waiting for folder ";
+inline constexpr std::string_view kWriter = ", which is written by task ";
+inline constexpr std::string_view kSilentWriter = ") on a silent node";
+inline constexpr std::string_view kBackup = ", restore its backup of ";
+inline constexpr std::string_view kUpdateWaits = "; waiting for a node for ";
+}  // namespace markers
+
+// `ended_by_kill`: the kill has ended the task, and not only one of its processes. The kernel
+// counts such kills over the task's whole life, so they explain only an end by SIGKILL.
+inline std::string OutOfMemoryError(int exit_code, bool ended_by_kill) {
+  return std::string(markers::kExit)
+      .append(std::to_string(exit_code))
+      .append(ended_by_kill ? markers::kKilled : markers::kKilledEarlier);
+}
+
+// What keeps a task from its volume or folder.
+enum class DataObstacle : std::uint8_t {
+  kOther,
+  kWriter,
+  kWriterOnSilentNode,
+  kNodePaused,
+  kNodeDrained,
+  kNodeDown,  // also a node that does not answer, whose tasks may still run
+  kNodeRemoved,
+};
+
+namespace markers {
+inline constexpr std::pair<DataObstacle, std::string_view> kNodeStates[] = {
+    {DataObstacle::kNodePaused, ", which is paused"},
+    {DataObstacle::kNodeDrained, ", which is drained"},
+    {DataObstacle::kNodeDown, ", which is down"},
+    {DataObstacle::kNodeRemoved, ", which was removed"}};
+}  // namespace markers
+
+// These three return the beginning of a task's error. `data` is a volume's name or a folder's path.
+inline std::string DataWaitText(std::string_view data) {
+  return std::string(data.starts_with('/') ? markers::kFolder : markers::kVolume).append(data);
+}
+inline std::string DataWaitText(std::string_view data, std::string_view hostname,
+                                DataObstacle obstacle = DataObstacle::kOther) {
+  std::string text = DataWaitText(data).append(" on node ").append(hostname);
+  for (const auto& [known, marker] : markers::kNodeStates) {
+    if (known == obstacle) text += marker;
+  }
+  return text;
+}
+inline std::string WriterWaitText(std::string_view data, const std::string& writer_id,
+                                  std::string_view writer_name, bool on_silent_node = false) {
+  return DataWaitText(data)
+      .append(markers::kWriter)
+      .append(writer_id + " (")
+      .append(writer_name)
+      .append(on_silent_node ? markers::kSilentWriter : ")");
+}
+
+// The part of such an error that offers to restore a backup.
+inline std::string RestoreAdvice(const std::string& date, const std::string& command) {
+  return std::string(markers::kBackup) + date + " (`" + command + "`)";
+}
+
+// The views point into the task's error.
+struct DataWait {
+  DataObstacle obstacle = DataObstacle::kOther;
+  std::string_view text;             // the error without the scheduler's own words
+  std::string_view writer_id;        // of the task that it waits for, or empty
+  std::string_view restore_command;  // empty if the data has no backup, or needs none
+  bool is_brief = false;             // that task is ending, so the text has no advice
+};
+
+inline std::optional<DataWait> DataWaitOf(std::string_view error) {
+  const std::size_t at = std::min(error.find(markers::kVolume), error.find(markers::kFolder));
+  if (at == error.npos || (at > 0 && !error.starts_with(kNoNodePrefix))) return std::nullopt;
+  DataWait out;
+  out.text = error.substr(at);
+  std::string_view rest = out.text.substr(std::min(out.text.find(", which "), out.text.size()));
+  for (const auto& [obstacle, marker] : markers::kNodeStates) {
+    if (rest.starts_with(marker)) out.obstacle = obstacle;
+  }
+  if (const std::size_t quote = rest.find('`', rest.find(markers::kBackup)); quote != rest.npos)
+    out.restore_command = rest.substr(quote + 1, rest.find('`', quote + 1) - quote - 1);
+  if (!rest.starts_with(markers::kWriter)) return out;
+  rest.remove_prefix(markers::kWriter.size());
+  const bool silent = rest.find(markers::kSilentWriter) != rest.npos;
+  out.obstacle = silent ? DataObstacle::kWriterOnSilentNode : DataObstacle::kWriter;
+  out.writer_id = rest.substr(0, rest.find(' '));
+  out.is_brief = rest.ends_with(')');
+  return out;
+}
+
+// For layout only: whether a line for the user quotes such an error.
+inline bool QuotesDataWait(std::string_view line) {
+  return line.find(markers::kVolume) != line.npos || line.find(markers::kFolder) != line.npos;
+}
+
+enum class TaskReason : std::uint8_t {
+  kOther,
+  kStarted,
+  kClosedPort,
+  kRestartedLocally,
+  kExecutorMissing,
+  kNodeShutDown,
+  kUnhealthySinceStart,
+  kOutOfMemory,
+  kWaitsForData,  // DataWaitOf has the details
+  kStatusTooLarge,
+};
+
+// The reason in a task's `status.message`.
+inline TaskReason ReasonOfMessage(std::string_view message) {
+  if (message == kStartedMessage) return TaskReason::kStarted;
+  if (message.starts_with(kClosedPortPrefix)) return TaskReason::kClosedPort;
+  if (message.starts_with(kRestartedPrefix)) return TaskReason::kRestartedLocally;
+  if (message == kExecutorMissingMessage) return TaskReason::kExecutorMissing;
+  return message == kNodeShutDownMessage ? TaskReason::kNodeShutDown : TaskReason::kOther;
+}
+
+// The reason in a task's `status.err`. Only markers at fixed places count, because the rest may
+// quote the task's own output.
+inline TaskReason ReasonOfError(std::string_view error) {
+  if (error.empty()) return TaskReason::kOther;
+  if (error.starts_with(kClosedPortPrefix)) return TaskReason::kClosedPort;
+  if (error.starts_with(kUnhealthyPrefix)) return TaskReason::kUnhealthySinceStart;
+  if (error == kStatusTooLargeError) return TaskReason::kStatusTooLarge;
+  if (error.starts_with(markers::kExit)) {
+    const std::string_view rest = error.substr(std::min(error.find(')'), error.size()));
+    const bool killed =
+        rest.starts_with(markers::kKilled) || rest.starts_with(markers::kKilledEarlier);
+    return killed ? TaskReason::kOutOfMemory : TaskReason::kOther;
+  }
+  return DataWaitOf(error) ? TaskReason::kWaitsForData : TaskReason::kOther;
+}
+
+// The status message of an update, which names a task that finds no node, or none if `task` is "".
+inline std::string WithWaitingTask(std::string_view message, std::string_view task) {
+  std::string out(message.substr(0, message.find(markers::kUpdateWaits)));
+  return task.empty() ? out : out.append(markers::kUpdateWaits).append(task);
+}
+
+// The ends of the status messages of nodes that are down, and whose tasks may still run.
+inline constexpr std::string_view kSilenceSuffix = "; its tasks are kept until others serve";
+// The fault may then be that of the leader's own link.
+inline constexpr std::string_view kMassLossSuffix =
+    "; most nodes fell silent at once, so its tasks are kept until other nodes can take them";
+inline constexpr std::string_view kReturnedMessage =
+    "connected again; it takes new tasks once the other silent nodes have had time to return";
+inline constexpr std::string_view kAwaitedAfterRestoreMessage =
+    "has not connected since the restore; if it is lost, `swarmctl node drain` moves its tasks now";
+
+enum class NodeReason : std::uint8_t {
+  kOther,
+  kSilent,
+  kMassLoss,
+  kReturned,
+  kAwaitedAfterRestore,
+};
+
+inline NodeReason ReasonOfNode(const pb::Node& node) {
+  const std::string& message = node.status().message();
+  if (message == kReturnedMessage) return NodeReason::kReturned;
+  if (message == kAwaitedAfterRestoreMessage) return NodeReason::kAwaitedAfterRestore;
+  if (node.status().state() != pb::NodeStatus::DOWN) return NodeReason::kOther;
+  if (message.ends_with(kMassLossSuffix)) return NodeReason::kMassLoss;
+  return message.ends_with(kSilenceSuffix) ? NodeReason::kSilent : NodeReason::kOther;
+}
+
+}  // namespace swarm::constraint
