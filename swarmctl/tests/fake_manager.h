@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/foreign_texts.h"
 #include "run.h"
 #include "swarm/rpc.h"
 #include "swarmkit/v1/control.pb.h"
@@ -177,7 +178,11 @@ class CommandTest : public testing::Test {
     const Payload payload = Payload::Of(std::move(message));
     manager_->answers[method] = [payload](const Payload&) { return payload; };
   }
+  // An error without a cause gets one as the error of a Docker Engine does.
   void Refuse(const std::string& method, Status status) {
+    if (status.cause() == Cause::kOther)
+      status = {status.code(), status.message(),
+                foreign::CauseOfText(status.code(), status.message())};
     manager_->answers[method] = [status](const Payload&) { return Result<Payload>(status); };
   }
   template <class M>

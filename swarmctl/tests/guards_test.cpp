@@ -314,7 +314,8 @@ TEST_F(GuardsTest, ALostLeaderIsNotTakenForALostSocket) {
                 testing::StartsWith(std::string("Error: ") + text +
                                     "\nthis manager cannot reach the leader"));
   }
-  Refuse("ListNodes", {Code::kUnavailable, "the connection to unix:///x was lost"});
+  Refuse("ListNodes",
+         {Code::kUnavailable, "the connection to unix:///x was lost", Cause::kConnectionLost});
   EXPECT_THAT(Run({"-s", "/x", "node", "ls"}).err, HasSubstr("is swarmd running?"));
 }
 

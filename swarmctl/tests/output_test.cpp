@@ -585,7 +585,7 @@ TEST_F(OutputTest, ReadsALongListOfTasksInParts) {
   };
   manager_->answers["ListTasks"] = [&](const Payload&) -> Result<Payload> {
     if (manager_->calls["ListTasks"] > 3) return part("whole");
-    return Status(Code::kOutOfRange, std::string(base::kReferralToParts));
+    return base::ReferralToParts();
   };
   manager_->stream = {part("a"), part("b")};
   EXPECT_EQ(Run({"task", "ls", "-q"}).out, "a\nb\n");

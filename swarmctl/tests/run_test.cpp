@@ -191,7 +191,7 @@ TEST_F(RunTest, SaysWhenANodeIsSoAlready) {
 }
 
 TEST_F(RunTest, HintsAtTheSocketWhenNobodyAnswers) {
-  Refuse("ListNodes", {Code::kUnavailable, "Socket closed"});
+  Refuse("ListNodes", {Code::kUnavailable, "Socket closed", Cause::kConnectionLost});
   EXPECT_EQ(Run({"node", "ls"}).err,
             "Error: Socket closed\nis swarmd running? its control socket is taken to be "
             "/var/run/swarmd.sock; name another socket with --socket or in SWARM_SOCKET\n");
@@ -203,7 +203,8 @@ TEST_F(RunTest, HintsAtTheSocketWhenNobodyAnswers) {
 
 TEST_F(RunTest, WordsAMissingSocketAsKnownAndSaysWhatToDo) {
   Refuse("ListNodes", {Code::kUnavailable,
-                       "failed to connect to all addresses: unix:/x: No such file or directory"});
+                       "failed to connect to all addresses: unix:/x: No such file or directory",
+                       Cause::kNoSuchFile});
   const std::string err = Run({"-s", "/x", "node", "ls"}).err;
   EXPECT_TRUE(
       err.starts_with("Error: connection error: desc = \"transport: Error while dialing "
@@ -215,14 +216,16 @@ TEST_F(RunTest, WordsAMissingSocketAsKnownAndSaysWhatToDo) {
 
 TEST_F(RunTest, DoesNotTakeASlowHandshakeForAWrongSocket) {
   Refuse("ListNodes",
-         {Code::kUnavailable, "failed to connect to unix:/x: TLS handshake: it took too long"});
+         {Code::kUnavailable, "failed to connect to unix:/x: TLS handshake: it took too long",
+          Cause::kHandshakeTimedOut});
   const std::string err = Run({"-s", "/x", "node", "ls"}).err;
   EXPECT_NE(err.find("\nthe program behind /x did not answer in time"), std::string::npos) << err;
 }
 
 TEST_F(RunTest, SaysWhoMayUseASocket) {
   Refuse("ListNodes", {Code::kUnavailable,
-                       "failed to connect to all addresses: unix:/dev/null: Permission denied"});
+                       "failed to connect to all addresses: unix:/dev/null: Permission denied",
+                       Cause::kNoPermission});
   const std::string err = Run({"-s", "/dev/null", "node", "ls"}).err;
   EXPECT_NE(err.find("the group \"root\" of /dev/null may use it"), std::string::npos) << err;
 }

@@ -3,32 +3,9 @@
 #include <array>
 #include <cerrno>
 
-#include "swarm/store_errors.h"
+#include "base/foreign_texts.h"
 
 namespace swarm {
-namespace {
-
-// A part of a message that SwarmKit, gRPC or a release of ours has fixed. Peers put words of their
-// own around it, and Docker Engines choose other codes than we do.
-struct FixedMessage {
-  std::string_view part;
-  Cause cause;
-};
-
-constexpr std::array<FixedMessage, 10> kFixedMessages = {{
-    {store_errors::kSequenceConflict, Cause::kSequenceConflict},
-    {store_errors::kNameConflict, Cause::kNameConflict},
-    {store_errors::kTooLarge, Cause::kTooLarge},
-    {store_errors::kLostLeader, Cause::kNoLeader},
-    {"The swarm does not have a leader", Cause::kNoLeader},
-    {"was removed from swarm", Cause::kNodeRemoved},
-    {" is in safe mode", Cause::kSafeMode},
-    {" is in use by ", Cause::kInUse},
-    {" is already in use by ", Cause::kInUse},
-    {" is still in use", Cause::kInUse},
-}};
-
-}  // namespace
 
 Cause CauseOfErrno(int error) {
   switch (error) {
@@ -50,14 +27,7 @@ Cause CauseOfErrno(int error) {
 }
 
 Cause Status::cause() const {
-  if (cause_ != Cause::kOther || ok()) return cause_;
-  if (code_ == Code::kUnimplemented && message_.starts_with("unknown ")) {
-    return Cause::kUnknownMethod;
-  }
-  for (const FixedMessage& fixed : kFixedMessages) {
-    if (message_.find(fixed.part) != std::string::npos) return fixed.cause;
-  }
-  return Cause::kOther;
+  return cause_ != Cause::kOther || ok() ? cause_ : foreign::ImpliedCause(code_, message_);
 }
 
 std::string_view CodeName(Code code) {
@@ -83,7 +53,7 @@ Status Status::WithContext(std::string_view context) const {
   std::string text(context);
   text += ": ";
   text += message_;
-  return {code_, std::move(text), cause_};
+  return WithMessage(std::move(text));
 }
 
 std::ostream& operator<<(std::ostream& out, const Status& status) {

@@ -7,6 +7,7 @@
 #include <cstring>
 #include <utility>
 
+#include "base/causes.h"
 #include "http2/request_head.h"
 #include "rpc/method_table.h"
 #include "swarm/check.h"
@@ -389,7 +390,8 @@ void Http2Session::SubmitResponse(std::int32_t stream, Call& call) {
 void Http2Session::SubmitEnd(std::int32_t stream, const Status& status,
                              std::string_view http_status) {
   const std::string message = EncodeMessage(status.message());
-  std::array<nghttp2_nv, 4> headers{};
+  const std::string cause = std::to_string(static_cast<int>(base::CauseForCaller(status)));
+  std::array<nghttp2_nv, 5> headers{};
   std::size_t count = 0;
   const bool alone = !http_status.empty();
   if (alone) {
@@ -398,6 +400,7 @@ void Http2Session::SubmitEnd(std::int32_t stream, const Status& status,
   }
   headers[count++] = Header("grpc-status", Digits(status.code()));
   if (!message.empty()) headers[count++] = Header("grpc-message", message, true);
+  if (!status.ok()) headers[count++] = Header(base::kCauseTrailer, cause, true);
   if (alone) {
     nghttp2_submit_response(session_, stream, headers.data(), count, nullptr);
   } else {

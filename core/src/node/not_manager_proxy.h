@@ -28,7 +28,8 @@ class NotManagerProxy final : public Proxy {
  private:
   Status reason() const {
     const std::lock_guard lock(mutex_);
-    return why_.ok() ? Status(Code::kUnavailable, "this node is not a manager") : why_;
+    return why_.ok() ? Status(Code::kUnavailable, "this node is not a manager", Cause::kNotManager)
+                     : why_;
   }
 
   mutable std::mutex mutex_;

@@ -22,7 +22,8 @@ class SafeModeRefusal final : public UnaryHandler, public StreamHandler {
   explicit SafeModeRefusal(const std::string& hostname)
       : why_(Code::kFailedPrecondition,
              "the leading manager " + hostname +
-                 " is in safe mode and does not serve this; restart it without --safe-mode") {}
+                 " is in safe mode and does not serve this; restart it without --safe-mode",
+             Cause::kSafeMode) {}
 
   void Handle(CallContextPtr, Payload, UnaryReply reply) noexcept override { reply(why_); }
   void Open(ServerStreamPtr stream) noexcept override { stream->Finish(why_); }

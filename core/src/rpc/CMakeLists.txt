@@ -14,7 +14,7 @@ swarm_add_test(forwarding_test LABEL unit TSAN
 swarm_add_test(loopback_test LABEL unit TSAN
   SOURCES tests/loopback_test.cpp LINK swarm_core_internal)
 swarm_add_test(rpc_calls_test LABEL integration TSAN
-  SOURCES tests/calls_test.cpp tests/child_signals_test.cpp
+  SOURCES tests/calls_test.cpp tests/causes_test.cpp tests/child_signals_test.cpp
   LINK swarm_core_internal swarm_test_pki spdlog::spdlog)
 swarm_add_test(rpc_connections_test LABEL integration TSAN
   SOURCES tests/connections_test.cpp LINK swarm_core_internal swarm_test_pki spdlog::spdlog)

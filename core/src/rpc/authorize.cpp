@@ -27,8 +27,8 @@ bool Intersect(Roles a, Roles b) {
   });
 }
 
-Status Denied(std::string text) {
-  return {Code::kPermissionDenied, "Permission denied: " + std::move(text)};
+Status Denied(std::string text, Cause cause = Cause::kOther) {
+  return {Code::kPermissionDenied, "Permission denied: " + std::move(text), cause};
 }
 
 // How Go prints an error with a code inside of another one's text.
@@ -37,13 +37,13 @@ std::string QuotedStatus(const Status& inner) {
 }
 
 Status Removed(const std::string& node_id) {
-  return Denied("node " + node_id + " was removed from swarm");
+  return Denied("node " + node_id + " was removed from swarm", Cause::kNodeRemoved);
 }
 
 Status CheckPeer(const std::optional<Identity>& peer, Roles roles, const Policy& policy) {
   if (!peer) return {Code::kPermissionDenied, "no client certificates in request"};
   if (!Intersect(peer->roles, roles)) {
-    return Denied("remote certificate not part of OUs: " + PrintedRoles(roles));
+    return Denied("remote certificate not part of OUs: " + PrintedRoles(roles), Cause::kWrongRole);
   }
   if (policy.removed && policy.removed(peer->node_id)) return Removed(peer->node_id);
   if (policy.organization.empty() || peer->organization != policy.organization) {
@@ -133,11 +133,13 @@ Result<Effective> Authorize(const Method& method, const Policy& policy,
   if (method.anonymous) return Anonymous(policy, peer, peer_address, metadata);
   if (!IsForwarded(metadata)) {
     const Status status = CheckPeer(peer, method.roles, policy);
-    if (!status.ok()) return Denied("unauthorized peer role: " + QuotedStatus(status));
+    if (!status.ok())
+      return Denied("unauthorized peer role: " + QuotedStatus(status), status.cause());
     return Effective{};
   }
   const Status forwarder = CheckPeer(peer, ManagerOnly(), policy);
-  if (!forwarder.ok()) return Denied("unauthorized forwarder role: " + QuotedStatus(forwarder));
+  if (!forwarder.ok())
+    return Denied("unauthorized forwarder role: " + QuotedStatus(forwarder), forwarder.cause());
   auto caller = ForwardedIdentity(metadata);
   SWARM_RETURN_IF_ERROR(CheckForwarded(caller, method.roles, policy));
   return ForwardedCall(std::move(caller), peer_address, metadata);

@@ -52,7 +52,8 @@ class FilterChain::Step final : public UnaryHandler, public StreamHandler {
     return {Code::kUnavailable,
             "this node accepts no grants now: it is not a manager, it is starting or stopping, or "
             "its YAML file leaves the plugin access out of plugins.components\nhint: ask another "
-            "manager"};
+            "manager",
+            Cause::kNotManager};
   }
 
   CallFilter* filter() const {

@@ -1,26 +1,27 @@
 #include "rpc/grpc_client.h"
 
-#include <algorithm>
-#include <array>
+#include <charconv>
 #include <chrono>
+#include <optional>
 #include <string_view>
 #include <utility>
 #include <vector>
 
+#include "base/causes.h"
+#include "base/foreign_texts.h"
+
 namespace swarm::rpc {
 namespace {
 
-bool Has(const std::string& text, std::string_view part) {
-  return text.find(part) != std::string::npos;
-}
-
-// gRPC's words for the end of a connection that was there; it takes them for the peer's.
-bool IsLostConnection(const std::string& text) {
-  constexpr std::array<std::string_view, 3> kTexts = {"Socket closed", "Connection reset by peer",
-                                                      "Broken pipe"};
-  return std::any_of(kTexts.begin(), kTexts.end(), [&](std::string_view one) {
-    return text == one || text.ends_with(":" + std::string(one));
-  });
+// Nothing if the peer has sent no cause. A number of a later release is passed on as it is.
+std::optional<Cause> CauseInTrailer(const grpc::ClientContext& context) {
+  const auto& trailers = context.GetServerTrailingMetadata();
+  const auto found = trailers.find(base::kCauseTrailer);
+  if (found == trailers.end()) return std::nullopt;
+  std::uint8_t number = 0;
+  std::from_chars(found->second.begin(), found->second.end(), number);
+  const auto cause = static_cast<Cause>(number);
+  return base::IsLocal(cause) ? Cause::kOther : cause;
 }
 
 }  // namespace
@@ -31,22 +32,27 @@ GrpcConnection::GrpcConnection(std::shared_ptr<grpc::Channel> channel, std::stri
 
 Status GrpcConnection::Explain(const grpc::Status& status,
                                const grpc::ClientContext& context) const {
-  Status out = FromGrpc(status);
-  const bool late = out.code() == Code::kDeadlineExceeded;
-  if (!late && out.code() != Code::kUnavailable) return out;
-  // gRPC says this only of a call that it has not sent.
-  const bool unsent = out.message().starts_with("failed to connect");
+  using foreign::Phrase;
+  const Status plain = FromGrpc(status);
+  if (plain.ok()) return Status::Ok();
+  const Code code = plain.code();
+  const std::string& text = plain.message();
+  if (const auto cause = CauseInTrailer(context)) return {code, text, *cause};
+  Status out(code, text, foreign::CauseOfText(code, text));
+  const bool late = code == Code::kDeadlineExceeded;
+  if (!late && code != Code::kUnavailable) return out;
+  const bool unsent = foreign::Says(text, Phrase::kGrpcNotSent);
+  Status lost(code, "the connection to " + address_ + " was lost", Cause::kConnectionLost);
   // The call may have arrived. Why another connection cannot be made now would hide that.
-  if (!unsent && IsLostConnection(out.message())) {
-    return {out.code(), "the connection to " + address_ + " was lost"};
-  }
-  if (Has(context.debug_error_string(), "received from peer")) return out;
+  if (!unsent && foreign::Says(text, Phrase::kGrpcConnectionLost)) return lost;
+  if (foreign::Says(context.debug_error_string(), Phrase::kGrpcAnswerOfPeer)) return out;
   const Status why = last_error_();
-  if (why.ok() && !Has(out.message(), "failed to connect")) return out;
-  if (!late && !unsent) return {out.code(), "the connection to " + address_ + " was lost"};
+  if (why.ok() && !unsent) return out;
+  if (!late && !unsent) return lost;
   const std::string unconnected =
       "failed to connect to " + address_ + (why.ok() ? "" : ": " + why.message());
-  return {out.code(), late ? out.message() + ": " + unconnected : unconnected, why.cause()};
+  return {code, late ? text + ": " + unconnected : unconnected,
+          why.cause() == Cause::kOther ? Cause::kNotConnected : why.cause()};
 }
 
 bool GrpcConnection::Begin(grpc::ClientContext& context) {

@@ -106,14 +106,16 @@ struct RouterImpl::Slot {
       return {
           Code::kUnavailable,
           method.name +
-              " is not served here now: this node is starting or stopping; try again in a moment"};
+              " is not served here now: this node is starting or stopping; try again in a moment",
+          Cause::kNotServedNow};
     }
     if (!service->declared.load(std::memory_order_relaxed)) {
       return MethodTable::UnknownService(method.service);
     }
     return {
         Code::kUnavailable,
-        method.name + " is not served here now: this node is not a manager or is still starting"};
+        method.name + " is not served here now: this node is not a manager or is still starting",
+        Cause::kNotManager};
   }
 
   const Method& method;

@@ -180,7 +180,8 @@ void VirtualCall::ServerFinish(Status status) {
 
 void VirtualCall::ClientLost() {
   if (outcome_ || !client_->alive) return;
-  outcome_ = Status(Code::kUnavailable, "connection to " + connection_->server->address + " lost");
+  outcome_ = Status(Code::kUnavailable, "connection to " + connection_->server->address + " lost",
+                    Cause::kConnectionLost);
   FlushClientReads();
 }
 

@@ -17,7 +17,17 @@ using boost::system::error_code;
 // More than a hello with a long certificate chain has.
 constexpr std::size_t kMaxHandshakeBytes = 128 << 10;
 
-Status Unavailable(std::string why) { return {Code::kUnavailable, std::move(why)}; }
+Status Unavailable(std::string why, Cause cause = Cause::kOther) {
+  return {Code::kUnavailable, std::move(why), cause};
+}
+
+// Call this before TakeError, which empties the queue of errors.
+Cause CauseOfTlsError() {
+  const unsigned long error = ERR_peek_error();
+  const bool refused =
+      ERR_GET_LIB(error) == ERR_LIB_SSL && ERR_GET_REASON(error) == SSL_R_TLSV1_ALERT_UNKNOWN_CA;
+  return refused ? Cause::kCertificateRefused : Cause::kOther;
+}
 
 // SSL_get_error needs an empty queue. OpenSSL 3 frees every slot when it clears one, also an empty
 // one.
@@ -53,7 +63,7 @@ void Connection::Handshake(Duration timeout, Function<void(Status)> done) {
   handshake_done_ = std::move(done);
   timer_.expires_after(timeout);
   timer_.async_wait([self = shared_from_this()](error_code error) {
-    if (!error) self->FinishHandshake(Unavailable("it took too long"));
+    if (!error) self->FinishHandshake(Unavailable("it took too long", Cause::kHandshakeTimedOut));
   });
   QueueHandshakeStep();
 }
@@ -86,7 +96,8 @@ Status Connection::HandshakeError(int result, int error) const {
   if (result == SSL_ERROR_SYSCALL && ERR_peek_error() == 0) {
     return Unavailable(error == 0 ? "it closed the connection" : ErrnoText(error));
   }
-  return Unavailable(TakeError("it closed the connection"));
+  const Cause cause = CauseOfTlsError();
+  return Unavailable(TakeError("it closed the connection"), cause);
 }
 
 void Connection::FinishHandshake(Status status) {
@@ -181,7 +192,8 @@ Connection::Moved Connection::WriteNet(const char* from, std::size_t size) {
 
 void Connection::Fail(std::string_view doing, const Moved& moved) {
   const std::string system = moved.error == 0 ? "the peer closed it" : ErrnoText(moved.error);
-  Close(Unavailable(std::string(doing) + ": " + (ssl_ ? TakeError(system) : system)));
+  const Cause cause = ssl_ ? CauseOfTlsError() : Cause::kOther;
+  Close(Unavailable(std::string(doing) + ": " + (ssl_ ? TakeError(system) : system), cause));
 }
 
 }  // namespace swarm::tls

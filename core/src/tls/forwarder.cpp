@@ -111,7 +111,11 @@ class Forwarder::Core : public std::enable_shared_from_this<Core> {
   void ShookHands(std::uint64_t id, const Status& status) {
     const auto found = links_.find(id);
     if (found == links_.end()) return;
-    if (!status.ok()) return Failed(id, status.WithContext("TLS handshake"));
+    if (!status.ok()) {
+      const Cause cause =
+          status.cause() == Cause::kOther ? Cause::kHandshakeFailed : status.cause();
+      return Failed(id, {status.code(), "TLS handshake: " + status.message(), cause});
+    }
     const auto connection = found->second.connection;
     connection->OnFirstBytes([core = shared_from_this()] { core->SetError({}); });
     connection->Start(std::move(found->second.app),

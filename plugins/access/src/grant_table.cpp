@@ -39,7 +39,8 @@ bool ConcernsGrants(const Event& event) {
 Status NotManaging() {
   return {Code::kUnavailable,
           "this node accepts no grants now: it is not a manager, or it is starting or "
-          "stopping\nhint: ask another manager"};
+          "stopping\nhint: ask another manager",
+          Cause::kNotManager};
 }
 
 }  // namespace

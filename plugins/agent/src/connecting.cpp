@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "base/host_port.h"
 #include "constraint/clones.h"
 #include "constraint/defaults.h"
@@ -103,11 +104,10 @@ void Core::OnSessionEnd(const Status& why) {
                    "The session with the manager has ended",
                    {{"error", why.ToString()},
                     {"retry_in_ms", std::to_string(delay / std::chrono::milliseconds(1))}});
-  if (why.code() == Code::kPermissionDenied &&
-      why.message().find("node " + parts_.parameters.node_id + " was removed from swarm") !=
-          std::string::npos) {
+  if (why.cause() == Cause::kNodeRemoved &&
+      foreign::NamesRemovedNode(why.message(), parts_.parameters.node_id)) {
     EndAllTasks("This node was removed from the cluster: its tasks are ended");
-  } else if (constraint::IsCloneRefusal(why)) {
+  } else if (why.cause() == Cause::kClonedNode) {
     session_id_ = constraint::kRefusedCloneSession;
     EndAllTasks("Another machine is served as this node: the tasks here are ended");
   }

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "constraint/reasons.h"
 #include "volume_users.h"
 #include "volumes/expectation.h"
 #include "volumes/task_mounts.h"
@@ -20,7 +21,7 @@ constexpr Duration kCreationAfterStart = std::chrono::seconds(5);
 constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
 
 Status WaitFor(const std::string& data, const std::string& rest) {
-  return {Code::kUnavailable, "waiting for " + volumes::DescribeData(data) + rest};
+  return {Code::kUnavailable, constraint::DataWaitText(data) + rest};
 }
 
 Status CheckAnswered(const NodeVolume& volume) {
@@ -67,7 +68,8 @@ void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
   user.desired = task.desired_state();
   tasks_[task.id()] = std::move(user);
   // A task that waited when swarmd stopped is in the state STARTING too.
-  const bool waits = task.status().err().find(volumes::kWrittenByTask) != std::string::npos;
+  const auto wait = constraint::DataWaitOf(task.status().err());
+  const bool waits = wait && !wait->writer_id.empty();
   SetWriting(task.id(), circumstances.may_run && !waits);
   if (circumstances.may_run) FindInodesLater(task.id());
 }
@@ -142,8 +144,9 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   if (first == end ? of_slot : first->second.probe().state() == FolderProbe::NO_FOLDER)
     return Status::Ok();
   const auto wait = [&](const std::string& name, const char* why) {
-    return WaitFor(name, std::string(volumes::kWrittenByTask) + other_id + " (" + other.name + ")" +
-                             (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
+    return Status(Code::kUnavailable,
+                  constraint::WriterWaitText(name, other_id, other.name) +
+                      (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
   };
   if (user.exclusive || other.exclusive) {
     return wait(of_slot ? first->second.name() : data.name,

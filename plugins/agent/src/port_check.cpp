@@ -12,6 +12,7 @@
 #include "base/encoding.h"
 #include "base/strings.h"
 #include "constraint/readiness.h"
+#include "constraint/reasons.h"
 #include "domains/mesh.h"
 
 namespace swarm::agent {
@@ -113,7 +114,8 @@ Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
   }
   const bool has_failed = constraint::IsUnready(status->state(), status->err());
   if (closed.empty()) {
-    if (constraint::AwaitsPort(status->state(), status->message())) status->set_message("started");
+    if (constraint::AwaitsPort(status->state(), status->message()))
+      status->set_message(constraint::kStartedMessage);
     if (has_failed) status->clear_err();
     is_started_ = true;
     closed_since_.reset();

@@ -12,7 +12,7 @@
 
 #include "base/fd.h"
 #include "base/strings.h"
-#include "constraint/missing_executor.h"
+#include "constraint/reasons.h"
 #include "swarm/controller_base.h"
 #include "swarm/times.h"
 #include "volumes/delegating_store.h"
@@ -140,8 +140,9 @@ void MarkMissingExecutor(bool missing, pb::TaskStatus* status) {
   if (status->state() != pb::RUNNING) return;
   if (missing) {
     status->set_message(std::string(constraint::kExecutorMissingMessage));
-  } else if (status->message() == constraint::kExecutorMissingMessage) {
-    status->set_message("started");
+  } else if (constraint::ReasonOfMessage(status->message()) ==
+             constraint::TaskReason::kExecutorMissing) {
+    status->set_message(constraint::kStartedMessage);
     status->clear_err();
   }
 }

@@ -5,6 +5,7 @@
 #include <string>
 
 #include "base/strings.h"
+#include "constraint/reasons.h"
 #include "swarm/bind.h"
 #include "volumes/helper_protocol.h"
 #include "volumes/task_mounts.h"
@@ -213,7 +214,7 @@ void VolumeCalls::HoldTasks(Call& call, const NodeVolume& volume) {
   if (!ChangesVolume(call.request) && !call.request.unused()) return;
   users_->Lock(
       &call, volume,
-      "waiting for volume " + volume.name() + ", which is being " + ParticipleOf(call.request));
+      constraint::DataWaitText(volume.name()) + ", which is being " + ParticipleOf(call.request));
 }
 
 void VolumeCalls::Inspect(Call& call) {
@@ -236,7 +237,8 @@ Status VolumeCalls::CheckUnused(const NodeVolume& volume) const {
   return {Code::kFailedPrecondition,
           "volume " + volume.name() + " is in use by " +
               (task.empty() ? "a container of the node's Docker Engine" : "task " + task) +
-              "; try again when that has ended"};
+              "; try again when that has ended",
+          Cause::kInUse};
 }
 
 // A copy of the wrong one of two volumes would pass for the data.
@@ -296,7 +298,8 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
   }
   if (ChangesFiles(request) || request.action() == NodeVolumeRequest::CHANGES) {
     if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
-    users_->Lock(&call, volume, "waiting for volume " + volume.name() + ", which is being copied");
+    users_->Lock(&call, volume,
+                 constraint::DataWaitText(volume.name()) + ", which is being copied");
   }
   if (request.action() != NodeVolumeRequest::SNAPSHOT && !request.snapshot_id().empty())
     return ReadSnapshot(call);

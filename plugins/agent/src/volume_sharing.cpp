@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "constraint/reasons.h"
 #include "volume_users.h"
 #include "volumes/task_mounts.h"
 
@@ -140,7 +141,7 @@ Status VolumeSharing::Seek(const Wanted& wanted, const std::string& task_id,
                            const VolumeLists& lists, const Index& index) {
   Seeker& seeker = tasks_.at(task_id);
   const auto wait = [&wanted](const std::string& why) {
-    return Status(Code::kUnavailable, "waiting for volume " + wanted.name + ": " + why);
+    return Status(Code::kUnavailable, constraint::DataWaitText(wanted.name) + ": " + why);
   };
   const auto [first, end] = index.equal_range(wanted.name);
   for (auto at = first; at != end; ++at) {

@@ -8,6 +8,7 @@
 #include "attachment/service_names.h"
 #include "base/canonical_bytes.h"
 #include "constraint/one_off.h"
+#include "constraint/reasons.h"
 #include "output_archive.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
@@ -351,7 +352,7 @@ void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Tas
   entry->container_id = task.spec().attachment().container_id();
   pb::TaskStatus status = entry->status;
   status.set_state(pb::RUNNING);
-  status.set_message("started");
+  status.set_message(constraint::kStartedMessage);
   if (StampIfChanged(entry->status, parts_.clock.Now(), &status)) SetStatus(id, status);
 }
 

@@ -4,7 +4,7 @@
 #include <string>
 #include <utility>
 
-#include "constraint/local_restart.h"
+#include "constraint/reasons.h"
 #include "proc_files.h"
 #include "swarm/task.h"
 #include "task_io/restartable.h"
@@ -137,7 +137,9 @@ Status Worker::CheckRestartIsStored(const std::string& id, const Entry& entry) {
 
 void Worker::Entry::MentionRestarts() {
   const std::uint64_t count = restart_count();
-  if (count == 0 || status.state() != pb::RUNNING || status.message() != "started") return;
+  if (count == 0 || status.state() != pb::RUNNING ||
+      constraint::ReasonOfMessage(status.message()) != constraint::TaskReason::kStarted)
+    return;
   status.set_message(std::string(constraint::kRestartedPrefix) + std::to_string(count) +
                      (count == 1 ? " time" : " times") + " without a manager" +
                      (restarts->reason.empty() ? "" : ", after " + restarts->reason));

@@ -117,7 +117,7 @@ TEST_F(LocalRestartTest, NotBesideItsSuccessor) {
 
 TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   LoseManager({web});
-  rig.manager.refuse = Status(Code::kAlreadyExists, std::string(constraint::kCloneRefusal));
+  rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
   rig.sim.RunFor(60s);
   EXPECT_EQ(rig.executor.live_controllers, 0);
   EXPECT_EQ(rig.manager.session_requests.back().session_id(), constraint::kRefusedCloneSession);

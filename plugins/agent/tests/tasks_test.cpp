@@ -138,7 +138,8 @@ TEST(AgentTasksTest, ARemovedNodeEndsItsTasks) {
     rig.manager.refuse = Status(Code::kPermissionDenied,
                                 "Permission denied: unauthorized peer role: rpc error: code = "
                                 "PermissionDenied desc = Permission denied: node " +
-                                    node + " was removed from swarm");
+                                    node + " was removed from swarm",
+                                Cause::kNodeRemoved);
     rig.manager.sessions.back()->Finish(*rig.manager.refuse);
     rig.sim.RunFor(10s);
   };

@@ -27,7 +27,8 @@ class Service {
     }
     if (!network->spec().attachable()) {
       return reply(Status(Code::kPermissionDenied,
-                          "network " + request.config().target() + " not manually attachable"));
+                          "network " + request.config().target() + " not manually attachable",
+                          Cause::kNotAttachable));
     }
     pb::Task task = NewTask(*caller, *network, request);
     auto stored = std::make_shared<Task>(TaskFromProto(task));

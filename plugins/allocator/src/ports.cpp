@@ -114,7 +114,8 @@ Status Ports::Take(pb::PortConfig* port, Held* held) {
     port->set_published_port(*next);
   } else if (!numbers.Take(port->published_port())) {
     return {Code::kResourceExhausted,
-            "port " + std::to_string(port->published_port()) + " is in use by another service"};
+            "port " + std::to_string(port->published_port()) + " is in use by another service",
+            Cause::kInUse};
   }
   held->emplace_back(static_cast<int>(protocol), port->published_port());
   return Status::Ok();

@@ -63,7 +63,8 @@ TEST_F(AttachmentsTest, AnAttachmentIsATaskOfTheNodeThatAsks) {
 TEST_F(AttachmentsTest, OnlyNetworksThatAllowIt) {
   EXPECT_EQ(Attach("worker1", "none").status(), Status(Code::kNotFound, "network none not found"));
   EXPECT_EQ(Attach("worker1", "net2").status(),
-            Status(Code::kPermissionDenied, "network net2 not manually attachable"));
+            Status(Code::kPermissionDenied, "network net2 not manually attachable",
+                   Cause::kNotAttachable));
 }
 
 TEST_F(AttachmentsTest, NodesDetachTheirOwnOnly) {

@@ -15,6 +15,7 @@
 #include "field_changes.h"
 #include "fields/options.h"
 #include "fields/secret_fields.h"
+#include "swarm/store_errors.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
 #include "swarmd/v1/plugins.pb.h"
@@ -568,7 +569,8 @@ std::string ErrorText(const Status& status, const Message* request) {
   const Code code = status.code();
   const bool about_content = code == Code::kInvalidArgument || code == Code::kUnknown ||
                              code == Code::kFailedPrecondition || code == Code::kInternal;
-  if (about_content && !secrets.empty() && status.message() != "update out of sequence") {
+  if (about_content && !secrets.empty() &&
+      !store_errors::Is(status, store_errors::kSequenceConflict)) {
     return std::string(CodeName(code)) + " (the text is left out: it may quote a secret value)";
   }
   constexpr std::size_t kEnough = 4096;

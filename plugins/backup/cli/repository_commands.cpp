@@ -116,7 +116,7 @@ Status EnableBackups(Invocation& run) {
   }
   const Status enabled = FollowBackupCall(run, "EnableBackups", Payload::Of(std::move(settings)));
   // After any other failure, a repository may have been made with it.
-  if (is_new_key && enabled.message().find("key does not open") != std::string::npos &&
+  if (is_new_key && enabled.cause() == Cause::kWrongKey &&
       std::filesystem::remove(key_file, unknown))
     run.err += "Removed the new key, because the repository has one already.\n";
   SWARM_RETURN_IF_ERROR(enabled);

@@ -134,7 +134,7 @@ Status Repository::RemoveAllLocks() const { return restic_.Run({{"unlock", "--re
 
 Status Repository::RunLocked(const ResticCommand& command) const {
   Status status = restic_.Run(command);
-  if (status.code() != Code::kAborted || !status.message().starts_with("restic: ")) return status;
+  if (status.cause() != Cause::kLocked) return status;
   // This removes only locks that have expired, or whose process on this machine has ended.
   SWARM_RETURN_IF_ERROR(restic_.Run({{"unlock"}}));
   return restic_.Run(command);

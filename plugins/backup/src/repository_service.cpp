@@ -22,7 +22,7 @@ Status ForClient(const Status& status) {
   const Code code = status.code();
   const bool misleads = code == Code::kUnavailable || code == Code::kUnimplemented ||
                         code == Code::kUnauthenticated || code == Code::kDeadlineExceeded;
-  return misleads ? Status(Code::kFailedPrecondition, status.message()) : status;
+  return misleads ? Status(Code::kFailedPrecondition, status.message(), status.cause()) : status;
 }
 
 }  // namespace

@@ -241,7 +241,8 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
   const auto has = [&said](const char* text) { return said.find(text) != std::string::npos; };
   if (has("wrong password"))
     return {Code::kUnauthenticated,
-            "the key does not open the repository\nhint: name the file with its key by --key-file"};
+            "the key does not open the repository\nhint: name the file with its key by --key-file",
+            Cause::kWrongKey};
   const bool locked = has("is already locked");
   const bool absent =
       has("Is there a repository") && (has("not exist") || has("no such file") || has("404"));
@@ -263,9 +264,11 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
   if (lines.size() > 2) lines = {lines.front(), locked ? lines[1] : lines.back()};
   const std::string text = "restic: " + kit::PrintableLine(base::Join(lines, "; "), 600);
   if (locked)
-    return {Code::kAborted, text +
-                                "\nhint: a lock expires after 30 minutes. If no restic works on "
-                                "the repository, run `swarmctl backup unlock`"};
+    return {Code::kAborted,
+            text +
+                "\nhint: a lock expires after 30 minutes. If no restic works on "
+                "the repository, run `swarmctl backup unlock`",
+            Cause::kLocked};
   if (absent) return {Code::kNotFound, "there is no repository at its address: " + text};
   if (ssh)
     return {Code::kUnknown, text +

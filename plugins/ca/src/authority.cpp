@@ -270,7 +270,8 @@ void Authority::Issue(const CallContextPtr& context, const pb::IssueNodeCertific
     }
   }
   NoteStranger(*context);
-  reply(Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster"));
+  reply(Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster",
+               Cause::kWrongToken));
 }
 
 // A line a second at most: guessing must not fill the disk.

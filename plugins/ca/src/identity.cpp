@@ -27,12 +27,11 @@ constexpr std::string_view kOtherKey =
     "\nhint: the unlock key that was given is not the one this manager was locked with. Where the "
     "key was changed while it was down, it still needs the former one";
 
-bool Says(const Status& status, std::string_view text) {
-  return status.message().find(text) != std::string::npos;
-}
-
 bool Expired(const Status& status) { return status.cause() == Cause::kCertificateExpired; }
-bool NotYetValid(const Status& status) { return status.cause() == Cause::kCertificateNotYetValid; }
+bool NotYetValid(const Status& status) {
+  return status.cause() == Cause::kCertificateNotYetValid ||
+         status.cause() == Cause::kRootNotYetValid;
+}
 
 Result<Held> Check(const pki::NodeFiles::Pair& pair, const pki::RootCa& root,
                    const std::string& kek, WallTime now, pki::Expiry expiry) {
@@ -63,13 +62,13 @@ Status Explain(const Status& status, const pki::NodeFiles& files, const std::str
 // Adds the cure to an error that says that a file is damaged or dated ahead.
 Status WithCure(const Status& why, const std::string& state_dir) {
   const bool damaged = why.code() == Code::kInvalidArgument || why.code() == Code::kDataLoss;
-  if (!damaged || Says(why, "\nhint: ")) return why;
+  if (!damaged || why.message().find("\nhint: ") != std::string::npos) return why;
   if (NotYetValid(why)) {
     return {why.code(),
             why.message() +
                 "\nhint: set this machine's clock. If it is right, a clock was ahead when the "
                 "certificate was made: " +
-                (Says(why, "root CA")
+                (why.cause() == Cause::kRootNotYetValid
                      ? "wait for its date, restore an earlier backup, or begin a new cluster"
                      : "remove certificates, raft and state.json from " + state_dir +
                            ", and let this node join again. A cluster's only manager has to wait "

@@ -13,33 +13,30 @@ constexpr std::chrono::seconds kJoinPause{2};
 constexpr std::string_view kShowTokens =
     "`swarmctl cluster inspect default` on a manager shows the present one";
 
-bool ErrorSays(const Status& status, std::string_view text) {
-  return status.message().find(text) != std::string::npos;
-}
-
 // What somebody who starts a node can do about it. Texts that SwarmKit fixes stay the first line.
 std::string HintFor(const Status& why, const std::string& address) {
-  if (ErrorSays(why, "not yet valid")) {
+  const Cause cause = why.cause();
+  if (cause == Cause::kCertificateNotYetValid || cause == Cause::kRootNotYetValid) {
     return "the clocks of this machine and of the manager differ: set them by NTP";
   }
-  if (ErrorSays(why, "has expired")) {
+  if (cause == Cause::kCertificateExpired) {
     return "a certificate has expired: compare this machine's clock with the manager's; if they "
            "agree, the cluster needs new certificates";
   }
-  if (ErrorSays(why, "remote CA does not match fingerprint")) {
+  if (cause == Cause::kOtherCluster) {
     return "the token is of another cluster, or from before its root was rotated; " +
            std::string(kShowTokens);
   }
-  if (ErrorSays(why, "valid join token is necessary")) {
+  if (cause == Cause::kWrongToken) {
     return "the token was rotated or is incomplete; " + std::string(kShowTokens);
   }
-  if (why.code() == Code::kInvalidArgument && ErrorSays(why, "invalid join token")) {
+  if (cause == Cause::kMalformedToken) {
     return "a token reads SWMTKN-1-<50 characters>-<25 characters>";
   }
   if (why.code() == Code::kUnimplemented) {
     return address + " answers, but is no manager; name a manager's address and port";
   }
-  if (ErrorSays(why, "unknown authority")) {
+  if (cause == Cause::kUnknownAuthority) {
     return "the manager is of another cluster than the roots in this node's state directory; to "
            "join it give its join token; " +
            std::string(kShowTokens);
@@ -106,8 +103,10 @@ void Joining::OnRoots(const Result<std::string>& roots) {
     return;
   }
   if (token_ && pki::Sha256Digest(*roots) != token_->digest) {
-    return Fail({Code::kInvalidArgument, "remote CA does not match fingerprint. Expected: " +
-                                             token_->digest.substr(token_->digest.find(':') + 1)});
+    return Fail({Code::kInvalidArgument,
+                 "remote CA does not match fingerprint. Expected: " +
+                     token_->digest.substr(token_->digest.find(':') + 1),
+                 Cause::kOtherCluster});
   }
   if (!token_) {
     parts_.logger.Warn("no join token: the cluster's root certificate is trusted as it came",

@@ -104,7 +104,7 @@ TEST_F(ServerTest, TheTokenDecidesTheRole) {
 TEST_F(ServerTest, WithoutAValidTokenNobodyJoins) {
   Start();
   const Status refused(Code::kInvalidArgument,
-                       "A valid join token is necessary to join this cluster");
+                       "A valid join token is necessary to join this cluster", Cause::kWrongToken);
   EXPECT_EQ(Issue(*anonymous_, NewCsr(), "").status(), refused);
   EXPECT_EQ(Issue(*anonymous_, NewCsr(), "SWMTKN-1-x-y").status(), refused);
   EXPECT_EQ(Issue(*As("other", "swarm-worker", "elsewhere"), NewCsr(), "").status().code(),

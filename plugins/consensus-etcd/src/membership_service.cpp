@@ -112,7 +112,8 @@ void MembershipService::Probe(const std::string& node_id, const std::string& add
                   "address \"" +
                       address.substr(0, kLongestAddress) + "\": " + why +
                       "\nhint: name its address as the other managers see it, with "
-                      "listen.advertise (swarmctl join: --advertise-addr)");
+                      "listen.advertise (swarmctl join: --advertise-addr)",
+                  Cause::kMemberUnreachable);
   };
   if (address.size() > kLongestAddress || !base::HostPort::Parse(address)) {
     return done(refusal("it is not host:port"));

@@ -83,7 +83,8 @@ Status CheckExtensionUnused(const std::string& name, const Reader& reader) {
       }));
   if (count == 0) return Status::Ok();
   return Invalid("extension '" + name + "' is in use by the following resource" +
-                 (count > 1 ? "s" : "") + ": " + users);
+                     (count > 1 ? "s" : "") + ": " + users,
+                 Cause::kInUse);
 }
 
 Status RemoveUnusedExtension(const std::string& id, Transaction& tx) {

@@ -114,7 +114,7 @@ Status CheckIngressUnused(const Reader& reader) {
 }
 
 Status InUse(const std::string& id, const std::string& by) {
-  return Precondition("network " + id + " is in use by " + by);
+  return Precondition("network " + id + " is in use by " + by, Cause::kInUse);
 }
 
 Status CheckUnused(const std::string& id, const Reader& reader) {

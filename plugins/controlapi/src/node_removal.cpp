@@ -83,7 +83,8 @@ class Removal {
     if (!node) return NotFound("node", request_->node_id());
     SWARM_RETURN_IF_ERROR(CheckManager(*backend_, *node, members_));
     if (!request_->force() && node->status().state() == pb::NodeStatus::READY) {
-      return Precondition("node " + node->id() + " is not down and can't be removed");
+      return Precondition("node " + node->id() + " is not down and can't be removed",
+                          Cause::kNodeNotDown);
     }
     SWARM_RETURN_IF_ERROR(Blacklist(*backend_, *node, tx));
     SWARM_ASSIGN_OR_RETURN(tasks_, tx.FindTasks(By::Node(node->id())));

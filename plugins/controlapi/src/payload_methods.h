@@ -135,7 +135,7 @@ struct PayloadMethods {
     std::string text = Word() + " '" + stored->spec().annotations().name() +
                        "' is in use by the following service" + (users.size() > 1 ? "s" : "");
     for (std::size_t i = 0; i < users.size(); ++i) text += (i == 0 ? ": " : ", ") + users[i];
-    return Invalid(text);
+    return Invalid(text, Cause::kInUse);
   }
 
   static void OnRemove(Call call, std::shared_ptr<const typename Kind::RemoveRequest> request) {

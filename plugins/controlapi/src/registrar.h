@@ -104,7 +104,8 @@ class Registrar {
 
  private:
   static Status Stopping() {
-    return {Code::kUnavailable, "the control API of this manager is stopping"};
+    return {Code::kUnavailable, "the control API of this manager is stopping",
+            Cause::kNotServedNow};
   }
   // What was written is agreed on; why something was not may be old knowledge, so that a refusal is
   // only passed on once it is sure that nobody else leads.

@@ -38,8 +38,9 @@ struct SecretKind {
       for (const pb::VolumeSecret& used : volume->spec().secrets()) {
         if (used.secret() != secret.id()) continue;
         return Invalid("secret '" + secret.spec().annotations().name() +
-                       "' is in use by the cluster volume " + volume->spec().annotations().name() +
-                       "; remove the volume first");
+                           "' is in use by the cluster volume " +
+                           volume->spec().annotations().name() + "; remove the volume first",
+                       Cause::kInUse);
       }
     }
     return Status::Ok();

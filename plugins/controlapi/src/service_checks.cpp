@@ -19,8 +19,9 @@ constexpr const char* kInternalLabel = "com.docker.swarm.internal";
 
 Status Conflict(const pb::PortConfig& port, const pb::Service& other, std::string_view as) {
   return Invalid("port '" + std::to_string(port.published_port()) +
-                 "' is already in use by service '" + other.spec().annotations().name() + "' (" +
-                 other.id() + ") as " + std::string(as) + " port");
+                     "' is already in use by service '" + other.spec().annotations().name() +
+                     "' (" + other.id() + ") as " + std::string(as) + " port",
+                 Cause::kInUse);
 }
 
 // The ports that have a number, by number and protocol. A service may publish thousands.
@@ -52,7 +53,7 @@ Status Missing(const std::string& word, const std::vector<std::string>& names) {
   if (names.empty()) return Status::Ok();
   std::string text = word + (names.size() > 1 ? "s" : "") + " not found: ";
   for (std::size_t i = 0; i < names.size(); ++i) text += (i == 0 ? "" : ", ") + names[i];
-  return Invalid(text);
+  return Invalid(text, Cause::kMissingSecretOrConfig);
 }
 
 template <class Object>

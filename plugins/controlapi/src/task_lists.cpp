@@ -56,7 +56,8 @@ TaskLists::TaskLists(Runtime& runtime, ListLimits limits)
 TaskLists::~TaskLists() {
   loop_->Stop();
   for (const auto& [id, list] : sending_) {
-    list.stream->Finish({Code::kUnavailable, "the control API of this manager is stopping"});
+    list.stream->Finish(
+        {Code::kUnavailable, "the control API of this manager is stopping", Cause::kNotServedNow});
   }
 }
 
@@ -64,7 +65,7 @@ void TaskLists::Answer(ViewPtr view, Request request, bool reads_parts, UnaryRep
   auto list = WholeList(*view, *request, limits_.short_tasks, limits_.short_bytes);
   if (!list.ok()) return reply(list.status());
   if (*list) return reply(**std::move(list));
-  if (reads_parts) return reply(Status(Code::kOutOfRange, std::string(base::kReferralToParts)));
+  if (reads_parts) return reply(base::ReferralToParts());
   loop_->Post([view = std::move(view), request = std::move(request),
                reply = std::move(reply)]() mutable { reply(LongWholeList(*view, *request)); });
 }

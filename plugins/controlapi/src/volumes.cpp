@@ -35,7 +35,8 @@ Status CheckSecrets(const Reader& reader, const pb::VolumeSpec& spec) {
     missing += (count++ == 0 ? "" : ", ") + secret.secret();
   }
   if (count == 0) return Status::Ok();
-  return Invalid((count == 1 ? "secret not found: " : "secrets not found: ") + missing);
+  return Invalid((count == 1 ? "secret not found: " : "secrets not found: ") + missing,
+                 Cause::kMissingSecretOrConfig);
 }
 
 void CreateVolume(Call call, std::shared_ptr<const pb::CreateVolumeRequest> request) {
@@ -154,7 +155,8 @@ Status Remove(const pb::RemoveVolumeRequest& request, const std::string& self, T
   if (!stored) return NotFound("volume", id);
   SWARM_RETURN_IF_ERROR(generation::CheckVolumesMayChange(tx, self));
   if (request.force()) return tx.Remove<pb::Volume>(id);
-  if (!stored->publish_status().empty()) return Precondition("volume is still in use");
+  if (!stored->publish_status().empty())
+    return Precondition("volume is still in use", Cause::kInUse);
   // The component removes the volume after its storage.
   auto volume = std::make_shared<pb::Volume>(*stored);
   volume->set_pending_delete(true);

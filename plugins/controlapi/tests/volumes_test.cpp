@@ -88,7 +88,8 @@ TEST_F(VolumesTest, CreatesWhatIsComplete) {
             "Volume AccessMode must specify either Mount or Block access type");
   spec.mutable_access_mode()->mutable_mount();
   spec.add_secrets()->set_secret("s1");
-  EXPECT_EQ(refusal(), Status(Code::kInvalidArgument, "secret not found: s1"));
+  EXPECT_EQ(refusal(),
+            Status(Code::kInvalidArgument, "secret not found: s1", Cause::kMissingSecretOrConfig));
   spec.add_secrets()->set_secret("s2");
   EXPECT_EQ(refusal().message(), "secrets not found: s1, s2");
   spec.clear_secrets();
@@ -149,7 +150,8 @@ TEST_F(VolumesTest, RemovesOnlyWhatIsUnused) {
   used.mutable_spec()->mutable_driver();
   used.add_publish_status()->set_node_id("n1");
   Put(used);
-  EXPECT_EQ(Remove("used-id", false), Status(Code::kFailedPrecondition, "volume is still in use"));
+  EXPECT_EQ(Remove("used-id", false),
+            Status(Code::kFailedPrecondition, "volume is still in use", Cause::kInUse));
   EXPECT_FALSE(Get("used-id")->volume().pending_delete());
   EXPECT_TRUE(Remove("used-id", true).ok());
   EXPECT_EQ(Get("used-id").status().code(), Code::kNotFound);
@@ -193,7 +195,8 @@ TEST_F(VolumesTest, ASecretStaysWhileAVolumeNamesIt) {
     return Call<pb::RemoveSecretResponse>("RemoveSecret", request).status();
   };
   const Status in_use(Code::kInvalidArgument,
-                      "secret 'key' is in use by the cluster volume data; remove the volume first");
+                      "secret 'key' is in use by the cluster volume data; remove the volume first",
+                      Cause::kInUse);
   EXPECT_EQ(remove(), in_use);
   ASSERT_TRUE(Remove("data-id", false).ok());
   EXPECT_EQ(remove(), in_use) << "its storage is still to be deleted";

@@ -95,10 +95,11 @@ void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
   const char* cure = node.role() == pb::MANAGER
                          ? "switch the copy off, then restart swarmd on the original"
                          : "run `swarmctl leave` and `swarmctl join` on the copy";
-  const std::string message = std::string(constraint::kCloneRefusal) + ": " + node.status().addr() +
-                              " is served and " + AddressOf(*stream.context()) + " is refused; " +
-                              cure;
-  stream.Finish({Code::kAlreadyExists, message});
+  // Agents of older releases recognise the beginning of this text.
+  const std::string message =
+      "two machines have the identity of this node: " + node.status().addr() + " is served and " +
+      AddressOf(*stream.context()) + " is refused; " + cure;
+  stream.Finish({Code::kAlreadyExists, message, Cause::kClonedNode});
   NodeRecord* record = Find(node.id());
   if (!record || record->session_id.empty()) return;
   // Of several clones, one is named until it has gone.

@@ -109,7 +109,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void CheckForStall(SteadyTime due);
   void OnDeadline(const std::string& node_id);
   void MarkDown(const std::string& node_id);
-  void ReportDown(const std::string& node_id, std::string_view message);
+  void ReportDown(const std::string& node_id, std::string_view message, bool is_silent = true);
   void Drop(const std::string& node_id, const Status& why);
   // The node was removed from the cluster.
   void Dismiss(const std::string& node_id);

@@ -5,6 +5,7 @@
 #include "base/host_port.h"
 #include "constraint/defaults.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/reasons.h"
 #include "constraint/silence.h"
 #include "hub.h"
 
@@ -17,10 +18,6 @@ constexpr std::string_view kHeartbeatFailure = "heartbeat failure";
 constexpr std::string_view kHeartbeatFailureUnknown =
     "heartbeat failure for node in \"unknown\" state";
 constexpr std::string_view kShutDown = "the machine was shut down";
-constexpr std::string_view kReturned =
-    "connected again; it takes new tasks once the other silent nodes have had time to return";
-constexpr std::string_view kAwaitedAfterRestore =
-    "has not connected since the restore; if it is lost, `swarmctl node drain` moves its tasks now";
 
 // An agent also closes its session to renew it, and its last reports may still be unwritten.
 constexpr Duration kClosedForGood = std::chrono::seconds(1);
@@ -47,15 +44,17 @@ Status NodeNotFound(const Reader& store, const std::string& node_id) {
   return {Code::kPermissionDenied,
           "node not found: node " + node_id +
               " was removed from swarm by the restore of a backup from before it joined; run "
-              "`swarmctl leave --force` and `swarmctl join` on it"};
+              "`swarmctl leave --force` and `swarmctl join` on it",
+          Cause::kNodeRemoved};
 }
 
 // What is left of `grace` for a node that may have to be told the restored manager's address.
 Duration RestoreGraceLeft(const Reader& store, const pb::Node& node, WallTime now, Duration grace) {
   const auto restore = backup::LastRestore(store);
   if (!restore) return {};
-  const bool has_returned = node.meta().version().index() > restore->index &&
-                            node.status().message() != kAwaitedAfterRestore;
+  const bool has_returned =
+      node.meta().version().index() > restore->index &&
+      constraint::ReasonOfNode(node) != constraint::NodeReason::kAwaitedAfterRestore;
   return has_returned ? Duration() : grace - std::chrono::abs(now - restore->time);
 }
 
@@ -106,7 +105,7 @@ NodeReport Hub::ConnectedReport(const std::string& node_id) {
   NodeReport report;
   const bool waits = returned_.contains(node_id);
   report.state = waits ? pb::NodeStatus::UNKNOWN : pb::NodeStatus::READY;
-  if (waits) report.message = kReturned;
+  if (waits) report.message = constraint::kReturnedMessage;
   if (const NodeRecord* record = Find(node_id)) report.clone = record->clone;
   return report;
 }
@@ -260,10 +259,10 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node) {
   const Duration usual = silence_timeout_ + Times(period_, parts_.options.unknown_grace_multiplier);
   const Duration restored = RestoreGraceLeft(
       *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
-  report.message = restored > usual ? kAwaitedAfterRestore : kLeaderChange;
+  report.message = restored > usual ? constraint::kAwaitedAfterRestoreMessage : kLeaderChange;
   // The leader before this one was still waiting for the other nodes of a mass loss.
-  if (node->status().message() == kReturned) {
-    report.message = kReturned;
+  if (constraint::ReasonOfNode(*node) == constraint::NodeReason::kReturned) {
+    report.message = constraint::kReturnedMessage;
     mass_lost_.insert(node->id());
   }
   writes_->ReportNode(node->id(), std::move(report));
@@ -332,7 +331,7 @@ void Hub::MarkDown(const std::string& node_id) {
   const NodeRecord& record = *nodes_.at(node_id);
   if (constraint::IsShuttingDown(record.node->description())) {
     parts_.log.Info("A node has shut down", {{"node.id", node_id}});
-    ReportDown(node_id, kShutDown);
+    ReportDown(node_id, kShutDown, /*is_silent=*/false);
   } else {
     parts_.log.Warn("A node stopped reporting", {{"node.id", node_id}});
     ReportDown(node_id, record.session_id.empty() ? kHeartbeatFailureUnknown : kHeartbeatFailure);
@@ -343,13 +342,13 @@ void Hub::MarkDown(const std::string& node_id) {
   OrphanAfter(node_id, parts_.options.orphan_after);
 }
 
-void Hub::ReportDown(const std::string& node_id, std::string_view message) {
+void Hub::ReportDown(const std::string& node_id, std::string_view message, bool is_silent) {
   NodeReport report;
   report.state = pb::NodeStatus::DOWN;
   report.message = message;
   if (mass_lost_.contains(node_id)) {
     report.message += constraint::kMassLossSuffix;
-  } else if (message != kShutDown && constraint::IsSilenceReversible(defaults_)) {
+  } else if (is_silent && constraint::IsSilenceReversible(defaults_)) {
     report.message += constraint::kSilenceSuffix;
   }
   writes_->ReportNode(node_id, std::move(report));

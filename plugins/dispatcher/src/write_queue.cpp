@@ -8,6 +8,7 @@
 #include "conditions/labels.h"
 #include "constraint/availability.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/reasons.h"
 #include "generation/volumes.h"
 #include "swarm/placement.h"
 #include "swarm/store_errors.h"
@@ -65,12 +66,12 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
 
 // Leaves only what the orchestrator needs. False if nothing more was there.
 bool ReduceToState(pb::TaskStatus* status) {
-  constexpr const char* kReduced = "the status is too large to be stored";
-  if (status->err() == kReduced) return false;
+  if (constraint::ReasonOfError(status->err()) == constraint::TaskReason::kStatusTooLarge)
+    return false;
   status->clear_message();
   status->clear_runtime_status();
   status->clear_port_status();
-  status->set_err(kReduced);
+  status->set_err(constraint::kStatusTooLargeError);
   return true;
 }
 

@@ -59,7 +59,7 @@ TEST_F(MachinesTest, OfTwoMachinesBehindOneAddressTheFirstIsServed) {
   ASSERT_TRUE(original->end);
   original = Open(IdOf(original));
   ASSERT_TRUE(clone->end);
-  EXPECT_TRUE(constraint::IsCloneRefusal(*clone->end));
+  EXPECT_EQ(clone->end->cause(), Cause::kClonedNode);
   for (int i = 0; i < 3; ++i) {
     EXPECT_TRUE(ShowsClone());
     rig.sim.RunFor(11s);

@@ -32,9 +32,9 @@ Status WrongField(std::string_view name, const std::string& why) {
 }
 
 // Puts the path in front of the error of a part: "TaskTemplate.Placement: must be ...".
-Status InsideField(std::string_view name, const Status& status) {
+Status InsideField(std::string_view name, const Json& part, const Status& status) {
   if (status.ok()) return status;
-  const char* between = status.message() == kNoObject ? ": " : ".";
+  const char* between = part.is_object() ? "." : ": ";
   return {status.code(), std::string(name) + between + status.message()};
 }
 
@@ -188,7 +188,7 @@ class ValueReader {
     }
     // Clients cannot set times.
     if (how_.shape.empty()) return Status::Ok();
-    return InsideField(how_.json, Read(json, how_.shape, part));
+    return InsideField(how_.json, json, Read(json, how_.shape, part));
   }
 
   Message* const message_;
@@ -290,7 +290,7 @@ Status Read(const Json& json, const Shape& shape, Message* out) {
     if (value == nullptr && (field.missing.empty() || field.message.empty())) continue;
     if (field.message.empty() && field.shape.empty()) continue;
     if (field.message.empty()) {
-      SWARM_RETURN_IF_ERROR(InsideField(field.json, Read(*value, field.shape, out)));
+      SWARM_RETURN_IF_ERROR(InsideField(field.json, *value, Read(*value, field.shape, out)));
       continue;
     }
     static const Json kNoWord = "";

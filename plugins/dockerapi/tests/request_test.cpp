@@ -38,8 +38,7 @@ TEST(RequestTest, ErrorsAreWhatClientsRead) {
   EXPECT_EQ(answer.status, 404);
   EXPECT_EQ(answer.type, "application/json") << "with a charset, clients show the JSON";
   EXPECT_EQ(answer.body, "{\"message\":\"service \\\"x\\\" not found\"}\n");
-  EXPECT_EQ(ErrorResponse({Code::kUnknown, "name conflicts with an existing object: a"}).status,
-            409);
+  EXPECT_EQ(ErrorResponse({Code::kUnknown, "the name is taken", Cause::kNameConflict}).status, 409);
 }
 
 TEST(FiltersTest, BothFormsAreRead) {

@@ -10,6 +10,7 @@
 
 #include "api.h"
 #include "api_rig.h"
+#include "base/foreign_texts.h"
 #include "base/json.h"
 #include "fake_engine.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -95,7 +96,7 @@ class SwarmRoutesTest : public testing::Test {
   void Fail(const std::string& method, Code code, const std::string& why, int times = 1000) {
     const auto left = std::make_shared<int>(times);
     rig_.OnCall(method, [=](const Payload&) -> Result<Payload> {
-      if ((*left)-- > 0) return Status(code, why);
+      if ((*left)-- > 0) return Status(code, why, foreign::CauseOfText(code, why));
       return Payload();
     });
   }

@@ -52,7 +52,8 @@ engine::Request ContainersWithVolume(const std::string& name) {
 Status UsedByContainer(const std::string& name) {
   return {Code::kFailedPrecondition,
           "volume " + name + " is in use by a container of the node's Docker Engine; find it " +
-              "there with `docker ps --all --filter volume=" + name + "`, and remove it"};
+              "there with `docker ps --all --filter volume=" + name + "`, and remove it",
+          Cause::kInUse};
 }
 
 }  // namespace

@@ -4,6 +4,7 @@
 #include <vector>
 
 #include "attachment/start_gate.h"
+#include "base/foreign_texts.h"
 #include "core.h"
 #include "json_read.h"
 #include "names.h"
@@ -99,8 +100,9 @@ Flow<StepResult> Core::Create(Handle& handle) {
   if (!pull) {
     StepResult created = co_await SendCreate(handle, image, Status::Ok());
     // An engine may know an image of which it has only the parts for other platforms.
-    const bool lacks_image = created.status.code() == Code::kNotFound &&
-                             created.status.message().find("image") != std::string::npos;
+    const bool lacks_image =
+        created.status.code() == Code::kNotFound &&
+        foreign::Says(created.status.message(), foreign::Phrase::kEngineNamesImage);
     if (!lacks_image) co_return created;
     if (!MayPull(image)) {
       if (!known) co_return created;

@@ -1,6 +1,7 @@
 #include "puller.h"
 
 #include "awaited.h"
+#include "base/foreign_texts.h"
 #include "base/json.h"
 #include "json_read.h"
 #include "registry/login.h"
@@ -48,9 +49,11 @@ struct Puller::Pulling {
     const std::string status = Text(At(progress, "status"));
     const std::string id = Text(At(progress, "id"));
     // The first line has the tag as its id.
-    if (id.empty() || status.starts_with("Pulling from") || layers.size() > kMostLayers) return;
+    if (id.empty() || foreign::Says(status, foreign::Phrase::kPullBegins) ||
+        layers.size() > kMostLayers)
+      return;
     Layer& layer = layers[id];
-    layer.complete = status == "Pull complete" || status == "Already exists";
+    layer.complete = foreign::Says(status, foreign::Phrase::kLayerComplete);
     const nlohmann::json& bytes = At(At(progress, "progressDetail"), "current");
     if (status == "Downloading" && bytes.is_number_unsigned()) layer.bytes = bytes;
   }

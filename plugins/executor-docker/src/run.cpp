@@ -2,9 +2,11 @@
 #include <csignal>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "constraint/completion.h"
 #include "constraint/one_off.h"
 #include "constraint/readiness.h"
+#include "constraint/reasons.h"
 #include "core.h"
 #include "task_io/messages.h"
 #include "volumes/pause_record.h"
@@ -35,11 +37,13 @@ StepResult Outcome(const ContainerView& view, const std::string& unhealthy) {
     return result;
   }
   if (view.exit_code == 0) return result;
-  std::string why = view.error;
-  if (why.empty() && view.out_of_memory)
-    why = task_io::OutOfMemoryReason(view.exit_code == 128 + SIGKILL);
-  result.status = {Code::kUnknown, "task: non-zero exit (" + std::to_string(view.exit_code) + ")" +
-                                       (why.empty() ? "" : ": " + why)};
+  std::string text = "task: non-zero exit (" + std::to_string(view.exit_code) + ")";
+  if (!view.error.empty()) {
+    text += ": " + view.error;
+  } else if (view.out_of_memory) {
+    text = constraint::OutOfMemoryError(view.exit_code, view.exit_code == 128 + SIGKILL);
+  }
+  result.status = {Code::kUnknown, std::move(text)};
   return result;
 }
 
@@ -136,8 +140,9 @@ Flow<StepResult> Core::SendStart(Handle& handle) {
     request.timeout = kSlowStartCalls * parts_.options.engine.call_timeout;
     const engine::Reply reply = co_await Make(std::move(request));
     if (reply.ok()) co_return StepResult::Ok();
-    const bool no_network = reply.failure == engine::Failure::kNotFound &&
-                            reply.engine_message.find("network") != std::string::npos;
+    const bool no_network =
+        reply.failure == engine::Failure::kNotFound &&
+        foreign::Says(reply.engine_message, foreign::Phrase::kEngineNamesNetwork);
     if (!no_network || again || handle.task->networks_size() == 0) {
       StepResult failed = FailureOf(reply, "starting container failed");
       if (!failed.temporary) (void)co_await Inspect(handle);

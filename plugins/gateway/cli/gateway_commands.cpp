@@ -3,6 +3,7 @@
 #include <vector>
 
 #include <algorithm>
+#include "base/foreign_texts.h"
 #include "base/strings.h"
 #include "cli/credentials.h"
 #include "compiled_commands.h"
@@ -279,11 +280,19 @@ Command GatewayCommands() {
 
 }  // namespace
 
-void WarnOfGateway(Invocation& run, const std::string& beginning) {
+void WarnOfGateway(Invocation& run, const std::string& secret_name) {
+  using swarmd::v1::GatewayWarning;
   const auto found = ReadDomains(run);
   if (!found.ok()) return;
+  const auto kind = secret_name.empty() ? GatewayWarning::PROXY : GatewayWarning::SECRET;
+  for (const GatewayWarning& warning : found->typed_warnings()) {
+    if (warning.kind() == kind && warning.secret_name() == secret_name) run.Warn(warning.text());
+  }
+  if (!found->typed_warnings().empty()) return;
   for (const std::string& text : found->warnings()) {
-    if (text.starts_with(beginning)) run.Warn(text);
+    if (secret_name.empty() ? foreign::Says(text, foreign::Phrase::kProxyWarning)
+                            : foreign::WarnsOfSecret(text, secret_name))
+      run.Warn(text);
   }
 }
 

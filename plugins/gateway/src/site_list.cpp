@@ -22,6 +22,17 @@ void NameService(const pb::Service& service, api::Domain* row) {
   row->set_service_name(service.spec().annotations().name());
 }
 
+using Warning = api::GatewayWarning;
+
+void AddWarning(api::ListDomainsResponse* out, Warning::Kind kind, const std::string& text,
+                const std::string& secret_name = "") {
+  out->add_warnings(text);
+  Warning& typed = *out->add_typed_warnings();
+  typed.set_kind(kind);
+  typed.set_secret_name(secret_name);
+  typed.set_text(text);
+}
+
 // Empty if nothing is wrong, or if its hosts say it.
 std::string FaultOf(const OwnCertificate& own, bool has_hosts, Millis now) {
   if (!own.fault.empty()) return own.fault;
@@ -74,9 +85,10 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
       row.set_port(claim.route.port);
       NameService(*claim.service, &row);
       if (ReliesOnTraefik(claim.service->spec()))
-        out.add_warnings("the proxy ignores Traefik's labels, so " + domains::UrlOf(claim.route) +
-                         " is open to all: add swarm.domain.password or swarm.domain.allow, or "
-                         "remove those labels");
+        AddWarning(&out, Warning::PROXY,
+                   "the proxy ignores Traefik's labels, so " + domains::UrlOf(claim.route) +
+                       " is open to all: add swarm.domain.password or swarm.domain.allow, or "
+                       "remove those labels");
       if (failing_.contains(name))
         row.set_error("most requests fail: see `swarmctl gateway logs " + name + " --failed`");
       if (const auto rules = RulesOf(*context_.Read(), *claim.service); !rules.ok())
@@ -112,22 +124,27 @@ void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResp
   for (const auto& [id, own] : own_.all()) {
     const std::string fault = FaultOf(own, with_hosts.contains(&own), ToMillis(context_.Now()));
     if (fault.empty() && own.bundle.lacks_issuer && caller.Sees(own.stack)) {
-      out->add_warnings(
-          "the secret " + own.secret_name +
-          " lacks the certificate of its issuer, so clients may refuse it: add the chain in PEM");
+      AddWarning(out, Warning::SECRET,
+                 "the secret " + own.secret_name +
+                     " lacks the certificate of its issuer, so clients may refuse it: add the "
+                     "chain in PEM",
+                 own.secret_name);
     }
     if (fault.empty() || !caller.Sees(own.stack)) continue;
-    out->add_warnings("the secret " + own.secret_name + " does not serve, because it " + fault);
+    AddWarning(out, Warning::SECRET,
+               "the secret " + own.secret_name + " does not serve, because it " + fault,
+               own.secret_name);
   }
   if (out->domains().empty()) return;
   if (!save_error_.empty())
-    out->add_warnings("the leader cannot store certificates: " + save_error_);
+    AddWarning(out, Warning::OTHER, "the leader cannot store certificates: " + save_error_);
   std::vector<ProxyState> proxies = feed_.Proxies();
   if (proxies.empty()) {
-    out->add_warnings(settings_.settings().constraints().empty()
-                          ? "no node runs a proxy: nodes need swarmd with the plugin gateway"
-                          : "no node with the plugin gateway fits the constraints: change them "
-                            "with `swarmctl gateway nodes`");
+    AddWarning(out, Warning::OTHER,
+               settings_.settings().constraints().empty()
+                   ? "no node runs a proxy: nodes need swarmd with the plugin gateway"
+                   : "no node with the plugin gateway fits the constraints: change them "
+                     "with `swarmctl gateway nodes`");
   }
   const ViewPtr view = context_.Read();
   // A proxy that has refused one certificate serves the others, so only its node's condition says
@@ -143,12 +160,14 @@ void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResp
     const auto node = view->Get<pb::Node>(proxies[i].node_id);
     const std::string name = node ? node->description().hostname() : proxies[i].node_id;
     // The error may name the domains of any stack.
-    out->add_warnings("the proxy of node " + name + " does not serve" +
-                      (caller.stacks.empty() ? ": " + proxies[i].error : ": ask an administrator"));
+    AddWarning(out, Warning::PROXY,
+               "the proxy of node " + name + " does not serve" +
+                   (caller.stacks.empty() ? ": " + proxies[i].error : ": ask an administrator"));
   }
   if (proxies.size() > kMostNodeWarnings) {
-    out->add_warnings("the proxies of " + std::to_string(proxies.size() - kMostNodeWarnings) +
-                      " more nodes do not serve");
+    AddWarning(out, Warning::PROXY,
+               "the proxies of " + std::to_string(proxies.size() - kMostNodeWarnings) +
+                   " more nodes do not serve");
   }
 }
 

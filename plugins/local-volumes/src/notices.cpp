@@ -4,6 +4,7 @@
 
 #include "access/volume_owner.h"
 #include "claims.h"
+#include "constraint/reasons.h"
 #include "kit/caller.h"
 #include "mount_warnings.h"
 #include "placement.h"
@@ -30,11 +31,6 @@ std::string NodeWithUsers(const Reader& store, const Copy& copy) {
     if (IsActive(claim) && FindService(store, claim.service())) users.push_back(claim.service());
   }
   return copy.hostname() + " (" + (users.empty() ? "unused" : ShortList(users)) + ")";
-}
-
-// A task that waits for a writer which is ending is told no cure.
-bool WaitsBriefly(const std::string& error) {
-  return error.find(volumes::kWrittenByTask) != std::string::npos && error.ends_with(')');
 }
 
 class ServiceNotices {
@@ -92,12 +88,9 @@ class ServiceNotices {
     std::size_t asked = 0;
     (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
       if (task->status.state > pb::STARTING || !IsWanted(*task)) return true;
-      // The scheduler puts its own words first.
-      const std::string& error = task->status.err;
-      const std::size_t at =
-          std::min(error.find("waiting for volume "), error.find("waiting for folder "));
-      if (at == std::string::npos) return true;
-      if (!WaitsBriefly(error)) Add(VolumeNotice::WAITING, error.substr(at));
+      const auto wait = constraint::DataWaitOf(task->status.err);
+      if (!wait) return true;
+      if (!wait->is_brief) Add(VolumeNotice::WAITING, std::string(wait->text));
       return ++asked < kMaxCopiesOfService;
     });
   }

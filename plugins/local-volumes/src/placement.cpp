@@ -8,6 +8,7 @@
 #include "backup/records.h"
 #include "base/strings.h"
 #include "claims.h"
+#include "constraint/reasons.h"
 #include "kit/text.h"
 #include "plans.h"
 #include "second_writers.h"
@@ -98,7 +99,8 @@ class NodeChoice {
       const bool swap = !WhyImmovable(store_, first).empty();
       const Copy& goes = swap ? chosen_.front() : first;
       const Copy& stays = swap ? first : chosen_.front();
-      return Nowhere("waiting for " + Describe(stays) + " and " + Describe(goes) + ": " +
+      return Nowhere(constraint::DataWaitText(NameOf(stays), stays.hostname()) + " and " +
+                     Describe(goes) + ": " +
                      (IsFolder(goes) ? FolderToVolumeHint(goes)
                                      : "bring them together (" +
                                            MoveCommand(store_, goes, stays.hostname()) + ")"));
@@ -336,24 +338,33 @@ bool OnlyReturns(const Task& task, const Reader& store, const Copies& own,
   return has_all && (!task.node_id.empty() || (!own.empty() && std::ranges::all_of(own, is_held)));
 }
 
+constraint::DataObstacle ObstacleOf(Copy::NodeState state) {
+  using constraint::DataObstacle;
+  if (state == Copy::PAUSED) return DataObstacle::kNodePaused;
+  if (state == Copy::DRAINED) return DataObstacle::kNodeDrained;
+  if (state == Copy::DOWN) return DataObstacle::kNodeDown;
+  return state == Copy::REMOVED ? DataObstacle::kNodeRemoved : DataObstacle::kOther;
+}
+
 }  // namespace
 
 std::string WaitingText(const Reader& store, const Copy& copy) {
   const Copy::NodeState state = StateOfNode(store, copy.node_id());
   const bool lost = IsLost(store, copy);
-  std::string text = "waiting for " + Describe(copy) + ", which ";
+  std::string text = constraint::DataWaitText(NameOf(copy), copy.hostname(),
+                                              ObstacleOf(lost ? Copy::READY : state));
   if (lost) {
-    text += copy.state() == Copy::MISSING ? "no longer has it: mount its disk or restore its files"
-                                          : "no longer has its executor: bring that back";
+    text += copy.state() == Copy::MISSING
+                ? ", which no longer has it: mount its disk or restore its files"
+                : ", which no longer has its executor: bring that back";
   } else if (state == Copy::READY) {
-    text += "cannot take the task: make the task fit there";
+    text += ", which cannot take the task: make the task fit there";
   } else if (state == Copy::REMOVED) {
-    text += "was removed: let the machine join again under that hostname";
+    text += ": let the machine join again under that hostname";
   } else if (state == Copy::DOWN) {
-    text += "is down: bring the node back";
+    text += ": bring the node back";
   } else {
-    text += StateText(state) + ": bring the node back (`swarmctl node activate " + copy.hostname() +
-            "`)";
+    text += ": bring the node back (`swarmctl node activate " + copy.hostname() + "`)";
   }
   if (WhyImmovable(store, copy).empty())
     text += ", move the data (" + MoveCommand(store, copy, "NODE") + ")";
@@ -361,9 +372,9 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
   const auto saved = backup::StatusOf(store, NameOf(copy), copy.node_id()).saved();
   if (saved.has_good_at() && (lost || state >= Copy::DOWN)) {
     const bool several = RankedCopies(store, NameOf(copy)).size() > 1;
-    text += ", restore its backup of " + kit::DateText(ToWallTime(saved.good_at())) +
-            " (`swarmctl backup restore " + NameOf(copy) +
-            (several ? " --node " + copy.hostname() : "") + "`)";
+    text += constraint::RestoreAdvice(
+        kit::DateText(ToWallTime(saved.good_at())),
+        "swarmctl backup restore " + NameOf(copy) + (several ? " --node " + copy.hostname() : ""));
   } else if (!IsFolder(copy) && (lost || state >= Copy::DRAINED)) {
     text += ", import a copy (`swarmctl volume import " + NameOf(copy) +
             (lost ? " FILE --replace`)" : " FILE`)");
@@ -394,11 +405,11 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   if (const auto locked = LockedCopy(task, store, may_leave ? Copies() : own, mounts)) {
     if (locked->operation().empty()) {
       return Nowhere(
-          "waiting for volume " + NameOf(*locked) +
+          constraint::DataWaitText(NameOf(*locked)) +
           ", whose restore was cut off: repeat the same `backup restore`. To keep the present "
           "files instead, use `volume export`, and `volume import` with --replace");
     }
-    return Nowhere("waiting for volume " + NameOf(*locked) + ", which is being " +
+    return Nowhere(constraint::DataWaitText(NameOf(*locked)) + ", which is being " +
                    locked->operation());
   }
   if (IsDisposable(*service)) {

@@ -9,6 +9,7 @@
 #include "claims.h"
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
+#include "constraint/reasons.h"
 #include "constraint/silence.h"
 #include "kit/caller.h"
 #include "swarm/times.h"
@@ -285,9 +286,11 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
     // On the writer's node it can fetch its image meanwhile.
     const bool joins = IsWanted(*writer) && StateOfNode(store, writer->node_id) == Copy::READY &&
                        (!affinity->required || affinity->Has(writer->node_id));
-    *affinity = {{}, true, WrittenByText(mount.name, *writer)};
-    if (IsOnSilentNode(store, *writer)) {
-      affinity->reason += " on a silent node: if that machine is off, run `swarmctl node drain " +
+    const bool silent = IsOnSilentNode(store, *writer);
+    *affinity = {
+        {}, true, constraint::WriterWaitText(mount.name, writer->id, SlotName(*writer), silent)};
+    if (silent) {
+      affinity->reason += ": if that machine is off, run `swarmctl node drain " +
                           HostnameOf(*store.Get<pb::Node>(writer->node_id)) + "`";
     }
     if (joins) affinity->nodes = {writer->node_id};
@@ -296,20 +299,20 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
 }
 
 std::string WrittenByText(const std::string& data, const Task& writer) {
-  return "waiting for " + volumes::DescribeData(data) + std::string(volumes::kWrittenByTask) +
-         writer.id + " (" + SlotName(writer) + ")";
+  return constraint::WriterWaitText(data, writer.id, SlotName(writer));
 }
 
 bool WaitsForWriter(const Task& task) {
-  return IsWanted(task) && task.status.state <= pb::STARTING &&
-         task.status.err.find(volumes::kWrittenByTask) != std::string::npos;
+  if (!IsWanted(task) || task.status.state > pb::STARTING) return false;
+  const auto wait = constraint::DataWaitOf(task.status.err);
+  return wait && !wait->writer_id.empty();
 }
 
 Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
   const TaskPtr old =
       task && WaitsForWriter(*task) ? constraint::PredecessorOf(*task, tx) : nullptr;
-  if (!old || task->status.err.find(old->id) == std::string::npos ||
+  if (!old || constraint::DataWaitOf(task->status.err).value().writer_id != old->id ||
       task->created_at < old->created_at || IsOnSilentNode(tx, *old))
     return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);

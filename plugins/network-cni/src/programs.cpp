@@ -26,8 +26,7 @@ Status ErrorOf(const std::string& output, const std::string& complaints) {
   if (!details.empty()) text += (text.empty() ? "" : ": ") + details;
   if (text.empty()) text = complaints.substr(0, complaints.find('\n'));
   if (text.empty()) text = "it failed without a word";
-  const auto code = error.find("code");
-  const bool again = code != error.end() && *code == kTryAgain;
+  const bool again = error.count("code") > 0 && error.at("code") == kTryAgain;
   return {again ? Code::kUnavailable : Code::kUnknown, text};
 }
 

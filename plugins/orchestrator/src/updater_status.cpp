@@ -3,6 +3,7 @@
 #include <string>
 #include <utility>
 
+#include "constraint/reasons.h"
 #include "swarm/times.h"
 #include "updater.h"
 
@@ -13,7 +14,6 @@ using UpdateState = pb::UpdateStatus;
 
 // Mostly, a place is found sooner.
 constexpr Duration kPatience = std::chrono::seconds(5);
-constexpr const char* kWaiting = "; waiting for a node for ";
 
 }  // namespace
 
@@ -84,14 +84,14 @@ void Updater::TellWhoWaits() {
     const TaskPtr task = view->GetTask(id);
     if (!task || !FindsNoNode(*task)) continue;
     const SlotKey& key = active->key;
-    text = kWaiting + service_->spec().annotations().name() + "." +
+    text = service_->spec().annotations().name() + "." +
            (key.node_id.empty() ? std::to_string(key.number) : key.node_id) +
            (active->start_first ? " beside the task that it replaces: " : ": ") + task->status.err;
     break;
   }
   WriteOwn([text](pb::Service& service) {
     std::string& message = *service.mutable_update_status()->mutable_message();
-    message = message.substr(0, message.find(kWaiting)) + text;
+    message = constraint::WithWaitingTask(message, text);
     return Status::Ok();
   });
   if (!text.empty()) LookForWaitingLater();

@@ -44,15 +44,16 @@ Route NobodyLeads(std::vector<Member> members) {
   std::erase_if(members, [](const Member& member) { return !IsGone(member); });
   std::string text = kNoLeader;
   if (members.empty()) {
-    return Route::Later({Code::kUnknown, text + "\nan election is under way; try again"});
+    return Route::Later(
+        {Code::kUnknown, text + "\nan election is under way; try again", Cause::kNoLeader});
   }
   text += "\nmanagers that answer: " + answering + "\n" + std::to_string(members.size()) + " of " +
           std::to_string(all) + " managers unreachable: " + NamesOf(members) +
           "\nstart them again; if they are lost for good, start this manager once with "
           "--force-new-cluster";
   const bool can_elect = all - members.size() > all / 2;
-  return can_elect ? Route::Later({Code::kUnknown, std::move(text)})
-                   : Route::Nowhere({Code::kUnknown, std::move(text)});
+  return can_elect ? Route::Later({Code::kUnknown, std::move(text), Cause::kNoLeader})
+                   : Route::Nowhere({Code::kUnknown, std::move(text), Cause::kNoLeader});
 }
 
 // Any manager that reaches the service can lead, so the others do not matter.
@@ -60,9 +61,10 @@ Route NobodyLeads(const ExternalLog& log, std::int64_t leaderless_ms) {
   const std::string text = "The swarm does not have a leader.\n";
   const Status available = log.Availability();
   if (available.ok()) {
-    return Route::Later({Code::kUnknown, text + "an election is under way; try again"});
+    return Route::Later(
+        {Code::kUnknown, text + "an election is under way; try again", Cause::kNoLeader});
   }
-  Status why(Code::kUnknown, text + available.message());
+  Status why(Code::kUnknown, text + available.message(), Cause::kNoLeader);
   return leaderless_ms < kGoneAfterMs ? Route::Later(std::move(why))
                                       : Route::Nowhere(std::move(why));
 }

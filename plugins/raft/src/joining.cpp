@@ -21,15 +21,11 @@ std::shared_ptr<UnaryHandler> Healthy() {
       });
 }
 
-bool Says(const Status& status, std::string_view text) {
-  return status.message().find(text) != std::string::npos;
-}
-
 bool Strangers(const Status& why) {
-  return Says(why, "unknown authority") || Says(why, "unknown ca");
+  return why.cause() == Cause::kUnknownAuthority || why.cause() == Cause::kCertificateRefused;
 }
 
-bool Unreachable(const Status& why) { return Says(why, "prospective new cluster member"); }
+bool Unreachable(const Status& why) { return why.cause() == Cause::kMemberUnreachable; }
 
 }  // namespace
 

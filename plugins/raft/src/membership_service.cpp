@@ -114,9 +114,12 @@ void MembershipService::Join(std::string node_id, const std::string& remote_addr
 void MembershipService::CheckJoiner(std::shared_ptr<Joiner> joiner) {
   Result<std::shared_ptr<Channel>> channel = parts_->dial(joiner->address);
   const auto refuse = [self = shared_from_this(), joiner](const Status& why) {
-    self->Refuse(joiner,
-                 why.WithContext("could not connect to prospective new cluster member using its "
-                                 "advertised address"));
+    self->Refuse(
+        joiner,
+        {why.code(),
+         "could not connect to prospective new cluster member using its advertised address: " +
+             why.message(),
+         Cause::kMemberUnreachable});
   };
   if (!channel.ok()) return refuse(channel.status());
   CheckHealth(*channel, kDialBack,

@@ -8,8 +8,6 @@
 namespace swarm::raft {
 namespace {
 
-constexpr char kOtherLogText[] = " has another log of this cluster, ";
-
 Status CannotReturn(const std::string& why, const consensus::Options& options) {
   return {Code::kFailedPrecondition,
           "the cluster goes on at " + options.join_address + ", and " + why +
@@ -51,17 +49,16 @@ Result<LogIdentity> DescribeLog(const MemberTable& table, const std::string& cal
 Status OtherLog(const std::string& address) {
   return {
       Code::kFailedPrecondition,
-      "the manager at " + address + kOtherLogText +
+      "the manager at " + address +
+          " has another log of this cluster, "
           "which --restore or --force-new-cluster has begun\nhint: to go on with that log, stop "
           "all managers that have the former one, then start each with --join-addr " +
           address + "\nhint: to go on with the former log, stop the manager at " + address +
-          " and replace it as a lost one"};
+          " and replace it as a lost one",
+      Cause::kOtherLog};
 }
 
-bool IsOtherLog(const Status& answer) {
-  return answer.code() == Code::kFailedPrecondition &&
-         answer.message().find(kOtherLogText) != std::string::npos;
-}
+bool IsOtherLog(const Status& answer) { return answer.cause() == Cause::kOtherLog; }
 
 Result<bool> IsSuperseded(const consensus::OpenedMember& own, const Result<LogIdentity>& there,
                           const consensus::Options& options) {

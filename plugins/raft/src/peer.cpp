@@ -64,12 +64,9 @@ bool Join(Message& last, Message& next) {
 
 }  // namespace
 
-// Pinned by SwarmKit: only these pairs of code and text mean it. The second is the word of a
-// manager whose cluster has removed the whole node.
+// The group has removed this member, or the cluster has removed the whole node.
 bool SaysRemoved(const Status& outcome) {
-  const std::string& text = outcome.message();
-  return (outcome.code() == Code::kNotFound &&
-          text == "raft: member was removed from the cluster") ||
+  return outcome.cause() == Cause::kMemberRemoved ||
          (outcome.code() == Code::kPermissionDenied && outcome.cause() == Cause::kNodeRemoved);
 }
 

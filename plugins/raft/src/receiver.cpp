@@ -22,7 +22,9 @@ constexpr Duration kFormerLeaderMemory = std::chrono::minutes(1);
 constexpr std::size_t kLargeFrame = 64 << 10;
 constexpr std::ptrdiff_t kParsedAtOnce = 4 << 20;
 
-Status MemberRemoved() { return {Code::kNotFound, "raft: member was removed from the cluster"}; }
+Status MemberRemoved() {
+  return {Code::kNotFound, "raft: member was removed from the cluster", Cause::kMemberRemoved};
+}
 
 // Piece by piece: the whole as messages would take several times the memory.
 bool IsStore(std::string_view store) {

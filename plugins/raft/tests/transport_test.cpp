@@ -215,7 +215,8 @@ TEST_F(PeerTest, ARemovedMemberIsToldSoByOneAnswer) {
   channel_->Answer(Status(Code::kNotFound, "no such thing"));
   EXPECT_EQ(removed_, 0);
   peer_->Send(Vote(2));
-  channel_->Answer(Status(Code::kNotFound, "raft: member was removed from the cluster"));
+  channel_->Answer(
+      Status(Code::kNotFound, "raft: member was removed from the cluster", Cause::kMemberRemoved));
   EXPECT_EQ(removed_, 1);
 }
 
@@ -286,8 +287,9 @@ TEST_F(PeerTest, ANodeThatLeftTheClusterIsToldSoToo) {
   channel_->Answer(Status(Code::kPermissionDenied, "Permission denied: something else"));
   EXPECT_EQ(removed_, 0);
   peer_->Probe();
-  channel_->Answer(
-      Status(Code::kPermissionDenied, "Permission denied: node n1 was removed from swarm"));
+  channel_->Answer(Status(Code::kPermissionDenied,
+                          "Permission denied: node n1 was removed from swarm",
+                          Cause::kNodeRemoved));
   EXPECT_EQ(removed_, 1);
 }
 

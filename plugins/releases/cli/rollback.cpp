@@ -47,10 +47,9 @@ class StackRollback {
     if (!release_.has_ended()) return status;
     if (!IsUnanswered(status)) (void)release_.End(rollout::OutcomeOf(status, wait_));
     if (!status.ok()) {
-      return {status.code(), absl::StrCat(status.message(),
-                                          "\nto finish the rollback, run: swarmctl stack rollback ",
-                                          Escaped(target_.stack()), " ", target_.number(),
-                                          " --wait", ConnectionFlags(run_.flags))};
+      return status.WithMessage(absl::StrCat(
+          status.message(), "\nto finish the rollback, run: swarmctl stack rollback ",
+          Escaped(target_.stack()), " ", target_.number(), " --wait", ConnectionFlags(run_.flags)));
     }
     run_.out += Escaped(rollout::RollbackSummary(target_, undone, wait_)) + "\n";
     return status;

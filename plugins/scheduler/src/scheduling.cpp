@@ -3,6 +3,7 @@
 #include <chrono>
 #include <utility>
 
+#include "constraint/reasons.h"
 #include "generation/volumes.h"
 #include "scheduler.h"
 #include "swarm/batch.h"
@@ -13,7 +14,6 @@ namespace {
 
 constexpr std::string_view kAssigned = "scheduler assigned task to node";
 constexpr std::string_view kConfirmed = "scheduler confirmed task can run on preassigned node";
-constexpr std::string_view kNoNode = "no suitable node";
 constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 constexpr Duration kPauseAfterTrouble = std::chrono::seconds(30);
 
@@ -258,7 +258,7 @@ void Scheduler::Assign(const TaskPtr& task, NodeState& node, const Pipeline& pip
 
 bool Scheduler::Explain(Group& group, std::size_t most) {
   if (group.tasks.empty()) return false;
-  std::string text(kNoNode);
+  std::string text(constraint::kNoNodePrefix);
   if (const std::string why = group.stuck->verdicts.Explain(group.stuck->pipeline.judges());
       !why.empty()) {
     text += " (" + why + ")" +

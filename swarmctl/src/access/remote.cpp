@@ -1,11 +1,10 @@
 #include "access/remote.h"
 
-#include <absl/strings/match.h>
-
 #include <map>
 #include <string_view>
 #include <utility>
 
+#include "base/causes.h"
 #include "base/host_port.h"
 #include "base/strings.h"
 #include "cli/errors.h"
@@ -122,25 +121,24 @@ Environment WithCredentials(const Environment& environment, const std::string& f
 std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket) {
   if (!IsRemoteAddress(socket)) return std::nullopt;
   const std::string& text = status.message();
-  const auto has = [&text](const std::string& part) { return absl::StrContains(text, part); };
-  if (has("unix://" + std::string(kTunnelPathPrefix))) {
+  const Cause cause = status.cause();
+  const bool unconnected = base::IsConnectionFailure(status);
+  if (unconnected && !socket.starts_with(kTcp)) {
     return text + "\nssh has logged in, but no manager answers behind " + socket +
            ": check that swarmd runs there, and that sshd allows forwarding. The user needs a "
            "valid grant, or must be root or in the group swarmd";
   }
   if (!socket.starts_with(kTcp)) return std::nullopt;
-  if (status.code() == Code::kPermissionDenied && has("remote certificate not part of OUs")) {
+  if (cause == Cause::kWrongRole) {
     return text + "\nthe manager at " + socket +
            " knows no grants: it is a Docker Engine or an older swarmd; name another manager";
   }
   // A manager's port does not serve these commands, so they take it for an older node.
-  if (has("the node behind " + socket + " is a Docker Engine")) {
+  if (status.code() == Code::kFailedPrecondition && cause == Cause::kUnknownMethod) {
     return "this command works only on the node's own socket, not through " + socket;
   }
-  const std::string address = AddressOf(socket);
-  if (!has("failed to connect to " + address) && !has("the connection to " + address))
-    return std::nullopt;
-  if (has("unknown authority") || has("unknown ca")) {
+  if (!unconnected) return std::nullopt;
+  if (cause == Cause::kUnknownAuthority || cause == Cause::kCertificateRefused) {
     return text +
            "\nit is no manager of the grant's cluster, or the cluster's root certificate was "
            "rotated, which ends all grants: check the address, or ask an administrator for a new "

@@ -43,9 +43,11 @@ Status WithAdvice(const Status& why, bool local) {
                   : "the leader makes no backups: it needs swarmd with the plugin backup\nhint: "
                     "--local copies the data of the manager that you are connected to"};
   }
-  if (local || why.message().find("leader") == std::string::npos) return why;
-  return {why.code(),
-          why.message() + "\nhint: --local needs no leader, but may miss the last changes"};
+  const bool needs_leader =
+      why.cause() == Cause::kNoLeader || why.cause() == Cause::kPeerUnreachable;
+  if (local || !needs_leader) return why;
+  return why.WithMessage(why.message() +
+                         "\nhint: --local needs no leader, but may miss the last changes");
 }
 
 // Writes all pieces to the file, and returns the header.

@@ -3,8 +3,7 @@
 #include <grp.h>
 #include <sys/stat.h>
 
-#include <string_view>
-
+#include "base/causes.h"
 #include "output/words.h"
 #include "swarm/store_errors.h"
 
@@ -13,33 +12,14 @@ namespace {
 
 constexpr const char* kNameAnother = "; name another socket with --socket or in SWARM_SOCKET";
 
-bool Has(std::string_view text, std::string_view part) {
-  return text.find(part) != std::string_view::npos;
-}
-
 // What the transport says when nobody answers is worded as SwarmKit's tool does.
-std::string ConnectionText(const std::string& text, const std::string& socket) {
-  if (!Has(text, "failed to connect")) return text;
+std::string ConnectionText(const Status& status, const std::string& socket) {
+  const std::string& text = status.message();
+  if (status.cause() == Cause::kConnectionLost) return text;
   const auto colon = text.rfind(": ");
   const std::string reason = ToLower(colon == std::string::npos ? text : text.substr(colon + 2));
   return "connection error: desc = \"transport: Error while dialing dial unix " + socket +
          ": connect: " + reason + "\"";
-}
-
-// Whether the connection to the control socket has failed. The transport then names the socket.
-bool IsUnreachable(const std::string& text) {
-  const bool connection = Has(text, "failed to connect to ") || Has(text, "the connection to ");
-  return text == "Socket closed" || (connection && Has(text, " unix:"));
-}
-
-// Whether the manager has lost its connection to the leader, to which it forwards calls. The last
-// texts are those of a Docker Engine's manager.
-bool IsLeaderUnreachable(const std::string& text) {
-  for (const char* start : {"failed to connect to ", "the connection to ", "connection error: ",
-                            "transport is closing", "error reading from server: "}) {
-    if (text.starts_with(start)) return true;
-  }
-  return false;
 }
 
 std::string GroupOf(const struct stat& info) {
@@ -48,32 +28,30 @@ std::string GroupOf(const struct stat& info) {
 }
 
 // Why nobody answers, judged by what is at the path.
-std::string ConnectionHint(const std::string& text, const std::string& socket) {
-  const std::string lower = ToLower(text);
+std::string ConnectionHint(Cause cause, const std::string& socket) {
   struct stat info{};
   const bool there = stat(socket.c_str(), &info) == 0;
-  if (Has(lower, "permission denied")) {
+  if (cause == Cause::kNoPermission) {
     return "only the owner and the group" + (there ? " \"" + GroupOf(info) + "\"" : std::string()) +
            " of " + socket + " may use it: run swarmctl as root, or as a member of that group";
   }
-  if (Has(lower, "no such file")) {
+  if (cause == Cause::kNoSuchFile) {
     return "is swarmd running? its control socket is taken to be " + socket + kNameAnother +
            "\na Docker Engine in swarm mode has one in its exec root: "
            "/var/run/docker/swarm/control.sock"
            "\non a laptop, run `swarmctl init ssh://HOST` or `swarmctl context use NAME` first";
   }
   if (there && !S_ISSOCK(info.st_mode)) return socket + " is not a socket" + kNameAnother;
-  if (Has(lower, "connection refused")) {
+  if (cause == Cause::kConnectionRefused) {
     return "nobody listens on " + socket +
            ": the swarmd it belongs to has ended, or the engine is no manager of a swarm";
   }
-  if (Has(lower, "took too long")) {
+  if (cause == Cause::kHandshakeTimedOut) {
     return "the program behind " + socket +
            " did not answer in time: check whether it is suspended or the machine is overloaded, "
            "and run the command again";
   }
-  if (Has(lower, "handshake") || Has(lower, "tls") || Has(lower, "ssl") ||
-      Has(lower, "wrong version number")) {
+  if (cause == Cause::kHandshakeFailed) {
     return socket +
            " does not speak the control protocol over TLS; a Docker Engine's docker.sock does not: "
            "its control socket is swarm/control.sock in its exec root";
@@ -85,24 +63,22 @@ std::string ConnectionHint(const std::string& text, const std::string& socket) {
 
 std::string ErrorText(const Status& status, const std::string& socket) {
   const std::string& text = status.message();
-  // It is the node that cannot reach a manager, and it says what to do.
-  if (text.starts_with("cannot join the cluster")) return text;
   switch (status.code()) {
     case Code::kUnavailable:
-      if (Has(text, "not a manager")) {
+      if (status.cause() == Cause::kNotManager) {
         return text +
                "\nask a manager: run swarmctl on one, or promote this node there with "
                "`swarmctl node promote`";
       }
-      if (text == store_errors::kLostLeader) {
+      if (store_errors::Is(status, store_errors::kLostLeader)) {
         return text +
                "\nanother manager is taking over: see what has changed, and run the command "
                "again";
       }
-      if (IsUnreachable(text)) {
-        return ConnectionText(text, socket) + "\n" + ConnectionHint(text, socket);
+      if (base::IsConnectionFailure(status)) {
+        return ConnectionText(status, socket) + "\n" + ConnectionHint(status.cause(), socket);
       }
-      if (!IsLeaderUnreachable(text)) return text;
+      if (status.cause() != Cause::kPeerUnreachable) return text;
       return text +
              "\nthis manager cannot reach the leader; another one takes over if it can (with raft, "
              "a majority of the managers must run): see what has changed, and run the command "

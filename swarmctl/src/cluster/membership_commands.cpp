@@ -55,7 +55,8 @@ Status AwaitNode(Invocation& run, Duration timeout) {
           Code::kFailedPrecondition,
           "the node behind " + run.flags.String("socket") +
               " is a Docker Engine or an older swarmd\nuse `docker swarm init`, `join`, `leave` "
-              "or `unlock` there"};
+              "or `unlock` there",
+          Cause::kUnknownMethod};
     }
     const bool lasting = status.ok() || status.code() == Code::kDeadlineExceeded ||
                          status.cause() == Cause::kNoPermission;
@@ -152,10 +153,10 @@ Status RefuseSettings(Invocation& run, const Status& why, bool is_new) {
   swarmd::v1::LeaveClusterRequest leave;
   leave.set_force(true);
   const bool left = is_new && Change(run, "LeaveCluster", std::move(leave)).ok();
-  return {why.code(),
-          why.message() + (left ? "\nhint: no cluster was founded; correct that and try again"
-                                : "\nhint: the cluster runs without these settings; use `swarmctl "
-                                  "cluster update`")};
+  return why.WithMessage(why.message() +
+                         (left ? "\nhint: no cluster was founded; correct that and try again"
+                               : "\nhint: the cluster runs without these settings; use `swarmctl "
+                                 "cluster update`"));
 }
 
 Status PrintUnlockKey(Invocation& run) {

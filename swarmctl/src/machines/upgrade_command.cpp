@@ -136,11 +136,16 @@ class ClusterUpgrade {
                "\nhint: if the node has another address, add it as an argument: ssh://USER@HOST");
   }
 
+  std::string LeaveOut(const pb::Node& node) {
+    left_out_.push_back(plugin_list::NameOf(node));
+    return "left out";
+  }
+
   // Returns the node's line of the plan.
   Result<std::string> PlanNode(const pb::Node& node) {
     if (SwarmdVersionOf(node).empty() && !node.description().engine().engine_version().empty() &&
         !addresses_.contains(node.id()))
-      return std::string("left out: it reports no swarmd, as a Docker Engine does");
+      return LeaveOut(node) + ": it reports no swarmd, as a Docker Engine does";
     SWARM_RETURN_IF_ERROR(Reach(node));
     const RemoteMachine& machine = machines_.at(node.id());
     const MachineFacts& facts = machine.facts();
@@ -176,13 +181,12 @@ class ClusterUpgrade {
     for (const std::string& address : run_.arguments) SWARM_RETURN_IF_ERROR(LogIn(address));
     std::vector<pb::Node> expected = nodes_;
     for (pb::Node& node : expected) {
-      const auto line = skipped.contains(node.id()) ? std::string("left out") : PlanNode(node);
+      const auto line = skipped.contains(node.id()) ? LeaveOut(node) : PlanNode(node);
       if (!line.ok()) {
         return Bad(absl::StrCat("cannot upgrade ", plugin_list::NameOf(node),
                                 ", so no node was changed: ", line.status().message(),
                                 "\nhint: --skip ", plugin_list::NameOf(node), " leaves it out"));
       }
-      if (line->starts_with("left out")) left_out_.push_back(plugin_list::NameOf(node));
       const char* role = node.has_manager_status() ? " (manager): " : " (worker): ";
       run_.out += Escaped(plugin_list::NameOf(node) +
                           (node.manager_status().leader() ? " (leader): " : role) + *line) +

@@ -39,8 +39,8 @@ inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_network
 // `before`: the specification that is replaced, or null.
 inline void WarnOfPlacement(Invocation& run, const pb::ServiceSpec& spec,
                             const pb::ServiceSpec* before, const services::ClusterFacts& facts) {
-  for (const std::string& text : services::PlacementWarnings(spec, before, facts)) {
-    run.Warn("service " + spec.annotations().name() + ": " + text);
+  for (const auto& warning : services::PlacementWarnings(spec, before, facts)) {
+    run.Warn("service " + spec.annotations().name() + ": " + warning.text);
   }
 }
 

@@ -308,7 +308,7 @@ Status RemoveNode(Invocation& run) {
     const std::vector<LocalVolume> data = DataOnNode(run, node, false);
     const Status status = run.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status();
     if (status.ok()) WarnOfRemovedData(run, data);
-    if (status.message().find("is not down") == std::string::npos) return status;
+    if (status.cause() != Cause::kNodeNotDown) return status;
     return {status.code(),
             status.message() + "\nwait until `swarmctl node ls` shows it as DOWN, or add --force"};
   });

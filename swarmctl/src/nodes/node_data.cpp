@@ -101,9 +101,9 @@ Status MoveVolumesAway(Invocation& run, const pb::Node& node) {
   Result<bool> again = true;
   while (again.ok() && *again) again = MoveNextVolume(run, node, &tried);
   if (again.ok() || node.spec().availability() == pb::NodeSpec::DRAIN) return again.status();
-  return {again.status().code(), absl::StrCat(again.status().message(), "\nnode ", name,
-                                              " was not drained; `swarmctl node drain ", name,
-                                              "` drains it and leaves the remaining data behind")};
+  return again.status().WithMessage(absl::StrCat(
+      again.status().message(), "\nnode ", name, " was not drained; `swarmctl node drain ", name,
+      "` drains it and leaves the remaining data behind"));
 }
 
 std::vector<LocalVolume> DataOnNode(Invocation& run, const pb::Node& node, bool refresh) {

@@ -7,7 +7,7 @@
 
 namespace swarm::ctl {
 
-// Prints the warnings of `gateway ls` that begin so.
-void WarnOfGateway(Invocation& run, const std::string& beginning);
+// Prints the warnings of `gateway ls` about that secret, or without one those about the proxies.
+void WarnOfGateway(Invocation& run, const std::string& secret_name = "");
 
 }  // namespace swarm::ctl

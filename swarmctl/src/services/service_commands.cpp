@@ -150,7 +150,7 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::S
   const Status status =
       ShallWait(run) ? AwaitService(run, service, aim, before == nullptr) : Status::Ok();
   PrintVolumeNotices(run, {service}, ShallWait(run) && status.ok());
-  if (has_domain && ShallWait(run) && status.ok()) WarnOfGateway(run, "the prox");
+  if (has_domain && ShallWait(run) && status.ok()) WarnOfGateway(run);
   return status;
 }
 

@@ -92,10 +92,9 @@ Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& statu
   const auto releases = ListReleases(run.client, release.stack());
   const Release* target = releases.ok() ? rollout::DefaultTarget(*releases) : nullptr;
   if (target == nullptr) return status;
-  return {
-      status.code(),
+  return status.WithMessage(
       absl::StrCat(status.message(), "\nundo the whole release with: swarmctl stack rollback ",
-                   Escaped(release.stack()), " ", target->number(), ConnectionFlags(run.flags))};
+                   Escaped(release.stack()), " ", target->number(), ConnectionFlags(run.flags)));
 }
 
 }  // namespace

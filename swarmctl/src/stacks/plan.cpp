@@ -361,8 +361,8 @@ class Planner {
 
   void WarnOfService(const ServiceStep& step, bool has_obstacle) {
     const pb::ServiceSpec* before = step.stored == nullptr ? nullptr : &step.stored->spec();
-    for (const std::string& text : services::PlacementWarnings(step.spec, before, facts_)) {
-      if (!has_obstacle || !text.starts_with(kRunsNowhere)) Warn("service " + step.name(), text);
+    for (const auto& warning : services::PlacementWarnings(step.spec, before, facts_)) {
+      if (!has_obstacle || !warning.runs_nowhere) Warn("service " + step.name(), warning.text);
     }
     if (const std::string text = services::WarningAbout(step.spec); !text.empty()) {
       Warn(step.where, text);

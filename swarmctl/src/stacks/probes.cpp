@@ -11,13 +11,6 @@
 namespace swarm::ctl {
 namespace {
 
-bool IsMissingPayload(const Status& status) {
-  for (const char* subject : {"secret", "secrets", "config", "configs"}) {
-    if (status.message().starts_with(absl::StrCat(subject, " not found: "))) return true;
-  }
-  return false;
-}
-
 Status ProbeCreation(Client& client, pb::ServiceSpec spec) {
   auto* secrets = Secrets::Uses(&spec);
   if (secrets->empty()) {
@@ -28,7 +21,7 @@ Status ProbeCreation(Client& client, pb::ServiceSpec spec) {
   pb::CreateServiceRequest request;
   *request.mutable_spec() = std::move(spec);
   const Status answer = client.Call<pb::CreateServiceResponse>("CreateService", request).status();
-  return IsMissingPayload(answer) ? Status::Ok() : answer;
+  return answer.cause() == Cause::kMissingSecretOrConfig ? Status::Ok() : answer;
 }
 
 template <class Kind>
@@ -47,7 +40,7 @@ Status ProbeUpdate(Client& client, const std::string& id, pb::ServiceSpec spec) 
   *request.mutable_spec() = std::move(spec);
   Status answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();
   // In an update, the admission policy is asked only after the references were found.
-  if (IsMissingPayload(answer)) {
+  if (answer.cause() == Cause::kMissingSecretOrConfig) {
     DropPlaceholders<Secrets>(request.mutable_spec());
     DropPlaceholders<Configs>(request.mutable_spec());
     answer = client.Call<pb::UpdateServiceResponse>("UpdateService", request).status();

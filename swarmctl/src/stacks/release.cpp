@@ -47,7 +47,7 @@ void PrintNoticesOfStack(Invocation& run, const std::string& stack, const Plan& 
   }
   PrintVolumeNotices(run, services, waited, &plan.data);
   if (waited && std::ranges::any_of(services, domains::LabelOf, &pb::Service::spec))
-    WarnOfGateway(run, "the prox");
+    WarnOfGateway(run);
 }
 
 // It has the number, because the leader may have rolled back before the user follows it.
@@ -148,11 +148,9 @@ Result<bool> ReleaseRun::Watch(const std::string& id) {
   if (!end.ok() && IsUnanswered(end.status())) {
     const bool may_undo =
         end.status().code() == Code::kCancelled && target_ == 0 && begun_->created();
-    return Status(
-        end.status().code(),
-        absl::StrCat(end.status().message(), "\nfollow the release with: swarmctl stack watch ",
-                     Escaped(stack_), ConnectionFlags(run_.flags),
-                     may_undo ? UndoHint(run_, stack_, begun_->number()) : ""));
+    return end.status().WithMessage(absl::StrCat(
+        end.status().message(), "\nfollow the release with: swarmctl stack watch ", Escaped(stack_),
+        ConnectionFlags(run_.flags), may_undo ? UndoHint(run_, stack_, begun_->number()) : ""));
   }
   SWARM_RETURN_IF_ERROR(end.status());
   has_ended_ = !end->superseded;

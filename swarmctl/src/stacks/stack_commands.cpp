@@ -68,7 +68,7 @@ compose::Sources SourcesOf(Invocation& run) {
 }
 
 // The readers' errors have one line, so a line end in them is from a file.
-Status InOneLine(const Status& error) { return {error.code(), Escaped(error.message())}; }
+Status InOneLine(const Status& error) { return error.WithMessage(Escaped(error.message())); }
 
 Result<bool> ClusterFollowsCompose(Client& client) {
   const auto found =

@@ -1,6 +1,7 @@
 // swarmctl secret and swarmctl config: create, inspect, ls, remove.
 #include <algorithm>
 #include <map>
+#include <type_traits>
 
 #include "cli/command.h"
 #include "cli/filters.h"
@@ -69,8 +70,9 @@ Status CreateObject(Invocation& run) {
   }
   SWARM_ASSIGN_OR_RETURN(const auto made, Kind::Create(run.client, spec));
   run.out += made.id() + "\n";
-  if (spec.annotations().labels().contains(domains::kCertificateLabel))
-    WarnOfGateway(run, "the " + word + " " + run.arguments[0] + " ");
+  if (std::is_same_v<Kind, Secrets> &&
+      spec.annotations().labels().contains(domains::kCertificateLabel))
+    WarnOfGateway(run, run.arguments[0]);
   return Status::Ok();
 }
 

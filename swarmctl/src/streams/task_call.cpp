@@ -46,7 +46,6 @@ Result<pb::Task> ChooseTask(Client& client, const pb::Service& service) {
 
 // The transport's own words say neither what has ended nor what to do.
 Status Explained(const Status& error) {
-  const std::string& text = error.message();
   if (error.cause() == Cause::kUnknownMethod) {
     return {
         Code::kFailedPrecondition,
@@ -54,8 +53,7 @@ Status Explained(const Status& error) {
         "lacks the plugin task-streams\nask another manager, or add {use: task-streams} to "
         "plugins.components in this one's configuration"};
   }
-  if (error.code() == Code::kUnavailable &&
-      (text.starts_with("the connection to ") || text == "Socket closed")) {
+  if (error.code() == Code::kUnavailable && error.cause() == Cause::kConnectionLost) {
     return {Code::kUnavailable,
             "lost the connection to the manager, which has stopped or cannot be reached\nrun the "
             "command again once it is back, or at another manager"};

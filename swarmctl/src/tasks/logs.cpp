@@ -3,6 +3,7 @@
 #include <re2/re2.h>
 #include <limits>
 
+#include "base/foreign_texts.h"
 #include "cli/errors.h"
 #include "output/words.h"
 #include "tasks/log_order.h"
@@ -200,11 +201,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
     if (!next.ok()) {
       if (by_name && next.status().code() == Code::kInvalidArgument)
         return next.status().WithContext("--removed needs managers of release 0.4.0 or later");
-      // SwarmKit ends so after it has sent what the reachable nodes have.
-      constexpr std::string_view kWarning = "warning: ";
-      if (const std::string& text = next.status().message(); text.starts_with(kWarning)) {
-        return {next.status().code(), text.substr(kWarning.size())};
-      }
+      const std::string_view warning = foreign::WarningAtEndOfLogs(next.status().message());
+      if (!warning.empty()) return {next.status().code(), std::string(warning)};
       return next.status().WithContext(first ? "failed to subscribe to logs"
                                              : "failed receiving stream message");
     }

@@ -8,9 +8,8 @@
 #include <utility>
 
 #include "cli/filters.h"
-#include "constraint/local_restart.h"
-#include "constraint/missing_executor.h"
 #include "constraint/node_shutdown.h"
+#include "constraint/reasons.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -136,13 +135,13 @@ std::map<std::string, std::string> ReasonsOf(const std::vector<pb::Task*>& tasks
   for (auto it = tasks.begin(); it != tasks.end(); ++it) {
     const pb::Task& task = **it;
     const pb::TaskState state = task.status().state();
-    const std::string& message = task.status().message();
-    if (message.starts_with(constraint::kRestartedPrefix) ||
-        message == constraint::kNodeShutDownMessage) {
+    using constraint::TaskReason;
+    const TaskReason why = constraint::ReasonOfMessage(task.status().message());
+    if (why == TaskReason::kRestartedLocally || why == TaskReason::kNodeShutDown) {
       note(task, task);
       continue;
     }
-    const bool held = message == constraint::kExecutorMissingMessage;
+    const bool held = why == TaskReason::kExecutorMissing;
     if ((state == pb::RUNNING && !held) || state == pb::COMPLETE) continue;
     if (HasFailed(task) || !task.status().err().empty()) {
       note(task, task);

@@ -81,7 +81,7 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
     text += "\nundo the last update with: swarmctl service rollback " + name +
             ConnectionFlags(run.flags);
   }
-  return {failure.code(), std::move(text)};
+  return failure.WithMessage(std::move(text));
 }
 
 }  // namespace swarm::ctl

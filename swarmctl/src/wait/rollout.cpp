@@ -140,7 +140,7 @@ Result<RolloutProgress> NextProgress(Invocation& run, Pacer& pacer,
   } while (!answer->Wait(kPollInterval));
   const Result<Payload> reply = answer->Take();
   if (rollout::IsUnanswered(reply.status()))
-    return Status(Code::kUnavailable, reply.status().message());
+    return Status(Code::kUnavailable, reply.status().message(), reply.status().cause());
   SWARM_RETURN_IF_ERROR(reply.status());
   SWARM_ASSIGN_OR_RETURN(const auto progress, reply->As<RolloutProgress>());
   return *progress;
@@ -156,7 +156,12 @@ Status DriveRollout(Invocation& run, const swarmd::v1::ReleasePlan& plan) {
     auto call = steps.NextCall(run.environment.steady());
     const RolloutProgress progress = steps.TakeProgress();
     display.Show(progress);
-    if (steps.done()) return steps.result().ok() ? Status::Ok() : display.TakeLastFailure();
+    if (steps.done() && steps.result().ok()) return Status::Ok();
+    if (steps.done()) {
+      // The events of a rollout carry no cause.
+      const Status last = display.TakeLastFailure();
+      return {last.code(), last.message(), steps.result().cause()};
+    }
     if (call) {
       const Result<Payload> answer = run.client.Wait(call->method, std::move(call->request));
       steps.OnAnswer(answer, run.environment.steady());

@@ -180,7 +180,8 @@ TEST_F(IntruderTest, WhoForgesForwardingMetadata) {
   const auto renewed = Call<pb::IssueNodeCertificateResponse>(
       minted_.Mint("w", "swarm-worker"), "NodeCA/IssueNodeCertificate", request, forged);
   EXPECT_EQ(renewed.status(),
-            Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster"));
+            Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster",
+                   Cause::kWrongToken));
   EXPECT_TRUE(Logged("refused to admit a node without a valid join token"));
 }
 
@@ -217,7 +218,8 @@ TEST_F(IntruderTest, WhoUsesATokenAgainAfterItsRotation) {
   ASSERT_EQ(manager().Ctl({"cluster", "update", "default", "--rotate-join-token", "worker"}).code,
             0);
   EXPECT_EQ(Enrol(old).status(),
-            Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster"));
+            Status(Code::kInvalidArgument, "A valid join token is necessary to join this cluster",
+                   Cause::kWrongToken));
   EXPECT_TRUE(Logged("refused to admit a node without a valid join token"));
   EXPECT_TRUE(Enrol(JoinToken(manager(), "worker")).ok());
 }

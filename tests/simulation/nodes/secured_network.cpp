@@ -15,8 +15,10 @@ Status Refuse(std::string_view why, Cause cause = Cause::kOther) {
 // Gives the subject of a certificate that `trusting` accepts at `now`.
 Result<Identity> Verify(const Credentials& shown, const Credentials& trusting, WallTime now) {
   SWARM_ASSIGN_OR_RETURN(const auto chain, pki::ParseCertificates(shown.certificate_pem));
-  if (now > chain.front().not_after()) return Refuse("its certificate has expired");
-  if (now < chain.front().not_before()) return Refuse("its certificate is not yet valid");
+  if (now > chain.front().not_after())
+    return Refuse("its certificate has expired", Cause::kCertificateExpired);
+  if (now < chain.front().not_before())
+    return Refuse("its certificate is not yet valid", Cause::kCertificateNotYetValid);
   const auto roots = pki::ParseRoots(trusting.roots_pem, now);
   if (!roots.ok() || !pki::VerifyChain(chain, *roots, now).ok())
     return Refuse("its certificate was signed by an unknown authority", Cause::kUnknownAuthority);

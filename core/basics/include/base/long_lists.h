@@ -16,11 +16,13 @@ inline constexpr char kListTasksInParts[] = "/swarmd.v1.TaskLists/ListTasksInPar
 // has the size of the others.
 inline constexpr char kReadsPartsKey[] = "swarm-caller-reads-parts";
 
-inline constexpr std::string_view kReferralToParts =
-    "the list may be too long for one message: call ListTasksInParts";
+inline Status ReferralToParts() {
+  return {Code::kOutOfRange, "the list may be too long for one message: call ListTasksInParts",
+          Cause::kListTooLong};
+}
 
 inline bool IsReferralToParts(const Status& status) {
-  return status.code() == Code::kOutOfRange && status.message() == kReferralToParts;
+  return status.cause() == Cause::kListTooLong;
 }
 
 }  // namespace swarm::base

@@ -2,6 +2,7 @@
 
 #include <utility>
 
+#include "base/causes.h"
 #include "rpc/authorize.h"
 #include "rpc/method_table.h"
 #include "swarm/call_filter.h"
@@ -44,25 +45,16 @@ Status CheckNotForwarded(const Metadata& metadata) {
   const auto redirect = metadata.find(kRedirect);
   if (redirect == metadata.end() && !metadata.contains(forwarding::kCert)) return Status::Ok();
   const std::string from = redirect == metadata.end() ? "" : redirect->second;
-  return {Code::kResourceExhausted, kSecondHop + ("[" + from + "]")};
+  return {Code::kResourceExhausted, kSecondHop + ("[" + from + "]"), Cause::kNotServedNow};
 }
 
 bool HasRedirect(const Metadata& metadata) { return metadata.contains(kRedirect); }
 
 bool NeverArrived(const Status& outcome) {
-  const std::string& text = outcome.message();
-  if (outcome.code() == Code::kResourceExhausted) return text.starts_with(kSecondHop);
-  if (outcome.code() != Code::kUnavailable) return false;
-  // A leader says these while it starts or stops, before any handler has done anything.
-  if (text == "the control API of this manager is stopping" ||
-      (text.starts_with('/') && text.find(" is not served here now") != std::string::npos)) {
-    return true;
-  }
-  for (const char* part : {"failed to connect", "connection refused", "Connection refused",
-                           "is closing", "the connection is unavailable", "connection error"}) {
-    if (text.find(part) != std::string::npos) return true;
-  }
-  return false;
+  const Cause cause = outcome.cause();
+  if (cause == Cause::kNotServedNow || cause == Cause::kNotManager) return true;
+  return outcome.code() == Code::kUnavailable && base::IsConnectionFailure(outcome) &&
+         cause != Cause::kConnectionLost;
 }
 
 // An earlier release tries the next leader after the refusal of a second hop, and a Docker Engine
@@ -70,7 +62,7 @@ bool NeverArrived(const Status& outcome) {
 Status ManagerStops(const CallContext& call) {
   const Status second_hop = CheckNotForwarded(call.metadata());
   if (second_hop.ok()) return {Code::kUnavailable, kStops};
-  return {second_hop.code(), second_hop.message() + "; the former leader is closing"};
+  return second_hop.WithMessage(second_hop.message() + "; the former leader is closing");
 }
 
 bool IsControl(std::string_view method) {

@@ -2,6 +2,8 @@
 
 #include <gtest/gtest.h>
 
+#include "base/foreign_texts.h"
+
 namespace swarm::rpc {
 namespace {
 
@@ -32,7 +34,8 @@ Result<Effective> Ask(const char* method, std::optional<Identity> peer, Metadata
 
 void ExpectDenied(const Result<Effective>& result, const std::string& text) {
   ASSERT_FALSE(result.ok());
-  EXPECT_EQ(result.status(), Status(Code::kPermissionDenied, text));
+  EXPECT_EQ(result.status(), Status(Code::kPermissionDenied, text,
+                                    foreign::CauseOfText(Code::kPermissionDenied, text)));
 }
 
 const std::string kWrap =

@@ -32,7 +32,8 @@ TEST_F(ConnectionsTest, CallersAreWhoTheirCertificateSays) {
             Status(Code::kPermissionDenied,
                    "Permission denied: unauthorized peer role: rpc error: code = PermissionDenied "
                    "desc = Permission denied: remote certificate not part of OUs: "
-                   "[swarm-manager]"));
+                   "[swarm-manager]",
+                   Cause::kWrongRole));
 }
 
 TEST_F(ConnectionsTest, WithoutCertificateOnlyAnonymousMethodsAnswer) {
@@ -83,7 +84,7 @@ TEST_F(ConnectionsTest, AServerOfAnotherNameOrAuthorityIsRefusedByItsClients) {
   EXPECT_EQ(status.code(), Code::kUnavailable);
   EXPECT_NE(status.message().find("not valid for the name swarm-king"), std::string::npos)
       << status;
-  EXPECT_EQ(status.cause(), Cause::kOther);
+  EXPECT_EQ(status.cause(), Cause::kHandshakeFailed);
 
   const tls::TestCa other;
   Credentials distrusting = *ca_.Issue("m2", "swarm-manager");
@@ -367,7 +368,8 @@ TEST_F(ConnectionsTest, ACallThatMayHaveArrivedDoesNotLookLikeOneThatDidNot) {
   const auto kept = handling.Get();
   server_.reset();
   EXPECT_EQ(reply.Get().status(),
-            Status(Code::kUnavailable, "the connection to " + address + " was lost"));
+            Status(Code::kUnavailable, "the connection to " + address + " was lost",
+                   Cause::kConnectionLost));
 }
 
 TEST_F(ConnectionsTest, AChannelFindsItsServerAgainAfterARestart) {

@@ -227,7 +227,8 @@ TEST_F(ForwarderTest, SaysWhyBeforeTheCallersTimeIsUp) {
 
 TEST_F(ForwarderTest, ARefusalOfOneWhoNoLongerLeadsIsNotTheAnswer) {
   leaders_["m2"].refusal = {Code::kResourceExhausted,
-                            "more than one redirect to leader from: [10.0.0.9:5555]"};
+                            "more than one redirect to leader from: [10.0.0.9:5555]",
+                            Cause::kNotServedNow};
   Elect("m2");
   Call();
   EXPECT_FALSE(Answered(1s)) << "tries again while m2 is said to lead";

@@ -114,7 +114,8 @@ std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& t
   const bool live = task_counts::IsLive(newest);
   if (live && seen.IsOnDownNode(newest))
     return PerNode(seen.service.spec()) ? "" : "its node is silent; see `swarmctl service ls`";
-  const bool waits = status.state <= pb::PENDING ? !status.err.empty() : WaitsForVolume(status.err);
+  const bool waits = status.state <= pb::PENDING ? !status.err.empty()
+                                                 : constraint::DataWaitOf(status.err).has_value();
   if (waits || (live && constraint::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
     return ReasonOf(newest);
   // While a successor waits to be started, the failure before it tells why.

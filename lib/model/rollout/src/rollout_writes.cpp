@@ -119,7 +119,7 @@ Status Rollout::OnRefused(const Status& error, SteadyTime now) {
   // The manager itself changes a service's version, for example when an update makes progress.
   write.reads = IsVersionConflict(error) && ++write.attempts < kMostConflicts;
   if (write.reads) return Status::Ok();
-  // Errors of the connection keep their text, from which the hint for the user is chosen.
+  // An error of the connection is not about the step, so it does not name the step.
   if (write.kind != Write::Kind::kStep || IsUnanswered(error)) return error;
   const Step& step = plan_.steps(write.step);
   // A port is free only after the allocator has seen that its service gave it up.

@@ -80,38 +80,38 @@ std::string IgnoredImageWarning(const pb::ServiceSpec& spec, const NodeList& ign
          ". If you want a process, give it the label swarm.executor=process";
 }
 
-// Empty if the service runs as its user will expect.
-std::string WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
+// The text is empty if the service runs as its user will expect.
+PlacementWarning WarningAboutNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   const std::string nowhere = "no node can run it yet; missing: ";
   const ExecutorNeed need = NeedOf(spec, cluster);
   const NodeList allowed = AllowedNodes(spec, cluster);
-  if (allowed.empty()) return "";
+  if (allowed.empty()) return {};
   NodeList nodes = WithExecutor(allowed, need);
-  if (nodes.empty()) return nowhere + need.Advice(need.LackOn(*allowed.front()));
+  if (nodes.empty()) return {nowhere + need.Advice(need.LackOn(*allowed.front())), true};
   for (const std::string& driver : NetworkDrivers(spec, cluster)) {
     nodes = WithDriver(std::move(nodes), driver);
-    if (nodes.empty()) return nowhere + constraint::PluginAdvice("Network", driver);
+    if (nodes.empty()) return {nowhere + constraint::PluginAdvice("Network", driver), true};
   }
-  if (!need.name().empty() || !spec.task().has_container()) return "";
+  if (!need.name().empty() || !spec.task().has_container()) return {};
   std::erase_if(nodes, [](const pb::Node* node) { return !constraint::IgnoresImages(*node); });
-  return nodes.empty() ? "" : IgnoredImageWarning(spec, nodes, allowed);
+  return {nodes.empty() ? "" : IgnoredImageWarning(spec, nodes, allowed)};
 }
 
 }  // namespace
 
-std::vector<std::string> PlacementWarnings(const pb::ServiceSpec& spec,
-                                           const pb::ServiceSpec* before,
-                                           const ClusterFacts& cluster) {
-  std::vector<std::string> out;
-  if (std::string text = WarningAboutNodes(spec, cluster); !text.empty()) {
-    out.push_back(std::move(text));
+std::vector<PlacementWarning> PlacementWarnings(const pb::ServiceSpec& spec,
+                                                const pb::ServiceSpec* before,
+                                                const ClusterFacts& cluster) {
+  std::vector<PlacementWarning> out;
+  if (auto warning = WarningAboutNodes(spec, cluster); !warning.text.empty()) {
+    out.push_back(std::move(warning));
   }
   if (before != nullptr && NeedOf(*before, cluster).name() != NeedOf(spec, cluster).name() &&
       google::protobuf::util::MessageDifferencer::Equivalent(before->task(), spec.task())) {
     out.push_back(
-        "tasks that run stay with the executor that started them; to replace them, run "
-        "swarmctl service update --force " +
-        spec.annotations().name());
+        {"tasks that run stay with the executor that started them; to replace them, run "
+         "swarmctl service update --force " +
+         spec.annotations().name()});
   }
   return out;
 }

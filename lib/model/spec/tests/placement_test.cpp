@@ -36,7 +36,12 @@ class PlacementWarningsTest : public testing::Test {
     }
     return node;
   }
-  std::vector<std::string> Warnings() { return PlacementWarnings(spec_, nullptr, cluster_); }
+  std::vector<std::string> Warnings(const pb::ServiceSpec* before = nullptr) {
+    std::vector<std::string> texts;
+    for (const auto& warning : PlacementWarnings(spec_, before, cluster_))
+      texts.push_back(warning.text);
+    return texts;
+  }
 
   pb::ServiceSpec spec_;
   ClusterFacts cluster_;
@@ -85,9 +90,9 @@ TEST_F(PlacementWarningsTest, AnotherExecutorReplacesNoTaskByItself) {
   AddNode("n1", "docker");
   const pb::ServiceSpec before = spec_;
   Name("docker");
-  EXPECT_THAT(PlacementWarnings(spec_, &before, cluster_), ElementsAre(HasSubstr("--force web")));
+  EXPECT_THAT(Warnings(&before), ElementsAre(HasSubstr("--force web")));
   spec_.mutable_task()->set_force_update(1);
-  EXPECT_THAT(PlacementWarnings(spec_, &before, cluster_), IsEmpty());
+  EXPECT_THAT(Warnings(&before), IsEmpty());
 }
 
 TEST_F(PlacementWarningsTest, OnlyContainersDoWithoutOverlayAndOnlyIfTheyMust) {

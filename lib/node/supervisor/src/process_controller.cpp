@@ -8,6 +8,7 @@
 
 #include "constraint/completion.h"
 #include "constraint/readiness.h"
+#include "constraint/reasons.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
 
@@ -354,8 +355,8 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   }
   std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
   if (view.exit.out_of_memory) {
-    text += ": " +
-            task_io::OutOfMemoryReason(view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
+    text = constraint::OutOfMemoryError(view.exit.code,
+                                        view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
     const std::int64_t limit = manners_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }

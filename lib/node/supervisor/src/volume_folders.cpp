@@ -105,8 +105,10 @@ NodeVolume VolumeFolders::Describe(NodeVolume record) const {
   // Options never hide files that a service has written without them.
   if (!record.options().empty() && !std::filesystem::is_empty(PathOf(record.name()), error)) {
     record.clear_options();
-    if (mounted_with_options_.contains(record.name()))
+    if (mounted_with_options_.contains(record.name())) {
+      record.set_shadowed(true);
       record.set_warning(volumes::kShadowedWarning);
+    }
   }
   record.set_path(record.options().empty() ? PathOf(record.name()) : volumes::BoundFolder(record));
   return record;

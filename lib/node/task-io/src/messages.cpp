@@ -73,8 +73,4 @@ std::string WithHealthOutput(std::string error, std::string_view said) {
   return error.append("; the last health check said: ").append(line);
 }
 
-std::string OutOfMemoryReason(bool ended_by_kill) {
-  return ended_by_kill ? "out of memory" : "one of its processes was killed earlier: out of memory";
-}
-
 }  // namespace swarm::task_io

@@ -26,7 +26,7 @@ bool HasDriverConfig(const NodeVolume& volume) {
 }
 
 Status CheckNotShadowed(const NodeVolume& volume) {
-  if (volume.warning() != kShadowedWarning) return Status::Ok();
+  if (!volume.shadowed()) return Status::Ok();
   return {Code::kFailedPrecondition,
           "volume " + volume.name() + " in " + volume.path() + ": " + kShadowedWarning};
 }

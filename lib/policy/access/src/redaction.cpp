@@ -11,6 +11,7 @@
 #include <vector>
 
 #include "access/task_error.h"
+#include "base/foreign_texts.h"
 #include "fields/secret_fields.h"
 #include "gotext/gotext.h"
 
@@ -112,9 +113,9 @@ std::string ErrorWithoutValues(const std::string& error,
                                const ::docker::swarmkit::v1::Driver* log_driver) {
   // The words are those of SwarmKit's agent, so the error has no other sign. What follows the ID
   // may quote the content, which the task's specification does not have.
-  const std::size_t reason = error.find(": ", error.find("failed to expand templated "));
+  const std::size_t reason = foreign::BeginOfTemplateError(error);
   const std::string out = ErrorWithoutValuesOf(
-      reason == std::string::npos ? error : error.substr(0, reason + 2) + kHidden, spec);
+      reason == std::string::npos ? error : error.substr(0, reason) + kHidden, spec);
   return log_driver != nullptr ? ErrorWithoutValuesOf(out, *log_driver) : out;
 }
 

@@ -65,8 +65,8 @@ Status Shortened(const Status& error) {
   constexpr std::size_t kKept = 1000;
   const std::string& whole = error.message();
   if (whole.size() <= 2 * kKept) return error;
-  return {error.code(),
-          text::Repaired(whole.substr(0, kKept) + " ... " + whole.substr(whole.size() - kKept))};
+  return error.WithMessage(
+      text::Repaired(whole.substr(0, kKept) + " ... " + whole.substr(whole.size() - kKept)));
 }
 
 Refusal RefusalOf(int write, const Status& error) {

@@ -53,9 +53,9 @@ std::string Reasons(const json& answer) {
   std::string out;
   const auto errors = answer.find("errors");
   if (errors == answer.end() || !errors->is_array()) return out;
-  for (const json& error : *errors) {
-    const auto message = error.is_object() ? error.find("message") : error.end();
-    if (!error.is_object() || message == error.end() || !message->is_string()) continue;
+  for (const json& entry : *errors) {
+    const auto message = entry.is_object() ? entry.find("message") : entry.end();
+    if (!entry.is_object() || message == entry.end() || !message->is_string()) continue;
     out += (out.empty() ? "" : "; ") + message->get<std::string>();
   }
   return Printable(std::move(out));

@@ -90,11 +90,9 @@ void ClientCore::ReleaseWaiting(const Reply& ping) {
     // The same failure, as this call's.
     Reply reply = ping;
     reply.context = call->context();
-    reply.status = ping.status.WithContext(call->context());
-    if (ping.status.message().starts_with(ping.context)) {
-      reply.status = Status(ping.status.code(),
-                            call->context() + ping.status.message().substr(ping.context.size()));
-    }
+    // Failed() has put the context in front of the message.
+    reply.status = ping.status.WithMessage(call->context() +
+                                           ping.status.message().substr(ping.context.size()));
     call->Finish(std::move(reply));
   }
 }

@@ -4,6 +4,7 @@
 #include <cerrno>
 #include <cstring>
 
+#include "base/foreign_texts.h"
 #include "base/json.h"
 #include "base/strings.h"
 
@@ -61,15 +62,6 @@ Code CodeOf(Failure failure) {
       return Code::kInternal;
   }
   return Code::kInternal;
-}
-
-// What an engine says that is about to stop, or whose containerd is away.
-bool SaysItIsStopping(std::string_view message) {
-  constexpr std::string_view kWords[] = {"containerd.sock", "transport is closing",
-                                         "context canceled", "shutting down"};
-  return std::any_of(std::begin(kWords), std::end(kWords), [&](std::string_view words) {
-    return message.find(words) != std::string_view::npos;
-  });
 }
 
 std::string MessageIn(std::string_view body, int http_status) {
@@ -130,7 +122,8 @@ Reply Failed(std::string_view context, Failure failure, std::string_view what) {
 Reply RefusedByEngine(std::string_view context, int http_status, std::string_view body) {
   std::string message = MessageIn(body, http_status);
   Reply reply = Failed(context, FailureOf(http_status), message);
-  if (reply.failure == Failure::kServerError && SaysItIsStopping(message))
+  if (reply.failure == Failure::kServerError &&
+      foreign::Says(message, foreign::Phrase::kEngineStopping))
     reply.status = Status(Code::kUnavailable, reply.status.message());
   reply.http_status = http_status;
   reply.engine_message = std::move(message);
@@ -161,7 +154,8 @@ Reply Broken(std::string_view context, const http::TransferResult& result) {
 }
 
 bool RefusesVersion(const Reply& reply) {
-  return reply.http_status == 400 && reply.engine_message.find("client version") == 0;
+  return reply.http_status == 400 &&
+         foreign::Says(reply.engine_message, foreign::Phrase::kEngineRefusesVersion);
 }
 
 }  // namespace swarm::engine

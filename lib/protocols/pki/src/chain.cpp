@@ -66,7 +66,9 @@ Result<std::vector<Certificate>> ParseRoots(std::string_view pem, WallTime now) 
       return InvalidChain("root CA: " + NameOf(root) + " is not signed with SHA-256 or better");
     }
     if (Status dates = CheckDates(root, now, Expiry::kEnforced); !dates.ok()) {
-      return dates.WithContext("root CA");
+      const bool early = dates.cause() == Cause::kCertificateNotYetValid;
+      return InvalidChain("root CA: " + dates.message(),
+                          early ? Cause::kRootNotYetValid : dates.cause());
     }
   }
   return roots;

@@ -48,7 +48,7 @@ std::string MakeJoinToken(std::string_view roots_pem, Random& random, bool fips)
 }
 
 Result<JoinToken> ParseJoinToken(std::string_view text) {
-  const Status invalid(Code::kInvalidArgument, "invalid join token");
+  const Status invalid(Code::kInvalidArgument, "invalid join token", Cause::kMalformedToken);
   const auto parts = base::Split(text, '-');
   if (parts.size() < 4 || parts[0] != "SWMTKN") return invalid;
   JoinToken token;

@@ -56,7 +56,9 @@ TEST(JoinTokenTest, RefusesWhatIsNone) {
         Token("SWMTKN-1-", kDigest.substr(1)), Token("SWMTKN-1-", kDigest, kSecret.substr(1)),
         Token("SWMTKN-1-", std::string(50, 'z')), Token("SWMTKN-1-") + "-x"}) {
     const auto token = ParseJoinToken(text);
-    EXPECT_EQ(token.status(), Status(Code::kInvalidArgument, "invalid join token")) << text;
+    EXPECT_EQ(token.status(),
+              Status(Code::kInvalidArgument, "invalid join token", Cause::kMalformedToken))
+        << text;
   }
 }
 

@@ -125,7 +125,7 @@ Async<Result<TaskAddress>> Attachments::Attach(const std::string& container_id,
       CallAllocator(parts_, "AttachNetwork", Payload::Of(std::move(request)), deadline);
   const Result<Payload> reply = co_await call;
   const Code code = reply.status().code();
-  if (code == Code::kPermissionDenied && reply.status().message().ends_with("attachable")) {
+  if (reply.status().cause() == Cause::kNotAttachable) {
     co_return NotAttachable(wanted.name);
   }
   if (code == Code::kNotFound) co_return Status(code, "network " + wanted.name + " not found");

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "base/json.h"
 #include "engines/create_request.h"
 #include "engines/engine_inventory.h"
@@ -52,7 +53,7 @@ Async<Status> PullImage(Loop& loop, Engine& engine, const std::string& image,
 AsyncResponse CreateOnEngine(Engine& engine, const Request& request) {
   SWARM_CO_ASSIGN_OR_RETURN(Response response, co_await engine.Forward(request));
   if (response.status != 400 || ApiVersion(request) < 44 ||
-      response.body.find("cannot be connected to network endpoints") == std::string::npos) {
+      !foreign::Says(response.body, foreign::Phrase::kEngineAllowsOneNetwork)) {
     co_return response;
   }
   Json body = base::ParseJson(request.body);
@@ -96,7 +97,8 @@ class PoolContainerCreation {
     pool_ = co_await TakeInventory(api_, create_.requirements);
     KeepOnlyEngine(create_.engine, &pool_);
     SWARM_CO_ASSIGN_OR_RETURN(Response response, co_await ChooseAndCreate());
-    if (response.status == 404 && response.body.find("No such image") != std::string::npos) {
+    if (response.status == 404 &&
+        foreign::Says(response.body, foreign::Phrase::kEngineLacksImage)) {
       SWARM_CO_ASSIGN_OR_RETURN(response, co_await RetryWithImage(response));
     }
     if (response.status == 201) AddWarnings(&response);

@@ -5,6 +5,7 @@
 #include <vector>
 
 #include "attach/attachments.h"
+#include "base/foreign_texts.h"
 #include "base/json.h"
 #include "engines/engine_api.h"
 #include "engines/no_engine.h"
@@ -296,7 +297,8 @@ AsyncResponse RemoveNetwork(Api& api, const Call& call) {
   for (int attempt = 0;; ++attempt) {
     const Status removed = co_await Remove<Networks>(api.manager, (*network)->id());
     if (removed.ok()) co_return EmptyResponse(204);
-    const bool by_task = removed.message().find("in use by task") != std::string::npos;
+    const bool by_task = removed.cause() == Cause::kInUse &&
+                         foreign::Says(removed.message(), foreign::Phrase::kNetworkUsedByTask);
     if (!by_task || attempt == kRemoveAttempts) co_return removed;
     SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kRemoveInterval));
   }

@@ -8,6 +8,7 @@
 #include "base/ip_address.h"
 #include "base/strings.h"
 #include "constraint/hostname.h"
+#include "constraint/reasons.h"
 #include "json_message.h"
 #include "swarm/objects.h"
 #include "swarm/shapes.h"
@@ -120,7 +121,8 @@ void WriteState(const TaskContainer& container, ObjectWriter& out) {
   object.Bool("Running", running);
   object.Bool("Paused", false);
   object.Bool("Restarting", false);
-  object.Bool("OOMKilled", status.err().find("out of memory") != std::string::npos);
+  object.Bool("OOMKilled",
+              constraint::ReasonOfError(status.err()) == constraint::TaskReason::kOutOfMemory);
   object.Bool("Dead", state == ContainerState::kDead);
   object.Key("Pid") += std::to_string(running ? status.container().pid() : 0);
   object.Key("ExitCode") += std::to_string(status.container().exit_code());

@@ -477,7 +477,8 @@ TEST_F(RaftGroupTest, ARemovedMemberIsToldSoAndNobodyElse) {
                gone, leader, "/docker.swarmkit.v1.Raft/ProcessRaftMessage", request)
         .status();
   };
-  EXPECT_EQ(send(), Status(Code::kNotFound, "raft: member was removed from the cluster"));
+  EXPECT_EQ(send(), Status(Code::kNotFound, "raft: member was removed from the cluster",
+                           Cause::kMemberRemoved));
   request.mutable_message()->set_from(12345);
   EXPECT_EQ(send(), Status::Ok()) << "unknown is not removed";
 }

@@ -114,7 +114,8 @@ class StackCommandTest : public CommandTest {
   Result<Payload> CreateService(const pb::CreateServiceRequest& request) {
     const pb::ContainerSpec& container = request.spec().task().container();
     if (container.user() == "root") return Status(Code::kPermissionDenied, "not as root");
-    if (!container.secrets().empty()) return Status(Code::kInvalidArgument, "secret not found: x");
+    if (!container.secrets().empty())
+      return Status(Code::kInvalidArgument, "secret not found: x", Cause::kMissingSecretOrConfig);
     return Keep<pb::CreateServiceResponse>(request.spec());
   }
 

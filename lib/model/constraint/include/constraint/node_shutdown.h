@@ -5,6 +5,7 @@
 #include <string>
 #include <string_view>
 
+#include "constraint/reasons.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
@@ -12,8 +13,6 @@ namespace swarm::constraint {
 
 // An engine label, from the beginning of the shutdown until the node's next start.
 inline constexpr std::string_view kShuttingDownLabel = "swarm.shutting-down";
-// The message of a task in the state SHUTDOWN that has ended because its machine did.
-inline constexpr std::string_view kNodeShutDownMessage = "node shut down";
 
 inline bool IsShuttingDown(const pb::NodeDescription& node) {
   return node.engine().labels().contains(std::string(kShuttingDownLabel));
@@ -21,7 +20,8 @@ inline bool IsShuttingDown(const pb::NodeDescription& node) {
 
 // Such a task has neither failed nor completed, whatever its exit code is.
 inline bool EndedWithNode(const Task& task) {
-  return task.status.state == pb::SHUTDOWN && task.status.message == kNodeShutDownMessage;
+  return task.status.state == pb::SHUTDOWN &&
+         ReasonOfMessage(task.status.message) == TaskReason::kNodeShutDown;
 }
 
 }  // namespace swarm::constraint

@@ -6,6 +6,7 @@
 #include <string>
 #include <string_view>
 
+#include "constraint/reasons.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 #include "swarm/task.h"
@@ -13,11 +14,6 @@
 
 namespace swarm::constraint {
 
-// The ends of the status messages of such nodes. They are stored, so later releases must know them.
-inline constexpr std::string_view kSilenceSuffix = "; its tasks are kept until others serve";
-// The fault may then be that of the leader's own link.
-inline constexpr std::string_view kMassLossSuffix =
-    "; most nodes fell silent at once, so its tasks are kept until other nodes can take them";
 // The label of a standby. Its value is the ID of the task that is kept.
 inline constexpr const char* kStandbyLabel = "swarm.standby-for";
 // A label of the cluster: for how long a machine may be silent before its node is down.
@@ -34,12 +30,10 @@ constexpr bool IsSilenceReversible(int defaults) { return defaults >= 3; }
 Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec);
 
 inline bool IsInMassLoss(const pb::Node& node) {
-  return node.status().state() == pb::NodeStatus::DOWN &&
-         node.status().message().ends_with(kMassLossSuffix);
+  return ReasonOfNode(node) == NodeReason::kMassLoss;
 }
 inline bool KeepsTasks(const pb::Node& node) {
-  return IsInMassLoss(node) || (node.status().state() == pb::NodeStatus::DOWN &&
-                                node.status().message().ends_with(kSilenceSuffix));
+  return IsInMassLoss(node) || ReasonOfNode(node) == NodeReason::kSilent;
 }
 
 // Whether it was made as one, and has not got its slot.

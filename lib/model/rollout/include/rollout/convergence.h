@@ -7,6 +7,7 @@
 #include <string>
 #include <vector>
 
+#include "constraint/reasons.h"
 #include "swarm/store.h"
 #include "task_counts/list_view.h"
 #include "task_counts/verdict.h"
@@ -60,12 +61,9 @@ std::string LogLine(const Progress& progress);
 // The task's error, or its message where that is what tells, in one line.
 std::string ReasonOf(const Task& task);
 std::string ReasonOf(const pb::Task& task);
-// Whether a reason says that a task waits for its data. It ends with the ways out, so it is not
-// cut.
-inline bool WaitsForVolume(const std::string& reason) {
-  return reason.find("waiting for volume ") != std::string::npos ||
-         reason.find("waiting for folder ") != std::string::npos;
-}
+// Whether a line for the user says that a task waits for its data. Such a line ends with advice, so
+// it is not cut.
+inline bool WaitsForVolume(const std::string& line) { return constraint::QuotesDataWait(line); }
 // What its executor says of a long step, such as the pull of an image; or "".
 std::string ProgressOf(const pb::Task& task);
 

@@ -17,11 +17,16 @@ struct ClusterFacts {
   bool requires_images = false;
 };
 
+struct PlacementWarning {
+  std::string text;
+  bool runs_nowhere = false;
+};
+
 // Sentences for the user: the image would be ignored, or no node has the executor or a network
 // driver. `before`: the specification that is replaced, or null.
-std::vector<std::string> PlacementWarnings(const ::docker::swarmkit::v1::ServiceSpec& spec,
-                                           const ::docker::swarmkit::v1::ServiceSpec* before,
-                                           const ClusterFacts& cluster);
+std::vector<PlacementWarning> PlacementWarnings(const ::docker::swarmkit::v1::ServiceSpec& spec,
+                                                const ::docker::swarmkit::v1::ServiceSpec* before,
+                                                const ClusterFacts& cluster);
 
 // Whether the service can run only without overlay networks, and then always in a container.
 bool RunsOnlyWithoutOverlay(const ::docker::swarmkit::v1::ServiceSpec& spec,

@@ -19,8 +19,4 @@ Status CheckPath(std::string_view path);
 // result is one line of valid text. Of a long output it has the beginning and the end.
 std::string WithHealthOutput(std::string error, std::string_view said);
 
-// What follows "non-zero exit (N)" if the kernel has killed a process of the task for lack of
-// memory. It counts such kills over the task's whole life, so they explain only an end by SIGKILL.
-std::string OutOfMemoryReason(bool ended_by_kill);
-
 }  // namespace swarm::task_io

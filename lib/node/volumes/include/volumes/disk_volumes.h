@@ -18,7 +18,7 @@ class Helper;
 class Prober;
 class SizeCache;
 
-// A volume with this warning is not copied, because the copy might be of the wrong files.
+// The warning of a shadowed volume. It is not copied, because the copy might be of the wrong files.
 inline constexpr const char* kShadowedWarning =
     "it has files of its own, but a service mounts it with options and sees other files; empty its "
     "folder, or give that service's volume another name and restart swarmd on the node";

@@ -10,9 +10,6 @@
 
 namespace swarm::volumes {
 
-// The error of a task that waits for another writer has this text, followed by that task's ID.
-inline constexpr std::string_view kWrittenByTask = ", which is written by task ";
-
 struct WrittenData {
   std::string name;  // of the volume, or the folder's path
   std::string target;
