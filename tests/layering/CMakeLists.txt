@@ -1,5 +1,5 @@
-# Who may include whom.
-swarm_add_test(layering_test LABEL unit SOURCES layering_test.cpp source_tree.cpp)
+# Who may include whom, and who may search the texts of errors.
+swarm_add_test(layering_test LABEL unit SOURCES layering_test.cpp source_tree.cpp text_searches.cpp)
 
 # How the sources look, and what the linters find in the newer ones.
 if(SWARM_TESTS)

@@ -5,9 +5,11 @@
 
 #include <algorithm>
 #include <filesystem>
+#include <map>
 #include <set>
 
 #include "source_tree.h"
+#include "text_searches.h"
 
 namespace swarm::layering {
 namespace {
@@ -216,6 +218,68 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
     }
   }
   EXPECT_THAT(wrong, IsEmpty());
+}
+
+// Rewording a message must not change behaviour. Ask for Status::cause(), a warning's kind, or a
+// reason of constraint/reasons.h.
+TEST_F(LayeringTest, OnlyTheListedFilesSearchTheTextsOfErrors) {
+  const std::map<std::string, std::string> allowed = {
+      {"core/basics/src/foreign_texts.cpp", "SwarmKit, gRPC, Docker and older releases"},
+      {"lib/model/constraint/include/constraint/reasons.h", "the markers in statuses of tasks"},
+      // Each of the rest is the one adapter of an outside program or library.
+      {"lib/model/spec/src/logins.cpp", "Docker's credential helpers"},
+      {"lib/node/images/helper/input.cpp", "libarchive"},
+      {"lib/node/volumes/program/swarm_volume.cpp", "tar"},
+      {"lib/protocols/http/src/client/transfer.cpp", "curl"},
+      {"plugins/backup/src/restic.cpp", "restic"},
+      {"plugins/consensus-etcd/src/client.cpp", "etcd"},
+      {"plugins/executor-oci/helper/swarm_container.cpp", "crun"},
+      {"plugins/network-overlay/src/kernel_options.cpp", "nft"},
+      {"plugins/network-overlay/src/rules_text.cpp", "the keywords of nft's rules"},
+      {"swarmctl/src/builder/builder.cpp", "Podman and Buildah"},
+      {"swarmctl/src/machines/remote_machine.cpp", "ssh"}};
+  std::vector<std::string> wrong;
+  for (const char* folder : {"core", "lib", "plugins", "sdk/kit", "swarmctl", "swarmd"}) {
+    for (const std::string& file : tree_.Sources(folder)) {
+      if (InTests(file)) continue;
+      const std::vector<std::string> found = TextSearchesIn(tree_.Lines(file));
+      if (allowed.contains(file)) {
+        if (found.empty()) wrong.push_back(file + " no longer needs to be listed");
+        continue;
+      }
+      for (const std::string& search : found) wrong.push_back(file + ":" + search);
+    }
+  }
+  for (const std::string& line : wrong) ADD_FAILURE() << line;
+}
+
+TEST(TextSearchesTest, FindsTheUsualForms) {
+  const std::vector<std::vector<std::string>> planted = {
+      {R"(if (status.message().find("leader") != npos) return;)"},
+      {R"(return status.message().find(text) != npos;)"},
+      {R"(return task->status.err.starts_with(kPrefix);)"},
+      {R"(return task.status().err().ends_with("memory");)"},
+      {R"(return status.message() == "stopping";)"},
+      {R"(return "stopping" != status.message();)"},
+      {R"(return task.status.message == constraint::kStartedMessage;)"},
+      {R"(return absl::StrContains(status.message(), part);)"},
+      {R"(return std::regex_search(status.message(), pattern);)"},
+      {R"(return error.find("memory") != npos;)"},
+      {R"(return line.find("out of memory") != npos;)"},
+      {R"(return Says(why, "unknown authority");)"},
+      {R"(return text == "Socket closed";)"},
+      {"return reply.status()", "    .message()", "    .starts_with(", "    prefix);"},
+      {"const std::string& text = status.message();", "return text.starts_with(prefix);"},
+      {"for (const auto& text : found.warnings()) {", "if (text.starts_with(start)) Warn(text);"}};
+  for (const auto& lines : planted) EXPECT_EQ(TextSearchesIn(lines).size(), 1U) << lines.back();
+  EXPECT_THAT(
+      TextSearchesIn({R"(// status.message().find("leader"))",
+                      R"(return status.cause() == Cause::kInUse || status.message() == "";)",
+                      R"(return status.message().substr(0, status.message().find('\n'));)",
+                      R"(if (status.message() != last_logged) Log("it has changed");)",
+                      R"(return foreign::Says(status.message(), Phrase::kEngineLacksImage);)",
+                      R"(return path.starts_with("/proc/");)"}),
+      IsEmpty());
 }
 
 // So a copy of notify builds against the installed SDK.
