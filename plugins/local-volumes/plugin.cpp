@@ -100,7 +100,7 @@ Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
-  return DeclareProblems(UnreadableCopies(), &FindMissingVolumes);
+  return DeclareProblems(UnreadableCopies(), &FindMissingVolumes, &FindDataLeftBehind);
 }
 
 constexpr UnitDescriptor kUnits[] = {

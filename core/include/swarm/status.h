@@ -117,8 +117,9 @@ class [[nodiscard]] SWARM_EXPORT Status {
   // The same code and cause with another message, for example with a hint after this one.
   Status WithMessage(std::string message) const { return {code_, std::move(message), cause()}; }
 
+  // The cause does not count, so that a comparison still holds when an error gains one.
   friend bool operator==(const Status& a, const Status& b) {
-    return a.code_ == b.code_ && a.message_ == b.message_ && a.cause() == b.cause();
+    return a.code_ == b.code_ && a.message_ == b.message_;
   }
 
  private:

@@ -4,8 +4,8 @@
 
 #include "base/task_times.h"
 #include "constraint/readiness.h"
+#include "constraint/reasons.h"
 #include "problem_listing.h"
-#include "rollout/convergence.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 
@@ -83,20 +83,22 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   const std::string& error = task.status.err;
   const pb::TaskState state = task.status.state;
   const std::string& name = problem.name;
-  if (state <= pb::STARTING && !constraint::IsUnready(state, error) &&
-      rollout::WaitsForVolume(error)) {
+  using constraint::DataObstacle;
+  using constraint::TaskReason;
+  const TaskReason reason = constraint::ReasonOfError(error);
+  if (const auto wait = constraint::DataWaitOf(error); wait && state <= pb::STARTING) {
     // The other ways out need a file, or give up the data.
-    const std::string cure = state == pb::PENDING ? QuotedCommand(error) : "";
-    return cure.starts_with("swarmctl node activate") ? cure : "swarmctl volume ls --local";
+    const bool inactive =
+        wait->obstacle == DataObstacle::kNodeDrained || wait->obstacle == DataObstacle::kNodePaused;
+    return inactive ? QuotedCommand(error) : "swarmctl volume ls --local";
   }
   const std::int64_t limit = task.spec->resources().limits().memory_bytes();
-  if (state == pb::FAILED && error.find("out of memory") != std::string::npos) {
+  if (state == pb::FAILED && reason == TaskReason::kOutOfMemory) {
     return limit <= 0 ? "swarmctl stats --nodes"
                       : "swarmctl service update " + name + " --memory-limit " +
                             std::to_string((limit >> 20) * 2) + "MiB";
   }
-  if (state == pb::FAILED || state == pb::COMPLETE ||
-      error.starts_with(constraint::kUnhealthyPrefix))
+  if (state == pb::FAILED || state == pb::COMPLETE || reason == TaskReason::kUnhealthySinceStart)
     return "swarmctl service logs " + name + " --tail 20";
   const auto update = service.update_status().state();
   if (update == pb::UpdateStatus::UPDATING || update == pb::UpdateStatus::PAUSED)

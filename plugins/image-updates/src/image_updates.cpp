@@ -98,7 +98,13 @@ void ImageUpdates::Forget(const std::string& service_id) {
   spared_.erase(service_id);
   const auto watched = images_.find(followed.mapped());
   watched->second.services.erase(service_id);
-  if (watched->second.services.empty()) images_.erase(watched);
+  if (!watched->second.services.empty()) return;
+  const std::string registry = images_.extract(watched).mapped().registry;
+  const auto is_there = [&registry](const auto& other) {
+    return other.second.registry == registry;
+  };
+  if (silent_.contains(registry) && std::ranges::none_of(images_, is_there))
+    silent_.erase(registry);
 }
 
 void ImageUpdates::Plan() {

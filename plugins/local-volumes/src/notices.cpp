@@ -4,6 +4,7 @@
 
 #include "access/volume_owner.h"
 #include "claims.h"
+#include "constraint/reasons.h"
 #include "kit/caller.h"
 #include "mount_warnings.h"
 #include "placement.h"
@@ -30,11 +31,6 @@ std::string NodeWithUsers(const Reader& store, const Copy& copy) {
     if (IsActive(claim) && FindService(store, claim.service())) users.push_back(claim.service());
   }
   return copy.hostname() + " (" + (users.empty() ? "unused" : ShortList(users)) + ")";
-}
-
-// A task that waits for a writer which is ending is told no cure.
-bool WaitsBriefly(const std::string& error) {
-  return error.find(volumes::kWrittenByTask) != std::string::npos && error.ends_with(')');
 }
 
 class ServiceNotices {
@@ -92,12 +88,9 @@ class ServiceNotices {
     std::size_t asked = 0;
     (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
       if (task->status.state > pb::STARTING || !IsWanted(*task)) return true;
-      // The scheduler puts its own words first.
-      const std::string& error = task->status.err;
-      const std::size_t at =
-          std::min(error.find("waiting for volume "), error.find("waiting for folder "));
-      if (at == std::string::npos) return true;
-      if (!WaitsBriefly(error)) Add(VolumeNotice::WAITING, error.substr(at));
+      const auto wait = constraint::DataWaitOf(task->status.err);
+      if (!wait) return true;
+      if (!wait->is_brief) Add(VolumeNotice::WAITING, std::string(wait->text));
       return ++asked < kMaxCopiesOfService;
     });
   }
@@ -274,7 +267,7 @@ void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>
     const auto copy = CopyIn(*record);
     if (!copy || std::ranges::none_of(copy->claims(), is_used) || !HasDependents(view, *copy))
       continue;
-    out->push_back({.key = "volume/" + record->id() + "/missing",
+    out->push_back({.key = ProblemKey("volume", record->id(), "missing"),
                     .subject = IsFolder(*copy) ? "Folder" : "Volume",
                     .name = NameOf(*copy),
                     .summary = "is missing",
@@ -284,6 +277,35 @@ void FindMissingVolumes(const View& view, WallTime /*now*/, std::vector<Problem>
                     .stack = access::OwningStack(view, NameOf(*copy), copy->stack()),
                     .severity = Severity::kOutage,
                     .since = ToWallTime(record->meta().updated_at()),
+                    .command = "swarmctl volume ls --local"});
+  }
+}
+
+void FindDataLeftBehind(const View& view, WallTime /*now*/, std::vector<Problem>* out) {
+  api::ListVolumeNoticesResponse found;
+  std::set<std::string> seen;
+  for (const Copy& copy : FindCopies(view, AllCopies())) {
+    for (const Copy::Claim& claim : copy.claims()) {
+      // FindMissingVolumes reports the copies that are missing.
+      const bool suspect = copy.state() != Copy::MISSING &&
+                           (copy.recreated_index() != 0 || !claim.departed_slots().empty());
+      const ServicePtr service = suspect ? FindService(view, claim.service()) : nullptr;
+      if (service && seen.insert(service->id()).second)
+        ServiceNotices(view, service, &found).AddAll(false);
+    }
+  }
+  for (const VolumeNotice& notice : found.notices()) {
+    if (notice.kind() != VolumeNotice::LEFT_BEHIND || seen.erase(notice.service_id()) == 0)
+      continue;
+    out->push_back({.key = ProblemKey("volume", notice.service_id(), "left-behind"),
+                    .subject = "Service",
+                    .name = notice.service(),
+                    .summary = "runs without its former data",
+                    .detail = notice.text(),
+                    .recovery = "no longer lacks its former data",
+                    .notify_after = std::chrono::minutes(1),
+                    .stack = notice.stack(),
+                    .severity = Severity::kDegraded,
                     .command = "swarmctl volume ls --local"});
   }
 }

@@ -23,5 +23,7 @@ api::ListVolumeNoticesResponse ListNotices(const Reader& store,
 
 // Also while a task still runs without its files.
 void FindMissingVolumes(const View& view, WallTime now, std::vector<Problem>* out);
+// The services whose state is `degraded`.
+void FindDataLeftBehind(const View& view, WallTime now, std::vector<Problem>* out);
 
 }  // namespace swarm::local_volumes
