@@ -24,6 +24,7 @@ def open_shop(life: Life) -> None:
         life.cluster.must("volume create shop_data --node " + life.cluster.nodes[-1].name, done="exists")
         life.shop.create()
         life.visitors.start()
+        life.monitor.start()
 
 
 @step(Kind.ACTION, BEHAVIOURS, ORDERS, Numbers("1112"), IMAGES, weight=14, needs_shop=True)

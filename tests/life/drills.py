@@ -9,11 +9,13 @@ from typing import Any
 
 import faults
 import leaks
+from checks import wanted_tasks
 from cluster import retry
+from history import Violation
 from life import Life
 from machines import BRIDGE, check, run
 from node import Node, send
-from shop import service
+from shop import BROKEN, definition_in, service
 from steps import NODE, SEVERAL, THREE_MANAGERS, WITH_WORKER, Function, Kind, Numbers, step
 
 # Longer than the managers wait for a silent node.
@@ -242,3 +244,31 @@ def restore_beside_majority(life: Life, node: Node) -> None:
     node.type("cd /var/lib/swarmd && rm -r certificates raft state.json")
     node.start()
     cluster.join(node)
+
+
+@drill(NODE, ("4242", "7946", "4789", "one-link", "swarmd"), machines=SEVERAL, weight=2)
+def lasting_fault(life: Life, node: Node, what: str) -> None:
+    """It lasts long enough for `status` to notice it, and for routes to expire."""
+    life.history.now.disturbed.add(node.name)
+    fault = (faults.stop_swarmd(life, node) if what == "swarmd" else
+             faults.one_link(life, node, life.cluster.others(node)[-1]) if what == "one-link" else
+             faults.closed_port(life, node, what))
+    with fault, faults.wait(life, "48"):
+        # The routes between two ready nodes do not depend on gossip.
+        if what == "7946" and life.history.serving(life.history.before):
+            for each in life.cluster.nodes:
+                life.visitors.order(each)
+
+
+@drill(weight=3)
+def await_calm(life: Life) -> None:
+    """A minute after all faults have healed, `status` reports only what the operator has caused."""
+    shop = life.shop
+    update = life.cluster.get("/services/shop_web").get("UpdateStatus", {}).get("State", "")
+    behaviours = {shop.definitions[definition_in(task["Spec"])].behaviour
+                  for task in wanted_tasks(life, "web")}
+    is_broken = bool(behaviours & set(BROKEN)) or update not in ("", "completed", "rollback_completed")
+    # The project may be waiting for its data, and a fault may have paused an update.
+    excused = r"^(Service|Job|Volume|Folder|Stack) (?!shop)|paused|^Service shop_loop"
+    if left := life.monitor.lasting_problems(excused + "|^Service shop_web" * is_broken):
+        raise Violation("calm", f"all has been well for a minute, but status says: {left}")

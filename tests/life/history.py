@@ -44,6 +44,16 @@ class Definition(NamedTuple):
     parallelism: int = 1
 
 
+class Verdict(NamedTuple):
+    """One answer of `swarmctl status`."""
+    # The longest time for which a visitor had been failing when the question was asked, and who that is.
+    failing_seconds: float
+    failing_visitor: str
+    says_no_problems: bool
+    # The texts of the outages, by service.
+    outages: dict[str, str]
+
+
 @dataclass
 class Period:
     """The time from one settled state of the cluster to the next, which is usually one step."""
@@ -60,6 +70,7 @@ class Period:
     # The node and the error of each failed request.
     failed_visits: list[tuple[str, str]] = field(default_factory=list)
     failed_orders: list[tuple[str, str]] = field(default_factory=list)
+    verdicts: list[Verdict] = field(default_factory=list)
     # The state at the end: the tasks that have a container, and the slots of `web`.
     running: list[Task] = field(default_factory=list)
     slots: set[str] = field(default_factory=set)

@@ -11,9 +11,10 @@ from cluster import FAILURES, Cluster, retry
 from data_rules import Model
 from history import History, Period, Reports, Violation
 from machines import check
+from monitor import Monitor
 from node import Node, read
 from registry import Registry
-from rules import RULES
+from rules import NOTICED_SECONDS, RULES
 from shop import SHARED, Shop
 from user import User
 from visitors import Visitors
@@ -32,6 +33,7 @@ class Life:
         self.shop = Shop(cluster, self.history, Registry(cluster.folder, logs))
         self.reports = Reports(self.history, SHARED / "reports")
         self.visitors = Visitors(cluster.nodes, self.reports, self.counters)
+        self.monitor = Monitor(cluster, self.history, self.visitors)
         Path("laptop").mkdir()
         self.user = User(cluster, Model(self.counters, rules), cluster.folder + "/laptop", verbose)
         # The action of the current step.
@@ -89,6 +91,9 @@ class Life:
         started = history.tasks("web", "starts") + history.tasks("db", "starts")
         now.running = [task for task in started if task.id in alive]
         self.counters["migrations ended"] += len(now.tasks("migrate", "ends"))
+        self.counters["verdicts"] += len(now.verdicts)
+        self.counters["verdicts on a lasting failure"] += sum(
+            each.failing_seconds >= NOTICED_SECONDS for each in now.verdicts)
         for name in "web", "db":
             self.counters["tasks released" if name in now.changed else "tasks restarted"] += len(
                 now.tasks(name, "starts"))

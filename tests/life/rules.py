@@ -1,11 +1,13 @@
 """The rules for the shop. Each rule reads the history at the end of a period, and yields its violations.
-No rule asks the product."""
+No rule believes the product."""
 from collections.abc import Callable, Iterator
 
 from history import History, Task
 
 Rule = Callable[[History], Iterator[str]]
 RULES: dict[str, Rule] = {}
+# The manual promises that `status` reports a broken path within this time.
+NOTICED_SECONDS = 30
 
 
 def rule(function: Rule) -> Rule:
@@ -170,3 +172,24 @@ def no_failed_request(history: History) -> Iterator[str]:
         failed += now.failed_orders
     if failed and not now.may_replace_all and not was_without_replica(history):
         yield f"{len(failed)} requests have failed, the first at {failed[0][0]}: {failed[0][1]}"
+
+
+@rule
+def failure_is_reported(history: History) -> Iterator[str]:
+    """If a visitor has failed for half a minute, `status` does not say that all is well."""
+    for verdict in history.now.verdicts:
+        if verdict.says_no_problems and verdict.failing_seconds >= NOTICED_SECONDS:
+            yield (f"{verdict.failing_visitor} had failed for {verdict.failing_seconds:.0f} s, "
+                   "and status saw no problem")
+
+
+@rule
+def no_false_outage(history: History) -> Iterator[str]:
+    """`status` never says OUTAGE about a service that has served throughout."""
+    now = history.now
+    served = {"web": not now.failed_visits and not was_without_replica(history),
+              "db": not now.failed_orders and not now.tasks("db", "starts", "stops", "ends")}
+    for verdict in [] if now.may_replace_all else now.verdicts:
+        for service, text in verdict.outages.items():
+            if served.get(service):
+                yield f"{service} has served throughout, but status said: {text}"

@@ -48,6 +48,8 @@ class Visitors:
         self.nodes, self.reports, self.counters = nodes, reports, counters
         self.committed: set[str] = set()
         self.seen: set[Task] = set()
+        # For each visitor whose last request has failed, when its first failure in a row was sent.
+        self.failing_since: dict[str, float] = {}
         self.orders, self.ending = itertools.count(1), threading.Event()
 
     def start(self) -> None:
@@ -74,10 +76,13 @@ class Visitors:
                 # A failure belongs to the period in which its request began.
                 failures = getattr(self.reports.history.now, "failed_" + name)
                 by_domain = number % BY_DOMAIN == 0
+                who, sent = f"the {name} at {', '.join(each.name for each in nodes)}", time.monotonic()
                 try:
                     request(node, by_domain)
+                    self.failing_since.pop(who, None)
                     self.counters[name + " answered"] += 1
                 except FAILURES as error:
+                    self.failing_since.setdefault(who, sent)
                     self.counters[name + " failed"] += 1
                     way = "domain" if by_domain else "port"
                     failures.append((node.name, f"{time.strftime('%T')}, by the {way}: {error}"))

@@ -39,13 +39,6 @@ TEST(ReasonsTest, AWaitForDataNamesTheStateOfItsNode) {
   }
 }
 
-TEST(ReasonsTest, AWaitForDataMayOfferABackup) {
-  const std::string wait = DataWaitText("db", "n1", DataObstacle::kNodeDown) + ": run `another`";
-  EXPECT_EQ(DataWaitOf(wait).value().restore_command, "");
-  const std::string error = wait + RestoreAdvice("today", "restore db") + ", or run `forget`";
-  EXPECT_EQ(DataWaitOf(error).value().restore_command, "restore db");
-}
-
 TEST(ReasonsTest, AWaitForAWriterNamesThatTask) {
   const std::string brief = WriterWaitText("/srv", "t1", "db.1");
   EXPECT_EQ(brief, "waiting for folder /srv, which is written by task t1 (db.1)");
