@@ -5,7 +5,7 @@ import unittest
 from typing import Any
 
 sys.dont_write_bytecode = True
-from history import Definition, Event, History, Period, Task  # noqa: E402
+from history import Definition, Event, History, Period, Task, Verdict  # noqa: E402
 from rules import RULES  # noqa: E402
 
 ONE, TWO = (Task("web", slot, "old" + slot, "n" + slot, "1", "1", "host" + slot) for slot in "12")
@@ -52,6 +52,18 @@ class RulesTest(unittest.TestCase):
             ({"image": "2"}, {"same-image", "requested-image"})]
         for changes, rules in cases:
             self.assertEqual(broken((stops(ONE) + comes(successor(ONE, **changes)), REBOOT)), rules)
+
+    def test_status_reports_a_lasting_failure(self) -> None:
+        cases = (29, True, set[str]()), (30, False, set[str]()), (30, True, {"failure-is-reported"})
+        for seconds, is_calm, rules in cases:
+            verdict = Verdict(seconds, "the visits at n1", is_calm, {})
+            self.assertEqual(broken(([], {"verdicts": [verdict]})), rules)
+
+    def test_a_service_that_serves_has_no_outage(self) -> None:
+        verdicts = [Verdict(0, "", False, {"db": "Service shop_db fails"})]
+        self.assertEqual(broken(([], {"verdicts": verdicts})), {"no-false-outage"})
+        failing = {"failed_orders": [("n1", "503")], "may_fail": {"n1"}}
+        self.assertEqual(broken(([], {"verdicts": verdicts, **failing})), set())
 
     def test_a_paused_update_keeps_the_definition_of_each_slot(self) -> None:
         paused = stops(ONE) + starts(NEW_ONE) + stops(NEW_ONE), RELEASE

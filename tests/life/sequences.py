@@ -3,6 +3,7 @@ import random
 from collections.abc import Collection
 
 import changes  # noqa: F401
+import chat  # noqa: F401
 import data_steps
 import drills  # noqa: F401
 import faults  # noqa: F401

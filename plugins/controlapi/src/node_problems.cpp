@@ -141,7 +141,7 @@ class NodeReview {
           Add(ProblemKey("node", node_.id(), "executor-" + name), "cannot start tasks",
               "executor " + name + ": " + text, "can start tasks again");
       problem.notify_after = std::chrono::minutes(1);
-      TypeThere("swarmd check", problem);
+      problem.command = "swarmctl node inspect " + argument_;
     }
   }
 

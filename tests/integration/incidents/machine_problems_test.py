@@ -24,7 +24,7 @@ class NetworkTest(ProblemRig):
         until(lambda: self.visit(2, HEALTH) == "503")
         self.assertEqual(self.visit(1, HEALTH), "200")
         until(lambda: self.visit(2, "https://shop.test") and "could not reach tasks on other nodes" in
-              self.ctl("gateway", "logs", "--failed", "--no-trunc"))
+              self.ctl("gateway", "logs", "--failed"))
         self.cure("node/network", "n2 cannot reach n1: UDP port 4789", "4789",
                   fix=lambda: self.drop_nothing(2))
         until(lambda: self.visit(2, HEALTH) == "200")
@@ -203,7 +203,7 @@ class MachineTest(ProblemRig):
 
     def lack_an_engine(self):
         self.configure(1, {"executor": [{"use": "docker", "engine": "unix:///run/none.sock"}]})
-        self.cure("node/executor-", "none.sock", ".", fix=lambda: self.configure(1, {}))
+        self.cure("node/executor-", "none.sock", "none.sock", fix=lambda: self.configure(1, {}))
 
     def load_a_faulty_plugin(self):
         Path("spoil").touch()

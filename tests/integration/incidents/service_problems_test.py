@@ -2,8 +2,10 @@
 """The problems of services, domains, backups and dates.
 problem_kinds_test.py sees that no kind is left out."""
 import http.server
+import json
 import os
 import shutil
+import subprocess
 import threading
 from pathlib import Path
 
@@ -55,8 +57,9 @@ class ServicesTest(ProblemRig):
     def test(self):
         self.make_cluster(1)
         needs = {"migrate": {"condition": "service_completed_successfully"}}
-        self.deploy("hung", {"migrate": service("sleep 9999"), "web": service(SERVE, depends_on=needs)},
-                    "--detach")
+        Path("hung.yaml").write_text(json.dumps(
+            {"services": {"migrate": service("sleep 9999"), "web": service(SERVE, depends_on=needs)}}))
+        self.start(1, "hung", *self.words("stack", "deploy", "-c", "hung.yaml", "hung", at=1))
         for step in self.release_badly, self.pause_an_update, self.lose_a_volume, self.lose_the_chat:
             step()
         self.cure("release/slow", "hung_web", "hung_migrate", fix=lambda: self.ctl("stack", "rm", "hung"))
@@ -64,9 +67,14 @@ class ServicesTest(ProblemRig):
 
 
 class MovesTest(ProblemRig):
+    def start_node(self, number, *flags):
+        """Only with earlier defaults does a task leave its data behind."""
+        settings = Path(f"n{number}.yaml")
+        settings.write_text(settings.read_text().replace("version: 3", "version: 2"))
+        super().start_node(number, *flags)
+
     def test(self):
         self.make_cluster(1)
-        self.ctl("cluster", "update", "default", "--defaults", "2")
         self.deploy("db", {"db": service("echo row >> /data/rows; " + SERVE, volumes=["data:/data"])},
                     "--wait")
         self.add_worker(2)
@@ -77,7 +85,15 @@ class MovesTest(ProblemRig):
 
 class DomainsTest(ProblemRig):
     def enable_orders(self):
-        self.ctl("gateway", "enable", "--acme", f"https://{HUB}:14000/dir", "--email", "a@shop.test")
+        """The CA cannot resolve the domain, so each order fails."""
+        shell(f"""openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -subj /CN=pebble \\
+                  -addext subjectAltName=IP:{HUB} -out pebble.pem -keyout pebble.key 2> openssl.log""")
+        Path("pebble.json").write_text(json.dumps({"pebble": {
+            "listenAddress": f"{HUB}:14000", "certificate": "pebble.pem", "privateKey": "pebble.key"}}))
+        subprocess.Popen(["pebble", "-config", "pebble.json", "-dnsserver", "127.0.0.1:9"],
+                         stdout=subprocess.DEVNULL, env={**os.environ, "PEBBLE_VA_NOSLEEP": "1"})
+        until(lambda: self.attempt("gateway", "enable", "--acme", f"https://{HUB}:14000/dir", "--acme-ca",
+                                   "pebble.pem", "--email", "a@shop.test").returncode == 0)
 
     def fail_orders(self):
         holder = self.start(1, "holder", "busybox", "httpd", "-f", "-p", "80")
@@ -198,4 +214,4 @@ class DatesTest(ProblemRig):
 
 
 if __name__ == "__main__":
-    main("crun", "haproxy", "busybox", "curl", "restic")
+    main("crun", "haproxy", "busybox", "curl", "restic", "pebble")
