@@ -77,7 +77,8 @@ class NodeReview {
   }
 
   void AddDown() {
-    std::string detail = node_.status().message();
+    std::string detail =
+        node_.status().message().empty() ? "it has stopped reporting" : node_.status().message();
     if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers &&
         !constraint::HasMissedMove(node_)) {
       detail +=

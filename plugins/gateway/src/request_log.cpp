@@ -65,11 +65,13 @@ void BlameNetwork(const std::string& state, const std::deque<BrokenPaths>& broke
   const WallTime time = ToWallTime(request->time());
   const auto then = std::ranges::find_if(
       broken, [time](const BrokenPaths& one) { return one.from <= time && time <= one.until; });
-  if (then == broken.end() || request->status() < 500) return;
+  // A client may also give up while the proxy still tries to connect.
+  const bool unconnected = state == "SC" || state == "sC" || state == "CC";
+  if (then == broken.end() || (!unconnected && request->status() < 500)) return;
   const std::string why =
       "this node could not reach tasks on other nodes: see `swarmctl network check`";
-  const bool is_the_cause = (state == "SC" || state == "sC") &&
-                            (then->cut_off || then->service_ids.contains(request->service_id()));
+  const bool is_the_cause =
+      unconnected && (then->cut_off || then->service_ids.contains(request->service_id()));
   request->set_failure(is_the_cause ? why : request->failure() + "; meanwhile, " + why);
 }
 

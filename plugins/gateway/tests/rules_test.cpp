@@ -113,5 +113,23 @@ TEST(FailingHostsTest, MostRequestsMustFailForAMinute) {
   EXPECT_THAT(hosts.List(now), IsEmpty());
 }
 
+TEST(RequestLogTest, ABrokenPathIsNotBlamedOnTheApplication) {
+  api::RequestQuery query;
+  query.mutable_request()->set_limit(10);
+  const auto failure_at = [&query](const std::string& start, const std::string& service) {
+    const std::deque<BrokenPaths> broken = {
+        {WallTime(std::chrono::seconds(5)), WallTime(std::chrono::seconds(9)), false, {"web"}}};
+    const std::string line = start + " 1 98 192.0.2.7 " + service + " GET shop.test /\n";
+    return AnswerQuery(query, line, broken).requests(0).failure();
+  };
+  EXPECT_THAT(failure_at("7000000 503 sC", "web"),
+              testing::StartsWith("this node could not reach"));
+  EXPECT_THAT(failure_at("7000000 503 SC", "other"), testing::ContainsRegex("^no task.*meanwhile"));
+  EXPECT_THAT(failure_at("7000000 500 --", "web"),
+              testing::ContainsRegex("^the application.*meanwhile"));
+  EXPECT_THAT(failure_at("10000000 503 SC", "web"), testing::EndsWith("cannot reach them"));
+  EXPECT_EQ(failure_at("7000000 200 --", "web"), "");
+}
+
 }  // namespace
 }  // namespace swarm::gateway

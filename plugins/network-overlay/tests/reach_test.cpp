@@ -169,7 +169,11 @@ TEST_F(ReachTest, LostPacketsAreNoFault) {
 
 TEST_F(ReachTest, ANodeThatIsDownIsNoFault) {
   network_.passes = [](const std::string& to, std::size_t) { return to != "172.16.0.4"; };
-  simulation_.RunFor(seconds(20));
+  simulation_.RunFor(seconds(10));
+  Do([this] {
+    reach_->SetPeers({{"10.0.0.3", "172.16.0.3"}, {"10.0.0.4", "172.16.0.4", true, true}});
+  });
+  simulation_.RunFor(seconds(30));
   EXPECT_EQ(reach_->Text(), "");
   EXPECT_TRUE(reach_->IsSilent("10.0.0.4"));
   EXPECT_FALSE(reach_->IsSilent("10.0.0.3"));

@@ -285,7 +285,8 @@ TEST_F(NotifierTest, ANodeThatIsDownKeepsItsFullDisk) {
   SetNodeState(pb::NodeStatus::UNKNOWN);
   EXPECT_THAT(After(1min), IsEmpty());
   SetNodeState(pb::NodeStatus::DOWN);
-  EXPECT_THAT(After(1min), ElementsAre("swarmd on `m1`:\n🔴 Node `n1` is down"));
+  EXPECT_THAT(After(1min), ElementsAre(testing::AllOf(HasSubstr("🔴 Node `n1` is down"),
+                                                      testing::Not(HasSubstr("disk-full")))));
   set_disk("");
   SetNodeState(pb::NodeStatus::READY);
   EXPECT_THAT(After(1min), ElementsAre(AllOf(HasSubstr("is ready again"),

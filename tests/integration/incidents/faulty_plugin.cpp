@@ -39,7 +39,7 @@ class Spoiler final : public ComponentLogic {
 };
 
 Result<std::unique_ptr<Instance>> CreateSpoiler(InstanceContext& host) {
-  return MakeComponent(host, {.name = "spoiler"}, [](ComponentContext& context) {
+  return MakeComponent(host, {"spoiler", {}}, [](ComponentContext& context) {
     return std::make_unique<Spoiler>(context);
   });
 }

@@ -104,7 +104,7 @@ class DomainsTest(ProblemRig):
         self.cure("domain/order", "shop.test", "shop.test", fix=lambda: self.ctl("gateway", "disable"))
 
     def take_a_port(self):
-        self.ctl("stack", "rm", "shop", "--wait")
+        self.ctl("stack", "rm", "shop")
         until(lambda: self.visit(1, "https://shop.test") == "000")
         holder = self.start(1, "holder", "busybox", "httpd", "-f", "-p", "443")
         self.deploy("shop", site("shop"), "--wait")

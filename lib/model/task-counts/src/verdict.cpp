@@ -32,7 +32,8 @@ constexpr std::size_t kFailuresReadAtRest = 1000;
 // at most kLastFailureSeconds old.
 constexpr std::int64_t kLoopSeconds = 600;
 constexpr std::int64_t kLastFailureSeconds = 120;
-// The loop is over once a task has run for so long. Its next failure resumes it.
+// The loop is over once a task has run for so long. After three failures, the task must also have
+// outlived the last failed one by that much, or a slow loop would seem over most of the time.
 constexpr std::int64_t kStableSeconds = 45;
 
 bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
@@ -51,10 +52,10 @@ std::string ReasonOf(const Task& task) {
 
 // What has become of the slot of a failed task.
 struct SlotHistory {
-  bool recovered = false;  // a later task runs or has done its work
-  bool live = false;       // some task runs or is on its way
-  bool stable = false;     // a task has run for kStableSeconds
-  bool waits = false;      // a task is on its way
+  bool recovered = false;    // a later task runs or has done its work
+  bool live = false;         // some task runs or is on its way
+  std::int64_t uptime = -1;  // of the task that has run longest, in seconds
+  bool waits = false;        // a task is on its way
   int recent_failures = 0;
 };
 
@@ -164,8 +165,8 @@ class Judgement {
       if (task->service_id != service_.id()) return true;
       out.live = out.live || IsLive(*task);
       out.waits = out.waits || IsWaiting(*task);
-      out.stable = out.stable || (IsLive(*task) && task->status.state == pb::RUNNING &&
-                                  AgeOf(*task) >= kStableSeconds && IsCurrent(*task));
+      if (IsLive(*task) && task->status.state == pb::RUNNING && IsCurrent(*task))
+        out.uptime = std::max(out.uptime, AgeOf(*task));
       if (task_counts::HasFailed(*task)) {
         if (AgeOf(*task) <= kLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
       } else if (task->created_at > failed.created_at ||
@@ -264,9 +265,12 @@ class Judgement {
   void JudgeSlot(const TaskPtr& last, bool lacks) {
     const SlotHistory slot = HistoryOf(*last);
     const int loop = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
+    const std::int64_t lifetime = std::clamp<std::int64_t>(
+        now_ - AgeOf(*last) - std::max<std::int64_t>(last->created_at.seconds, 0), 0, kLoopSeconds);
+    const bool stable = slot.uptime >= kStableSeconds + (slot.recent_failures > 2 ? lifetime : 0);
     // The stable task may also be an earlier one, whose successors failed until a drain was
     // cancelled.
-    const bool done = (slot.recovered && !slot.live) || (slot.stable && !slot.waits);
+    const bool done = (slot.recovered && !slot.live) || (stable && !slot.waits);
     if (slot.recent_failures >= loop && !done) Blame(last, "fails again and again: ");
     // While a task of an earlier definition serves the slot, a pause says more than a failure.
     const bool served = IsPaused() && counts().running >= counts().wanted && slot.live;

@@ -131,6 +131,24 @@ TEST_F(VerdictTest, ALoopIsOfOneSlotAndEndsWithTimeOrAnUpdate) {
   EXPECT_EQ(Now(), "updating 2/2");
 }
 
+TEST_F(VerdictTest, AFastLoopIsOverOnceATaskHasRunForAWhile) {
+  AddService(1);
+  for (int i = 0; i < 4; ++i) Add(1, pb::FAILED, "exit 1");
+  Add(1, pb::RUNNING);
+  world_.sim().RunFor(40s);
+  EXPECT_EQ(Now(), "failing 1/1: fails again and again: exit 1");
+  world_.sim().RunFor(10s);
+  EXPECT_EQ(Now(), "running 1/1");
+}
+
+TEST_F(VerdictTest, TheFailedSuccessorsOfATaskThatStaysAreNoLoop) {
+  AddService(1);
+  Add(1, pb::RUNNING);
+  world_.sim().RunFor(1min);
+  for (int i = 0; i < 3; ++i) Add(1, pb::REJECTED, "no such file");
+  EXPECT_EQ(Now(), "running 1/1");
+}
+
 TEST_F(VerdictTest, AGlobalServiceFailsAsLongAsANodeLacksItsTask) {
   AddService(0, [](pb::ServiceSpec& spec) { spec.mutable_global(); });
   Add(0, pb::RUNNING);

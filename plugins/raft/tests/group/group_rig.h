@@ -110,6 +110,7 @@ class GroupRig {
 
  private:
   struct Conditions final : conditions::Registry {
+    std::map<std::string, std::string> Labels() noexcept override { return {}; }
     void Set(const void*, std::string_view name, std::string message) noexcept override {
       raised.insert(name);
       if (message.empty()) raised.erase(name);
