@@ -64,7 +64,9 @@ TEST(Policy, WithoutRulesNobodyGetsMoreThanDockerSwarmGives) {
   EXPECT_EQ(Check(policy, Asking("web", "swarm.privileged", "true")),
             Status(Code::kPermissionDenied,
                    "service web may not have privileged: no rule of the plugin admission-policy "
-                   "permits it; a rule that permits it: \"service=web allow=privileged\""));
+                   "permits it; a rule that permits it: \"service=web allow=privileged\"\n"
+                   "hint: a node must allow it too; if none does, add `allow: [\"privileged\"]` to "
+                   "the executor in the node's YAML file, and restart swarmd"));
 }
 
 // What the message proposes does help.
@@ -74,7 +76,7 @@ TEST(Policy, TheProposedRuleIsTheMissingOne) {
   const std::string text = Check(Parsed({}), spec).message();
   const std::size_t begin = text.find('"');
   ASSERT_NE(begin, std::string::npos) << text;
-  const std::string rule = text.substr(begin + 1, text.rfind('"') - begin - 1);
+  const std::string rule = text.substr(begin + 1, text.find('"', begin + 1) - begin - 1);
   EXPECT_EQ(rule, "service=web allow=device:/dev/a,device:/dev/b,gpus");
   EXPECT_TRUE(Check(Parsed({rule}), spec).ok());
 }

@@ -5,6 +5,7 @@
 
 #include "base/status_text.h"
 #include "constraint/availability.h"
+#include "privileges/allowance.h"
 
 namespace swarm::agent {
 
@@ -38,6 +39,8 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
     const auto& labels = answer->engine().labels();
     const auto own = labels.find(std::string(constraint::kUnavailableLabel));
     if (own != labels.end()) reason = own->second;
+    const auto allowed = labels.find(privileges::kAllowedByLabel);
+    state.allowed = allowed == labels.end() ? "" : allowed->second;
   }
   // The first reason stays, because each change of the description renews the session.
   if (reason.empty() == state.reason.empty()) return;
@@ -62,7 +65,10 @@ void ExecutorHealth::Describe(pb::NodeDescription* description) const {
   constraint::ClearOutages(description);
   auto& labels = *description->mutable_engine()->mutable_labels();
   labels.erase(std::string(constraint::kUnavailableLabel));
+  labels.erase(privileges::kAllowedByLabel);
   for (const auto& [executor, state] : states_) {
+    if (!state.allowed.empty())
+      labels[privileges::kAllowedByLabel + ("." + executor)] = state.allowed;
     if (state.reason.empty()) continue;
     labels[std::string(constraint::kUnavailablePrefix) + executor] = state.reason;
   }

@@ -26,7 +26,8 @@ class ExecutorHealth {
   // Whether an executor should be asked again soon.
   bool AnyFailing() const;
   bool IsUnavailable(const std::string& executor) const;
-  // Replaces the engine labels that name the unavailable executors.
+  // Replaces the engine labels that name the unavailable executors, and those that say what each
+  // executor allows.
   void Describe(pb::NodeDescription* description) const;
 
  private:
@@ -34,7 +35,8 @@ class ExecutorHealth {
     bool asking = false;
     bool answered = false;  // ever
     std::optional<SteadyTime> failing_since;
-    std::string reason;  // empty: available
+    std::string reason;   // empty: available
+    std::string allowed;  // its privileges::kAllowedByLabel; empty if it has none
   };
 
   const Logger log_;

@@ -51,6 +51,17 @@ TEST(AgentSessionTest, OffersWhatTheDefaultExecutorDescribesAlone) {
   EXPECT_EQ(offered.engine().plugins_size(), 0);
 }
 
+TEST(AgentSessionTest, SaysWhatEachExecutorAllows) {
+  Rig rig;
+  (*rig.executor.description->mutable_engine()->mutable_labels())["swarm.allow.by"] = "none";
+  (*rig.other.description->mutable_engine()->mutable_labels())["swarm.allow.by"] = "gpus";
+  rig.Start();
+  const auto& labels = rig.manager.session_requests.back().description().engine().labels();
+  EXPECT_EQ(labels.at("swarm.allow.by.fake"), "none");
+  EXPECT_EQ(labels.at("swarm.allow.by.other"), "gpus");
+  EXPECT_FALSE(labels.contains("swarm.allow.by"));
+}
+
 TEST(AgentSessionTest, OffersTheNodesGenericResourcesOnce) {
   Rig rig;
   auto* gpu = rig.parameters.generic_resources.emplace_back().mutable_discrete_resource_spec();

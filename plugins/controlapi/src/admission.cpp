@@ -15,8 +15,9 @@ Status RefusePrivileges(const ServiceRequest& request) {
   if (asked->empty()) return Status::Ok();
   return privileges::Refusal(
       request.spec.annotations().name(), *asked,
-      "this manager has no plugin that permits it; name admission-policy under plugins.components "
-      "in the YAML file of each manager, with rules");
+      "this manager has no plugin that permits it; add `{use: admission-policy, rules: [RULE]}` "
+      "after `{use: defaults}` under plugins.components in the YAML file of each manager, and "
+      "restart swarmd");
 }
 
 }  // namespace

@@ -44,9 +44,11 @@ TEST(AllowanceTest, GivesWhatItsSettingSays) {
 TEST(AllowanceTest, IsSeenInTheNodesLabels) {
   pb::NodeDescription node;
   Allowance().Describe(&node);
-  EXPECT_EQ(node.engine().labels_size(), 0);
+  EXPECT_EQ(node.engine().labels_size(), 1);
+  EXPECT_EQ(node.engine().labels().at("swarm.allow.by"), "none");
   Allowance::Parse({"device:/dev/tty*", "gpus"})->Describe(&node);
-  EXPECT_EQ(node.engine().labels_size(), 2);
+  EXPECT_EQ(node.engine().labels_size(), 3);
+  EXPECT_EQ(node.engine().labels().at("swarm.allow.by"), "device:/dev/tty*,gpus");
   EXPECT_EQ(node.engine().labels().at("swarm.allow.device"), "true");
   EXPECT_EQ(node.engine().labels().at("swarm.allow.gpus"), "true");
 }

@@ -38,6 +38,7 @@ constexpr Text kTexts[] = {
     {"no executor for images on 1 node", "no executor for images on ", " nodes"},
     {"executor unavailable on 1 node", "executor unavailable on ", " nodes"},
     {"disk full or stalled on 1 node", "disk full or stalled on ", " nodes"},
+    {"privileges not allowed on 1 node", "privileges not allowed on ", " nodes"},
 };
 
 std::string Say(const Text& text, int count) {
@@ -108,6 +109,7 @@ Pipeline::Pipeline(TaskPtr task, ServiceNumber service, Surroundings surrounding
   // Before the plugins, which would be of no use to a node without the executor.
   if (executor_.needs_images()) enabled_.push_back(Filter::kImages);
   if (executor_.is_particular()) enabled_.push_back(Filter::kExecutor);
+  if (executor_.needs_permission()) enabled_.push_back(Filter::kPermission);
   if (!plugins_.empty()) enabled_.push_back(Filter::kPlugins);
   if (auto parsed = constraint::Parse(placement.constraints()); parsed.ok() && !parsed->empty()) {
     constraints_ = *std::move(parsed);
@@ -142,7 +144,9 @@ bool Pipeline::Passes(Filter filter, const NodeState& state) const {
     case Filter::kConstraints:
       return constraint::Match(constraints_, node);
     case Filter::kExecutor:
-      return executor_.LackOn(node) == Lack::kNone;
+      return executor_.LackOn(node) != Lack::kExecutor;
+    case Filter::kPermission:
+      return executor_.LackOn(node) != Lack::kPermission;
     case Filter::kImages:
       return !state.ignores_images();
     case Filter::kUnavailable:
@@ -261,6 +265,7 @@ std::string Verdicts::Missing(const Pipeline& pipeline) const {
   }
   if (refuses(Filter::kExecutor)) add(pipeline.executor().Advice(Lack::kExecutor));
   if (refuses(Filter::kImages)) add(pipeline.executor().Advice(Lack::kImages));
+  if (refuses(Filter::kPermission)) add(pipeline.executor().Advice(Lack::kPermission));
   constexpr std::size_t kLongest = 400;
   if (refuses(Filter::kDisk)) {
     const pb::NodeDescription& node = without_disk_.begin()->second->description();

@@ -33,6 +33,7 @@ enum class Filter : std::uint8_t {
   kImages,
   kUnavailable,
   kDisk,
+  kPermission,
   kJudge,  // of a plugin
   kNone,   // passes all
 };

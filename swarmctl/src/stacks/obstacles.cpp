@@ -21,6 +21,7 @@ namespace swarm::ctl {
 namespace {
 
 using Finding = std::optional<Obstacle>;
+using Lack = constraint::ExecutorNeed::Lack;
 
 // A service on one node.
 struct Trial {
@@ -73,8 +74,9 @@ Finding TryPlatform(const Trial& trial) {
 }
 
 Finding TryExecutor(const Trial& trial) {
-  const std::string advice = trial.executor.Advice(trial.executor.LackOn(trial.node));
-  if (advice.empty()) return {};
+  const Lack lack = trial.executor.LackOn(trial.node);
+  if (lack == Lack::kNone || lack == Lack::kPermission) return {};
+  const std::string advice = trial.executor.Advice(lack);
   return Lacking(trial.executor.name().empty() ? "image" : "deploy.labels", advice);
 }
 
@@ -137,17 +139,14 @@ Finding TryOciPrivileges(const Trial& trial) {
   if (!absl::StrCat(selinux.user(), selinux.role(), selinux.type(), selinux.level()).empty()) {
     return BeyondOci("security_opt", "SELinux labels");
   }
-  // A node describes only its default executor.
-  if (trial.engine().engine_version() != "oci") return {};
-  const auto lacking = [](const char* key, const std::string& permission) {
-    return Lacking(key, "a node that allows it (add \"" + permission +
-                            "\" to `allow` of the executor in the node's YAML file)");
-  };
-  const auto& labels = trial.engine().labels();
-  if (labels.contains("swarm.allow.privileged")) return {};
-  if (asked->privileged) return lacking("privileged", "privileged");
-  if (asked->devices.empty() || labels.contains("swarm.allow.device")) return {};
-  return lacking("devices", "device:" + asked->devices.front().on_host);
+  return {};
+}
+
+Finding TryPermissions(const Trial& trial) {
+  const auto asked = privileges::ReadLabels(trial.spec);
+  if (!asked.ok() || trial.executor.LackOn(trial.node) != Lack::kPermission) return {};
+  const char* key = asked->devices.empty() ? "gpus" : "devices";
+  return Lacking(asked->privileged ? "privileged" : key, trial.executor.Advice(Lack::kPermission));
 }
 
 Finding TryOciMounts(const Trial& trial) {
@@ -219,9 +218,9 @@ Finding TryOciOutput(const Trial& trial) {
 
 std::optional<Obstacle> FindObstacle(const pb::ServiceSpec& spec,
                                      const services::ClusterFacts& cluster) {
-  constexpr std::array kSteps = {TryConstraints,   TryPlatform,      TryExecutor,  TryReservations,
-                                 TryDrivers,       TryOciPrivileges, TryOciMounts, TryOciProcess,
-                                 TryOciNamespaces, TryOciOutput};
+  constexpr std::array kSteps = {TryConstraints, TryPlatform,      TryExecutor,    TryReservations,
+                                 TryDrivers,     TryOciPrivileges, TryPermissions, TryOciMounts,
+                                 TryOciProcess,  TryOciNamespaces, TryOciOutput};
   const constraint::ExecutorNeed executor(spec.task(), &spec.annotations(),
                                           cluster.requires_images);
   Finding nearest;

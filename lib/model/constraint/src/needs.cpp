@@ -2,8 +2,12 @@
 
 #include <algorithm>
 #include <cstddef>
+#include <optional>
 
+#include "base/status_text.h"
+#include "base/strings.h"
 #include "domains/label.h"
+#include "privileges/allowance.h"
 #include "privileges/labels.h"
 #include "privileges/network_mode.h"
 #include "swarm/placement.h"
@@ -42,6 +46,24 @@ std::string ShownName(std::string_view name) {
   return name.size() <= kLongestName ? std::string(name) : "with a very long name";
 }
 
+// Returns patterns of the permissions that the executor allows, or nothing if the node does not
+// say. `executor` is empty for the first of the node's `executors`, which is its default.
+std::optional<std::vector<std::string>> AllowedBy(const LabelMap& labels,
+                                                  const std::string& executors,
+                                                  const std::string& executor) {
+  const std::string first = executors.substr(0, executors.find(','));
+  const std::string& name = executor.empty() ? first : executor;
+  if (const std::string* list = FindLabel(labels, privileges::kAllowedByLabel + ("." + name)))
+    return base::Split(*list, ',');
+  // A node of release 0.4 names only the kinds, and only those of its default executor.
+  if (name != first || (name != "oci" && name != "docker")) return std::nullopt;
+  std::vector<std::string> kinds;
+  for (const std::string kind : {"privileged", "device", "gpus"}) {
+    if (FindLabel(labels, "swarm.allow." + kind) != nullptr) kinds.push_back(kind + "*");
+  }
+  return kinds;
+}
+
 }  // namespace
 
 bool IgnoresImages(const pb::Node& node) {
@@ -73,6 +95,19 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
                   !label(privileges::kGpusLabel).empty() ||
                   !label(privileges::kPublishAddressLabel).empty() ||
                   !label(privileges::kDockerSocketLabel).empty();
+  if (needs_swarmd_) {
+    pb::ServiceSpec asking;
+    for (const auto key :
+         {privileges::kPrivilegedLabel, privileges::kDevicesLabel, privileges::kGpusLabel}) {
+      if (!label(key).empty())
+        (*asking.mutable_annotations()->mutable_labels())[std::string(key)] = label(key);
+    }
+    // If a label cannot be read, the node rejects the task and says why.
+    if (const auto labelled = privileges::ReadLabels(asking); labelled.ok()) {
+      for (const privileges::Asked& asked : privileges::AskedOfNode(*labelled))
+        permissions_.push_back(asked.ToString());
+    }
+  }
   has_command_ = !container.command().empty() || !container.args().empty();
   needs_images_ = spec.has_container() && name_.empty() && (images_required || !has_command_);
 }
@@ -87,11 +122,25 @@ ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   const bool has = listed != nullptr
                        ? name_.empty() || ListContains(*listed, name_)
                        : !needs_swarmd_ && (name_ == "docker" || name_ == engine.engine_version());
-  return has ? Lack::kNone : Lack::kExecutor;
+  if (!has) return Lack::kExecutor;
+  if (!needs_permission() || listed == nullptr) return Lack::kNone;
+  const auto patterns = AllowedBy(engine.labels(), *listed, name_);
+  const auto is_allowed = [&patterns](const std::string& permission) {
+    return std::ranges::any_of(*patterns, [&permission](const std::string& pattern) {
+      return privileges::Fits(pattern, permission);
+    });
+  };
+  return !patterns || std::ranges::all_of(permissions_, is_allowed) ? Lack::kNone
+                                                                    : Lack::kPermission;
 }
 
 std::string ExecutorNeed::Advice(Lack lack) const {
   if (lack == Lack::kNone) return "";
+  if (lack == Lack::kPermission) {
+    constexpr std::size_t kLongestAdvice = 600;
+    return "a node that allows its privileges (" +
+           base::StatusText(privileges::HowToAllow(permissions_), kLongestAdvice) + ")";
+  }
   if (lack == Lack::kImages) {
     return std::string(
                "a default executor that runs images (set \"executor: [{use: oci, default: true}, "

@@ -258,6 +258,33 @@ TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsANodeThatKnowsIt) {
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
+TEST(ExecutorNeedTest, TheTasksExecutorMustAllowAllItsPrivileges) {
+  using Lack = ExecutorNeed::Lack;
+  pb::Annotations service;
+  (*service.mutable_labels())["swarm.privileged"] = "true";
+  (*service.mutable_labels())["swarm.devices"] = "/dev/kmsg:/dev/log";
+  pb::Node node = ANode();
+  auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+  const auto lack = [&] { return ExecutorNeed({}, &service, false).LackOn(node); };
+  labels["swarm.executors"] = "oci,docker";
+  labels["swarm.allow.privileged"] = "true";
+  EXPECT_EQ(lack(), Lack::kPermission) << "release 0.4, without devices";
+  labels["swarm.allow.device"] = "true";
+  EXPECT_EQ(lack(), Lack::kNone);
+  labels["swarm.allow.by.oci"] = "privileged,device:/dev/tty*";
+  EXPECT_EQ(lack(), Lack::kPermission);
+  EXPECT_NE(ExecutorNeed({}, &service, false)
+                .Advice(lack())
+                .find(R"(`allow: ["privileged", "device:/dev/kmsg"]`)"),
+            std::string::npos);
+  labels["swarm.allow.by.oci"] = "privileged,device:/dev/k*";
+  EXPECT_EQ(lack(), Lack::kNone);
+  (*service.mutable_labels())["swarm.executor"] = "docker";
+  EXPECT_EQ(lack(), Lack::kNone) << "the node does not say, so it decides itself";
+  labels["swarm.allow.by.docker"] = "none";
+  EXPECT_EQ(lack(), Lack::kPermission);
+}
+
 TEST(ExecutorNeedTest, ADomainNeedsANodeThatKnowsIt) {
   pb::Annotations service;
   (*service.mutable_labels())["swarm.domain"] = "a.example:80";

@@ -3,9 +3,23 @@
 #include <algorithm>
 #include <utility>
 
-#include "privileges/labels.h"
+#include "base/strings.h"
 
 namespace swarm::privileges {
+
+std::vector<Asked> AskedOfNode(const Labelled& labelled) {
+  std::vector<Asked> asked;
+  if (labelled.privileged) asked.push_back({Kind::kPrivileged, ""});
+  for (const auto& device : labelled.devices) asked.push_back({Kind::kDevice, device.on_host});
+  if (labelled.gpus) asked.push_back({Kind::kGpus, ""});
+  return asked;
+}
+
+std::string HowToAllow(const std::vector<std::string>& permissions) {
+  const bool has_gpus = std::ranges::count(permissions, KindName(Kind::kGpus)) > 0;
+  return "add `allow: [\"" + base::Join(permissions, "\", \"") + "\"]` to the executor" +
+         (has_gpus ? " docker" : "") + " in the node's YAML file, and restart swarmd";
+}
 
 Result<Allowance> Allowance::Parse(const std::vector<std::string>& texts) {
   Allowance out;
@@ -25,11 +39,7 @@ Result<Allowance> Allowance::Parse(const std::vector<std::string>& texts) {
 
 Status Allowance::Check(const pb::Task& task) const {
   SWARM_ASSIGN_OR_RETURN(const Labelled labelled, ReadLabels(task));
-  std::vector<Asked> asked;
-  if (labelled.privileged) asked.push_back({Kind::kPrivileged, ""});
-  for (const auto& device : labelled.devices) asked.push_back({Kind::kDevice, device.on_host});
-  if (labelled.gpus) asked.push_back({Kind::kGpus, ""});
-  for (const Asked& one : asked) {
+  for (const Asked& one : AskedOfNode(labelled)) {
     const bool given = std::any_of(grants_.begin(), grants_.end(),
                                    [&one](const auto& grant) { return grant.Permits(one); });
     if (given) continue;
@@ -49,6 +59,13 @@ void Allowance::Describe(pb::NodeDescription* out) const {
     const std::string label = "swarm.allow." + std::string(KindName(kind));
     (*out->mutable_engine()->mutable_labels())[label] = "true";
   }
+  std::vector<std::string> patterns;
+  patterns.reserve(grants_.size());
+  for (const Grant& grant : grants_) {
+    patterns.push_back(grant.kind ? Asked{*grant.kind, grant.pattern}.ToString() : "*");
+  }
+  (*out->mutable_engine()->mutable_labels())[kAllowedByLabel] =
+      patterns.empty() ? "none" : base::Join(patterns, ",");
 }
 
 }  // namespace swarm::privileges

@@ -5,6 +5,8 @@
 #include <charconv>
 #include <utility>
 
+#include "privileges/allowance.h"
+
 namespace swarm::privileges {
 namespace {
 
@@ -62,6 +64,16 @@ std::string MayNotHave(std::string_view noun, std::string_view name,
   const std::string subject =
       name.empty() ? "this " + std::string(noun) : std::string(noun) + " " + std::string(name);
   return subject + " may not have " + ListOf(missing) + ": " + std::string(why);
+}
+
+// Without it, users would learn of the node's setting only after they have changed the managers'.
+std::string HintForNodes(std::string_view noun, const std::vector<Asked>& missing) {
+  std::vector<std::string> permissions;
+  for (const Asked& one : missing) {
+    if (IsBeyondSwarm(one.kind)) permissions.push_back(one.ToString());
+  }
+  if (noun != "service" || permissions.empty()) return "";
+  return "\nhint: a node must allow it too; if none does, " + HowToAllow(permissions);
 }
 
 }  // namespace
@@ -124,16 +136,16 @@ Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missi
                        std::string_view why, std::string_view grant, std::string_view noun) {
   std::string rule = service.empty() ? "" : "service=" + std::string(service) + " ";
   if (!grant.empty()) rule += "from=grant:" + std::string(grant) + " ";
-  return {Code::kPermissionDenied, MayNotHave(noun, service, missing, why) +
-                                       "; a rule that permits it: \"" + rule +
-                                       "allow=" + ListOf(missing) + "\""};
+  return {Code::kPermissionDenied,
+          MayNotHave(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
+              "allow=" + ListOf(missing) + "\"" + HintForNodes(noun, missing)};
 }
 
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant, std::string_view noun) {
   if (grant.empty()) return RefusalWithRule(service, missing, why, grant, noun);
-  return {Code::kPermissionDenied,
-          MayNotHave(noun, service, missing, why) + "\nhint: " + HowToPermit(grant, missing)};
+  return {Code::kPermissionDenied, MayNotHave(noun, service, missing, why) + "\nhint: " +
+                                       HowToPermit(grant, missing) + HintForNodes(noun, missing)};
 }
 
 std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing) {

@@ -122,7 +122,7 @@ TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
       {"deploy: {resources: {reservations: {memory: 1g}}}", "1024 MiB"},
       {"deploy: {labels: {swarm.executor: docker}}", "executor docker"},
       {"gpus: all", "GPUs"},
-      {"privileged: true", "\"privileged\" to `allow`"},
+      {"privileged: true\n  devices: [/dev/kmsg]", R"(["privileged", "device:/dev/kmsg"])"},
       {"devices: [/dev/fuse]", "device:/dev/fuse"},
       {"security_opt: ['label:type:x']", "SELinux"},
       {"working_dir: app", "absolute"},

@@ -5,6 +5,7 @@
 #include <cstdint>
 #include <string>
 #include <string_view>
+#include <vector>
 
 #include "constraint/defaults.h"
 #include "swarm/task.h"
@@ -25,8 +26,9 @@ class ExecutorNeed {
  public:
   enum class Lack : std::uint8_t {
     kNone,
-    kExecutor,  // the one that is named, or any that knows the task's labels
-    kImages,    // the default executor would ignore the image
+    kExecutor,    // the one that is named, or any that knows the task's labels
+    kImages,      // the default executor would ignore the image
+    kPermission,  // the executor's `allow` lacks a privilege, a device or GPUs
   };
 
   // `service`: null if the task has none. `images_required`: see RequiresImages.
@@ -37,6 +39,7 @@ class ExecutorNeed {
   // Whether a node's default executor must run images.
   bool needs_images() const { return needs_images_; }
   bool has_domain() const { return has_domain_; }
+  bool needs_permission() const { return !permissions_.empty(); }
   // Whether any node can lack the executor, images aside.
   bool is_particular() const { return !name_.empty() || needs_swarmd_; }
 
@@ -48,6 +51,7 @@ class ExecutorNeed {
 
  private:
   std::string name_;
+  std::vector<std::string> permissions_;  // such as "device:/dev/fuse"
   bool needs_swarmd_ = false;
   bool no_network_ = false;
   bool has_domain_ = false;

@@ -7,10 +7,20 @@
 #include <vector>
 
 #include "privileges/grant.h"
+#include "privileges/labels.h"
 #include "swarm/status.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::privileges {
+
+// An executor describes its `allow` by this engine label: patterns for Asked::ToString, separated
+// by commas. The agent appends a dot and the executor's name to the key.
+inline constexpr const char* kAllowedByLabel = "swarm.allow.by";
+
+// The permissions that a node must allow for these labels.
+std::vector<Asked> AskedOfNode(const Labelled& labelled);
+// Names the setting that allows all the permissions on a node.
+std::string HowToAllow(const std::vector<std::string>& permissions);
 
 // Threading: [any]; nothing in it changes.
 class Allowance {
@@ -23,7 +33,7 @@ class Allowance {
   // PermissionDenied says which permission is missing; InvalidArgument, which label cannot be read.
   Status Check(const pb::Task& task) const;
   // By these labels of the engine, services find nodes that give what they need:
-  // "swarm.allow.gpus" and so on.
+  // "swarm.allow.gpus" and so on, and kAllowedByLabel.
   void Describe(pb::NodeDescription* out) const;
 
  private:
