@@ -6,6 +6,7 @@
 
 #include "claims.h"
 #include "constraint/constraint.h"
+#include "constraint/needs.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
 
@@ -54,6 +55,11 @@ class GroupChoice {
     }
     for (const ServicePtr& member : group_) {
       Keep([&member](const pb::Node& node) { return Allows(member->spec().task(), node); });
+      const constraint::ExecutorNeed need(member->spec().task(), &member->spec().annotations(),
+                                          false);
+      Keep([&need](const pb::Node& node) {
+        return need.LackOn(node) == constraint::ExecutorNeed::Lack::kNone;
+      });
     }
     for (const ServicePtr& member : group_) {
       const std::string machine = LabelOf(member->spec().annotations(), volumes::kMachineLabel);

@@ -211,6 +211,19 @@ TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereTheLastWillHaveTo) {
   EXPECT_FALSE(ties_.groups.contains("shop_logs"));
 }
 
+TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereAnotherMayBePrivileged) {
+  world_.EditNode("n2", [](pb::Node& node) {
+    (*node.mutable_description()->mutable_engine()->mutable_labels())["swarm.allow.by.oci"] = "*";
+  });
+  pb::ServiceSpec first = SpecInStack("shop_init", {"data"});
+  first.mutable_replicated()->set_replicas(0);
+  Deploy(first);
+  pb::ServiceSpec last = SpecInStack("shop_monitor", {"data"});
+  WithLabel("swarm.privileged", "true")(last);
+  FindGroups({ServiceWith(first, ""), ServiceWith(last, "")}, &ties_);
+  EXPECT_THAT(NextPlace("shop_init").nodes, ElementsAre("n2"));
+}
+
 TEST_F(DataRulesTest, APortAtLoopbackKeepsItsMachine) {
   Add("web", 1, {}, [](pb::ServiceSpec& spec) {
     WithLabel("swarm.publish-address", "8080=127.0.0.1")(spec);
