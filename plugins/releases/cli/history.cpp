@@ -6,6 +6,7 @@
 
 #include "output/listing.h"
 #include "rollout/history.h"
+#include "stacks/stack_commands.h"
 #include "wait/pacer.h"
 #include "wait/rollout.h"
 
@@ -23,8 +24,7 @@ void PrintDetails(Invocation& run, std::vector<std::string> details) {
 }
 
 Status ShowStackHistory(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const std::string stack,
-                         run.OneArgument("stack name missing", "history takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const std::string stack, StackArgument(run, "history"));
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
   SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
   if (form == Form::kJson) {
@@ -71,8 +71,7 @@ Status ShowStackHistory(Invocation& run) {
 }
 
 Status WatchStack(Invocation& run) {
-  SWARM_ASSIGN_OR_RETURN(const std::string stack,
-                         run.OneArgument("stack name missing", "watch takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const std::string stack, StackArgument(run, "watch"));
   SWARM_RETURN_IF_ERROR(CheckNotBlank("the stack's name", stack));
   const auto end = WatchRollout(run, stack, "");
   if (end.ok() && !end->status.ok()) return end->status;
@@ -118,7 +117,7 @@ Result<Releases> HistoryOf(Client& client, const std::string& stack) {
 Command StackHistoryCommand() {
   return {"history",
           {},
-          "<stack>",
+          "[stack]",
           "Show the releases of a stack: who made them, what changed, and how they ended",
           {FormatFlag(), WholeTextFlag()},
           {},
@@ -130,7 +129,7 @@ Command StackHistoryCommand() {
 Command StackWatchCommand() {
   return {"watch",
           {},
-          "<stack>",
+          "[stack]",
           "Show the progress of the release that is under way",
           {},
           {},

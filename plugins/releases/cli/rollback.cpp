@@ -16,6 +16,7 @@
 #include "stacks/data_plan.h"
 #include "stacks/print.h"
 #include "stacks/release.h"
+#include "stacks/stack_commands.h"
 #include "stacks/validate.h"
 #include "storage/local_volumes.h"
 #include "wait/failure_cause.h"
@@ -128,21 +129,27 @@ class StackRollback {
 };
 
 Status RollBackStack(Invocation& run) {
-  if (run.arguments.empty()) return run.Misused("stack name missing");
   if (run.arguments.size() > 2) return run.Misused("rollback takes a stack and a release's number");
-  const std::string& stack = run.arguments[0];
-  const bool numbered = run.arguments.size() == 2;
-  const auto number = ParseUint(numbered ? run.arguments[1] : "0", 10, 64);
-  if (!number.ok()) return run.Misused("a release is named by its number: " + run.arguments[1]);
+  std::vector<std::string> words = run.arguments;
+  // A number alone means a release, unless a stack has that name.
+  if (words.empty() || (words.size() == 1 && ParseUint(words[0], 10, 64).ok() &&
+                        HistoryOf(run.client, words[0]).status().code() == Code::kNotFound)) {
+    SWARM_ASSIGN_OR_RETURN(const std::string of_folder, StackOfFolder(run));
+    words.insert(words.begin(), of_folder);
+  }
+  const std::string& stack = words[0];
+  const bool numbered = words.size() == 2;
+  const auto number = ParseUint(numbered ? words[1] : "0", 10, 64);
+  if (!number.ok()) return run.Misused("a release is named by its number: " + words[1]);
   SWARM_ASSIGN_OR_RETURN(const Releases releases, HistoryOf(run.client, stack));
   const Release* target =
       numbered ? rollout::NumberedRelease(releases, *number) : rollout::DefaultTarget(releases);
   if (target == nullptr) {
     return {Code::kNotFound,
-            Escaped(absl::StrCat("stack ", stack,
-                                 numbered ? " keeps no release " + run.arguments[1]
-                                          : " has no other release that converged",
-                                 "; `swarmctl stack history ", stack, "` lists those it has"))};
+            Escaped(absl::StrCat(
+                "stack ", stack,
+                numbered ? " keeps no release " + words[1] : " has no other release that converged",
+                "; `swarmctl stack history ", stack, "` lists those it has"))};
   }
   if (target->state() != Release::CONVERGED) {
     run.Warn(absl::StrCat("release ", target->number(), " has not converged; its outcome is ",
@@ -159,7 +166,7 @@ Command StackRollbackCommand() {
   for (FlagSpec& flag : WaitFlags()) flags.push_back(std::move(flag));
   return {"rollback",
           {},
-          "<stack> [release]",
+          "[stack] [release]",
           "Return the services of a stack to an earlier release",
           std::move(flags),
           {},

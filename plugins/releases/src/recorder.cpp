@@ -232,8 +232,15 @@ api::BeginReleaseResponse Recorder::Begin(const api::BeginReleaseRequest& reques
 }
 
 void Recorder::NoteMigrationNeeds(const rollout::MigrationNeeds& needs) {
-  for (const auto& [name, names] : needs) (*newest_.mutable_migration_needs())[name] = names;
-  unsaved_ = unsaved_ || !needs.empty();
+  auto& noted = *newest_.mutable_migration_needs();
+  for (const auto& [name, direct] : needs) {
+    const auto before = noted.find(name);
+    if (before == noted.end() ? direct.names().empty()
+                              : std::ranges::equal(before->second.names(), direct.names()))
+      continue;
+    noted[name] = direct;
+    unsaved_ = true;
+  }
 }
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {

@@ -166,7 +166,8 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   const bool is_retry =
       begin.to_remove().empty() && std::ranges::none_of(plan.steps(), rollout::ChangesService);
   *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now(), is_retry);
-  recorder.NoteMigrationNeeds(rollout::NeedsOfMigrations(plan));
+  // A rollback's plan has no `depends_on`.
+  if (request.target() == 0) recorder.NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
   recorder.LeaveToRollout();
   entry.record = std::move(record);
   Warn(entry, warnings);

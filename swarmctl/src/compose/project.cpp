@@ -57,7 +57,10 @@ class ProjectReader {
     return paths;
   }
 
-  Result<Project> Read(const std::vector<std::string>& paths) {
+  Result<Project> Read(bool only_name) {
+    SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> paths, ChooseFiles());
+    if (paths.empty())
+      return Status(Code::kNotFound, "there is no compose.yaml here; name a file with -c");
     std::vector<Node> documents;
     for (const std::string& path : paths) {
       SWARM_ASSIGN_OR_RETURN(std::vector<Node> more, files_.ReadDocuments(Located(path), {}));
@@ -67,10 +70,13 @@ class ProjectReader {
     scope_.folder = JoinPath(std::filesystem::current_path(error).string(), FolderOfFirst(paths));
     Project project;
     SWARM_RETURN_IF_ERROR(ChooseName(documents, &project));
+    if (only_name) return project;
     SWARM_ASSIGN_OR_RETURN(project.root,
                            Loader(&files_, &context_).Load(std::move(documents), scope_));
     if (Node* services = project.root.Find("services")) {
-      SWARM_RETURN_IF_ERROR(ApplyProfiles(services, ActiveProfiles(), &context_));
+      project.service = KeyOfNamedService(*services, project.name);
+      SWARM_RETURN_IF_ERROR(
+          ApplyProfiles(services, ActiveProfiles(services->Find(project.service)), &context_));
       for (Entry& service : services->entries) {
         SWARM_RETURN_IF_ERROR(ReadValueFiles(&service.value, scope_, &files_, &context_));
       }
@@ -142,8 +148,17 @@ class ProjectReader {
     return Status::Ok();
   }
 
-  std::set<std::string> ActiveProfiles() const {
+  std::string KeyOfNamedService(const Node& services, const std::string& stack) const {
+    std::string key = sources_.service;
+    if (!services.Find(key) && key.starts_with(stack + "_")) key.erase(0, stack.size() + 1);
+    return services.Find(key) ? key : "";
+  }
+
+  std::set<std::string> ActiveProfiles(const Node* named_service) const {
     std::set<std::string> active(sources_.profiles.begin(), sources_.profiles.end());
+    if (const Node* own = named_service ? named_service->Find("profiles") : nullptr) {
+      for (const Node& name : own->items) active.insert(name.scalar);
+    }
     const std::string listed = scope_.lookup("COMPOSE_PROFILES").value_or("");
     for (const std::string& name : base::SplitNonEmpty(listed, ",")) {
       active.emplace(base::Trim(name));
@@ -173,11 +188,11 @@ class ProjectReader {
 
 }  // namespace
 
-Result<Project> ReadProject(const Sources& sources) {
-  ProjectReader reader(sources);
-  SWARM_ASSIGN_OR_RETURN(const std::vector<std::string> paths, reader.ChooseFiles());
-  if (!paths.empty()) return reader.Read(paths);
-  return Status(Code::kNotFound, "there is no compose.yaml here; name a file with -c");
+Result<Project> ReadProject(const Sources& sources) { return ProjectReader(sources).Read(false); }
+
+Result<std::string> ReadProjectName(const Sources& sources) {
+  SWARM_ASSIGN_OR_RETURN(const Project project, ProjectReader(sources).Read(true));
+  return project.name;
 }
 
 }  // namespace swarm::ctl::compose

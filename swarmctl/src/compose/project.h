@@ -23,6 +23,8 @@ struct Sources {
   std::vector<std::string> profiles;
   // The stack's name, if the command gives one.
   std::string name;
+  // A service whose profiles are active too: its key, or that with the stack's name before it.
+  std::string service;
   // The absolute folder that relative names of `files` count from. Empty for the current one.
   std::string folder;
   variables::Lookup environment;
@@ -75,6 +77,8 @@ struct Project {
   // That of the command, else the files' `name`, else COMPOSE_PROJECT_NAME, else the folder's.
   std::string name;
   bool name_from_folder = false;
+  // The key of Sources::service. Empty if the files have no such service.
+  std::string service;
   // The absolute folder that relative paths counted from.
   std::string folder;
   // The environment, then .env.
@@ -89,6 +93,8 @@ struct Project {
 // Errors begin with "file:line:column: " where they have a place. The code is kNotFound only if no
 // file was named and there is no usual one. Keys that the schema refuses are errors.
 Result<Project> ReadProject(const Sources& sources);
+// Returns Project::name. It does not check the files' other keys, so it needs fewer variables.
+Result<std::string> ReadProjectName(const Sources& sources);
 
 // Returns a Compose file that reads as the same tree.
 std::string ToYaml(const config::Node& root);

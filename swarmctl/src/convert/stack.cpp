@@ -22,7 +22,7 @@ void NoteKeyPlaces(ServiceDraft& service) {
 
 Status ConvertService(Conversion& all, ServiceDraft& service) {
   pb::Annotations* annotations = service.out.spec.mutable_annotations();
-  annotations->set_name(all.stack.name + "_" + absl::StrReplaceAll(service.key, {{".", "-"}}));
+  annotations->set_name(ServiceName(all.stack.name, service.key));
   service.fields["deploy"]["labels"].InsertInto(annotations->mutable_labels());
   service.SetLabel(kNamespace, all.stack.name);
   NoteKeyPlaces(service);
@@ -107,6 +107,18 @@ std::string AloneOnDefault(const Stack& stack) {
 }
 
 }  // namespace
+
+std::string ServiceName(const std::string& stack, const std::string& key) {
+  return stack + "_" + absl::StrReplaceAll(key, {{".", "-"}});
+}
+
+std::set<std::string> ServiceNames(const compose::Project& project) {
+  std::set<std::string> out;
+  for (const config::Entry& entry : Fields(project.root)["services"].entries()) {
+    out.insert(ServiceName(project.name, entry.key));
+  }
+  return out;
+}
 
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,
                       bool follows_compose) {

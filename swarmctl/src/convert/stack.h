@@ -4,6 +4,7 @@
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <utility>
 #include <vector>
@@ -126,6 +127,10 @@ struct Stack {
   std::string alone_on_default;
   std::vector<std::string> warnings;  // with those of the project
 };
+
+std::string ServiceName(const std::string& stack, const std::string& key);
+// The names of all services that ToStack makes.
+std::set<std::string> ServiceNames(const compose::Project& project);
 
 // The stack has the project's name. `sources` reads secrets, configs and seccomp profiles.
 Result<Stack> ToStack(const compose::Project& project, const compose::Sources& sources,

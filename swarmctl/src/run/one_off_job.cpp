@@ -44,14 +44,18 @@ Status ListCopiesOf(Client& client, const pb::Service& service, Replica* replica
   SWARM_RETURN_IF_ERROR(listed.status());
   for (const LocalVolume& copy : listed->volumes()) {
     const NodeVolume& volume = copy.volume();
-    if (std::ranges::count(copy.services(), service.spec().annotations().name()) == 0 ||
-        copy.state() == LocalVolume::SET_ASIDE) {
-      continue;
-    }
+    // The leader knows nothing of a service that is not deployed.
+    const bool borrows =
+        service.id().empty() && std::ranges::count(service.spec().task().container().mounts(),
+                                                   volume.name(), &pb::Mount::source) > 0;
+    const bool uses =
+        borrows || std::ranges::count(copy.services(), service.spec().annotations().name()) > 0;
+    if (!uses || copy.state() == LocalVolume::SET_ASIDE) continue;
     // A folder that the service only reads, or reaches through a share, does not tie it.
-    const bool ties = !volume.probe().shared() &&
-                      std::ranges::count(copy.claims(), service.spec().annotations().name(),
-                                         &LocalVolume::Claim::service) > 0;
+    const bool ties =
+        !volume.probe().shared() &&
+        (borrows || std::ranges::count(copy.claims(), service.spec().annotations().name(),
+                                       &LocalVolume::Claim::service) > 0);
     if (volume.kind() == NodeVolume::FOLDER && !ties) continue;
     if (volume.has_slot()) {
       replica->unshared_paths.insert(volume.slot().target());
@@ -84,7 +88,8 @@ Result<std::optional<pb::Node>> NodeOfMounts(Client& client, const pb::Service& 
   const auto is_of_node = [](const pb::Mount& mount) {
     return mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::VOLUME;
   };
-  if (std::ranges::none_of(mounts, is_of_node)) return std::optional<pb::Node>();
+  if (service.id().empty() || std::ranges::none_of(mounts, is_of_node))
+    return std::optional<pb::Node>();
   pb::ListTasksRequest::Filters filters;
   filters.add_service_ids(service.id());
   SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));

@@ -10,8 +10,8 @@
 
 #include "cli/errors.h"
 #include "constraint/one_off.h"
-#include "manager/resolve.h"
 #include "run/one_off_job.h"
+#include "run/service_to_run.h"
 #include "services/admission_warnings.h"
 #include "streams/exec_command.h"
 #include "tasks/task_reason.h"
@@ -52,7 +52,7 @@ void ApplyOverrides(const Invocation& run, const StreamRequest::Exec& exec,
 }
 
 Result<pb::Service> CreateOneOffJob(Invocation& run, const StreamRequest::Exec& exec) {
-  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindService(run.client, run.arguments[0]));
+  SWARM_ASSIGN_OR_RETURN(const pb::Service service, FindServiceToRun(run, run.arguments[0]));
   if (!service.spec().task().has_container())
     return Bad("service " + service.spec().annotations().name() + " runs no container");
   SWARM_ASSIGN_OR_RETURN(const Replica replica, ChooseReplica(run.client, service));
@@ -195,11 +195,14 @@ Command OneOffCommand() {
                            "Run this program, not the entrypoint; \"\" for none"});
   command.flags.push_back(
       {"init", 0, FlagKind::kBool, "", "Run the command under an init, which passes signals on"});
+  for (FlagSpec& flag : ServiceToRunFlags()) command.flags.push_back(std::move(flag));
   AllowEmpty({"entrypoint"}, &command.flags);
   command.about =
       "The container has the service's image, variables, secrets, networks and volumes. It gets\n"
       "no traffic, and is removed at its end. The exit code is the command's, or 255 if swarmctl\n"
-      "fails. The command is killed if swarmctl ends before it.\n\n"
+      "fails. The command is killed if swarmctl ends before it. A service that is not deployed,\n"
+      "such as one of an inactive profile, is read from the Compose files in the current "
+      "folder.\n\n"
       "  swarmctl run -it web -- sh\n"
       "  swarmctl run db -- pg_dump -h db shop > dump.sql";
   command.words_before_command = 1;

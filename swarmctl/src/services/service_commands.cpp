@@ -25,6 +25,7 @@
 #include "services/service_summary.h"
 #include "services/service_table.h"
 #include "stacks/plan.h"
+#include "stacks/short_names.h"
 #include "storage/volume_notices.h"
 #include "tasks/logs.h"
 #include "tasks/service_reports.h"
@@ -97,7 +98,11 @@ Status ServiceLogs(Invocation& run) {
   task_output::LogQuery query;
   const bool removed = run.flags.Bool("removed");
   for (const std::string& text : run.arguments) {
-    const Result<pb::Service> service = FindService(run.client, text);
+    Result<pb::Service> service = FindService(run.client, text);
+    if (service.status().code() == Code::kNotFound && !removed) {
+      SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run.client, text));
+      if (of_stack) service = *of_stack;
+    }
     if (service.ok()) {
       selector.add_service_ids(service->id());
     } else if (service.status().code() != Code::kNotFound) {

@@ -3,18 +3,24 @@
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
 
+#include <algorithm>
+#include <functional>
 #include <set>
 #include <utility>
 #include <vector>
 
+#include "base/task_times.h"
 #include "compose/paths.h"
 #include "manager/payloads.h"
+#include "manager/releases.h"
 #include "output/words.h"
+#include "rollout/migrations.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "stacks/project_mounts.h"
 #include "storage/local_volumes.h"
+#include "wait/observer.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -138,6 +144,61 @@ std::vector<LocalVolume> UnrecordedBinds(Client& client, const pb::ListServicesR
   return out;
 }
 
+// Waits for the tasks of removed services, but not for a node that does not stop them in time.
+Status AwaitTasks(Invocation& run, const std::vector<const pb::Service*>& removed) {
+  const SteadyTime began = run.environment.steady();
+  Pacer pacer(run);
+  for (const pb::Service* service : removed) {
+    pacer.Describe(NameOf(*service), "it stops, and the services that it depends on still run");
+    Observer observer(run.client, run.environment.steady, service->id(), true);
+    for (;;) {
+      SWARM_ASSIGN_OR_RETURN(const Observation* seen, observer.Look());
+      const auto lives = [seen](const TaskPtr& task) {
+        return task->status.state <= pb::RUNNING && !task->node_id.empty() &&
+               !seen->IsOnDownNode(*task);
+      };
+      if (std::ranges::none_of(seen->tasks, lives)) break;
+      if (run.environment.steady() - began > base::StopTimeoutOf(service->spec().task())) {
+        run.Warn("service " + NameOf(*service) +
+                 " has not stopped in time; the services that it depends on are removed anyway");
+        break;
+      }
+      SWARM_RETURN_IF_ERROR(pacer.Rest(kPollInterval, {}));
+    }
+  }
+  return Status::Ok();
+}
+
+// A service stays until its dependants have stopped, because they may need it for their last work.
+Status RemoveDependantsFirst(Invocation& run, const std::string& stack,
+                             const pb::ListServicesResponse& own) {
+  rollout::MigrationNeeds needs;
+  const auto releases = ListReleases(run.client, stack);
+  if (IsUnanswered(releases.status())) return releases.status();
+  if (releases.ok() && !releases->empty()) needs = releases->rbegin()->migration_needs();
+  std::vector<const pb::Service*> left;
+  for (const pb::Service& service : own.services()) left.push_back(&service);
+  while (!left.empty()) {
+    std::set<std::string> needed;
+    for (const pb::Service* service : left) {
+      const auto& names = needs[NameOf(*service)].names();
+      needed.insert(names.begin(), names.end());
+    }
+    const auto is_needed = [&](const pb::Service* one) { return needed.contains(NameOf(*one)); };
+    // Services of different deployments may depend on each other in a circle.
+    if (std::ranges::all_of(left, is_needed)) needed.clear();
+    std::vector<const pb::Service*> dependants;
+    for (const pb::Service* service : left) {
+      if (is_needed(service)) continue;
+      SWARM_RETURN_IF_ERROR(RemoveService(run, *service));
+      if (!needs[NameOf(*service)].names().empty()) dependants.push_back(service);
+    }
+    std::erase_if(left, std::not_fn(is_needed));
+    if (!left.empty()) SWARM_RETURN_IF_ERROR(AwaitTasks(run, dependants));
+  }
+  return Status::Ok();
+}
+
 }  // namespace
 
 Status RemoveService(Invocation& run, const pb::Service& service) {
@@ -158,9 +219,7 @@ Status RemoveStack(Invocation& run, const std::string& name) {
            (volume.has_probe() && !volume.probe().has_files());
   });
   const std::vector<LocalVolume> unrecorded = UnrecordedBinds(run.client, own, data);
-  for (const pb::Service& service : own.services()) {
-    SWARM_RETURN_IF_ERROR(RemoveService(run, service));
-  }
+  SWARM_RETURN_IF_ERROR(RemoveDependantsFirst(run, name, own));
   // A release that was under way has created services until the first removal.
   SWARM_ASSIGN_OR_RETURN(const auto later, ServicesOf(run.client, name));
   for (const pb::Service& service : later.services()) {

@@ -1,7 +1,10 @@
 // swarmctl stack: config, deploy, logs, ls, ps, remove, services.
+#include "stacks/stack_commands.h"
+
 #include <algorithm>
 #include <cstdlib>
 #include <map>
+#include <set>
 #include <utility>
 
 #include "base/json.h"
@@ -12,6 +15,7 @@
 #include "convert/stack.h"
 #include "output/listing.h"
 #include "output/table.h"
+#include "output/words.h"
 #include "services/service_table.h"
 #include "stacks/cluster_state.h"
 #include "stacks/deploy.h"
@@ -20,11 +24,11 @@
 #include "storage/volume_notices.h"
 #include "tasks/logs.h"
 #include "tasks/task_table.h"
+#include "wait/failure_cause.h"
 
 namespace swarm::ctl {
-namespace {
 
-std::vector<FlagSpec> FileFlags() {
+std::vector<FlagSpec> ComposeFileFlags() {
   return {{"compose-file",
            'c',
            FlagKind::kStrings,
@@ -44,12 +48,6 @@ std::vector<FlagSpec> FileFlags() {
           {"profile", 0, FlagKind::kStrings, "", "Also services that have this profile"}};
 }
 
-std::vector<FlagSpec> FileAndDeployFlags() {
-  std::vector<FlagSpec> out = FileFlags();
-  for (FlagSpec& flag : DeployFlags()) out.push_back(std::move(flag));
-  return out;
-}
-
 compose::Sources SourcesOf(Invocation& run) {
   compose::Sources out;
   out.files = run.flags.Strings("compose-file");
@@ -63,7 +61,14 @@ compose::Sources SourcesOf(Invocation& run) {
   for (std::string& file : out.files) {
     if (file == "-") file.clear();
   }
-  if (!run.arguments.empty()) out.name = run.arguments[0];
+  return out;
+}
+
+namespace {
+
+std::vector<FlagSpec> FileAndDeployFlags() {
+  std::vector<FlagSpec> out = ComposeFileFlags();
+  for (FlagSpec& flag : DeployFlags()) out.push_back(std::move(flag));
   return out;
 }
 
@@ -78,11 +83,11 @@ Result<bool> ClusterFollowsCompose(Client& client) {
          constraint::FollowsCompose(constraint::DefaultsOf(&found->clusters(0)));
 }
 
-// Reads the files and prints their warnings. `fallback` is the name if not even the folder gives
-// one. `for_cluster` asks the cluster what the keys mean there.
+// `fallback` is the name if not even the folder gives one.
 Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, bool for_cluster,
                                  compose::Project* project) {
-  const compose::Sources sources = SourcesOf(run);
+  compose::Sources sources = SourcesOf(run);
+  if (!run.arguments.empty()) sources.name = run.arguments[0];
   auto read = compose::ReadProject(sources);
   if (read.status().code() == Code::kNotFound) {
     return run.Misused("there is no compose.yaml here; name a file with -c");
@@ -90,13 +95,7 @@ Result<convert::Stack> ReadStack(Invocation& run, const char* fallback, bool for
   if (!read.ok()) return InOneLine(read.status());
   *project = std::move(*read);
   if (project->name.empty()) project->name = fallback;
-  const Result<bool> follows =
-      for_cluster ? ClusterFollowsCompose(run.client) : Result<bool>(false);
-  auto stack = convert::ToStack(*project, sources, follows.ok() && *follows);
-  if (!stack.ok()) return InOneLine(stack.status());
-  SWARM_RETURN_IF_ERROR(follows.status());
-  for (const std::string& warning : stack->warnings) run.Warn(warning);
-  return stack;
+  return ConvertProject(run, *project, for_cluster);
 }
 
 Status Config(Invocation& run) {
@@ -119,9 +118,7 @@ Status Deploy(Invocation& run) {
 }
 
 Result<pb::ListServicesResponse> ServicesOfStack(Invocation& run, const std::string& command) {
-  SWARM_ASSIGN_OR_RETURN(
-      const std::string name,
-      run.OneArgument("stack name missing", command + " command takes exactly 1 argument"));
+  SWARM_ASSIGN_OR_RETURN(const std::string name, StackArgument(run, command));
   SWARM_ASSIGN_OR_RETURN(auto found, ServicesOf(run.client, name));
   if (!found.services().empty()) return found;
   return Status(Code::kNotFound, "no service belongs to a stack named " + Escaped(name));
@@ -156,7 +153,39 @@ Status ShowLogsOfStack(Invocation& run) {
   return ShowLogs(run, selector);
 }
 
+// Returns why the stack of the folder's name may not be the one that the user means, or "".
+// Compose's `down` removes only the services that the files define, and prefers the variable.
+Result<std::string> DoubtAboutStack(Invocation& run, const std::string& name) {
+  SWARM_ASSIGN_OR_RETURN(const auto found, ServicesOf(run.client, name));
+  compose::Sources sources = SourcesOf(run);
+  sources.profiles = {"*"};
+  const auto project = compose::ReadProject(sources);
+  if (!project.ok()) return "the files cannot be read: " + project.status().message();
+  if (const std::string other = project->lookup("COMPOSE_PROJECT_NAME").value_or(name);
+      other != name)
+    return "COMPOSE_PROJECT_NAME names another stack, " + other;
+  const std::set<std::string> defined = convert::ServiceNames(*project);
+  std::vector<std::string> others;
+  for (const pb::Service& service : found.services()) {
+    if (IsServiceOf(name, service) && !defined.contains(NameOf(service)))
+      others.push_back(NameOf(service));
+  }
+  if (others.empty()) return std::string();
+  return "it has services that the files here do not define: " + Shortened(Join(others, ", "), 200);
+}
+
+Status RemoveStackOfFolder(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const std::string name, StackOfFolder(run));
+  SWARM_ASSIGN_OR_RETURN(const std::string doubt, DoubtAboutStack(run, name));
+  if (doubt.empty()) return RemoveStack(run, name);
+  return {Code::kFailedPrecondition,
+          Escaped("stack " + name + " was not removed, because " + doubt) +
+              "\nhint: if you mean this stack, run `swarmctl stack rm " + Escaped(name) +
+              ConnectionFlags(run.flags) + "`"};
+}
+
 Status RemoveStacks(Invocation& run) {
+  if (run.arguments.empty()) return RemoveStackOfFolder(run);
   return run.ForEach("stack name missing",
                      [&run](const std::string& name) { return RemoveStack(run, name); });
 }
@@ -168,7 +197,36 @@ constexpr const char* kDeployAbout =
     "as they are. If the content of a secret or config has changed, it gets a new name, and the\n"
     "services that use it are updated. Docker's own client can work with the stack as well.";
 
+constexpr const char* kRemoveAbout =
+    "Without a name, it removes the stack of the Compose files in the current folder, unless that\n"
+    "stack has other services too. A service stops before those that it depends on. Volumes stay.";
+
 }  // namespace
+
+Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project,
+                                      bool for_cluster) {
+  const Result<bool> follows =
+      for_cluster ? ClusterFollowsCompose(run.client) : Result<bool>(false);
+  auto stack = convert::ToStack(project, SourcesOf(run), follows.ok() && *follows);
+  if (!stack.ok()) return InOneLine(stack.status());
+  SWARM_RETURN_IF_ERROR(follows.status());
+  for (const std::string& warning : stack->warnings) run.Warn(warning);
+  return stack;
+}
+
+Result<std::string> StackOfFolder(Invocation& run) {
+  auto name = compose::ReadProjectName(SourcesOf(run));
+  if (name.status().code() == Code::kNotFound || (name.ok() && name->empty()))
+    return run.Misused("stack name missing; give one, or go to the folder of its Compose file");
+  if (!name.ok()) return InOneLine(name.status().WithContext("the stack's name is unknown"));
+  return name;
+}
+
+Result<std::string> StackArgument(Invocation& run, const std::string& command) {
+  if (run.arguments.size() > 1) return run.Misused(command + " takes one stack");
+  if (run.arguments.empty()) return StackOfFolder(run);
+  return run.arguments[0];
+}
 
 Command StackCommands() {
   return {
@@ -177,7 +235,13 @@ Command StackCommands() {
       "",
       "Deploy services from Compose files",
       {},
-      {{"config", {}, "", "Show the Compose files as they are understood", FileFlags(), {}, Config},
+      {{"config",
+        {},
+        "",
+        "Show the Compose files as they are understood",
+        ComposeFileFlags(),
+        {},
+        Config},
        {"deploy",
         {},
         "[stack]",
@@ -189,7 +253,7 @@ Command StackCommands() {
         kDeployAbout},
        {"logs",
         {"log"},
-        "<stack>",
+        "[stack]",
         "Show the output of all services of a stack",
         LogFlags(),
         {},
@@ -197,11 +261,19 @@ Command StackCommands() {
         Completes::kNothing,
         kLogsAbout},
        {"ls", {"list"}, "", "List stacks", ListFlags(""), {}, ListStacks},
-       {"ps", {}, "<stack>", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
-       {"remove", {"rm"}, "<stack>...", "Remove stacks", {}, {}, RemoveStacks},
+       {"ps", {}, "[stack]", "List the tasks of a stack", TaskListFlags(), {}, ListTasksOfStack},
+       {"remove",
+        {"rm"},
+        "[stack...]",
+        "Remove stacks",
+        {},
+        {},
+        RemoveStacks,
+        Completes::kNothing,
+        kRemoveAbout},
        {"services",
         {},
-        "<stack>",
+        "[stack]",
         "List the services of a stack",
         ListFlags(""),
         {},

@@ -14,6 +14,7 @@
 
 #include "base/strings.h"
 #include "manager/resolve.h"
+#include "stacks/short_names.h"
 #include "wait/observer.h"
 
 namespace swarm::ctl {
@@ -71,6 +72,8 @@ Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text) {
   auto task = FindTask(client, text);
   if (task.status().code() != Code::kNotFound) return task;
   if (code != Code::kNotFound) return service.status();
+  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(client, text));
+  if (of_stack) return ChooseTask(client, *of_stack);
   return Status(Code::kNotFound, "no service or task is named " + text +
                                      "\nsee `swarmctl service ls` and `swarmctl task ls`");
 }

@@ -55,6 +55,10 @@ class StackMountsTest : public testing::Test {
         Words{"unshare", "--mount", "sh", "-c", script, "-", swarmctl_, "-s", manager().socket()} +
         Deploy("copy/compose.yaml")));
   }
+  Finished InFolder(const Words& command) {
+    return Execute(Words{"env", "-C", project_.path(), swarmctl_, "-s", manager().socket()} +
+                   command);
+  }
   std::string InTask(const std::string& script) {
     return manager().GoodCtl({"exec", "s_app", "--", "sh", "-c", script});
   }
@@ -117,6 +121,43 @@ TEST_F(StackMountsTest, DataStaysWhereTheFirstDeploymentPutIt) {
   WriteProject("./data:/data, ./new:/new");
   EXPECT_THAT(DeployFromLaptop(), HasSubstr("mount ./new of s_app is the volume"));
   EXPECT_EQ(InTask("cat /data/row"), "kept\n");
+}
+
+TEST_F(StackMountsTest, TheCommandsOfAReadmeWorkInTheProjectsFolder) {
+  InProject("echo file > note && echo secret > key");
+  WriteText(project_ / "compose.yaml", R"(name: s
+services:
+  db:
+    image: tool:1
+    network_mode: none
+    command: [sh, -c, 'echo row > /data/row; echo started; exec sleep 1000']
+    stop_grace_period: 0s
+    volumes: [data:/data]
+  worker:
+    {image: 'tool:1', network_mode: none, command: sleep 1000, stop_grace_period: 0s, depends_on: [db]}
+  tool:
+    image: tool:1
+    profiles: [tools]
+    network_mode: none
+    secrets: [key]
+    volumes: [data:/data, ./note:/note:ro]
+volumes: {data: {}}
+secrets: {key: {file: key}}
+)");
+  EXPECT_THAT(InFolder({"run", "tool", "true"}).err, HasSubstr("no stack is named s"));
+  manager().GoodCtl(Deploy());
+  EXPECT_EQ(manager().GoodCtl({"exec", "db", "sh", "-c", "cat /data/row"}), "row\n");
+  EXPECT_EQ(manager().GoodCtl({"service", "logs", "--raw", "db"}), "started\n");
+  EXPECT_EQ(manager().GoodCtl({"run", "-c", project_ / "compose.yaml", "tool", "--", "sh", "-c",
+                               "cat /data/row /note /run/secrets/key"}),
+            "row\nfile\nsecret\n");
+  for (const char* command : {"ps", "services", "logs", "history", "watch"}) {
+    EXPECT_THAT(Good(InFolder({"stack", command})), Not(testing::IsEmpty())) << command;
+  }
+  EXPECT_THAT(InFolder({"stack", "rollback", "7"}).err, HasSubstr("stack s keeps no release 7"));
+  EXPECT_THAT(Good(InFolder({"stack", "rm"})),
+              testing::StartsWith("service s_worker removed\nservice s_db removed\n"));
+  EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
 }
 
 }  // namespace

@@ -8,7 +8,6 @@
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
-namespace {
 
 MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan) {
   MigrationNeeds out;
@@ -19,6 +18,8 @@ MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan) {
   }
   return out;
 }
+
+namespace {
 
 // The condition `service_started` is met as soon as an update is stored, so the update would
 // replace the database's task under the migration. The added needs are optional, because the user

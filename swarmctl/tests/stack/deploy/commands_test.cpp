@@ -12,6 +12,7 @@
 #include "manager/releases.h"
 #include "rollout/history.h"
 #include "stacks/cluster_state.h"
+#include "stacks/short_names.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/verdict.h"
 #include "validation/writes.h"
@@ -381,6 +382,67 @@ TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
   node_ = "home";
   Deploy("services: {a: {image: i, volumes: [./data:/d, ./conf:/c:ro, /run/docker.sock:/s]}}");
   EXPECT_THAT(Run({"stack", "rm", "s"}).err, testing::EndsWith(":\n  /data on home\n"));
+}
+
+TEST_F(StackCommandTest, RemovalStopsDependantsFirstAndOutlastsATaskThatHangs) {
+  Deploy("services: {a: {image: i}, b: {image: i}, c: {image: i}}");
+  Answer("ListReleases", Make<swarmd::v1::ListReleasesResponse>(R"(releases {
+      migration_needs { key: "s_b" value { names: "s_a" } }
+      migration_needs { key: "s_c" value { names: "s_b" } } })"));
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  Answer("RemoveNetwork", pb::RemoveNetworkResponse());
+  node_ = "home";
+  paused_ = [] { return false; };
+  EXPECT_EQ(Run({"stack", "rm", "s"}).out, "service s_c removed\n");
+  paused_ = [this] {
+    states_["s_c"] = pb::SHUTDOWN;
+    return true;
+  };
+  const Outcome outcome = Run({"stack", "rm", "s"});
+  EXPECT_THAT(outcome.out, testing::StartsWith(
+                               "service s_c removed\nservice s_b removed\nservice s_a removed\n"));
+  EXPECT_THAT(outcome.err, AllOf(HasSubstr("s_b has not stopped in time"), Not(HasSubstr("s_c"))));
+}
+
+TEST_F(StackCommandTest, RemovalWithoutANameTakesOnlyTheStackOfTheFiles) {
+  Deploy("services: {a: {image: i}, b: {image: i}}");
+  Answer("RemoveService", pb::RemoveServiceResponse());
+  Answer("RemoveNetwork", pb::RemoveNetworkResponse());
+  const auto refusal = [this](const std::vector<std::string>& command = {"stack", "rm"}) {
+    const Outcome outcome = Run(command);
+    EXPECT_EQ(outcome.exit_code, kFailure);
+    EXPECT_FALSE(manager_->requests.contains("RemoveService"));
+    return outcome.err;
+  };
+  EXPECT_THAT(refusal(), HasSubstr("stack name missing"));
+  files_["compose.yaml"] = "name: s\nservices: {a: {image: i}}";
+  EXPECT_THAT(refusal(), AllOf(HasSubstr("do not define: s_b"), HasSubstr("swarmctl stack rm s`")));
+  files_["compose.yaml"] =
+      "name: s\nservices: {a: {image: i}, b: {image: '${TAG:?}', profiles: [p]}}";
+  EXPECT_THAT(refusal(), HasSubstr("the files cannot be read"));
+  EXPECT_EQ(Run({"stack", "services", "-q"}).out, "s_a\ns_b\n");
+  files_[".env"] = "TAG=i\nCOMPOSE_PROJECT_NAME=test";
+  EXPECT_THAT(refusal(), HasSubstr("names another stack, test"));
+  files_[".env"] = "TAG=i";
+  EXPECT_THAT(refusal({"stack", "rm", ""}), HasSubstr("is empty"));
+  EXPECT_THAT(Run({"stack", "rm"}).out, HasSubstr("service s_b removed"));
+}
+
+TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
+  const auto add = [this](const std::string& stack) {
+    services_[stack] = Make<pb::Service>(
+        R"(spec {
+        annotations { name: ")" +
+        stack + R"(_db" labels { key: "com.docker.stack.namespace" value: ")" + stack + R"(" } }
+        task { networks { aliases: "store" } } })");
+  };
+  Client client([this]() -> Result<std::shared_ptr<Channel>> { return {manager_}; }, {});
+  add("shop");
+  EXPECT_EQ(NameOf(FindServiceByShortName(client, "store").value().value()), "shop_db");
+  EXPECT_FALSE(FindServiceByShortName(client, "other").value());
+  add("blog");
+  EXPECT_THAT(FindServiceByShortName(client, "store").status().message(),
+              HasSubstr("blog_db, shop_db"));
 }
 
 TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {

@@ -1,0 +1,16 @@
+// The names that a Compose project's README uses for its containers.
+#pragma once
+
+#include <optional>
+#include <string>
+
+#include "manager/client.h"
+#include "swarm/status.h"
+
+namespace swarm::ctl {
+
+// Returns the service of a stack that has this `container_name`, network alias or key, or nothing.
+// It is an error if there are several.
+Result<std::optional<pb::Service>> FindServiceByShortName(Client& client, const std::string& name);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,27 @@
+// What other commands share with `swarmctl stack`: the Compose files of the current folder.
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "cli/command.h"
+#include "compose/project.h"
+#include "convert/stack.h"
+
+namespace swarm::ctl {
+
+// The flags that SourcesOf reads.
+std::vector<FlagSpec> ComposeFileFlags();
+// The result refers to `run`, and has no name.
+compose::Sources SourcesOf(Invocation& run);
+// Converts the project, and prints its warnings. `for_cluster` asks the cluster what the keys mean
+// there.
+Result<convert::Stack> ConvertProject(Invocation& run, const compose::Project& project,
+                                      bool for_cluster);
+
+// The name under which `stack deploy` would deploy the current folder.
+Result<std::string> StackOfFolder(Invocation& run);
+// The command's only argument, or else StackOfFolder.
+Result<std::string> StackArgument(Invocation& run, const std::string& command);
+
+}  // namespace swarm::ctl
