@@ -47,7 +47,7 @@ constexpr std::string_view kServiceLabels =
     "swarm.schedule.on-deploy swarm.may-start-unhealthy swarm.check-ports "
     "swarm.autoscale.min swarm.autoscale.max swarm.autoscale.cpu swarm.autoscale.memory "
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
-    "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of "
+    "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of swarm.pre-start "
     "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
     "swarm.domain. swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "

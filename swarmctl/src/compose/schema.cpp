@@ -197,8 +197,7 @@ std::span<const Row> Table() {
       Row("services.post_start.privileged", kBoolean),
       Row("services.post_start.user", kText),
       Row("services.post_start.working_dir", kText),
-      Row("services.pre_start", kMaps)
-          .Refused("make it a service, and wait for it with service_completed_successfully"),
+      Row("services.pre_start", kMaps),
       Row("services.pre_start.command", kCommand).Merges(kWhole),
       Row("services.pre_start.environment", kPairs),
       Row("services.pre_start.image", kText),

@@ -68,6 +68,11 @@ Status ConvertBuild(Conversion& all, ServiceDraft& service);
 // aliases.cpp: call it when all services have their networks and their `depends_on`.
 Status ConvertAliases(Conversion& all, Drafts& drafts);
 
+// pre_start.cpp: each step becomes a job. Call it when the services are complete.
+Status ConvertPreStart(Conversion& all, Drafts& drafts);
+// `number` begins at 1.
+std::string KeyOfPreStartStep(const std::string& service, std::size_t number);
+
 // deployment.cpp: for a service that another one waits to complete.
 void MakeJob(Conversion& all, ServiceDraft& service);
 

@@ -100,8 +100,9 @@ std::string AloneOnDefault(const Stack& stack) {
   for (const auto& [key, service] : stack.services) {
     const auto& uses = service.spec.task().networks();
     if (std::ranges::none_of(uses, [&](const auto& use) { return use.target() == name; })) continue;
-    if (!out.empty() || uses.size() > 1) return "";
-    out = key;
+    const std::string& owner = service.pre_start_of.empty() ? key : service.pre_start_of;
+    if ((!out.empty() && out != owner) || uses.size() > 1) return "";
+    out = owner;
   }
   return out;
 }
@@ -116,6 +117,8 @@ std::set<std::string> ServiceNames(const compose::Project& project) {
   std::set<std::string> out;
   for (const config::Entry& entry : Fields(project.root)["services"].entries()) {
     out.insert(ServiceName(project.name, entry.key));
+    for (std::size_t step = Fields(entry.value)["pre_start"].items().size(); step > 0; --step)
+      out.insert(ServiceName(project.name, KeyOfPreStartStep(entry.key, step)));
   }
   return out;
 }
@@ -147,6 +150,7 @@ Result<Stack> ToStack(const compose::Project& project, const compose::Sources& s
   }
   SWARM_RETURN_IF_ERROR(LinkNeeds(all, drafts));
   SWARM_RETURN_IF_ERROR(ConvertAliases(all, drafts));
+  SWARM_RETURN_IF_ERROR(ConvertPreStart(all, drafts));
   for (const config::Entry& entry : entries) {
     SWARM_RETURN_IF_ERROR(AddInOrder(entry.key, drafts, &stack));
   }

@@ -19,6 +19,9 @@ namespace swarm::ctl::convert {
 inline constexpr const char* kNamespace = "com.docker.stack.namespace";
 // The service label with the image as the file spells it.
 using rollout::kImageLabel;
+// The container label of a service with `pre_start`, and of the jobs of its steps. It is a number,
+// which a deployment raises to run all steps and replace the service's tasks.
+inline constexpr const char* kPreStartLabel = "swarm.pre-start";
 
 // Each `place` below is "file:line:column".
 
@@ -109,6 +112,8 @@ struct StackService {
   // What the tag means now, if the deployment was asked to find that out and the name stays a tag.
   std::string newest_digest;
   bool has_deploy = false;  // so it is written for a swarm
+  // The key of the service with `pre_start` that this is, or whose step this is. Otherwise empty.
+  std::string pre_start_of;
 };
 
 struct Stack {

@@ -6,6 +6,7 @@
 #include <map>
 #include <utility>
 
+#include "cli/flags.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
 #include "constraint/readiness.h"
@@ -44,11 +45,38 @@ bool HaveSameImage(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   return a.task().container().image() == b.task().container().image();
 }
 
+bool StartsTasks(const ServiceStep& step) {
+  return step.action == Action::kUpdate ? step.replaces_tasks : step.action != Action::kNone;
+}
+
+// The values of convert::kPreStartLabel, by StackService::pre_start_of.
+using PreStartRuns = std::map<std::string, std::uint64_t>;
+
+// The highest value counts, because a deployment may have failed between a step and its service.
+PreStartRuns StoredPreStartRuns(const convert::Stack& stack, const ClusterState& state) {
+  std::map<std::string, std::string> owners;  // by the names of the services and their steps
+  for (const auto& [key, service] : stack.services) {
+    if (!service.pre_start_of.empty())
+      owners[service.spec.annotations().name()] = service.pre_start_of;
+  }
+  PreStartRuns out;
+  for (const pb::Service& service : state.services.services()) {
+    const auto owner = owners.find(NameOf(service));
+    const auto& labels = service.spec().task().container().labels();
+    if (owner == owners.end() || !labels.contains(convert::kPreStartLabel)) continue;
+    if (const auto run = ParseUint(labels.at(convert::kPreStartLabel), 10, 63); run.ok())
+      out[owner->second] = std::max(out[owner->second], *run);
+  }
+  return out;
+}
+
 class Planner {
  public:
-  Planner(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now)
+  Planner(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now,
+          PreStartRuns pre_start_runs = {})
       : stack_(stack),
         state_(state),
+        pre_start_runs_(std::move(pre_start_runs)),
         facts_(state.facts),
         secrets_(stack.name, state.secrets, state.same_secrets, now, &plan_),
         configs_(stack.name, state.configs, state.same_secrets, now, &plan_) {
@@ -219,6 +247,12 @@ class Planner {
       step.key = key;
       step.where = absl::StrCat(service.place, ": services.", key);
       step.spec = service.spec;
+      if (!service.pre_start_of.empty()) {
+        (*step.spec.mutable_task()
+              ->mutable_container()
+              ->mutable_labels())[convert::kPreStartLabel] =
+            std::to_string(pre_start_runs_[service.pre_start_of]);
+      }
       for (const auto& [needed, need] : service.needs) {
         step.needs.push_back(
             {steps.at(needed), need.condition != convert::Condition::kStarted, need.required});
@@ -230,7 +264,7 @@ class Planner {
         Refuse(step.where, "another service has the same name in other letter case; rename one");
       }
       if (const auto found = stored.extract(name)) step.stored = found.mapped();
-      Link(&step);
+      Link(service.pre_start_of.empty() ? key : service.pre_start_of, &step);
       step.renews_image = HasNewImage(service, step);
       ChooseAction(stack_.name, network_names_, &step, &plan_);
       if (!service.has_deploy && OnlyAddsStartLabel(step)) {
@@ -250,8 +284,9 @@ class Planner {
     }
   }
 
-  // Replaces the names of networks, secrets and configs by IDs.
-  void Link(ServiceStep* step) {
+  // Replaces the names of networks, secrets and configs by IDs. `key` is that of the service in
+  // the files.
+  void Link(const std::string& key, ServiceStep* step) {
     pb::ServiceSpec& spec = step->spec;
     for (auto& use : *spec.mutable_task()->mutable_networks()) {
       const auto id = network_ids_.find(use.target());
@@ -261,7 +296,7 @@ class Planner {
     configs_.Link(&spec);
     // Nobody has asked for that network, and no other service is on it. So it must not keep the
     // service from the only nodes that could run it.
-    if (step->key == stack_.alone_on_default && services::RunsOnlyWithoutOverlay(spec, facts_)) {
+    if (key == stack_.alone_on_default && services::RunsOnlyWithoutOverlay(spec, facts_)) {
       spec.mutable_task()->clear_networks();
       Warn("service " + step->name(),
            "it runs without the stack's default network, because its nodes have no overlay "
@@ -389,6 +424,7 @@ class Planner {
 
   const convert::Stack& stack_;
   const ClusterState& state_;
+  PreStartRuns pre_start_runs_;
   services::ClusterFacts facts_;  // with the networks that are to be created
   Plan plan_;
   PayloadPlanner<Secrets> secrets_;
@@ -400,7 +436,17 @@ class Planner {
 }  // namespace
 
 Plan MakePlan(const convert::Stack& stack, const ClusterState& state, bool prune, WallTime now) {
-  return Planner(stack, state, prune, now).Make();
+  PreStartRuns runs = StoredPreStartRuns(stack, state);
+  Plan plan = Planner(stack, state, prune, now, runs).Make();
+  // As under Compose, a service and its steps get new containers together.
+  std::set<std::string> renewed;
+  for (std::size_t i = 0; i < plan.services.size(); ++i) {
+    const std::string& owner = stack.services[i].second.pre_start_of;
+    if (!owner.empty() && StartsTasks(plan.services[i]) && renewed.insert(owner).second)
+      ++runs[owner];
+  }
+  if (renewed.empty()) return plan;
+  return Planner(stack, state, prune, now, runs).Make();
 }
 
 Plan CompleteRollbackPlan(rollout::ServicePlan services, const ClusterState& state) {

@@ -160,5 +160,29 @@ secrets: {key: {file: key}}
   EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
 }
 
+TEST_F(StackMountsTest, PreStartStepsPrepareTheVolumeAndAFailedStepKeepsTheOldTask) {
+  const auto deploy = [this](const std::string& second) {
+    WriteText(project_ / "compose.yaml", R"(services:
+  app:
+    image: tool:1
+    user: '1000'
+    command: [sh, -c, 'echo main >> /data/log; exec sleep 1000']
+    stop_grace_period: 0s
+    volumes: [data:/data]
+    deploy: {update_config: {monitor: 1ms}}
+    healthcheck: {test: 'tail -1 /data/log | grep main', interval: 1h, start_period: 1m, start_interval: 100ms}
+    pre_start:
+      - command: sh -c 'echo one >> /data/log; chown 1000 /data/log'
+      - command: )" + second + "\nvolumes: {data: {}}");
+    return manager().Ctl(Deploy());
+  };
+  Good(deploy("sh -c 'echo two >> /data/log'"));
+  Good(deploy("sh -c 'echo two >> /data/log'"));
+  EXPECT_EQ(InTask("cat /data/log"), "one\ntwo\nmain\n");
+  EXPECT_THAT(deploy("sh -c 'exit 3'").err,
+              HasSubstr("job s_app-pre-start-2 failed with exit code 3"));
+  EXPECT_EQ(InTask("cat /data/log"), "one\ntwo\nmain\none\n");
+}
+
 }  // namespace
 }  // namespace swarm::test

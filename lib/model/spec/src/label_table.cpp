@@ -61,6 +61,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.image-updates.tried", kService},
     {"swarm.mount:", kService},
     {"swarm.run-of", kService},
+    {"swarm.pre-start", kContainer},
     {"swarm.executors"},
     {"swarm.expects:"},
     {"swarm.unavailable"},

@@ -114,5 +114,57 @@ TEST_F(ConvertTest, AnotherAddressReplacesTheTasks) {
   }
 }
 
+TEST_F(ConvertTest, PreStartStepsAreJobsBetweenTheDependenciesAndTheService) {
+  const Stack stack = Convert(R"(services:
+  web:
+    image: x
+    entrypoint: serve
+    user: '1000'
+    privileged: true
+    ports: ['80:80']
+    labels: {traefik.enable: 'true'}
+    environment: {A: a, B: b}
+    volumes: [data:/data, /cache]
+    depends_on: [db]
+    pre_start:
+      - {command: migrate up, environment: [B=c]}
+      - {image: y, user: '5', working_dir: /data}
+  db: {image: z}
+volumes: {data: {}}
+)");
+  ASSERT_EQ(stack.services.size(), 4U);
+  const StackService& first = stack.services[1].second;
+  const pb::ContainerSpec& container = first.spec.task().container();
+  EXPECT_EQ(first.spec.annotations().name(), "s_web-pre-start-1");
+  EXPECT_EQ(first.spec.replicated_job().total_completions(), 1U);
+  EXPECT_EQ(first.needs.at("db").condition, Condition::kHealthy);
+  EXPECT_EQ(container.image(), "x:latest");
+  EXPECT_THAT(container.args(), testing::ElementsAre("migrate", "up"));
+  EXPECT_THAT(container.env(), testing::UnorderedElementsAre("A=a", "B=c"));
+  EXPECT_EQ(container.mounts(0).source(), "s_data");
+  EXPECT_TRUE(container.command().empty() && container.user().empty());
+  EXPECT_FALSE(container.labels().contains("traefik.enable"));
+  EXPECT_FALSE(first.spec.annotations().labels().contains("swarm.privileged"));
+  EXPECT_TRUE(first.spec.endpoint().ports().empty());
+  EXPECT_TRUE(first.spec.task().networks(0).aliases().empty());
+  const StackService& second = stack.services[2].second;
+  EXPECT_EQ(second.spec.task().container().image(), "y:latest");
+  EXPECT_EQ(second.spec.task().container().user(), "5");
+  EXPECT_EQ(second.needs.at("web-pre-start-1").condition, Condition::kCompleted);
+  EXPECT_EQ(stack.services[3].second.needs.at("web-pre-start-2").condition, Condition::kCompleted);
+  EXPECT_THAT(warnings_, testing::ElementsAre(testing::HasSubstr("files in /cache")));
+}
+
+TEST_F(ConvertTest, PreStartStepsThatCannotWorkAreRefused) {
+  const std::string step = "pre_start: [{command: a}]";
+  EXPECT_THAT(ErrorOf(Web("pre_start: [{command: a, per_replica: true}]")),
+              testing::HasSubstr("services.web.pre_start.per_replica is not supported"));
+  EXPECT_THAT(ErrorOf(Web(step, "  web-pre-start-1: {image: x}")), testing::HasSubstr("rename"));
+  EXPECT_THAT(
+      ErrorOf(Web(step + ", volumes: [/d:/d], deploy: {labels: {swarm.volumes: exclusive}}")),
+      testing::HasSubstr("second writer of /d"));
+  EXPECT_EQ(Convert(Web(step + ", scale: 0")).services.size(), 1U);
+}
+
 }  // namespace
 }  // namespace swarm::ctl::convert

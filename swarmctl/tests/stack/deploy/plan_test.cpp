@@ -165,6 +165,26 @@ TEST_F(PlanTest, AServiceThatStaysDoneIsNamed) {
   EXPECT_THAT(PlanFor(Web("")).warnings, ElementsAre(HasSubstr("update --force s_web")));
 }
 
+TEST_F(PlanTest, AServiceAndItsPreStartStepsGetNewTasksTogether) {
+  const auto file = [](const std::string& keys, const std::string& second = "b") {
+    return Web(keys + "pre_start: [{command: a}, {image: j, command: " + second + "}]");
+  };
+  const auto renewed = [this](const std::string& text) {
+    return std::ranges::count(PlanFor(text).services, true, &ServiceStep::replaces_tasks);
+  };
+  Store(file(""));
+  EXPECT_EQ(renewed(file("")), 0);
+  EXPECT_EQ(renewed(file("scale: 3, ")), 0);
+  EXPECT_EQ(renewed(file("user: u, ")), 3);
+  EXPECT_EQ(renewed(file("", "c")), 3);
+  // The deployment ends after the steps.
+  const pb::Service before = state_.services.services(2);
+  Store(file("", "c"));
+  EXPECT_EQ(renewed(file("", "c")), 0);
+  *state_.services.mutable_services(2) = before;
+  EXPECT_EQ(renewed(file("", "c")), 3);
+}
+
 TEST_F(PlanTest, ANewStackIsCreatedOnce) {
   const std::string file = Web("") + "configs: {unused: {content: x}}";
   EXPECT_EQ(Text(file),
