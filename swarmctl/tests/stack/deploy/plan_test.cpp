@@ -122,7 +122,7 @@ TEST_F(PlanTest, WhatNoNodeWouldRunIsNamedWithItsLine) {
       {"deploy: {resources: {reservations: {memory: 1g}}}", "1024 MiB"},
       {"deploy: {labels: {swarm.executor: docker}}", "executor docker"},
       {"gpus: all", "GPUs"},
-      {"privileged: true", "\"privileged\" to `allow`"},
+      {"privileged: true\n  devices: [/dev/kmsg]", R"(["privileged", "device:/dev/kmsg"])"},
       {"devices: [/dev/fuse]", "device:/dev/fuse"},
       {"security_opt: ['label:type:x']", "SELinux"},
       {"working_dir: app", "absolute"},
@@ -163,6 +163,26 @@ TEST_F(PlanTest, AServiceThatStaysDoneIsNamed) {
   Store(Web(""));
   state_.completed = {"s_web"};
   EXPECT_THAT(PlanFor(Web("")).warnings, ElementsAre(HasSubstr("update --force s_web")));
+}
+
+TEST_F(PlanTest, AServiceAndItsPreStartStepsGetNewTasksTogether) {
+  const auto file = [](const std::string& keys, const std::string& second = "b") {
+    return Web(keys + "pre_start: [{command: a}, {image: j, command: " + second + "}]");
+  };
+  const auto renewed = [this](const std::string& text) {
+    return std::ranges::count(PlanFor(text).services, true, &ServiceStep::replaces_tasks);
+  };
+  Store(file(""));
+  EXPECT_EQ(renewed(file("")), 0);
+  EXPECT_EQ(renewed(file("scale: 3, ")), 0);
+  EXPECT_EQ(renewed(file("user: u, ")), 3);
+  EXPECT_EQ(renewed(file("", "c")), 3);
+  // The deployment ends after the steps.
+  const pb::Service before = state_.services.services(2);
+  Store(file("", "c"));
+  EXPECT_EQ(renewed(file("", "c")), 0);
+  *state_.services.mutable_services(2) = before;
+  EXPECT_EQ(renewed(file("", "c")), 3);
 }
 
 TEST_F(PlanTest, ANewStackIsCreatedOnce) {
