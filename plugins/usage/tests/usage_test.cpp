@@ -13,6 +13,7 @@
 #include "rpc/router.h"
 #include "support/counting_store.h"
 #include "swarm/rpc_typed.h"
+#include "swarm/times.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_usage;
 
@@ -82,6 +83,7 @@ class UsageTest : public testing::Test {
       task.node_id = node;
       task.slot = slot;
       task.status.state = pb::RUNNING;
+      task.status.timestamp = ToTaskTime(world_.sim().Now());
     });
   }
   void Connect(const std::string& node) {

@@ -22,6 +22,8 @@ if(SWARM_TESTS)
   set_tests_properties(problem_kinds_test PROPERTIES LABELS unit TIMEOUT 60)
   add_library(faulty_plugin MODULE faulty_plugin.cpp)
   target_link_libraries(faulty_plugin PRIVATE swarm::core swarm::kit swarm_warnings)
+  file(CONFIGURE OUTPUT faulty.map CONTENT "{ global: swarm_*; local: *; };\n")
+  target_link_options(faulty_plugin PRIVATE -Wl,--version-script=${CMAKE_CURRENT_BINARY_DIR}/faulty.map)
   set_target_properties(faulty_plugin PROPERTIES OUTPUT_NAME swarm_faulty
     LIBRARY_OUTPUT_DIRECTORY ${SWARM_TEST_OUTPUT_DIRECTORY})
 endif()
