@@ -46,26 +46,27 @@ WallTime BeginOfFailures(const Task& last, const pb::Service& service, const Vie
   return since;
 }
 
-// Whether another task of the slot serves: an earlier one that was to be replaced, or a successor.
-// A successor that has not outlived the failed task proves nothing.
-bool SlotServes(const Task& failed, const View& view, WallTime now) {
+// Another task of the slot that serves now: an earlier one that was to be replaced, or a successor.
+TaskPtr ServingInSlot(const Task& failed, const View& view) {
+  TaskPtr found;
+  (void)view.FindTasks(SlotOfTask(failed), [&](const TaskPtr& task) {
+    const bool runs = task->service_id == failed.service_id && task->id != failed.id &&
+                      task->status.state == pb::RUNNING && task->desired_state <= pb::RUNNING &&
+                      task->status.err.empty() &&
+                      !constraint::AwaitsPort(task->status.state, task->status.message);
+    const auto node = runs ? view.Get<pb::Node>(task->node_id) : nullptr;
+    if (node && node->status().state() != pb::NodeStatus::DOWN) found = task;
+    return !found;
+  });
+  return found;
+}
+
+// A successor that has not outlived the failed task may be about to fail too.
+bool HasOutlived(const Task& task, const Task& failed, WallTime now) {
   const WallTime ended = BoundedWallTime(TaskTimestamp(failed));
   const Duration lifetime = ended - std::clamp(BoundedWallTime(failed.created_at),
                                                ended - std::chrono::minutes(10), ended);
-  bool serves = false;
-  (void)view.FindTasks(SlotOfTask(failed), [&](const TaskPtr& task) {
-    if (task->service_id != failed.service_id || task->id == failed.id ||
-        task->status.state != pb::RUNNING || task->desired_state > pb::RUNNING ||
-        !task->status.err.empty() ||
-        constraint::AwaitsPort(task->status.state, task->status.message))
-      return true;
-    const auto node = view.Get<pb::Node>(task->node_id);
-    serves = node && node->status().state() != pb::NodeStatus::DOWN &&
-             (task->created_at < failed.created_at ||
-              BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime - lifetime);
-    return !serves;
-  });
-  return serves;
+  return BoundedWallTime(TaskTimestamp(task)) < now - kSettleTime - lifetime;
 }
 
 bool HasOpenPorts(const pb::Service& service, const View& view) {
@@ -121,8 +122,8 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
   const pb::Service& service = *verdict.service;
   // The only task of a crash loop runs now and then, and so does one whose port is closed.
   const bool closed = constraint::AwaitsPort(task.status.state, task.status.message);
-  const bool slot_serves = SlotServes(task, view, now);
-  const bool serves = slot_serves || verdict.counts.outdated > 0 ||
+  const TaskPtr serving = ServingInSlot(task, view);
+  const bool serves = serving || verdict.counts.outdated > 0 ||
                       (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
                        (!closed || HasOpenPorts(service, view)));
   problem->severity =
@@ -135,7 +136,7 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
     problem->command = "swarmctl service logs " + problem->name + " --tail 20";
   }
   if (verdict.counts.missing == 0 && verdict.counts.waiting == 0 && verdict.counts.outdated == 0 &&
-      task_counts::HasFailed(task) && slot_serves) {
+      task_counts::HasFailed(task) && serving && HasOutlived(*serving, task, now)) {
     problem->severity = Severity::kWarning;
     problem->detail += "; it runs again now, and this warning ends if it keeps running";
     problem->command = "swarmctl service ps --all " + problem->name;

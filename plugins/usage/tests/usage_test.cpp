@@ -13,7 +13,6 @@
 #include "rpc/router.h"
 #include "support/counting_store.h"
 #include "swarm/rpc_typed.h"
-#include "swarm/times.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_usage;
 
@@ -83,7 +82,6 @@ class UsageTest : public testing::Test {
       task.node_id = node;
       task.slot = slot;
       task.status.state = pb::RUNNING;
-      task.status.timestamp = ToTaskTime(world_.sim().Now());
     });
   }
   void Connect(const std::string& node) {
@@ -340,6 +338,7 @@ TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
     world_.SetState(id, pb::FAILED);
   }
   AddRunning("w5", "b", 2);
+  world_.SetState("w5", pb::RUNNING);
   EXPECT_EQ(now("swarm_service_failing web"), 1) << "a loop counts also while a task runs";
   EXPECT_EQ(metrics.failures->value(), 3U);
   world_.sim().RunFor(11min);

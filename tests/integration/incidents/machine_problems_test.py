@@ -42,7 +42,7 @@ class NetworkTest(ProblemRig):
         until(lambda: self.visit(2, "http://any:9090") == "200")
 
     def stop_listening(self):
-        script = "httpd -h /; sleep 8; pkill -f ^httpd; echo gave up; exec sleep 9999"
+        script = "httpd -f -h / & sleep 12; kill $!; echo gave up; exec sleep 9999"
         self.deploy("taken", {"web": service(script, ports=["9090:80"], deploy=pinned_to("n1"))}, "--wait")
         self.cure("service/unreachable", "task on n1 no longer accepts connections at TCP port 9090",
                   "gave up", fix=lambda: self.ctl("stack", "rm", "taken"))
