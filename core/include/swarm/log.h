@@ -34,7 +34,7 @@ using RaisedFault = std::shared_ptr<const void>;
 
 struct LoggedFault {
   std::string module;
-  std::string text;  // the message and the fields of its first line
+  std::string text;  // the message, without the fields
 };
 
 class LogFaults;
@@ -77,7 +77,6 @@ class SWARM_EXPORT Logger {
 
  private:
   void Print(LogLevel level, std::string_view message, const std::vector<LogField>& fields) const;
-  LoggedFault FaultOf(std::string_view message, const std::vector<LogField>& fields) const;
 
   std::shared_ptr<spdlog::logger> backend_;
   std::shared_ptr<LogFaults> faults_;

@@ -85,6 +85,15 @@ void AppendField(std::string& out, bool json, std::string_view key, std::string_
   }
 }
 
+// The fields of the line stay on the node, because they may have what only admins may see.
+LoggedFault FaultOf(const std::vector<LogField>& fields_of_logger, std::string_view message) {
+  LoggedFault out{"swarmd", std::string(message)};
+  for (const LogField& field : fields_of_logger) {
+    if (field.key == kModuleKey) out.module = field.value;
+  }
+  return out;
+}
+
 // Writes a line's level as the digit of its syslog priority.
 class PriorityFlag final : public spdlog::custom_flag_formatter {
  public:
@@ -128,7 +137,7 @@ bool Logger::Enabled(LogLevel level) const {
 
 void Logger::Write(LogLevel level, std::string_view message, std::vector<LogField> fields) const {
   if (faults_ && level >= LogLevel::kWarn)
-    faults_->Count(message, FaultOf(message, fields), std::chrono::steady_clock::now());
+    faults_->Count(FaultOf(*fields_, message), std::chrono::steady_clock::now());
   Print(level, message, fields);
 }
 
@@ -141,20 +150,11 @@ RaisedFault Logger::Raise(std::string_view message, const std::vector<LogField>&
   Print(level, message, fields);
   // Callers test the result to see whether they have logged the fault already.
   if (!faults_) return std::make_shared<int>();
-  return faults_->Raise(FaultOf(message, fields), std::chrono::steady_clock::now());
+  return faults_->Raise(FaultOf(*fields_, message), std::chrono::steady_clock::now());
 }
 
 std::vector<LoggedFault> Logger::Faults() const {
   return faults_ ? faults_->List(std::chrono::steady_clock::now()) : std::vector<LoggedFault>();
-}
-
-LoggedFault Logger::FaultOf(std::string_view message, const std::vector<LogField>& fields) const {
-  LoggedFault out{"swarmd", std::string(message)};
-  for (const LogField& field : *fields_) {
-    if (field.key == kModuleKey) out.module = field.value;
-  }
-  for (const LogField& field : fields) AppendField(out.text, false, field.key, field.value);
-  return out;
 }
 
 void Logger::Print(LogLevel level, std::string_view message,

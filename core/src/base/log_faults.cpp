@@ -14,10 +14,10 @@ constexpr std::size_t kMostSeries = 256;
 
 }  // namespace
 
-void LogFaults::Count(std::string_view message, LoggedFault line, Time now) {
+void LogFaults::Count(LoggedFault line, Time now) {
   const std::lock_guard lock(mutex_);
   DropEnded(now);
-  std::pair key(line.module, std::string(message));
+  std::pair key(line.module, line.text);
   if (series_.size() >= kMostSeries && !series_.contains(key)) return;
   Series& series =
       series_.try_emplace(std::move(key), Series{{std::move(line), now}, now}).first->second;

@@ -6,7 +6,6 @@
 #include <memory>
 #include <mutex>
 #include <string>
-#include <string_view>
 #include <utility>
 #include <vector>
 
@@ -19,8 +18,8 @@ class SWARM_EXPORT LogFaults {
  public:
   using Time = std::chrono::steady_clock::time_point;
 
-  // The lines of one module with the same `message` form a series.
-  void Count(std::string_view message, LoggedFault line, Time now);
+  // Equal lines form a series.
+  void Count(LoggedFault line, Time now);
   RaisedFault Raise(LoggedFault line, Time now);
   // See Logger::Faults.
   std::vector<LoggedFault> List(Time now);

@@ -106,6 +106,9 @@ void ServerQueue::Record(const std::string& failure) {
     failing_ = logger_.Raise("an admission server fails: see `swarmctl admission ls`",
                              {{"server", server_.name()}, {"error", failure}});
   }
+  // Only the next question shows whether the server is back, and that may come days later.
+  if (failing_)
+    forget_failure_ = loop_->After(std::chrono::minutes(1), [this] { failing_.reset(); });
   server_.set_state(failure.empty() ? "ok" : "failing");
   if (!failure.empty()) server_.set_last_error(failure);
 }

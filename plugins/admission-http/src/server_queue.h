@@ -50,6 +50,7 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   const Logger logger_;
   swarmd::v1::AdmissionServer server_;
   RaisedFault failing_;
+  std::unique_ptr<Timer> forget_failure_;
   const Duration timeout_;
   const std::unique_ptr<http::Transport> transport_;
   std::map<std::uint64_t, Entry> entries_;  // by their numbers, which rise

@@ -65,9 +65,11 @@ void Replicator::Ask(Source& source) {
                             const Result<std::shared_ptr<const api::CopyRecordsResponse>>& answer) {
     if (!answer.ok() || !copies_) return AskAgain(source, answer.status());
     const Status added = copies_->Add(request, **answer);
-    if (!added.ok() && source.retries.failures() == 0)
-      context_.logger().Warn("another manager's audit records are not copied",
-                             {{"node.id", source.node_id}, {"error", added.message()}});
+    if (added.ok()) source.fault.reset();
+    if (!added.ok() && !source.fault)
+      source.fault =
+          context_.logger().Raise("another manager's audit records are not copied",
+                                  {{"node.id", source.node_id}, {"error", added.message()}});
     AskAgain(source, added);
   };
   CallUnary<api::CopyRecordsResponse>(

@@ -36,6 +36,7 @@ class Replicator {
     std::shared_ptr<Channel> channel;
     std::unique_ptr<Timer> pause;
     Backoff retries{std::chrono::milliseconds(50), std::chrono::seconds(15)};
+    RaisedFault fault = nullptr;
   };
   struct Waiting {
     api::CopyRecordsRequest request;

@@ -90,6 +90,7 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
                          : Result<std::optional<Scaling>>(std::nullopt);
   if (!scaling.ok()) Complain(service_id, scaling.status().message());
   if (!scaling.ok() || !scaling->has_value() || IsStopped(*service, **scaling)) {
+    if (scaling.ok() && known_.contains(service_id)) Complain(service_id, "");
     pending_.erase(service_id);
     return false;
   }

@@ -105,15 +105,17 @@ void Authority::ReadRoot() {
   if (!root.ok()) {
     const std::string error = root.status().ToString();
     if (std::exchange(root_error_, error) != error) {
-      parts_.logger.Error("the cluster's root certificate cannot be used", {{"error", error}});
+      root_fault_ = parts_.logger.Raise("the cluster's root certificate cannot be used",
+                                        {{"error", error}}, LogLevel::kError);
     }
     // It can be as soon as this machine's clock is right.
     return RetryLater();
   }
   root_ = std::move(*root);
   root_error_.clear();
+  root_fault_.reset();
   if (!root_->CanSign() && !parts_.external->Serves()) {
-    parts_.logger.Warn(
+    root_fault_ = parts_.logger.Raise(
         "the cluster has neither its root's key nor an external CA for it: no node can join or "
         "renew its certificate");
   }

@@ -93,6 +93,7 @@ class Authority : public std::enable_shared_from_this<Authority> {
   std::string signer_key_;  // what root_ was made of
   std::optional<pki::RootCa> root_;
   std::string root_error_;  // why there is none
+  RaisedFault root_fault_;
   // Being signed or saved: node id and request.
   std::set<std::pair<std::string, std::string>> saving_;
   std::unique_ptr<Timer> retry_;

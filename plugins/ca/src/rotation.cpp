@@ -72,6 +72,7 @@ void Rotation::End() {
   wanted_.reset();
   key_.clear();
   waiting_for_.clear();
+  stuck_.reset();
   timer_.reset();
 }
 
@@ -130,10 +131,11 @@ void Rotation::Report() {
     names += (names.empty() ? "" : ", ") + id;
   }
   if (waiting_for_.size() > kNamesInReport) names += ", ...";
-  parts_.logger.Warn(
+  RaisedFault fault = parts_.logger.Raise(
       "the rotation of the root waits for nodes; one that will not come back has to "
       "be removed",
       {{"count", std::to_string(waiting_for_.size())}, {"nodes", names}});
+  if (!stuck_) stuck_ = std::move(fault);
 }
 
 void Rotation::AskNodes() {

@@ -54,6 +54,7 @@ class Rotation : public std::enable_shared_from_this<Rotation> {
   std::optional<Issuer> wanted_;  // while there is a rotation
   std::string key_;               // which one: the root object without its tokens
   std::set<std::string> waiting_for_;
+  RaisedFault stuck_;
   int ticks_ = 0;
   bool writing_ = false;
   std::unique_ptr<Timer> timer_;

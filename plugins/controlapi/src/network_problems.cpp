@@ -28,19 +28,23 @@ constexpr Duration kNetworkPatience = std::chrono::seconds(15);
 
 void AddFaultsOfNode(const pb::Node& node, const std::vector<const Fault*>& faults,
                      ProblemList* out) {
-  std::string detail = Sentence(*faults.front());
+  // Visitors do not depend on the published ports that one node reaches at another.
+  const auto harms = [](const Fault* fault) { return !fault->what.starts_with("ports/"); };
+  const auto harmful = std::ranges::find_if(faults, harms);
+  std::string detail = Sentence(harmful != faults.end() ? **harmful : *faults.front());
   if (faults.size() > 1) absl::StrAppend(&detail, " (and ", faults.size() - 1, " more)");
-  out->problems.push_back({.key = ProblemKey("node", node.id(), "network"),
-                           .subject = "Node",
-                           .name = plugin_list::NameOf(node),
-                           .summary = "has a network fault",
-                           .detail = std::move(detail),
-                           .recovery = "no longer has a network fault",
-                           .notify_after = kNetworkPatience,
-                           .urgent = true,
-                           .severity = Severity::kDegraded,
-                           .since = ToWallTime(node.meta().updated_at()),
-                           .command = "swarmctl network check"});
+  out->problems.push_back(
+      {.key = ProblemKey("node", node.id(), "network"),
+       .subject = "Node",
+       .name = plugin_list::NameOf(node),
+       .summary = "has a network fault",
+       .detail = std::move(detail),
+       .recovery = "no longer has a network fault",
+       .notify_after = kNetworkPatience,
+       .urgent = harmful != faults.end(),
+       .severity = harmful != faults.end() ? Severity::kDegraded : Severity::kWarning,
+       .since = ToWallTime(node.meta().updated_at()),
+       .command = "swarmctl network check"});
 }
 
 void AddFaults(const network_report::Report& report, ProblemList* out) {

@@ -177,7 +177,8 @@ void AddSafeMode(const LeaderFacts& facts, ProblemList* out) {
        .name = facts.hostname,
        .summary = "is in safe mode",
        .detail = "it starts and replaces no task, and the states of nodes and tasks are out of "
-                 "date. When your repairs are done, restart every manager without --safe-mode",
+                 "date. When your repairs are done, restart every manager without --safe-mode or "
+                 "node.safe_mode",
        .recovery = "has left safe mode",
        .urgent = true,
        .severity = Severity::kDegraded,

@@ -5,6 +5,7 @@
 #include <map>
 #include <set>
 
+#include "base/strings.h"
 #include "kit/text.h"
 #include "plugin_list/plugin_list.h"
 #include "service/releases.h"
@@ -43,6 +44,11 @@ std::string QuotedCommand(const std::string& text) {
                                     : text.substr(begin + 1, text.find('`', begin + 1) - begin - 1);
 }
 
+std::string PlainNameOf(const pb::Node& node) {
+  const std::string name = plugin_list::NameOf(node);
+  return kit::CheckName(base::ToLower(name), "").ok() ? name : node.id();
+}
+
 swarmd::v1::ListProblemsResponse ListingOf(ProblemList list, const View& view) {
   std::vector<Problem>& problems = list.problems;
   constexpr std::size_t kLongestText = 1000;
@@ -75,12 +81,12 @@ swarmd::v1::ListProblemsResponse ListingOf(ProblemList list, const View& view) {
         problem.command.empty() ? QuotedCommand(problem.summary) : problem.command, kLongestText));
     if (const auto node = view.Get<pb::Node>(problem.run_on)) {
       out.set_run_on(node->id());
-      out.mutable_command()->append("   # on " +
-                                    kit::PrintableLine(plugin_list::NameOf(*node), 100));
+      out.mutable_command()->append("   # on " + PlainNameOf(*node));
     }
   }
   for (const std::string& text : list.unchecked)
     response.add_unchecked(kit::PrintableLine(text, kLongestText));
+  response.set_lists_unchecked(true);
   AddReleases(view, &response);
   return response;
 }

@@ -4,8 +4,6 @@
 #include <chrono>
 #include <utility>
 
-#include "node_problems.h"
-#include "plugin_list/plugin_list.h"
 #include "problem_listing.h"
 #include "swarm/external_log.h"
 #include "swarm/rpc_typed.h"
@@ -114,14 +112,16 @@ void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
   list.problems.insert(list.problems.begin(), of_plugins.problems.begin(),
                        of_plugins.problems.end());
   for (const std::string& file : of_plugins.hung) {
-    list.problems.push_back({.key = ProblemKey("plugin", file, "hung"),
-                             .subject = "Plugin",
-                             .name = file,
-                             .summary = "does not answer its check for problems",
-                             .recovery = "answers again",
-                             .notify_after = std::chrono::minutes(1),
-                             .command = kRestartSwarmd,
-                             .run_on = host_.node().node_id});
+    list.problems.push_back(
+        {.key = ProblemKey("plugin", file, "hung"),
+         .subject = "Plugin",
+         .name = file,
+         .summary = "does not answer its check for problems",
+         .recovery = "answers again",
+         .notify_after = std::chrono::minutes(1),
+         // An orderly stop would wait for the check. systemd starts swarmd again.
+         .command = "systemctl kill --kill-who=main --signal=KILL swarmd",
+         .run_on = host_.node().node_id});
     list.unchecked.push_back("whatever the plugin " + file + " watches");
     list.may_lack_checks = true;
   }
@@ -145,7 +145,7 @@ swarmd::v1::ListManagersResponse ProblemService::ListManagers() const {
     auto& manager = *out.add_managers();
     const auto node = view->Get<pb::Node>(member.node_id);
     manager.set_node_id(member.node_id);
-    manager.set_name(node ? plugin_list::NameOf(*node) : member.node_id);
+    manager.set_name(node ? PlainNameOf(*node) : member.node_id);
     manager.set_address(member.address);
     manager.set_self(member.self);
     manager.set_leader(member.leader);

@@ -5,6 +5,7 @@
 #include "base/task_times.h"
 #include "constraint/readiness.h"
 #include "constraint/reasons.h"
+#include "kit/text.h"
 #include "problem_listing.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
@@ -91,7 +92,11 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
     // The other ways out need a file, or give up the data.
     const bool inactive =
         wait->obstacle == DataObstacle::kNodeDrained || wait->obstacle == DataObstacle::kNodePaused;
-    return inactive ? QuotedCommand(error) : "swarmctl volume ls --local";
+    // Only the scheduler writes the error of a pending task, but the node has chosen its own name.
+    const std::string cure = inactive && state == pb::PENDING ? QuotedCommand(error) : "";
+    const bool is_plain = kit::CheckName(cure.substr(cure.rfind(' ') + 1), "").ok() &&
+                          std::ranges::count(cure, ' ') == 3;
+    return is_plain ? cure : "swarmctl volume ls --local";
   }
   const std::int64_t limit = task.spec->resources().limits().memory_bytes();
   if (state == pb::FAILED && reason == TaskReason::kOutOfMemory) {

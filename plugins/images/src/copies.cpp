@@ -76,7 +76,8 @@ void Copies::Fetch(const std::string& lease) {
 void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedImage>& image) {
   Copy& copy = kept_.at(lease);
   copy.fetch.reset();
-  if (image.ok() && copy.image.platforms_size() <= 1 && image->id == copy.image.id()) return;
+  if (image.ok() && copy.image.platforms_size() <= 1 && image->id == copy.image.id())
+    return copy.fault.reset();
   // Each platform has an ID of its own.
   const auto own = store_.Find("image@" + copy.image.digest());
   if (image.ok() && own.ok() && own->id == image->id &&

@@ -104,6 +104,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::vector<PublishedService> ports;      // of the ingress network
     std::map<RecordId, std::string> records;  // of other nodes
     std::set<RecordId> recalled;              // those that only the snapshot has told
+    // By the IDs of services whose records went with a lost node, that node's address. They are
+    // forgotten once any node answers, or the managers have given up that node's tasks.
+    std::map<std::string, std::string> lost_services;
   };
   struct Task {
     TaskPlan plan;
@@ -159,7 +162,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void DescribeFailingPorts(const std::map<std::string, std::set<std::uint16_t>>& failing);
   bool NoteWhetherAlone();
   void KeepRoutesTo(const ReachPeer& peer);
-  bool NeedsOtherNodes() const;
+  bool ForgetLostServices(bool all);
+  bool ServesADomainAlone() const;
 
   // overlay_address.cpp: where other nodes reach this one
   void Begin(const std::string& address);
@@ -282,8 +286,6 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   TaskChecks task_checks_{parts_.runtime.clock(), std::bind_front(&Overlay::SendProbe, this)};
   std::unique_ptr<Timer> paths_watch_;
   std::optional<SteadyTime> alone_since_;
-  // The IDs of services whose tasks went with a lost node, since another node last answered.
-  std::set<std::string> lost_services_;
   std::set<std::string> gone_;  // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;

@@ -221,7 +221,7 @@ void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
   const auto endpoint = network.endpoints.extract(id);
   if (endpoint.empty()) return;
   if (const Endpoint& gone = endpoint.mapped(); gone.lost && gone.ready && !gone.service_id.empty())
-    lost_services_.insert(gone.service_id);
+    network.lost_services[gone.service_id] = members_.all().at(gone.member).address;
   names_.Remove(network.network.id, id);
   Forget(endpoint.mapped().address);
   Changed(network);

@@ -58,7 +58,7 @@ void Overlay::CheckTasksOf(const std::vector<PublishedService>& services) {
   }
   std::set<TaskTarget> targets;
   for (const PublishedService& service : services) {
-    if (service.protocol != Protocol::kTcp || !parts_.options.probe_ports) continue;
+    if (service.protocol != Protocol::kTcp) continue;
     for (const PublishedTask& task : service.tasks) {
       const auto node = nodes.find(task.ingress_address);
       const bool is_here = !task.gateway_address.empty();
@@ -87,9 +87,9 @@ void Overlay::WatchPaths() {
     if (!reach_->reach().IsSilent(peer.node)) report->answering.insert(peer.ingress_address);
     if (peer.lost && reach_->reach().HasAnswered(peer.node)) KeepRoutesTo(peer);
   }
-  report->cut_off = (alone || !peers.empty()) && report->answering.empty();
-  if (!report->answering.empty()) lost_services_.clear();
-  report->can_serve = !task_checks_.AllDomainsFail() && !(report->cut_off && NeedsOtherNodes());
+  const bool has_lost_services = ForgetLostServices(!report->answering.empty());
+  report->cut_off = (alone || has_lost_services || !peers.empty()) && report->answering.empty();
+  report->can_serve = !task_checks_.AllDomainsFail() && (!report->cut_off || ServesADomainAlone());
   if (parts_.report_paths) parts_.report_paths(std::move(report));
 }
 
@@ -110,7 +110,9 @@ void Overlay::DescribeFailingPorts(const std::map<std::string, std::set<std::uin
 
 bool Overlay::NoteWhetherAlone() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
-  const bool expects_others = exchange_ && !(managers_.empty() && members_.empty());
+  const auto is_other = [this](const std::string& manager) { return manager != address_; };
+  const bool expects_others = exchange_ && (std::ranges::any_of(managers_, is_other) ||
+                                            (reach_ && !reach_->peers().empty()));
   const auto lives = [](const auto& member) { return member.second.alive; };
   if (!expects_others || std::ranges::any_of(members_.all(), lives)) {
     alone_since_.reset();
@@ -132,21 +134,38 @@ void Overlay::KeepRoutesTo(const ReachPeer& peer) {
   }
 }
 
-// Whether this node has no task for any domain, or lacks a service that other nodes have or had.
-bool Overlay::NeedsOtherNodes() const {
-  std::set<std::string> missing = lost_services_;
-  std::set<std::string> here;
-  bool serves_domain = false;
-  for (const auto& [network_id, network] : networks_) {
-    for (const auto& [id, endpoint] : network.endpoints) {
-      if (!endpoint.ready || endpoint.service_id.empty()) continue;
-      (endpoint.member.empty() ? here : missing).insert(endpoint.service_id);
-      serves_domain =
-          serves_domain || (endpoint.member.empty() &&
-                            std::ranges::any_of(endpoint.ports, &PublishedPort::internal));
-    }
+// Returns whether any are left.
+bool Overlay::ForgetLostServices(bool all) {
+  bool any = false;
+  for (auto& [id, network] : networks_) {
+    std::erase_if(network.lost_services, [&](const auto& service) {
+      return all || (given_up_ && std::ranges::count(*given_up_, service.second) > 0);
+    });
+    any = any || !network.lost_services.empty();
   }
-  return !serves_domain || !std::ranges::includes(here, missing);
+  return any;
+}
+
+// Whether this node has a task of a domain, and a task of each service on that task's networks.
+bool Overlay::ServesADomainAlone() const {
+  const auto is_complete = [this](const PlannedNetwork& planned) {
+    const auto network = networks_.find(planned.network.id);
+    if (network == networks_.end()) return true;
+    std::set<std::string> here;
+    std::set<std::string> elsewhere;
+    for (const auto& service : network->second.lost_services) elsewhere.insert(service.first);
+    for (const auto& [id, endpoint] : network->second.endpoints) {
+      if (endpoint.ready && !endpoint.service_id.empty())
+        (endpoint.member.empty() ? here : elsewhere).insert(endpoint.service_id);
+    }
+    return std::ranges::includes(here, elsewhere);
+  };
+  return std::ranges::any_of(tasks_, [&is_complete](const auto& entry) {
+    const TaskPlan& plan = entry.second.plan;
+    return entry.second.saved.announced() && plan.ingress &&
+           std::ranges::any_of(plan.ingress->endpoint.ports, &PublishedPort::internal) &&
+           std::ranges::all_of(plan.networks, is_complete);
+  });
 }
 
 }  // namespace swarm::network_overlay

@@ -26,7 +26,7 @@ void TaskChecks::Tick() {
   std::vector<std::pair<const TaskTarget, Check>*> due;
   for (auto& entry : checks_) {
     Check& check = entry.second;
-    if (check.sent) Judge(check, now);
+    if (check.sent) Judge(entry.first, check, now);
     if (!check.sent && check.due <= now) due.push_back(&entry);
   }
   // If a thousand tasks fail at once, some verdicts must come without waiting for all the others.
@@ -42,13 +42,15 @@ void TaskChecks::Tick() {
   }
 }
 
-void TaskChecks::Judge(Check& check, SteadyTime now) const {
+void TaskChecks::Judge(const TaskTarget& target, Check& check, SteadyTime now) const {
   const bool accepted = check.probe && check.probe->Accepted();
   const bool refused = check.probe && check.probe->Refused();
   if (check.probe && !accepted && !refused && now - *check.sent < kTaskPatience) return;
   check.has_accepted = check.has_accepted || accepted;
-  // A probe that could not be sent says nothing against the task.
-  const bool works = accepted || !check.probe || (refused && !check.has_accepted);
+  // A refusal shows that the path works, so only the task's own node reports it. A probe that could
+  // not be sent says nothing against the task.
+  const bool has_closed = target.node.empty() && check.has_accepted;
+  const bool works = accepted || !check.probe || (refused && !has_closed);
   check.verdict.Add(works, kLostTaskProbes);
   check.doubts = works == check.verdict.fault() ? check.doubts + 1 : 0;
   // A refusal comes at once, and must not count faster than silence does.

@@ -60,7 +60,7 @@ class TaskChecks {
     bool has_accepted = false;
   };
 
-  void Judge(Check& check, SteadyTime now) const;
+  void Judge(const TaskTarget& target, Check& check, SteadyTime now) const;
 
   const Clock& clock_;
   PortChecks::Send send_;

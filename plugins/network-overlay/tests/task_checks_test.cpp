@@ -65,14 +65,14 @@ TEST_F(TaskChecksTest, ATaskThatStartsSlowlyOrNeverListensHasNoFault) {
   }
 }
 
-TEST_F(TaskChecksTest, ATaskThatStopsListeningFails) {
-  checks_.Set({Target("a", 80)});
+TEST_F(TaskChecksTest, ATaskThatStopsListeningFailsOnlyAtItsOwnNode) {
+  checks_.Set({Target("", 80), Target("a", 80)});
   Run(2);
-  replies_["task-on-a"] = Reply::kRefuse;
+  replies_["task-on-"] = replies_["task-on-a"] = Reply::kRefuse;
   Run(12);
   EXPECT_THAT(checks_.FailingPorts(), IsEmpty());
   Run(8);
-  EXPECT_THAT(checks_.FailingPorts(), ElementsAre(Pair("a", ElementsAre(80))));
+  EXPECT_THAT(checks_.FailingPorts(), ElementsAre(Pair("", ElementsAre(80))));
 }
 
 TEST_F(TaskChecksTest, AThousandTasksCostNoMoreProbesAndTheirNodeIsFoundAsSoon) {

@@ -66,6 +66,7 @@ void Schedules::OnCommit(const Commit& commit) {
   for (const swarm::Event& event : commit.events) {
     if (event.table != Table::kService) continue;
     const auto& service = static_cast<const pb::Service&>(*event.object);
+    if (event.change == Change::kRemove || !HasLabel(service)) refusals_.erase(service.id());
     const bool known = times_.contains(service.id()) || complaints_.contains(service.id());
     if (known || (event.change != Change::kRemove && HasLabel(service))) {
       changed_.insert(service.id());
@@ -110,10 +111,12 @@ void Schedules::Visit(const std::string& service_id, Action run, kit::Reconciler
           return Visit(service_id, Action::kSkippedTooLarge, std::move(done));
         }
         if (run == Action::kRan && automation::IsRefused(status)) {
-          context_.logger().Warn("scheduled run refused",
-                                 {{"service.id", service_id}, {"error", status.message()}});
+          refusals_[service_id] = context_.logger().Raise(
+              "scheduled run refused", {{"service.id", service_id}, {"error", status.message()}});
           return Visit(service_id, Action::kSkippedRefused, std::move(done));
         }
+        if (status.ok() && run == Action::kRan && outcome->action == Action::kRan)
+          refusals_.erase(service_id);
         if (status.ok()) Report(service_id, *outcome);
         done(status);
       });

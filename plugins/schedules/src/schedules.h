@@ -40,6 +40,7 @@ class Schedules final : public ComponentLogic {
   std::set<std::string> changed_;     // since their last visit began
   // The last one about each service.
   std::map<std::string, std::pair<std::string, RaisedFault>> complaints_;
+  std::map<std::string, RaisedFault> refusals_;  // by service, until its next run begins
   kit::Reconciler reconciler_{
       context_, {.name = "schedules"}, std::bind_front(&Schedules::Reconcile, this)};
 };

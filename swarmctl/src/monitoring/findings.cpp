@@ -109,7 +109,10 @@ Result<Findings> FindingsIn(Invocation& run, const Result<Payload>& answer) {
         "run this at such a manager, or use `swarmctl service ls` and `swarmctl node ls`");
   SWARM_RETURN_IF_ERROR(answer.status());
   SWARM_ASSIGN_OR_RETURN(const auto list, answer->As<swarmd::v1::ListProblemsResponse>());
-  return Findings{*list};
+  Findings out{*list};
+  if (!list->lists_unchecked())
+    out.list.add_unchecked("the network and the managers, because the leader has release 0.4");
+  return out;
 }
 
 }  // namespace

@@ -15,6 +15,7 @@ WRITE = "it is advice on a change that has succeeded, which a user's client woul
 NOTICES = {
     "core/src/node/refusal_log.cpp": [CLIENT],
     "core/src/tls/gate.cpp": [CLIENT],
+    "lib/common/base/src/connection_limit.cpp": [CLIENT],
     "lib/policy/automation/src/author.cpp": [WRITE, WRITE],
     "plugins/agent/src/connecting.cpp": [NO_LEADER],
     "plugins/agent/src/log_reader.cpp": ["a client reads logs too slowly, and is told so"],

@@ -74,7 +74,7 @@ class ProblemRig(IncidentRig):
         return next((each for each in problems or []
                      if kind_of(each["key"]) == kind and re.search(text, each["text"], re.DOTALL)), None)
 
-    def await_problem(self, kind, text, limit=int(os.environ.get("LIM", 150))):
+    def await_problem(self, kind, text, limit=150):
         begin = time.monotonic()
         try:
             problem = until(lambda: self.find(self.problems(), kind, text), limit)
@@ -84,8 +84,8 @@ class ProblemRig(IncidentRig):
         return problem
 
     def type_on(self, number, command):
-        """These machines have no systemd, so the rig does what its two commands would do."""
-        if command == "systemctl restart swarmd":
+        """These machines have no systemd, so the rig does what its commands would do."""
+        if command in ("systemctl restart swarmd", "systemctl kill --kill-who=main --signal=KILL swarmd"):
             if self.nodes[number].poll() is None:
                 self.kill_node(number)
             self.start_node(number)
@@ -98,7 +98,7 @@ class ProblemRig(IncidentRig):
         print("$", command, "\n" + done.stdout, flush=True)
         return done.stdout
 
-    def cure(self, kind, text, shows="", before=None, fix=None, limit=int(os.environ.get("LIM", 150))):
+    def cure(self, kind, text, shows="", before=None, fix=None, limit=150):
         """`shows` must be in the command's output. If the command only explains the problem, `fix` then
         ends it. `before` is what the problem's text asks for first. Returns the problem."""
         problem = self.await_problem(kind, text, limit)

@@ -12,8 +12,7 @@ class LogFaultsTest : public testing::Test {
  protected:
   static LogFaults::Time At(int second) { return LogFaults::Time(std::chrono::seconds(second)); }
   void LogAt(std::initializer_list<int> seconds, const std::string& message = "no space") {
-    for (const int second : seconds)
-      faults_.Count(message, {"raft", message + " at " + std::to_string(second)}, At(second));
+    for (const int second : seconds) faults_.Count({"raft", message}, At(second));
   }
   std::vector<std::string> ListAt(int second) {
     std::vector<std::string> out;
@@ -34,13 +33,13 @@ TEST_F(LogFaultsTest, ABurstAndRareLinesAreNoFault) {
 
 TEST_F(LogFaultsTest, ALineThatRepeatsIsAFaultUntilItStops) {
   LogAt({0, 10, 20, 30});
-  EXPECT_THAT(ListAt(60), ElementsAre("raft: no space at 0"));
+  EXPECT_THAT(ListAt(60), ElementsAre("raft: no space"));
   EXPECT_THAT(ListAt(61), IsEmpty());
 }
 
 TEST_F(LogFaultsTest, AFaultLastsThroughTheGrowingPausesOfARetry) {
   LogAt({0, 1, 3, 7, 15, 31, 63, 127});
-  EXPECT_THAT(ListAt(255), ElementsAre("raft: no space at 0"));
+  EXPECT_THAT(ListAt(255), ElementsAre("raft: no space"));
   EXPECT_THAT(ListAt(300), IsEmpty());
 }
 

@@ -58,7 +58,8 @@ struct ConnectionLimit::State {
     std::vector<LogField> fields = {{"listener", listener}, {"error", why}};
     if (!host.empty()) fields.push_back({"peer", host});
     fields.push_back({"repeated", std::to_string(std::exchange(left_out, 0))});
-    logger.Warn(message, std::move(fields));
+    // Without a host, the listener itself has failed.
+    host.empty() ? logger.Warn(message, std::move(fields)) : logger.Notice(message, fields);
   }
 
   const std::string listener;

@@ -248,8 +248,8 @@ class Reading {
     }
   }
 
-  // A task that does not even answer its own node is no fault of the paths to it. The other tasks
-  // that do not answer are one, unless a fault of the two nodes explains it already.
+  // If a task does not even answer its own node, the paths to it are not to blame. Any other silent
+  // task is a fault between two nodes, unless such a fault is listed already.
   void DropEchoesOfTaskFaults() {
     std::set<std::pair<const Node*, std::uint16_t>> own;
     for (const FailingPort& one : report_.failing_ports) {

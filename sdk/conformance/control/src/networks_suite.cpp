@@ -156,9 +156,8 @@ TEST_F(ControlNetworksSuite, OneInUseStays) {
   *service.mutable_spec() = ASpec("web");
   service.mutable_spec()->mutable_task()->add_networks()->set_target(made->id());
   Put(service);
-  EXPECT_EQ(
-      WithoutCause(Remove(made->id())),
-      Status(Code::kFailedPrecondition, "network " + made->id() + " is in use by service web-id"));
+  EXPECT_EQ(Remove(made->id()), Status(Code::kFailedPrecondition,
+                                       "network " + made->id() + " is in use by service web-id"));
   Write([](Transaction& tx) { return tx.Remove<pb::Service>("web-id"); });
   pb::Task task;
   task.set_id("task-id");
@@ -166,9 +165,8 @@ TEST_F(ControlNetworksSuite, OneInUseStays) {
   task.set_desired_state(pb::RUNNING);
   task.mutable_status()->set_state(pb::RUNNING);
   PutTask(task);
-  EXPECT_EQ(
-      WithoutCause(Remove(made->id())),
-      Status(Code::kFailedPrecondition, "network " + made->id() + " is in use by task task-id"));
+  EXPECT_EQ(Remove(made->id()), Status(Code::kFailedPrecondition,
+                                       "network " + made->id() + " is in use by task task-id"));
   Write([](Transaction& tx) {
     auto stopped = std::make_shared<Task>(*tx.GetTask("task-id"));
     stopped->status.state = pb::COMPLETE;

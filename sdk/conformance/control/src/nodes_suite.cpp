@@ -159,7 +159,7 @@ TEST_F(ControlNodesSuite, RemovesOnlyWhatIsDownUnlessForced) {
   AddCluster();
   AddNode("w", pb::NodeStatus::READY);
   AddNode("u", pb::NodeStatus::UNKNOWN);
-  EXPECT_EQ(WithoutCause(Remove("w")),
+  EXPECT_EQ(Remove("w"),
             Status(Code::kFailedPrecondition, "node w is not down and can't be removed"));
   EXPECT_TRUE(Remove("u").ok());
   EXPECT_TRUE(Remove("w", true).ok());

@@ -183,11 +183,11 @@ TEST_F(ControlPayloadsSuite, OnlyLabelsChange) {
 TEST_F(ControlPayloadsSuite, WhatIsInUseIsNotRemoved) {
   const auto pw = CreateSecret("pw", "x");
   AddUser("a", *pw);
-  EXPECT_EQ(WithoutCause(RemoveSecret(pw->id())),
+  EXPECT_EQ(RemoveSecret(pw->id()),
             Status(Code::kInvalidArgument, "secret 'pw' is in use by the following service: a"));
   AddUser("b", *pw);
   EXPECT_EQ(
-      WithoutCause(RemoveSecret(pw->id())),
+      RemoveSecret(pw->id()),
       Status(Code::kInvalidArgument, "secret 'pw' is in use by the following services: a, b"));
   const auto free = CreateSecret("free", "x");
   EXPECT_TRUE(RemoveSecret(free->id()).ok());

@@ -65,7 +65,7 @@ TEST_F(ControlResourcesSuite, AnExtensionInUseStays) {
   const auto kind = Extend("gpu");
   ASSERT_TRUE(Create("a", "gpu").ok());
   EXPECT_EQ(
-      WithoutCause(RemoveExtension(kind->id())),
+      RemoveExtension(kind->id()),
       Status(Code::kInvalidArgument, "extension 'gpu' is in use by the following resource: a"));
 }
 

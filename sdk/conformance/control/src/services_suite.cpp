@@ -243,7 +243,7 @@ TEST_F(ControlServicesSuite, RefusesPortsThatOthersUse) {
   AddIngress();
   const auto web = Create(Publishing("web", 80));
   ASSERT_TRUE(web.ok()) << web.status();
-  EXPECT_EQ(WithoutCause(Create(Publishing("b", 80)).status()),
+  EXPECT_EQ(Create(Publishing("b", 80)).status(),
             Status(Code::kInvalidArgument, "port '80' is already in use by service 'web' (" +
                                                web->id() + ") as an ingress port"));
   EXPECT_EQ(Create(Publishing("b", 80, P::HOST)).status().code(), Code::kInvalidArgument);
@@ -319,8 +319,7 @@ TEST_F(ControlServicesSuite, NamesAllMissingSecrets) {
   add("s2", "two");
   EXPECT_EQ(Create(spec).status().message(), "secret not found: two");
   add("s1", "other");
-  EXPECT_EQ(WithoutCause(Create(spec).status()),
-            Status(Code::kInvalidArgument, "secrets not found: two, other"));
+  EXPECT_EQ(Create(spec).status(), Status(Code::kInvalidArgument, "secrets not found: two, other"));
 }
 
 // Pinned by SwarmKit: which services are listed.

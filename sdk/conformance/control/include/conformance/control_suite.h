@@ -39,8 +39,4 @@ inline pb::ServiceSpec ASpec(const std::string& name, std::uint64_t replicas = 1
   return spec;
 }
 
-// SwarmKit's contract fixes the code and the text of an error, so the suites do not ask for a
-// cause.
-inline Status WithoutCause(const Status& status) { return {status.code(), status.message()}; }
-
 }  // namespace swarm::conformance
