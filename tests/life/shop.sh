@@ -3,7 +3,9 @@
 # A web server also runs this file, without an argument, for each order.
 me="$WHO $V ${IMAGE:-loaded} $(hostname)"
 report() { echo "$1 $me" > /shared/reports; }
-listen() { mkdir -p /www/cgi-bin && cp "$0" /www/cgi-bin/order && httpd -h /www -p "$1"; }
+# On a full disk the task fails, as a real program would. It must not run on without its pages.
+prepare() { mkdir -p /www/cgi-bin && cp "$0" /www/cgi-bin/order || exit 1; }
+listen() { httpd -h /www -p "$1"; }
 pause() { sleep "$1" & wait $!; }
 
 case ${1:-order-${TASK%/*}} in
@@ -11,8 +13,8 @@ case ${1:-order-${TASK%/*}} in
     # It finishes the requests that are under way.
     trap 'report stops; sleep 0.3; exit 0' TERM
     report starts
-    mkdir -p /www
-    echo "$(cat /run/secrets/word) $me" > /www/index.html
+    prepare
+    echo "$(cat /run/secrets/word) $me" > /www/index.html || exit 1
     case $2 in
       crash) echo broken; exit 3 ;;
       never-healthy) pause 99999 ;;
@@ -29,6 +31,7 @@ case ${1:-order-${TASK%/*}} in
   db)
     trap 'report stops; exit 0' USR1
     report starts
+    prepare
     listen 80
     # A row has eight bytes, so a full disk cannot tear it. A second writer would repeat a number.
     row=$(tail -1 /data/rows)

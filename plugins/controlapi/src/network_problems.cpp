@@ -68,8 +68,8 @@ void AddFaults(const network_report::Report& report, ProblemList* out) {
   }
   // A grant for some stacks sees this, but not the problems of nodes.
   if (!without_routes.empty())
-    out->unchecked.push_back("the connections between tasks on " + SomeNames(without_routes) +
-                             " and other nodes; see `swarmctl network check`");
+    out->unchecked.push_back("whether tasks reach each other, because of network faults at " +
+                             SomeNames(without_routes));
 }
 
 // How the service's users know a port of the routing mesh. Empty if it is not the service's.
@@ -120,7 +120,7 @@ void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, Prob
       ports.insert(port.published_port());
     for (const auto& mesh : domains::MeshPortsOf(service.endpoint())) ports.insert(mesh.second);
     Problem problem = ProblemOf(service, ProblemKey("service", service.id(), "unreachable"),
-                                "cannot be reached everywhere", "");
+                                "fails for the visitors of some nodes", "");
     std::set<const pb::Node*> nodes;
     for (const std::uint32_t number : ports) {
       for (auto [at, end] = by_port.equal_range(number); at != end; ++at) {

@@ -108,9 +108,10 @@ class NodeReview {
     if (silence < kUnreachableAfter) return;
     const std::string& seen_at = node_.status().addr();
     const std::string old = base::HostOf(member->address);
-    std::string detail = absl::StrCat(
-        "the leader ", facts_.hostname, " cannot connect to ", member->address,
-        ", so the cluster survives one failure less. Open that TCP port between the managers");
+    std::string detail =
+        absl::StrCat("the leader ", facts_.hostname, " cannot connect to ", member->address,
+                     ", so the cluster survives one failure less. If its swarmd works, open that "
+                     "TCP port between the managers");
     if (!seen_at.empty() && seen_at != old)
       absl::StrAppend(&detail, ". If the node's address has changed to ", seen_at,
                       ", restart its swarmd");
@@ -223,7 +224,8 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
   AddIfManagersDiffer(nodes, out);
 }
 
-std::string SomeNames(const std::vector<std::string>& names) {
+std::string SomeNames(std::vector<std::string> names) {
+  std::ranges::sort(names);
   constexpr std::ptrdiff_t kShown = 3;
   if (std::ssize(names) <= kShown) return base::Join(names, ", ");
   return absl::StrCat(base::Join(std::vector(names.begin(), names.begin() + kShown), ", "), " and ",

@@ -16,6 +16,6 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
                       WallTime now, ProblemList* out);
 
 // "n1, n2, n3 and 5 more".
-std::string SomeNames(const std::vector<std::string>& names);
+std::string SomeNames(std::vector<std::string> names);
 
 }  // namespace swarm::controlapi

@@ -61,7 +61,7 @@ void NodeProxy::NoteBrokenPaths() {
   if (!report) return;
   // The last node of a cluster is cut off too, but it may need no other.
   const bool cut_off = report->cut_off && !report->can_serve;
-  if (!cut_off && report->broken_ports.empty()) return;
+  if (!cut_off && !report->lacks_contact && report->broken_ports.empty()) return;
   const WallTime now = clock_.Now();
   if (broken_.empty() || broken_.back().until < now - kUntilReported)
     broken_.push_back({now - kUntilReported, now});

@@ -72,7 +72,11 @@ void BlameNetwork(const std::string& state, const std::deque<BrokenPaths>& broke
       "this node could not reach tasks on other nodes: see `swarmctl network check`";
   const bool is_the_cause =
       unconnected && (then->cut_off || then->service_ids.contains(request->service_id()));
-  request->set_failure(is_the_cause ? why : request->failure() + "; meanwhile, " + why);
+  request->set_failure(
+      is_the_cause
+          ? why
+          : request->failure() +
+                "; meanwhile, this node had no contact with another: see `swarmctl status`");
 }
 
 api::LoggedRequest RequestOf(const std::vector<std::string>& words) {
@@ -129,7 +133,9 @@ void FailingHosts::Add(const std::string& host, const RequestCounts& counts, Ste
     series.counts = {(series.counts.requests * 3 / 4) + (counts.requests * 100),
                      series.counts.errors * 3 / 4};
   series.counts.errors += counts.errors * 100;
-  if (series.counts.errors * 2 < series.counts.requests) series_.erase(host);
+  // A quiet site would take minutes to outweigh its errors.
+  const bool recovered = counts.requests > 0 && now - series.last >= std::chrono::seconds(30);
+  if (recovered || series.counts.errors * 2 < series.counts.requests) series_.erase(host);
 }
 
 std::set<std::string> FailingHosts::List(SteadyTime now) {

@@ -113,6 +113,16 @@ TEST(FailingHostsTest, MostRequestsMustFailForAMinute) {
   EXPECT_THAT(hosts.List(now), IsEmpty());
 }
 
+TEST(FailingHostsTest, OneGoodRequestAfterHalfAMinuteIsARecovery) {
+  FailingHosts hosts;
+  SteadyTime now;
+  for (int i = 0; i <= 12; ++i, now += 5s) hosts.Add("down.test", {100, 100}, now);
+  hosts.Add("down.test", {1, 0}, now);
+  EXPECT_THAT(hosts.List(now), ElementsAre("down.test"));
+  hosts.Add("down.test", {1, 0}, now + 30s);
+  EXPECT_THAT(hosts.List(now + 30s), IsEmpty());
+}
+
 TEST(RequestLogTest, ABrokenPathIsNotBlamedOnTheApplication) {
   api::RequestQuery query;
   query.mutable_request()->set_limit(10);

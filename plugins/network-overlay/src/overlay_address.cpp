@@ -98,6 +98,7 @@ void Overlay::StartExchange() {
           .news = on_loop([this](const RecordNews& news) { OnNews(news); }),
           .member = on_loop([this](const gossip::KnownMember& member) { OnMember(member); }),
           .seen = on_loop([this](const std::string& node, const std::string& port, bool works) {
+            if (works) heard_at_ = parts_.runtime.clock().SteadyNow();
             if (reach_) reach_->Tell(node, port, works);
           }),
           .spread = on_loop([this](std::uint64_t id) { OnSpread(id); }),

@@ -355,8 +355,10 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
     if (members_.IsLost(record.owner)) lost_swarmds.insert(record.value);
   }
   std::set<std::string> living;
+  std::set<std::string> doubtful;
   for (const auto& [name, member] : members_.all()) {
     if (member.alive) living.insert(member.address);
+    if (member.alive && member.suspect) doubtful.insert(member.address);
   }
   std::map<std::string, std::string> nodes;
   for (const RemotePeer& peer : ingress.peers.Owners(members_)) {
@@ -369,7 +371,7 @@ std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
   for (const auto& [node, address] : nodes) {
     const bool swarmd = swarmds.contains(address);
     const bool lost = swarmd && lost_swarmds.contains(address) && !living.contains(node);
-    out.push_back({node, address, swarmd, lost});
+    out.push_back({node, address, swarmd, lost, doubtful.contains(node)});
   }
   return out;
 }

@@ -46,14 +46,14 @@ std::unique_ptr<SynProbe> Overlay::SendProbe(bool from_switch, const std::string
   return sent.ok() ? std::move(probe) : nullptr;
 }
 
-// The tasks of lost nodes are left out, for the reason that ReachPeer::lost gives.
 void Overlay::CheckTasksOf(const std::vector<PublishedService>& services) {
   std::map<std::string, std::string> nodes;  // by the task's address on the ingress network
+  std::set<std::string> lost;
   if (const auto ingress = networks_.find(ingress_); ingress != networks_.end()) {
     for (const RemotePeer& peer : ingress->second.peers.Owners(members_))
       nodes[WithoutPrefix(peer.address)] = peer.node;
     for (const auto& [id, endpoint] : ingress->second.endpoints) {
-      if (endpoint.lost) nodes.erase(endpoint.address);
+      if (endpoint.lost) lost.insert(endpoint.address);
     }
   }
   std::set<TaskTarget> targets;
@@ -62,8 +62,10 @@ void Overlay::CheckTasksOf(const std::vector<PublishedService>& services) {
     for (const PublishedTask& task : service.tasks) {
       const auto node = nodes.find(task.ingress_address);
       const bool is_here = !task.gateway_address.empty();
-      if (task.ready && (is_here || node != nodes.end()))
-        targets.insert(TargetOf(service, task, is_here ? "" : node->second));
+      if (!task.ready || (!is_here && node == nodes.end())) continue;
+      TaskTarget target = TargetOf(service, task, is_here ? "" : node->second);
+      target.lost = !is_here && lost.contains(task.ingress_address);
+      targets.insert(std::move(target));
     }
   }
   task_checks_.Set(targets);
@@ -78,17 +80,20 @@ void Overlay::WatchPaths() {
 
   auto report = std::make_shared<attachment::PathReport>();
   report->has_tunnels = exchange_ != nullptr;
-  for (const auto& [node, ports] : failing) {
-    if (!node.empty()) report->broken_ports.insert(ports.begin(), ports.end());
-  }
+  report->broken_ports = task_checks_.UnreachedPorts();
   const std::vector<ReachPeer> none;
   const std::vector<ReachPeer>& peers = reach_ ? reach_->peers() : none;
+  bool any_answers = false;
   for (const ReachPeer& peer : peers) {
-    if (!reach_->reach().IsSilent(peer.node)) report->answering.insert(peer.ingress_address);
-    if (peer.lost && reach_->reach().HasAnswered(peer.node)) KeepRoutesTo(peer);
+    const bool silent = reach_->reach().IsSilent(peer.node);
+    any_answers = any_answers || !silent;
+    report->lacks_contact = report->lacks_contact || silent || peer.lost;
+    if (!reach_->reach().HasAnswered(peer.node)) continue;
+    report->answering.insert(peer.ingress_address);
+    if (peer.lost) KeepRoutesTo(peer);
   }
-  const bool has_lost_services = ForgetLostServices(!report->answering.empty());
-  report->cut_off = (alone || has_lost_services || !peers.empty()) && report->answering.empty();
+  const bool has_lost_services = ForgetLostServices(any_answers);
+  report->cut_off = (alone || has_lost_services || !peers.empty()) && !any_answers;
   report->can_serve = !task_checks_.AllDomainsFail() && (!report->cut_off || ServesADomainAlone());
   if (parts_.report_paths) parts_.report_paths(std::move(report));
 }
@@ -113,13 +118,9 @@ bool Overlay::NoteWhetherAlone() {
   const auto is_other = [this](const std::string& manager) { return manager != address_; };
   const bool expects_others = exchange_ && (std::ranges::any_of(managers_, is_other) ||
                                             (reach_ && !reach_->peers().empty()));
-  const auto lives = [](const auto& member) { return member.second.alive; };
-  if (!expects_others || std::ranges::any_of(members_.all(), lives)) {
-    alone_since_.reset();
-  } else if (!alone_since_) {
-    alone_since_ = now;
-  }
-  const bool alone = alone_since_ && now - *alone_since_ >= kAloneAfter;
+  // Gossip asks a member every second. A node that hears nobody is slow to declare the others dead.
+  if (!expects_others || heard_at_ == SteadyTime()) heard_at_ = now;
+  const bool alone = now - heard_at_ >= kAloneAfter;
   parts_.describe(network_report::kAloneLabel,
                   alone ? std::optional<std::string>("true") : std::nullopt);
   return alone;

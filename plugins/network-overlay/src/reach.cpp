@@ -75,6 +75,9 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
       own->tunnel = {};
       own->ports.clear();
     }
+    if (peer.doubtful) own->ports.clear();
+    // The leader is about to ask whether this machine still runs.
+    if (peer.doubtful && !before.doubtful) own->due = clock_.SteadyNow();
     if (before.ingress_address == peer.ingress_address) continue;
     ReadRoute(*own);
     own->due = clock_.SteadyNow();
@@ -86,7 +89,7 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
 
 void Reach::Tell(const std::string& node, const std::string& port, bool works) {
   const auto found = peers_.find(node);
-  if (found == peers_.end()) return;
+  if (found == peers_.end() || found->second->known.doubtful) return;
   found->second->ports[port].Add(works, kFailuresTold);
   Update();
 }
@@ -187,7 +190,8 @@ void Reach::AskNext() {
   // node that answers, because its routes stay only as long as it is seen to.
   const auto rank = [](const Peer& peer) {
     const bool is_open = peer.tunnel.fault() ? peer.answered : !peer.tunnel.good();
-    return std::pair(!is_open && !(peer.known.lost && peer.answered), peer.due);
+    return std::pair(!is_open && !((peer.known.lost || peer.known.doubtful) && peer.answered),
+                     peer.due);
   };
   Peer* next = nullptr;
   for (const auto& [node, peer] : peers_) {

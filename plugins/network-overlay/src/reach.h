@@ -44,6 +44,7 @@ struct ReachPeer {
   // Gossip holds it for dead. Its silence is then no fault of a tunnel, or the death of one machine
   // would change the labels of all others.
   bool lost = false;
+  bool doubtful = false;  // gossip suspects it, which also explains failures at the port of gossip
 };
 
 struct ReachOptions {

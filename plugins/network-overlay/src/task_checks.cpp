@@ -52,7 +52,10 @@ void TaskChecks::Judge(const TaskTarget& target, Check& check, SteadyTime now) c
   const bool has_closed = target.node.empty() && check.has_accepted;
   const bool works = accepted || !check.probe || (refused && !has_closed);
   check.verdict.Add(works, kLostTaskProbes);
-  check.doubts = works == check.verdict.fault() ? check.doubts + 1 : 0;
+  const bool serves = accepted || !check.probe;
+  check.accepts.Add(serves, kLostTaskProbes);
+  const bool is_open = works == check.verdict.fault() || serves == check.accepts.fault();
+  check.doubts = is_open ? check.doubts + 1 : 0;
   // A refusal comes at once, and must not count faster than silence does.
   check.due = *check.sent + (check.doubts > 0 ? kTaskPatience : kShortestRound);
   check.sent.reset();
@@ -62,7 +65,16 @@ void TaskChecks::Judge(const TaskTarget& target, Check& check, SteadyTime now) c
 std::map<std::string, std::set<std::uint16_t>> TaskChecks::FailingPorts() const {
   std::map<std::string, std::set<std::uint16_t>> out;
   for (const auto& [target, check] : checks_) {
-    if (check.verdict.fault()) out[target.node].insert(target.port);
+    if (check.verdict.fault() && !target.lost) out[target.node].insert(target.port);
+  }
+  return out;
+}
+
+std::set<std::uint16_t> TaskChecks::UnreachedPorts() const {
+  std::set<std::uint16_t> out;
+  for (const auto& [target, check] : checks_) {
+    if (!target.node.empty() && (target.lost ? check.accepts : check.verdict).fault())
+      out.insert(target.port);
   }
   return out;
 }
@@ -71,7 +83,7 @@ bool TaskChecks::AllDomainsFail() const {
   bool any = false;
   for (const auto& [target, check] : checks_) {
     if (!target.for_domain) continue;
-    if (!check.verdict.fault()) return false;
+    if (!check.accepts.fault()) return false;
     any = true;
   }
   return any;

@@ -29,6 +29,7 @@ struct TaskTarget {
   // from the switch, which is where the task is chosen.
   std::string address;
   std::uint16_t probed_port = 0;
+  bool lost = false;  // see ReachPeer::lost
 
   friend auto operator<=>(const TaskTarget&, const TaskTarget&) = default;
 };
@@ -45,9 +46,12 @@ class TaskChecks {
   // Reads the answers and sends probes. Call it once a second.
   void Tick();
 
-  // The ports with a task that fails, by TaskTarget::node.
+  // The ports with a task that fails, by TaskTarget::node. Lost nodes are left out.
   std::map<std::string, std::set<std::uint16_t>> FailingPorts() const;
-  // Whether domains have tasks, and every one of them fails.
+  // The ports with a task on another node to which no path leads. A lost node's refusal counts too,
+  // because this node does not hear that its tasks have changed.
+  std::set<std::uint16_t> UnreachedPorts() const;
+  // Whether domains have tasks, and none of them accepts a connection.
   bool AllDomainsFail() const;
 
  private:
@@ -56,7 +60,8 @@ class TaskChecks {
     std::optional<SteadyTime> sent;
     std::unique_ptr<SynProbe> probe;
     Verdict verdict;
-    int doubts = 0;  // answers in a row that contradict the verdict
+    Verdict accepts;  // for which every refusal is a failure
+    int doubts = 0;   // answers in a row that contradict the verdict
     bool has_accepted = false;
   };
 

@@ -86,6 +86,17 @@ TEST_F(TaskChecksTest, AThousandTasksCostNoMoreProbesAndTheirNodeIsFoundAsSoon) 
   EXPECT_THAT(checks_.FailingPorts(), ElementsAre(Pair("a", testing::Not(IsEmpty()))));
 }
 
+TEST_F(TaskChecksTest, AReplacedTaskOfALostNodeFailsTheDomainButChangesNoLabel) {
+  TaskTarget target = Target("a", 30000, true);
+  target.lost = true;
+  checks_.Set({target});
+  replies_["task-on-a"] = Reply::kRefuse;
+  Run(20);
+  EXPECT_TRUE(checks_.AllDomainsFail());
+  EXPECT_THAT(checks_.UnreachedPorts(), ElementsAre(30000));
+  EXPECT_THAT(checks_.FailingPorts(), IsEmpty());
+}
+
 TEST_F(TaskChecksTest, OneWorkingDomainIsEnough) {
   EXPECT_FALSE(checks_.AllDomainsFail());
   checks_.Set({Target("a", 30000, true), Target("b", 30001, true), Target("c", 80)});

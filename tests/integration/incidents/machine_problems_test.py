@@ -20,7 +20,7 @@ class NetworkTest(ProblemRig):
         self.drop(2, "udp dport 4789")
         self.assertEqual(self.visit(2, "https://shop.test"), "000")
         self.await_problem("service/unreachable", "n2 gets no answer from its task on n1 at TCP port 8080")
-        self.assertIn("shop_web cannot be reached", self.as_team("team", "status").stdout)
+        self.assertIn("shop_web fails for the visitors", self.as_team("team", "status").stdout)
         until(lambda: self.visit(2, HEALTH) == "503")
         self.assertEqual(self.visit(1, HEALTH), "200")
         until(lambda: self.visit(2, "https://shop.test") and "could not reach tasks on other nodes" in

@@ -16,6 +16,8 @@ struct PathReport {
   // The ingress addresses of the other nodes that answer through the tunnels. A node does so while
   // its tasks are connected, even if its swarmd is stopped.
   std::set<std::string> answering;
+  // The tunnel or the gossip of some other node does not answer.
+  bool lacks_contact = false;
   // This node reaches none of the other nodes.
   bool cut_off = false;
   // The ports of the routing mesh that lead to a task on another node which cannot be reached.
