@@ -47,7 +47,7 @@ struct Reach::Peer {
   Verdict tunnel;
   MtuSearch search;
   int route_mtu = 0;
-  bool answered = false;                 // in the last round
+  bool answered = true;                  // in the last round, if there was one
   std::map<std::string, Verdict> ports;  // that others have told of
 };
 
