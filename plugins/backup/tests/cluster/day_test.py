@@ -105,7 +105,7 @@ class NightTest(BackupRig):
 
     def lose_the_node(self):
         self.cut_power(4)
-        until(lambda: "backup restore shop_" in " ".join(self.ctl("service", "ps", "shop_ledger").split()))
+        until(lambda: "gone for good" in " ".join(self.ctl("service", "ps", "shop_ledger").split()))
         for name in "shop_a", "shop_b":
             self.ctl("backup", "restore", name)
         self.assertEqual(self.inside("cat /a/row"), "kept")
