@@ -7,6 +7,7 @@
 #include "claims.h"
 #include "copies.h"
 #include "placement.h"
+#include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
 #include "swarm/fingerprint.h"
@@ -16,6 +17,7 @@
 #include "users.h"
 #include "volume_service.h"
 #include "volumes/labels.h"
+#include "volumes/project_label.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -39,7 +41,11 @@ class VolumeAffinity final : public Provides<volumes::PlacementAffinity> {
   volumes::Affinity AffinityOf(const Task& task, const Reader& store) const noexcept override {
     return AffinityToVolumes(task, store, ties_);
   }
+  volumes::Affinity HomeOf(const Task& task, const Reader& store) const noexcept override {
+    return HomeOfTask(task, store, ties_);
+  }
   Status OnAssigned(Task& task, Transaction& tx) const noexcept override {
+    RecordProjectNode(tx, task, ties_);
     ExpectData(tx, &task);
     return ClaimMounts(tx, task);
   }
@@ -96,7 +102,8 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
   return DeclareLabels({{std::string(volumes::kPolicyLabel)},
                         {std::string(volumes::kNearLabel)},
-                        {std::string(volumes::kMachineLabel)}});
+                        {std::string(volumes::kMachineLabel)},
+                        {std::string(volumes::kProjectNodeLabel)}});
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {

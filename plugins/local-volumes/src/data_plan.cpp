@@ -11,8 +11,10 @@
 #include "claims.h"
 #include "mount_warnings.h"
 #include "placement.h"
+#include "project_node.h"
 #include "second_writers.h"
 #include "volumes/labels.h"
+#include "volumes/project_label.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {
@@ -40,6 +42,8 @@ class DataPlanner {
     for (const ServicePtr& stored : ServicesOfStack(store_, request_.stack())) {
       if (!names_.contains(ServiceName(*stored))) AddLeftOut(stored);
     }
+    if (VolumeNotice node = DescribeProjectNode(store_, ties_, planned_); !node.text().empty())
+      *plan_.add_notices() = std::move(node);
     int index = 0;
     for (const ServicePtr& service : planned_) {
       std::set<std::string> image_volumes;
@@ -198,7 +202,9 @@ class DataPlanner {
     if (!copies.empty() && !has_files && !IsPerNode(*service) &&
         std::ranges::all_of(copies, is_out_of_reach))
       Add(*service, VolumeNotice::WAITING, "a new task will be " + WaitingText(store_, copies[0]));
-    const std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
+    std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
+    if (machine.empty())
+      machine = LabelOf(service->spec().annotations(), volumes::kProjectNodeLabel);
     if (HasLoopbackPort(*service) && !machine.empty() && copies.size() == 1 &&
         copies[0].hostname() != machine)
       Add(*service, VolumeNotice::CHANGED_MOUNT,

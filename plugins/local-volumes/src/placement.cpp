@@ -11,11 +11,13 @@
 #include "constraint/reasons.h"
 #include "kit/text.h"
 #include "plans.h"
+#include "project_node.h"
 #include "second_writers.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
+#include "volumes/project_label.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -36,27 +38,6 @@ bool MayRoam(const Copy& folder) { return ProbeOf(folder).shared() && !ProbeOf(f
 bool CanTake(const Reader& store, const Copy& copy, const Task& task) {
   return StateOfNode(store, copy.node_id()) == Copy::READY && !IsLost(store, copy) &&
          Allows(*task.spec, *NodeOf(store, copy));
-}
-
-// A port at 127.0.0.1 serves the programs of one machine.
-Affinity AffinityToMachine(const Task& task, const pb::Service& service, const Reader& store) {
-  const std::string machine = LabelOf(service.spec().annotations(), volumes::kMachineLabel);
-  Affinity out;
-  const auto nodes = store.Find<pb::Node>(By::Name(machine));
-  for (const NodePtr& node : machine.empty() ? std::vector<NodePtr>() : *nodes) {
-    if (Allows(*task.spec, *node)) out.nodes.push_back(node->id());
-  }
-  out.required = !out.nodes.empty();
-  if (out.required) {
-    out.reason =
-        "waiting for node " + machine +
-        ", on which its port at 127.0.0.1 is expected: bring the node back, or choose another "
-        "(`swarmctl service update " +
-        ServiceName(service) + " --label-add swarm.machine=NODE`)";
-  } else if (const TaskPtr last = LastTaskOfSlot(store, service.id(), task.slot)) {
-    out.nodes = {last->node_id};
-  }
-  return out;
 }
 
 // Narrows the nodes down, volume by volume.
@@ -397,9 +378,18 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
   if (!service || !task.spec->has_container()) return {};
   Copies own = store.Count(Table::kResource) == 0 ? Copies() : OwnCopies(store, task);
-  if (own.empty() && !HasVolumeMounts(*task.spec) && !HasMachineLabel(*service) &&
-      !HasLoopbackPort(*service))
-    return {};
+  const auto with_project = [&](Affinity by_data, const Ties& ties) {
+    if (!task.node_id.empty() || !KeepsData(store) ||
+        (IsPerNode(*service) && !HasLoopbackPort(*service)))
+      return by_data;
+    return WithProjectNode(std::move(by_data), task, service, store, ties, cache);
+  };
+  if (own.empty() && !HasVolumeMounts(*task.spec)) {
+    // This spares most tasks of a large cluster all further work.
+    const bool has_node = IsInProject(*service) || HasLoopbackPort(*service) ||
+                          !LabelOf(service->spec().annotations(), volumes::kMachineLabel).empty();
+    return has_node ? with_project({}, {}) : Affinity();
+  }
   const auto mounts = MountsOf(task, store.Get<pb::Node>(task.node_id).get());
   if (IsGlobal(*service)) {
     own.clear();
@@ -419,29 +409,35 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
     return Nowhere(constraint::DataWaitText(NameOf(*locked)) + ", which is being " +
                    locked->operation());
   }
-  if (IsDisposable(*service)) {
-    if (!KeepsData(store) || !task.node_id.empty() || !HasMachineLabel(*service)) return {};
-    Affinity machine = AffinityToMachine(task, *service, store);
-    machine.required = machine.required && HasLoopbackPort(*service);
-    return machine;
-  }
+  if (IsDisposable(*service)) return with_project({}, {});
   if (task.node_id.empty()) AddFullCopies(store, task, &own);
   const bool needs_ties = KeepsData(store) && !OnlyReturns(task, store, own, mounts);
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};
   Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
   if (out.pending) return out;
-  if (needs_ties && task.node_id.empty() && !out.required) {
-    if (out.nodes.empty()) out.nodes = NodesOfGroup(store, *ties, task, service);
-    const Affinity machine =
-        HasLoopbackPort(*service) ? AffinityToMachine(task, *service, store) : Affinity();
-    if (machine.required || (out.nodes.empty() && !machine.empty())) out = machine;
-  }
+  if (needs_ties && task.node_id.empty() && !out.required && out.nodes.empty())
+    out.nodes = NodesOfGroup(store, *ties, task, service);
   std::ranges::sort(out.nodes);
   out.nodes.erase(std::unique(out.nodes.begin(), out.nodes.end()), out.nodes.end());
+  out = with_project(std::move(out), *ties);
+  if (out.pending) return out;
   AwaitWritersOfShares(store, *ties, task, mounts, &out);
   out.expires = !ties->probes.empty() || (needs_ties && out.required);
   return out;
+}
+
+Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache) {
+  const ServicePtr service = store.Get<pb::Service>(task.service_id);
+  if (!service || !IsInProject(*service) || !KeepsData(store) ||
+      !volumes::HasProjectLabel(service->spec()))
+    return {};
+  Affinity home = NodeToReturnTo(task, service, store, cache);
+  if (home.Has(task.node_id)) return home;
+  // The task moves only if a new task would go there too. Its data may hold it back.
+  const Affinity next = AffinityToVolumes(ExampleTask(service, task.slot), store, cache);
+  if (next.nodes == home.nodes && !next.pending) return home;
+  return {.nodes = {task.node_id}, .pending = next.pending};
 }
 
 }  // namespace swarm::local_volumes

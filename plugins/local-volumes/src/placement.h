@@ -9,6 +9,8 @@ namespace swarm::local_volumes {
 
 // Threading: [any].
 volumes::Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache);
+// See PlacementAffinity::HomeOf.
+volumes::Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache);
 // For which copy a task waits, and the ways out.
 std::string WaitingText(const Reader& store, const Copy& copy);
 

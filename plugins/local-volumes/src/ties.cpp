@@ -8,7 +8,6 @@
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "volumes/expectation.h"
-#include "volumes/labels.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -19,8 +18,6 @@ std::set<std::string> TiesOf(const ServicePtr& service, const Ties& ties,
                              const std::set<std::string>& written) {
   std::set<std::string> out;
   if (IsPerNode(*service) || IsDisposable(*service)) return out;
-  // No volume or folder has this name.
-  if (HasMachineLabel(*service)) out.emplace();
   for (const VolumeMount& mount : MountsOf(service)) {
     if (mount.templated) continue;
     if (!mount.folder && mount.ties) out.insert(mount.name);
@@ -43,11 +40,10 @@ bool HasSeveralServices(const Group& group) {
 // Narrows the nodes down, wish by wish. A wish that no node is left for has no effect.
 class GroupChoice {
  public:
-  GroupChoice(const Reader& store, const Ties& ties, const Task& task, const Group& group)
-      : store_(store), ties_(ties), task_(task), group_(group), nodes_(OpenNodes(store, task)) {}
+  GroupChoice(const Reader& store, const Ties& ties, const Group& group, std::vector<NodePtr> nodes)
+      : store_(store), ties_(ties), group_(group), nodes_(std::move(nodes)) {}
 
-  std::vector<std::string> Choose() && {
-    const std::size_t all = nodes_.size();
+  std::vector<NodePtr> Choose() && {
     for (const ServicePtr& member : group_) {
       for (const VolumeMount& mount : MountsOf(member)) {
         if (!mount.templated) FollowData(mount);
@@ -61,24 +57,11 @@ class GroupChoice {
         return need.LackOn(node) == constraint::ExecutorNeed::Lack::kNone;
       });
     }
-    for (const ServicePtr& member : group_) {
-      const std::string machine = LabelOf(member->spec().annotations(), volumes::kMachineLabel);
-      Keep([&machine](const pb::Node& node) { return HostnameOf(node) == machine; });
-    }
-    if (HasSeveralServices(group_)) FollowTasks();
-    std::vector<std::string> out;
-    for (const NodePtr& node : nodes_) {
-      if (nodes_.size() < all) out.push_back(node->id());
-    }
-    return out;
+    return std::move(nodes_);
   }
 
  private:
-  void Keep(const std::function<bool(const pb::Node&)>& wish) {
-    std::vector<NodePtr> kept = nodes_;
-    std::erase_if(kept, [&wish](const NodePtr& node) { return !wish(*node); });
-    if (!kept.empty()) nodes_ = std::move(kept);
-  }
+  void Keep(const std::function<bool(const pb::Node&)>& wish) { KeepIfAny(wish, &nodes_); }
 
   void FollowData(const VolumeMount& mount) {
     if (!mount.folder) {
@@ -107,23 +90,8 @@ class GroupChoice {
     follow([](const FolderProbe& probe) { return probe.has_files() || probe.shared(); });
   }
 
-  void FollowTasks() {
-    std::set<std::string> taken;
-    for (const ServicePtr& member : group_) {
-      const ServicePtr stored = FindService(store_, ServiceName(*member));
-      if (!stored) continue;
-      (void)store_.FindTasks(By::Service(stored->id()), [&](const TaskPtr& task) {
-        const bool counts = task->id != task_.id && IsWanted(*task) && IsOnNode(*task);
-        if (counts) taken.insert(task->node_id);
-        return !counts;
-      });
-    }
-    Keep([&taken](const pb::Node& node) { return taken.contains(node.id()); });
-  }
-
   const Reader& store_;
   const Ties& ties_;
-  const Task& task_;
   const Group& group_;
   std::vector<NodePtr> nodes_;
 };
@@ -186,8 +154,32 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
   }
 }
 
-bool HasMachineLabel(const pb::Service& service) {
-  return service.spec().annotations().labels().contains(std::string(volumes::kMachineLabel));
+void KeepIfAny(const std::function<bool(const pb::Node&)>& wish, std::vector<NodePtr>* nodes) {
+  std::vector<NodePtr> kept = *nodes;
+  std::erase_if(kept, [&wish](const NodePtr& node) { return !wish(*node); });
+  if (!kept.empty()) *nodes = std::move(kept);
+}
+
+void KeepNodesWithTasks(const Reader& store, const Group& group, const std::string& except_task,
+                        std::vector<NodePtr>* nodes) {
+  std::set<std::string> taken;
+  for (const ServicePtr& member : group) {
+    const ServicePtr stored = FindService(store, ServiceName(*member));
+    if (!stored) continue;
+    (void)store.FindTasks(By::Service(stored->id()), [&](const TaskPtr& task) {
+      const bool counts = task->id != except_task && IsWanted(*task) && IsOnNode(*task);
+      if (counts) taken.insert(task->node_id);
+      return !counts;
+    });
+  }
+  KeepIfAny([&taken](const pb::Node& node) { return taken.contains(node.id()); }, nodes);
+}
+
+std::vector<NodePtr> NodesForServices(const Reader& store, const Ties& ties, const Group& group) {
+  auto nodes = store.Find<pb::Node>(By::All()).value();
+  std::erase_if(nodes,
+                [&](const NodePtr& node) { return StateOfNode(store, node->id()) != Copy::READY; });
+  return GroupChoice(store, ties, group, std::move(nodes)).Choose();
 }
 
 std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task) {
@@ -207,10 +199,17 @@ std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, con
   const auto is_uneven = [&ties](const VolumeMount& mount) {
     return ties.uneven.contains(mount.name);
   };
-  const bool is_free = !HasSeveralServices(group) && !HasMachineLabel(*service) &&
-                       std::ranges::none_of(MountsOf(service), is_uneven);
+  const bool is_free =
+      !HasSeveralServices(group) && std::ranges::none_of(MountsOf(service), is_uneven);
   if (is_free || IsPerNode(*service)) return {};
-  return GroupChoice(store, ties, task, group).Choose();
+  const std::vector<NodePtr> all = OpenNodes(store, task);
+  std::vector<NodePtr> nodes = GroupChoice(store, ties, group, all).Choose();
+  if (HasSeveralServices(group)) KeepNodesWithTasks(store, group, task.id, &nodes);
+  std::vector<std::string> out;
+  for (const NodePtr& node : nodes) {
+    if (nodes.size() < all.size()) out.push_back(node->id());
+  }
+  return out;
 }
 
 }  // namespace swarm::local_volumes

@@ -3,6 +3,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <map>
 #include <memory>
 #include <set>
@@ -40,10 +41,16 @@ struct Ties {
 // Sets `uneven` and `groups`, by `probes`.
 void FindGroups(const std::vector<ServicePtr>& services, Ties* ties);
 
-bool HasMachineLabel(const pb::Service& service);
 inline bool HasLoopbackPort(const pb::Service& service) {
   return privileges::ServesAtLoopback(service.spec());
 }
+// Keeps the nodes that meet the wish, unless none does.
+void KeepIfAny(const std::function<bool(const pb::Node&)>& wish, std::vector<NodePtr>* nodes);
+// The same for the nodes that run a task of the group.
+void KeepNodesWithTasks(const Reader& store, const Group& group, const std::string& except_task,
+                        std::vector<NodePtr>* nodes);
+// The nodes that take tasks, and suit the files, constraints and executors of the services best.
+std::vector<NodePtr> NodesForServices(const Reader& store, const Ties& ties, const Group& group);
 // The nodes that take tasks and meet the task's constraints.
 std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task);
 // Where a task should go that no data holds yet. It is empty if all nodes are equally good.

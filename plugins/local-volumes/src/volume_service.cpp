@@ -9,6 +9,7 @@
 #include "constraint/silence.h"
 #include "data_plan.h"
 #include "project_folders.h"
+#include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
 #include "service/version.h"
@@ -62,6 +63,7 @@ void VolumeService::ServeStream(const std::string& method, void (Operation::*run
 
 void VolumeService::Begin(const ViewPtr& view) {
   TakeOver(*view);
+  ForgetProjects();
   inventory_.Begin(*view);
   const auto create = [this](const CallContextPtr& call, const auto& request, UnaryReply reply) {
     if (const Status refused = Admit(*call, *request); !refused.ok()) return reply(refused);
@@ -95,6 +97,7 @@ void VolumeService::Begin(const ViewPtr& view) {
 void VolumeService::OnCommit(const Commit& commit) {
   inventory_.OnCommit(commit);
   bool folder_is_gone = false;
+  bool project_has_shrunk = false;
   for (const Event& event : commit.events) {
     if (event.table == Table::kTask) {
       EndPredecessorOf(*event.task);
@@ -103,15 +106,23 @@ void VolumeService::OnCommit(const Commit& commit) {
       const auto& service = static_cast<const pb::Service&>(*event.object);
       event.change == Change::kRemove ? ties_.Withdraw(ServiceName(service))
                                       : FollowFolders(service);
+      project_has_shrunk |=
+          event.change == Change::kRemove && TieKeyOf(service) == StackOf(service);
     } else if (event.table == Table::kResource && event.change == Change::kRemove) {
       const auto copy = CopyIn(static_cast<const pb::Resource&>(*event.object));
       folder_is_gone = folder_is_gone || (copy && IsFolder(*copy));
     }
   }
+  if (project_has_shrunk) ForgetProjects();
   if (!folder_is_gone) return;
   // A machine that has joined again may have inherited it.
   const auto all = context_.Read()->Find<pb::Service>(By::All());
   for (const ServicePtr& service : *all) FollowFolders(*service);
+}
+
+void VolumeService::ForgetProjects() {
+  // After a failure, the next removal or the next leader does the same.
+  context_.Update(&ForgetRemovedProjects, [](const Status&) {});
 }
 
 void VolumeService::EndPredecessorOf(const Task& task) {

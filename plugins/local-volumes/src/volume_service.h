@@ -31,6 +31,7 @@ class VolumeService final : public ComponentLogic {
   void TakeOver(const View& view);
   void EndPredecessorOf(const Task& task);
   void ReturnClaimsOf(const Task& withdrawn);
+  void ForgetProjects();
   void FollowFolders(const pb::Service& service);
   void UnlockInherited(kit::Reconciler::Done done);
   template <class Request>

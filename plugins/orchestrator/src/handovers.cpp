@@ -8,6 +8,7 @@
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
 #include "succession.h"
+#include "volumes/project_label.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -64,7 +65,10 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
   if (IsTerminal(state)) return drain && !patient && HasFailed(*next) ? kStopOld : kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
-  const bool overlaps = constraint::StartsFirst(*service) && !constraint::NeedsEndOf(*next, *old);
+  const bool only_moves =
+      volumes::MovesWithoutGap(service->spec()) && drain && IsUpToDate(*service, *old, reader);
+  const bool overlaps =
+      (only_moves || constraint::StartsFirst(*service)) && !constraint::NeedsEndOf(*next, *old);
   if (state < pb::ASSIGNED && !next->status.err.empty()) {
     // On a full network, the successor gets no further without the old task's address.
     const bool lacks_address =

@@ -9,6 +9,7 @@
 
 #include "automation/successor.h"
 #include "automation/update_state.h"
+#include "constraint/readiness.h"
 #include "constraint/silence.h"
 #include "swarm/times.h"
 
@@ -117,7 +118,10 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
     return TidyUp(view, now);
   }
   const pb::TaskState enough = pace_.start_first ? pb::RUNNING : pb::READY;
-  if (next->status.state < enough) return {};
+  // The domain's port is still closed, so only the old task serves.
+  if (next->status.state < enough ||
+      constraint::AwaitsPort(next->status.state, next->status.message))
+    return {};
   after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;
   Step step;
   step.raises.push_back({tasks_.old_id, pb::SHUTDOWN});

@@ -7,6 +7,7 @@
 #include "automation/update_state.h"
 #include "base/task_times.h"
 #include "constraint/silence.h"
+#include "volumes/project_label.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -27,6 +28,16 @@ bool RunsForEver(const pb::ServiceSpec& spec) {
   return !spec.task().has_restart() || spec.task().restart().condition() == pb::RestartPolicy::ANY;
 }
 
+// `by_default` applies to a service without the label.
+bool IsMovable(const pb::Service& service, bool by_default, WallTime now) {
+  const pb::ServiceSpec& spec = service.spec();
+  automation::Labels labels(spec, kPrefix);
+  const bool wanted = labels.Flag("").value_or(by_default);
+  return wanted && labels.Finish().ok() && spec.has_replicated() &&
+         !constraint::NeverRestarts(spec.task()) && !service.pending_delete() &&
+         automation::UpdateStateOf(service, now) == automation::UpdateState::kNone;
+}
+
 }  // namespace
 
 Status CheckLabels(const pb::ServiceSpec& spec) {
@@ -36,13 +47,10 @@ Status CheckLabels(const pb::ServiceSpec& spec) {
 }
 
 bool MayMove(const pb::Service& service, WallTime now) {
-  const pb::ServiceSpec& spec = service.spec();
-  automation::Labels labels(spec, kPrefix);
-  const bool wanted = labels.Flag("").value_or(!HasData(spec) && RunsForEver(spec));
-  return wanted && labels.Finish().ok() && spec.has_replicated() &&
-         !constraint::NeverRestarts(spec.task()) && !service.pending_delete() &&
-         automation::UpdateStateOf(service, now) == automation::UpdateState::kNone;
+  return IsMovable(service, !HasData(service.spec()) && RunsForEver(service.spec()), now);
 }
+
+bool MayReturn(const pb::Service& service, WallTime now) { return IsMovable(service, true, now); }
 
 Pace PaceOf(const pb::ServiceSpec& spec) {
   Pace pace;
@@ -54,6 +62,7 @@ Pace PaceOf(const pb::ServiceSpec& spec) {
     if (update.has_monitor()) monitor = ToDuration(update.monitor());
     monitor = std::max(monitor, ToDuration(update.delay()));
   }
+  pace.start_first = pace.start_first || volumes::MovesWithoutGap(spec);
   pace.watch = monitor;
   pace.stop = base::StopTimeoutOf(spec.task());
   return pace;

@@ -20,6 +20,9 @@ Status CheckLabels(const pb::ServiceSpec& spec);
 // A service whose labels are wrong is left alone.
 bool MayMove(const pb::Service& service, WallTime now);
 
+// Whether its task may move to its project's node.
+bool MayReturn(const pb::Service& service, WallTime now);
+
 // The service's update policy, for a move.
 struct Pace {
   std::uint64_t parallelism = 1;  // 0: no limit

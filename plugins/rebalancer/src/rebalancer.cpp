@@ -7,12 +7,15 @@
 #include "automation/min_defaults.h"
 #include "automation/successor.h"
 #include "base/task_times.h"
+#include "volumes/project_label.h"
 
 namespace swarm::rebalancer {
 namespace {
 
 // How many nodes and tasks a search looks at before other loops get their turn.
 constexpr std::uint64_t kLooksAtOnce = 10'000;
+// To find the home of one task, the affinity reads all services of its project.
+constexpr std::uint64_t kLooksPerProject = 500;
 constexpr Duration kTick = std::chrono::seconds(1);
 constexpr Duration kRefusal = std::chrono::minutes(10);
 // For this long after a failure, a slot is expected to fail again.
@@ -111,7 +114,8 @@ void Rebalancer::BeginSearch() {
   const bool acts = automation::HasDefaults(search_->view.get(), options_.min_defaults);
   (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    if (acts && Covers(service)) search_->services.push_back(service.id());
+    if (acts && (Covers(service) || volumes::HasProjectLabel(service.spec())))
+      search_->services.push_back(service.id());
     return acts;
   });
   if (!search_->services.empty()) {
@@ -134,13 +138,37 @@ static bool WaitsForData(const pb::Service& service, const Reader& store,
   return required;
 }
 
+bool Rebalancer::LookForReturn(const pb::Service& service, WallTime now) {
+  if (!options_.affinity || service.spec().replicated().replicas() != 1) return false;
+  TaskPtr task;
+  (void)search_->view->FindTasks(By::Service(service.id()), [&task](const TaskPtr& one) {
+    if (one->desired_state == pb::RUNNING && one->status.state == pb::RUNNING) task = one;
+    return !task;
+  });
+  if (!task) return false;
+  const volumes::Affinity home = options_.affinity->HomeOf(*task, *search_->view);
+  search_->incomplete |= home.pending;
+  if (home.empty()) return false;
+  if (search_->homeward || home.Has(task->node_id) || !MayReturn(service, now)) return true;
+  const Rules rules = RulesFor(service.id());
+  const auto node = search_->view->Get<pb::Node>(home.nodes.front());
+  if (node && rules.may_take(*node) && rules.may_leave(*task))
+    search_->homeward = Proposal{task, node->id()};
+  return true;
+}
+
 void Rebalancer::GoOn() {
   Search& search = *search_;
   const WallTime wall = context_.Now();
   for (std::uint64_t looks = 0; looks < kLooksAtOnce && search.next < search.services.size();
        ++search.next, ++looks) {
     const auto service = search.view->Get<pb::Service>(search.services[search.next]);
-    if (!service || !MayMove(*service, wall)) continue;
+    if (!service) continue;
+    if (LookForReturn(*service, wall)) {
+      looks += kLooksPerProject;
+      continue;
+    }
+    if (!Covers(*service) || !MayMove(*service, wall)) continue;
     if (options_.affinity && WaitsForData(*service, *search.view, *options_.affinity)) continue;
     looks +=
         search.loads.nodes.size() + std::min(service->spec().replicated().replicas(), kLooksAtOnce);
@@ -160,8 +188,12 @@ void Rebalancer::GoOn() {
     const SteadyTime steady = since + options_.steady;
     if (steady > now) planned_until_ = std::min(planned_until_, steady);
   }
-  search_.reset();
-  if (!BeginPlanned()) next_move_ = now + std::max(options_.pause, kAfterChange);
+  const auto ended = std::exchange(search_, nullptr);
+  if (ended->homeward) return BeginMove(*ended->homeward, true);
+  if (BeginPlanned()) return;
+  // What the nodes answer meanwhile is kept for only a few seconds.
+  next_move_ = now + (ended->incomplete ? kTick : std::max(options_.pause, kAfterChange));
+  if (ended->incomplete) Expect(2 * kTick);
 }
 
 // Begins behind the service that was last, so that each has its turn.
@@ -249,7 +281,7 @@ std::uint64_t Rebalancer::MovesOf(const std::string& service_id) const {
       }));
 }
 
-void Rebalancer::BeginMove(const Proposal& proposal) {
+void Rebalancer::BeginMove(const Proposal& proposal, bool returns) {
   const TaskPtr old = proposal.task;
   last_service_ = old->service_id;
   const SteadyTime now = context_.SteadyNow();
@@ -262,13 +294,14 @@ void Rebalancer::BeginMove(const Proposal& proposal) {
   moves_.push_back(entry);
   auto made = std::make_shared<bool>(false);
   context_.Update(
-      [made, tasks, pace, wall = context_.Now()](Transaction& tx) {
+      [made, tasks, pace, returns, wall = context_.Now()](Transaction& tx) {
         *made = false;
         const auto service = tx.Get<pb::Service>(tasks.service_id);
         const TaskPtr old = tx.GetTask(tasks.old_id);
         const bool serves =
             old && old->desired_state == pb::RUNNING && old->status.state == pb::RUNNING;
-        if (!serves || !service || !MayMove(*service, wall)) return Status::Ok();
+        if (!serves || !service || !(returns ? MayReturn : MayMove)(*service, wall))
+          return Status::Ok();
         auto next = Successor(*service, *old, tasks.new_id, tasks.node_id, pace.start_first, wall);
         automation::KeepHostname(*old, tx, next.get());
         SWARM_RETURN_IF_ERROR(tx.CreateTask(std::move(next)));

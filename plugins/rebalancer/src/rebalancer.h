@@ -6,6 +6,7 @@
 #include <deque>
 #include <map>
 #include <memory>
+#include <optional>
 #include <set>
 #include <string>
 #include <utility>
@@ -47,6 +48,8 @@ class Rebalancer final : public base::ScanningLogic {
     std::vector<std::string> services;
     std::size_t next = 0;
     Plan found;
+    std::optional<Proposal> homeward;
+    bool incomplete = false;  // the home of a task is not known yet
   };
   // One move, and whether a write of it is under way.
   struct Entry {
@@ -66,9 +69,11 @@ class Rebalancer final : public base::ScanningLogic {
   void BeginSearch();
   bool Covers(const pb::Service& service) const;
   void GoOn();
+  // Returns whether the service has a home, so that it is not spread.
+  bool LookForReturn(const pb::Service& service, WallTime now);
   // Whether one began, or has to wait for its service's earlier ones.
   bool BeginPlanned();
-  void BeginMove(const Proposal& proposal);
+  void BeginMove(const Proposal& proposal, bool returns = false);
   std::set<std::string> Leaving() const;
   // Adds the tasks of failing slots.
   std::set<std::string> WithFailing(std::set<std::string> task_ids, const Reader& reader) const;

@@ -32,6 +32,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.volumes", kService, kValue, "local-volumes"},
     {"swarm.volumes.near", kService, kValue, "local-volumes"},
     {"swarm.machine", kService, kValue, "local-volumes"},
+    {"swarm.project-node", kService, kValue, "local-volumes"},
     {"swarm.backup", kService, kFlag, "backup"},
     {"swarm.backup.schedule", kService, kValue, "backup"},
     {"swarm.backup.keep", kService, kValue, "backup"},

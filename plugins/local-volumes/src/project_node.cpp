@@ -1,0 +1,411 @@
+#include "project_node.h"
+
+#include <google/protobuf/wrappers.pb.h>
+
+#include <algorithm>
+#include <functional>
+#include <iterator>
+#include <limits>
+#include <set>
+#include <tuple>
+#include <utility>
+
+#include "claims.h"
+#include "constraint/eligibility.h"
+#include "constraint/platforms.h"
+#include "kit/caller.h"
+#include "privileges/labels.h"
+#include "service/validation.h"
+#include "swarm/times.h"
+#include "volumes/labels.h"
+#include "volumes/project_label.h"
+#include "volumes/ties.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+using volumes::Affinity;
+
+// The ID of each project's node, by the stack's name.
+constexpr kit::Records<google::protobuf::StringValue> kProjectNodes(
+    {.kind = "swarmd.project-node",
+     .prefix = "swarmd.project-node.",
+     .description = "The nodes of Compose projects",
+     .max_count = kit::kNoLimit});
+
+// The node that a label names. A machine that has joined again has two nodes with its hostname.
+NodePtr NodeInLabel(const Reader& store, const pb::Service& service, std::string_view key) {
+  const std::string hostname = LabelOf(service.spec().annotations(), key);
+  if (hostname.empty()) return nullptr;
+  NodePtr out;
+  const auto nodes = store.Find<pb::Node>(By::Name(hostname));
+  for (const NodePtr& node : *nodes) {
+    if (!Allows(service.spec().task(), *node)) continue;
+    if (!out || StateOfNode(store, node->id()) < StateOfNode(store, out->id())) out = node;
+  }
+  return out;
+}
+
+bool IsReady(const Reader& store, const pb::Node& node) {
+  return StateOfNode(store, node.id()) == Copy::READY;
+}
+
+// Whether the service would not do the same on another machine.
+bool UsesMachine(const Reader& store, const ServicePtr& service) {
+  const pb::ServiceSpec& spec = service->spec();
+  const pb::ContainerSpec& container = spec.task().container();
+  const auto is_local = [&service](const pb::Mount& mount) {
+    if (mount.type() == pb::Mount::BIND)
+      return !IsDisposable(*service) || !volumes::MayHoldData(mount.source());
+    const pb::Driver& driver = mount.volume_options().driver_config();
+    return mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
+           !IsDisposable(*service) && volumes::IsOnLocalDisk(driver.name(), driver.options());
+  };
+  const auto is_host_network = [&store](const pb::NetworkAttachmentConfig& use) {
+    const auto network = store.Get<pb::Network>(use.target());
+    return network && constraint::DriverOf(*network) == "host";
+  };
+  const auto asked = privileges::ReadLabels(spec);
+  return std::ranges::any_of(container.mounts(), is_local) ||
+         std::ranges::any_of(spec.task().networks(), is_host_network) ||
+         std::ranges::any_of(container.hosts(),
+                             [](const auto& line) { return line.starts_with("host-gateway "); }) ||
+         std::ranges::count(spec.endpoint().ports(), pb::PortConfig::HOST,
+                            &pb::PortConfig::publish_mode) > 0 ||
+         (asked.ok() && (asked->privileged || !asked->devices.empty() || asked->gpus ||
+                         !asked->publish_address.empty()));
+}
+
+// What services or tasks take of a node. The sums are doubles, so absurd values cannot overflow.
+struct Demand {
+  void Add(const pb::TaskSpec& task, const pb::EndpointSpec& endpoint) {
+    cpus += static_cast<double>(task.resources().reservations().nano_cpus());
+    memory += static_cast<double>(task.resources().reservations().memory_bytes());
+    for (const pb::PortConfig& port : endpoint.ports()) {
+      if (port.publish_mode() == pb::PortConfig::HOST && port.published_port() != 0)
+        ports.emplace(port.protocol(), port.published_port());
+    }
+  }
+
+  double cpus = 0;
+  double memory = 0;
+  std::set<std::pair<int, std::uint32_t>> ports;
+};
+
+// The services of one stack that belong on one node.
+class Project {
+ public:
+  Project(const Reader& store, std::string stack, Group services)
+      : store_(store), stack_(std::move(stack)), services_(std::move(services)) {
+    std::erase_if(services_, [](const ServicePtr& service) { return !IsInProject(*service); });
+  }
+
+  // With the services that a deployment has yet to create.
+  static Project Of(const Reader& store, const ServicePtr& service, const TieCache& cache) {
+    const std::string stack = TieKeyOf(*service);
+    if (stack != StackOf(*service)) return {store, "", {service}};
+    Group all = ServicesOfStack(store, stack);
+    for (const ServicePtr& planned : cache.Announced(stack, false).services) {
+      if (!FindService(store, ServiceName(*planned))) all.push_back(planned);
+    }
+    return {store, stack, std::move(all)};
+  }
+
+  // The node that follows from the store alone, even if it is down or drained. A new project has
+  // none, and neither has one whose node was removed.
+  NodePtr KnownNode() const {
+    const auto record = kProjectNodes.Get(store_, stack_);
+    const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
+    if (NodePtr node = NodeWithData(former)) return node;
+    if (NodePtr node = FirstNodeInLabel(volumes::kMachineLabel)) return node;
+    // Only the nodes know who has a folder, so ChooseNode decides about such a project, once.
+    const bool has_folders = std::ranges::any_of(services_, [](const ServicePtr& service) {
+      return std::ranges::any_of(MountsOf(service), &VolumeMount::folder);
+    });
+    const NodePtr neighbour = has_folders ? nullptr : NodeOfNetwork();
+    return neighbour ? neighbour : former;
+  }
+
+  // For a project without a known node. Null if no node takes tasks.
+  NodePtr ChooseNode(const Ties& ties) const {
+    Group all = services_;
+    for (const ServicePtr& service : services_) {
+      const auto group = ties.groups.find(ServiceName(*service));
+      if (group == ties.groups.end()) continue;
+      std::ranges::copy_if(*group->second, std::back_inserter(all),
+                           [](const ServicePtr& other) { return !IsInProject(*other); });
+    }
+    std::vector<NodePtr> nodes = NodesForServices(store_, ties, all);
+    for (const NodePtr& wish : {NodeOfNetwork(), FirstNodeInLabel(volumes::kProjectNodeLabel)})
+      KeepIfAny([&wish](const pb::Node& node) { return wish && wish->id() == node.id(); }, &nodes);
+    KeepIfAny([this](const pb::Node& node) { return Lack(node).empty(); }, &nodes);
+    KeepNodesWithTasks(store_, services_, "", &nodes);
+    // The stack's own tasks do not count, so the choice stays the one that the plan has named.
+    NodePtr best;
+    std::size_t least = std::numeric_limits<std::size_t>::max();
+    for (const NodePtr& node : nodes) {
+      std::size_t count = 0;
+      ForOtherTasks(*node, [&](const Task&) { return ++count < least; });
+      if (count < least) std::tie(best, least) = std::pair(node, count);
+    }
+    return best;
+  }
+
+  // Sets `*pending` while the nodes are being asked.
+  NodePtr Node(const pb::Service& service, TieCache& cache, bool* pending) const {
+    if (NodePtr known = KnownNode()) return known;
+    const auto ties = cache.Find(service);
+    *pending = !ties;
+    return ties ? ChooseNode(*ties) : nullptr;
+  }
+
+  // What the node lacks for the whole project, or "".
+  std::string Lack(const pb::Node& node) const {
+    Demand own;
+    for (const ServicePtr& service : services_) {
+      const pb::ServiceSpec& spec = service->spec();
+      if (!HasTasks(spec) || !Allows(spec.task(), node)) continue;
+      const constraint::ExecutorNeed need(spec.task(), &spec.annotations(),
+                                          constraint::ClusterRequiresImages(store_));
+      if (need.LackOn(node) != constraint::ExecutorNeed::Lack::kNone ||
+          (!spec.task().placement().platforms().empty() &&
+           !constraint::HasPlatform(spec.task().placement(), node)))
+        return "cannot run service " + ServiceName(*service);
+      if (!IsJob(*service)) own.Add(spec.task(), spec.endpoint());
+    }
+    if (own.cpus <= 0 && own.memory <= 0 && own.ports.empty()) return "";
+    Demand others;
+    ForOtherTasks(node, [&](const Task& task) {
+      const ServicePtr service = store_.Get<pb::Service>(task.service_id);
+      if (service) others.Add(*task.spec, service->spec().endpoint());
+      return true;
+    });
+    const pb::Resources& has = node.description().resources();
+    if (own.cpus > 0 && own.cpus + others.cpus > static_cast<double>(has.nano_cpus()))
+      return "has too few free CPUs for the reservations";
+    if (own.memory > 0 && own.memory + others.memory > static_cast<double>(has.memory_bytes()))
+      return "has too little free memory for the reservations";
+    for (const auto& port : own.ports) {
+      if (others.ports.contains(port))
+        return "has port " + std::to_string(port.second) + " in use by another stack";
+    }
+    return "";
+  }
+
+ private:
+  void ForOtherTasks(const pb::Node& node, const std::function<bool(const Task&)>& visit) const {
+    (void)store_.FindTasks(By::Node(node.id()), [&](const TaskPtr& task) {
+      return !IsWanted(*task) || !IsOnNode(*task) || !task->service_annotations ||
+             (!stack_.empty() &&
+              LabelOf(*task->service_annotations, access::kStackLabel) == stack_) ||
+             visit(*task);
+    });
+  }
+
+  NodePtr FirstNodeInLabel(std::string_view key) const {
+    for (const ServicePtr& service : services_) {
+      if (NodePtr node = NodeInLabel(store_, *service, key)) return node;
+    }
+    return nullptr;
+  }
+
+  // For a stack that ran before it had a record: the node on which all its services ran last.
+  NodePtr CommonNode() const {
+    std::set<std::string> ids;
+    for (const ServicePtr& service : services_) {
+      if (const TaskPtr last = LastTaskOfSlot(store_, service->id(), 1)) ids.insert(last->node_id);
+    }
+    return ids.size() == 1 ? store_.Get<pb::Node>(*ids.begin()) : nullptr;
+  }
+
+  // The project stays on `former` as long as any of its data does.
+  NodePtr NodeWithData(const NodePtr& former) const {
+    NodePtr first;
+    for (const ServicePtr& service : services_) {
+      for (const VolumeMount& mount : MountsOf(service)) {
+        if (!mount.ties || IsDisposable(*service)) continue;
+        const Copies copies = RankedCopies(store_, mount.name);
+        auto copy = std::ranges::find_if(
+            copies, [&](const Copy& one) { return IsClaimedBy(one, ServiceName(*service)); });
+        if (copy == copies.end() && !mount.folder) copy = copies.begin();
+        if (copy == copies.end() || IsShare(*copy) || ProbeOf(*copy).shared()) continue;
+        if (former && former->id() == copy->node_id()) return former;
+        if (!first) first = store_.Get<pb::Node>(copy->node_id());
+      }
+    }
+    return first;
+  }
+
+  // The node of the project that owns a network which this one joins, or was the first to join it.
+  // A project follows only older ones, so two projects never follow each other.
+  NodePtr NodeOfNetwork() const {
+    WallTime oldest = WallTime::max();
+    std::set<std::string> networks;
+    for (const ServicePtr& service : services_) {
+      const ServicePtr stored = store_.Get<pb::Service>(service->id());
+      if (stored) oldest = std::min(oldest, ToWallTime(stored->meta().created_at()));
+      for (const auto& use : service->spec().task().networks()) networks.insert(use.target());
+    }
+    std::string stack;
+    for (const std::string& id : networks) {
+      const auto network = store_.Get<pb::Network>(id);
+      if (!network || network->spec().annotations().labels().contains(services::kPredefinedLabel))
+        continue;
+      const std::string owner = LabelOf(network->spec().annotations(), access::kStackLabel);
+      if (owner == stack_) continue;
+      const auto users = store_.Find<pb::Service>(By::ReferencedNetwork(id));
+      for (const ServicePtr& user : *users) {
+        const WallTime created = ToWallTime(user->meta().created_at());
+        const std::string other = StackOf(*user);
+        if (created >= oldest || !IsInProject(*user) || other == stack_ ||
+            other != TieKeyOf(*user) || (!owner.empty() && other != owner))
+          continue;
+        oldest = created;
+        stack = other;
+      }
+    }
+    if (stack.empty()) return nullptr;
+    return Project(store_, stack, ServicesOfStack(store_, stack)).KnownNode();
+  }
+
+  const Reader& store_;
+  std::string stack_;  // empty for a service without a stack
+  Group services_;
+};
+
+std::string WaitingForNode(const Reader& store, const pb::Service& service, const pb::Node& node) {
+  const Copy::NodeState state = StateOfNode(store, node.id());
+  std::string text = "waiting for node " + HostnameOf(node) + ", which " +
+                     (state == Copy::READY ? "cannot take the task" : StateText(state)) +
+                     ", because the service uses files, ports or devices of that machine: ";
+  if (state == Copy::READY) {
+    text += "make the task fit there";
+  } else {
+    text += "bring the node back";
+    if (state != Copy::DOWN) text += " (`swarmctl node activate " + HostnameOf(node) + "`)";
+  }
+  return text + ", or choose another node (`swarmctl service update " + ServiceName(service) +
+         " --label-add swarm.machine=NODE`)";
+}
+
+}  // namespace
+
+bool IsInProject(const pb::Service& service) {
+  const pb::ServiceSpec& spec = service.spec();
+  const bool is_labelled =
+      volumes::HasProjectLabel(spec) ||
+      (spec.annotations().labels().contains(std::string(volumes::kMachineLabel)) &&
+       spec.task().placement().constraints().empty());
+  return is_labelled && !IsPerNode(service) && spec.replicated().replicas() <= 1 &&
+         spec.replicated_job().max_concurrent() <= 1 &&
+         LabelOf(spec.annotations(), "swarm.rebalance") != "true";
+}
+
+Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& service,
+                         const Reader& store, const Ties& ties, TieCache& cache) {
+  if (by_data.required && by_data.nodes.size() < 2) return by_data;
+  // A service that shares a new volume with the project must not take it to another node.
+  const auto group = ties.groups.find(ServiceName(*service));
+  const bool follows =
+      IsInProject(*service) || (group != ties.groups.end() &&
+                                std::ranges::any_of(*group->second, [](const ServicePtr& other) {
+                                  return IsInProject(*other);
+                                }));
+  // Without the label of a project, a service waits only for its port at 127.0.0.1.
+  const bool by_rule = volumes::HasProjectLabel(service->spec());
+  const bool has_port = HasLoopbackPort(*service);
+  NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
+  const bool is_named = node && (by_rule || has_port || !follows);
+  bool fits = true;
+  if (follows && !is_named) {
+    const Project project = Project::Of(store, service, cache);
+    node = project.Node(*service, cache, &by_data.pending);
+    fits = node && project.Lack(*node).empty();
+  }
+  const TaskPtr last = LastTaskOfSlot(store, service->id(), task.slot);
+  if (!node || !Allows(*task.spec, *node)) {
+    if (has_port && last && by_data.nodes.empty()) by_data.nodes = {last->node_id};
+    return by_data;
+  }
+  const bool is_ready = IsReady(store, *node);
+  const bool allowed = by_data.nodes.empty() || std::ranges::count(by_data.nodes, node->id()) > 0;
+  if (by_data.required) {
+    if (allowed && is_ready && fits) by_data.nodes = {node->id()};
+    return by_data;
+  }
+  const bool uses_machine = by_rule
+                                ? (is_named || IsInProject(*service)) && UsesMachine(store, service)
+                                : has_port && is_named;
+  // A first task may go elsewhere if the scheduler finds a lack that the plan has not foreseen.
+  const bool belongs = last ? last->node_id == node->id() : !is_ready;
+  const bool waits = uses_machine && ((is_named && (has_port || allowed || !is_ready)) ||
+                                      (belongs && (!is_ready || (allowed && fits))));
+  if (waits || (allowed && is_ready && (fits || uses_machine))) by_data.nodes = {node->id()};
+  by_data.required = waits;
+  if (waits) by_data.reason = WaitingForNode(store, *service, *node);
+  return by_data;
+}
+
+Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reader& store,
+                        TieCache& cache) {
+  Affinity out{{task.node_id}};
+  if (store.Count(Table::kNode) == 1) return out;
+  const Project project = Project::Of(store, service, cache);
+  NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
+  if (!node) node = project.Node(*service, cache, &out.pending);
+  if (node && node->id() != task.node_id && IsReady(store, *node) && project.Lack(*node).empty() &&
+      Allows(*task.spec, *node) && constraint::Eligibility(*service, store).CanRun(*node))
+    out.nodes = {node->id()};
+  return out;
+}
+
+void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache) {
+  const ServicePtr service = tx.Get<pb::Service>(task.service_id);
+  if (!service || !IsInProject(*service) || !KeepsData(tx)) return;
+  const std::string stack = StackOf(*service);
+  if (stack != TieKeyOf(*service)) return;
+  bool pending = false;
+  const NodePtr node = Project::Of(tx, service, cache).Node(*service, cache, &pending);
+  google::protobuf::StringValue record;
+  record.set_value(node ? node->id() : task.node_id);
+  // Without the record, the project's tasks still show its node.
+  (void)kProjectNodes.Put(tx, stack, record);
+}
+
+Status ForgetRemovedProjects(Transaction& tx) {
+  for (const std::string& stack : kProjectNodes.Keys(tx)) {
+    if (ServicesOfStack(tx, stack).empty()) SWARM_RETURN_IF_ERROR(kProjectNodes.Remove(tx, stack));
+  }
+  return Status::Ok();
+}
+
+api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
+                                      const std::vector<ServicePtr>& planned) {
+  api::VolumeNotice out;
+  const auto first = std::ranges::find_if(planned, [](const ServicePtr& service) {
+    return volumes::HasProjectLabel(service->spec()) && IsInProject(*service);
+  });
+  if (first == planned.end() || !KeepsData(store) || store.Count(Table::kNode) < 2) return out;
+  out.set_stack(StackOf(**first));
+  const Project project(store, out.stack(), planned);
+  NodePtr node = project.KnownNode();
+  if (!node) node = project.ChooseNode(ties);
+  if (!node) return out;
+  const std::string its_node = "its node " + HostnameOf(*node) + " ";
+  out.set_kind(api::VolumeNotice::WAITING);
+  if (!IsReady(store, *node)) {
+    out.set_text(its_node + StateText(StateOfNode(store, node->id())) +
+                 "; until it is back, services that use its files, ports or devices wait, and the "
+                 "others run elsewhere");
+  } else if (const std::string lack = project.Lack(*node); !lack.empty()) {
+    out.set_text(its_node + lack +
+                 ", so the services are spread over the cluster; they come together once they fit");
+  } else {
+    out.set_kind(api::VolumeNotice::NOTE);
+    out.set_text("runs on node " + HostnameOf(*node) +
+                 "; to spread a service over the cluster, give it `deploy.replicas`");
+  }
+  return out;
+}
+
+}  // namespace swarm::local_volumes

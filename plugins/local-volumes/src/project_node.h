@@ -1,0 +1,35 @@
+// The rule for Compose projects: a service that says nothing about placement runs on its project's
+// node. docs/reference/stacks.md states it for operators.
+// Threading: [any].
+#pragma once
+
+#include <string>
+#include <vector>
+
+#include "tie_cache.h"
+#include "volumes/affinity.h"
+
+namespace swarm::local_volumes {
+
+// Whether the service belongs on its project's node. One that was scaled up no longer does.
+bool IsInProject(const pb::Service& service);
+
+// Adds the rule to `by_data`, which says where the task's data lets it run. Data comes first.
+// `ties` is empty if the task has no mounts.
+volumes::Affinity WithProjectNode(volumes::Affinity by_data, const Task& task,
+                                  const ServicePtr& service, const Reader& store, const Ties& ties,
+                                  TieCache& cache);
+// The project's node if it can take the service now, else the node that the task has.
+volumes::Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reader& store,
+                                 TieCache& cache);
+
+// Stores the project's node when a task gets its node, so that a failover does not change it.
+void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache);
+// Deletes the records of the stacks that were removed.
+Status ForgetRemovedProjects(Transaction& tx);
+
+// The plan's line about the project's node. It has no text if there is nothing to say.
+api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
+                                      const std::vector<ServicePtr>& planned);
+
+}  // namespace swarm::local_volumes
