@@ -157,7 +157,7 @@ class Projects(built.Cluster):
 
     def deploy_all(self):
         for_each_project(self.deploy)
-        check(len({task["node_id"] for task in self.ask("task ls")}) == 2, "one node runs everything")
+        check(len({task["node_id"] for task in self.ask("task ls")}) == 1, "a project has left its node")
         write(self.nodes["m2"])
         self.compare()
 
@@ -169,6 +169,12 @@ class Projects(built.Cluster):
         print(listed)
         check(listed.count("1/1 completed") == 3, "the services that are done are not shown so")
 
+    def spread(self):
+        """The proxies must also reach their applications on another node."""
+        for service in ("guestbook_app", "registry_proxy", "dashboard_status"):
+            self.type("swarmctl service update %s --constraint-add node.hostname==m2 --wait" % service)
+        self.compare()
+
     def change_a_service_that_is_done(self):
         self.deploy("wiki", "WIKI_TITLE=Soups")
         await_answer(self.nodes["m1"], "wiki", ["GET", "/"], "200 Recipes\nSoups\n")
@@ -177,7 +183,7 @@ class Projects(built.Cluster):
 def main(folder, build):
     projects = Projects(folder, build)
     return projects.play(projects.found, projects.compose_up, projects.deploy_all, projects.deploy_again,
-                         projects.change_a_service_that_is_done)
+                         projects.spread, projects.change_a_service_that_is_done)
 
 
 def prepare(folder, _):

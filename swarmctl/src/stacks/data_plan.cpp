@@ -45,12 +45,13 @@ void AddImageVolumes(Invocation& run, DataPlanRequest* request) {
 
 }  // namespace
 
-bool LeaderHasDataRules(Client& client) {
+bool LeaderKnowsLabel(Client& client, std::string_view key) {
   const auto known = AskForLabels(client);
-  return known.ok() && std::ranges::any_of(known->labels(), [](const auto& label) {
-           return label.key() == volumes::kMachineLabel;
-         });
+  return known.ok() &&
+         std::ranges::any_of(known->labels(), [key](const auto& one) { return one.key() == key; });
 }
+
+bool LeaderHasDataRules(Client& client) { return LeaderKnowsLabel(client, volumes::kMachineLabel); }
 
 Status AskForDataPlan(Invocation& run, const std::string& stack, Plan* plan) {
   DataPlanRequest request;

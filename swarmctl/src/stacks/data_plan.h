@@ -2,12 +2,14 @@
 #pragma once
 
 #include <string>
+#include <string_view>
 
 #include "cli/command.h"
 #include "stacks/plan.h"
 
 namespace swarm::ctl {
 
+bool LeaderKnowsLabel(Client& client, std::string_view key);
 // False for a leader before release 0.4.0, for which swarmctl has to do what it can.
 bool LeaderHasDataRules(Client& client);
 

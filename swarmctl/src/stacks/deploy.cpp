@@ -17,14 +17,15 @@
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
-#include "stacks/machine_label.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
+#include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
 #include "stacks/release.h"
 #include "stacks/rollback.h"
 #include "stacks/shared_volumes.h"
 #include "stacks/validate.h"
+#include "volumes/project_label.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -102,6 +103,9 @@ Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& statu
 std::vector<FlagSpec> DeployFlags() {
   std::vector<FlagSpec> out = {
       {"prune", 0, FlagKind::kBool, "", "Remove services that are no longer in the files"},
+      {"together", 0, FlagKind::kBool, "",
+       "Move the services of an older stack to the project's node, unless they ask for the "
+       "cluster"},
       {"dry-run", 0, FlagKind::kBool, "", "Check the deployment and show what it would change"},
       {"no-validate", 0, FlagKind::kBool, "",
        "Do not check first that the managers accept the stack and a node can run each service"},
@@ -119,11 +123,20 @@ Status DeployStack(Invocation& run, convert::Stack stack) {
   const bool prune = run.flags.Bool("prune");
   if (run.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run, stack.name));
   SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
+  if (run.flags.Bool("together") &&
+      !(facts.has_rules && LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel))) {
+    return {
+        Code::kFailedPrecondition,
+        "stack " + Escaped(stack.name) +
+            " was not changed, because --together needs managers of release 0.5.0 or later, and "
+            "defaults 3\nhint: upgrade the managers, and see `swarmctl cluster update default "
+            "--defaults 3 --dry-run`"};
+  }
   const MountReport mounts = PlaceMounts(facts, &stack);
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
   if (facts.keeps_data) LabelNearVolumes(&stack, facts.has_rules ? &stored : nullptr);
-  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelMachine(run, stored, &stack));
+  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
   if (facts.has_rules) LabelComposeServices(&stack);
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   const PlannedBuilds builds = images.Builds();

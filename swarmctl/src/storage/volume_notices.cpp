@@ -44,7 +44,9 @@ bool CanLoseItsVolume(const pb::ServiceSpec& spec) {
 void PrintVolumeNotice(Invocation& run, const VolumeNotice& notice) {
   const bool is_note = notice.kind() == VolumeNotice::HOME || notice.kind() == VolumeNotice::NOTE;
   run.err += is_note ? "Note: " : "Warning: ";
-  run.err += Escaped("service " + notice.service() + ": " + notice.text()) + "\n";
+  const std::string subject =
+      notice.service().empty() ? "stack " + notice.stack() : "service " + notice.service();
+  run.err += Escaped(subject + ": " + notice.text()) + "\n";
 }
 
 void PrintVolumeNotices(Invocation& run, const std::vector<pb::Service>& services, bool refresh,

@@ -100,6 +100,24 @@ TEST_F(StackMountsTest, ADeployersFilesTravelToAnotherNode) {
   EXPECT_EQ(manager().GoodCtl({"secret", "ls", "-q"}), "");
 }
 
+TEST_F(StackMountsTest, AProjectRunsOnTheNodeThatItsPlanNames) {
+  ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
+  WriteText(project_ / "compose.yaml", R"(services:
+  a: &quiet {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none}
+  b: *quiet
+  c: {<<: *quiet, deploy: {labels: {team: x}, resources: {reservations: {memory: 8M}}}}
+  spread: {<<: *quiet, scale: 2})");
+  const auto place = [this](const std::string& service) {
+    return manager().GoodCtl({"service", "ps", service, "--format={{.Node}}"});
+  };
+  const Finished deployed = Execute(Granted("deployer") + Deploy());
+  ASSERT_EQ(deployed.code, 0) << deployed.err;
+  const std::string node = place("s_a");
+  EXPECT_THAT(deployed.err, HasSubstr("Note: stack s: runs on node " + node.substr(0, 2) + ";"));
+  EXPECT_EQ(place("s_b") + place("s_c"), node + node);
+  EXPECT_THAT(place("s_spread"), AllOf(HasSubstr("n1"), HasSubstr("n2")));
+}
+
 TEST_F(StackMountsTest, CommonLinesWorkAndARepeatedDeploymentChangesNothing) {
   InProject("mkdir .git keys && echo a > init.sql && echo b > keys/k && echo 1 > .git/HEAD");
   WriteProject(".:/app:ro, /app/cache, ./init.sql:/init.d/init.sql:ro, ./keys:/run/secrets:ro");

@@ -11,6 +11,7 @@
 #include "base/json.h"
 #include "manager/releases.h"
 #include "rollout/history.h"
+#include "service/label_warnings.h"
 #include "stacks/cluster_state.h"
 #include "stacks/short_names.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -373,6 +374,54 @@ TEST_F(StackCommandTest, ARunIsNeitherPrunedNorCounted) {
   EXPECT_EQ(Deploy(file, {"--prune"}).out, "service s_a unchanged\n");
   EXPECT_EQ(manager_->calls["RemoveService"], 0);
   EXPECT_EQ(Run({"stack", "ls", "--format", "{{.Name}}={{.Services}}"}).out, "s=1\n");
+}
+
+class ProjectLabelTest : public StackCommandTest {
+ protected:
+  ProjectLabelTest() {
+    Answer("ListClusters", Make<pb::ListClustersResponse>(R"(clusters { spec { annotations {
+        name: "default" labels { key: "swarm.defaults" value: "3" } } } })"));
+    LeaderKnows(R"(labels { key: "swarm.project-node" })");
+  }
+  void LeaderKnows(const std::string& more) {
+    Answer("ListLabels", Make<services::LabelList>(R"(labels { key: "swarm.machine" })" + more));
+  }
+  std::vector<std::string> With(const std::string& label) {
+    std::vector<std::string> out;
+    for (const auto& [name, service] : services_) {
+      if (service.spec().annotations().labels().contains(label)) out.push_back(name);
+    }
+    return out;
+  }
+};
+
+TEST_F(ProjectLabelTest, OnlyKeysAboutPlacementAskForTheCluster) {
+  const Outcome outcome = Deploy(R"(services:
+  a: {image: i}
+  b: {image: i, deploy: {labels: {x: y}, resources: {limits: {memory: 1G}}}}
+  c: {image: i, scale: 1}
+  d: {image: i, deploy: {replicas: 1}, ports: ["127.0.0.1:80:80"]}
+  e: {image: i, deploy: {mode: replicated}}
+  f: {image: i, deploy: {placement: {max_replicas_per_node: 1}}})");
+  EXPECT_THAT(With("swarm.project-node"), ElementsAre("s_a", "s_b")) << outcome.err;
+  EXPECT_THAT(With("swarm.machine"), ElementsAre("s_d"));
+}
+
+TEST_F(ProjectLabelTest, AnOlderStackChangesOnlyWithTheFlag) {
+  const std::string file =
+      R"(services: {a: {image: i}, b: {image: i, ports: ["127.0.0.1:80:80"]}})";
+  LeaderKnows("");
+  EXPECT_THAT(Deploy(file, {"--together"}).err, HasSubstr("needs managers of release 0.5.0"));
+  Deploy(file);
+  EXPECT_THAT(With("swarm.machine"), ElementsAre("s_b"));
+  LeaderKnows(R"(labels { key: "swarm.project-node" })");
+  Deploy(file);
+  EXPECT_THAT(written_, IsEmpty());
+  Deploy(file, {"--together"});
+  EXPECT_THAT(With("swarm.project-node"), ElementsAre("s_a", "s_b"));
+  EXPECT_THAT(With("swarm.machine"), IsEmpty());
+  Deploy(file);
+  EXPECT_THAT(written_, IsEmpty());
 }
 
 TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {

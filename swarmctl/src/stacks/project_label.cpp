@@ -1,0 +1,88 @@
+#include "stacks/project_label.h"
+
+#include <algorithm>
+#include <map>
+#include <optional>
+#include <string>
+
+#include "manager/resolve.h"
+#include "privileges/publish_addresses.h"
+#include "stacks/cluster_state.h"
+#include "stacks/data_plan.h"
+#include "stacks/local_node.h"
+#include "volumes/labels.h"
+#include "volumes/project_label.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::optional<std::string> FindLabel(const pb::ServiceSpec& spec, std::string_view key) {
+  const auto& labels = spec.annotations().labels();
+  const auto found = labels.find(std::string(key));
+  return found == labels.end() ? std::nullopt : std::optional(found->second);
+}
+
+bool AsksForCluster(const convert::Stack& stack, const std::string& key) {
+  const auto& service =
+      std::ranges::find(stack.services, key, [](const auto& one) { return one.first; })->second;
+  if (!service.pre_start_of.empty() && service.pre_start_of != key)
+    return AsksForCluster(stack, service.pre_start_of);
+  constexpr const char* kKeys[] = {"scale", "deploy.replicas", "deploy.mode", "deploy.placement"};
+  return std::ranges::any_of(kKeys,
+                             [&](const char* one) { return service.key_places.contains(one); });
+}
+
+// "" unless swarmctl runs on a node that takes tasks.
+Result<std::string> OwnHostname(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const LocalNode here, FindLocalNode(run));
+  if (here.id.empty()) return std::string();
+  SWARM_ASSIGN_OR_RETURN(const pb::Node node, FindNode(run.client, here.id));
+  return node.spec().availability() == pb::NodeSpec::ACTIVE ? node.description().hostname() : "";
+}
+
+}  // namespace
+
+Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
+                        convert::Stack* stack) {
+  const bool has_rule = LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel);
+  const bool together = run.flags.Bool("together");
+  std::map<std::string, pb::ServiceSpec> before;
+  std::optional<std::string> machine;
+  bool is_project = false;
+  for (const pb::Service& service : stored.services()) {
+    before[NameOf(service)] = service.spec();
+    const auto label = FindLabel(service.spec(), volumes::kProjectNodeLabel);
+    is_project = is_project || label;
+    if (!machine) machine = label ? label : FindLabel(service.spec(), volumes::kMachineLabel);
+  }
+  for (auto& [key, service] : stack->services) {
+    const bool is_new = !before.contains(service.spec.annotations().name());
+    const pb::ServiceSpec& old = before[service.spec.annotations().name()];
+    // Its file has asked for replicas so far, so the missing label does not mean an older stack.
+    const bool was_spread = is_project && old.replicated().replicas() > 1;
+    const bool in_project = has_rule && !AsksForCluster(*stack, key) &&
+                            (is_new || together || was_spread || volumes::HasProjectLabel(old));
+    // A port at 127.0.0.1 means this machine, even with `replicas: 1` or in an older stack.
+    const bool has_port = privileges::ServesAtLoopback(service.spec);
+    const bool needs_machine =
+        !in_project && has_port &&
+        (!privileges::ServesAtLoopback(old) || volumes::HasProjectLabel(old));
+    if (!machine && (in_project || needs_machine)) {
+      SWARM_ASSIGN_OR_RETURN(machine, OwnHostname(run));
+    }
+    // A label that the file sets stays.
+    auto& labels = *service.spec.mutable_annotations()->mutable_labels();
+    if (in_project) {
+      labels.insert({std::string(volumes::kProjectNodeLabel),
+                     FindLabel(old, volumes::kProjectNodeLabel).value_or(*machine)});
+    }
+    // An earlier release or `service update` has set it. A file would need `deploy` to do so.
+    const auto chosen = FindLabel(old, volumes::kMachineLabel);
+    const bool keeps = chosen && (has_port || !service.has_deploy) && !(together && in_project);
+    if (keeps || needs_machine)
+      labels.insert({std::string(volumes::kMachineLabel), keeps ? *chosen : *machine});
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::ctl
