@@ -285,6 +285,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<PathMonitor> reach_;  // null: there are no other nodes to measure
   TaskChecks task_checks_{parts_.runtime.clock(), std::bind_front(&Overlay::SendProbe, this)};
   std::unique_ptr<Timer> paths_watch_;
+  SteadyTime tunnels_since_;    // when gossip last began
   SteadyTime heard_at_;         // when another member last answered, or none was expected to
   std::set<std::string> gone_;  // addresses whose connections are to end
   std::unique_ptr<Timer> forget_;

@@ -13,6 +13,8 @@ namespace {
 
 // A node that starts, or whose only peer restarts, is alone for some seconds.
 constexpr Duration kAloneAfter = std::chrono::seconds(15);
+// After a restart, a node whose swarmd is stopped is among the peers only after some seconds.
+constexpr Duration kPeersKnownAfter = std::chrono::seconds(10);
 // Labels go to all managers.
 constexpr std::size_t kMostFailingNodes = 16;
 constexpr std::size_t kMostFailingPorts = 16;
@@ -79,7 +81,9 @@ void Overlay::WatchPaths() {
   const bool alone = NoteWhetherAlone();
 
   auto report = std::make_shared<attachment::PathReport>();
-  report->has_tunnels = exchange_ != nullptr;
+  const SteadyTime now = parts_.runtime.clock().SteadyNow();
+  if (!exchange_ || tunnels_since_ == SteadyTime()) tunnels_since_ = now;
+  report->has_tunnels = now - tunnels_since_ >= kPeersKnownAfter;
   report->broken_ports = task_checks_.UnreachedPorts();
   const std::vector<ReachPeer> none;
   const std::vector<ReachPeer>& peers = reach_ ? reach_->peers() : none;
