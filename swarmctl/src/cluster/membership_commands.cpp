@@ -82,6 +82,12 @@ template <class Request>
 Result<State> Change(Invocation& run, const std::string& method, Request request) {
   SWARM_RETURN_IF_ERROR(AwaitNode(run, kStartTimeout));
   Result<State> state = CallNode(run, method, Payload::Of(std::move(request)));
+  // A node that has left closes its socket right after the answer, which can then be lost.
+  if (method == "LeaveCluster" && state.status().cause() == Cause::kConnectionLost &&
+      AwaitNode(run, kRestartTimeout).ok()) {
+    Result<State> now = CallNode(run, "GetMembership", {});
+    if (now.ok() && now->state() == State::OUTSIDE) return now;
+  }
   const bool restarts =
       state.ok() ? state->state() == State::OUTSIDE : state.status().code() == Code::kAborted;
   if (!restarts) return state;
