@@ -32,16 +32,19 @@ class Monitor:
 
     def ask(self) -> tuple[list[dict[str, Any]], str]:
         """Returns the problems, and what was not checked."""
-        manager = next(node for node in self.cluster.managers if node.swarmd and node is not self.cluster.avoided)
+        manager = next(node for node in self.cluster.managers
+                       if node.swarmd and node is not self.cluster.avoided)
         done = manager.attempt("status", "--format", "json")
         return json.loads(done.stdout), done.stderr
 
     def note_verdict(self) -> None:
         period, asked, before = self.history.now, time.monotonic(), dict(self.visitors.failing_since)
         problems, unchecked = self.ask()
-        still = [(asked - since, who) for who, since in before.items() if self.visitors.failing_since.get(who) == since]
+        still = [(asked - since, who) for who, since in before.items()
+                 if self.visitors.failing_since.get(who) == since]
         outages = {name[1]: problem["text"] for problem in problems
-                   if problem["severity"] == "outage" and (name := re.match(r"Service shop_(\w+)", problem["text"]))}
+                   if problem["severity"] == "outage"
+                   and (name := re.match(r"Service shop_(\w+)", problem["text"]))}
         seconds, who = max(still, default=(0.0, ""))
         period.verdicts.append(Verdict(seconds, who, not problems and not unchecked, outages))
 

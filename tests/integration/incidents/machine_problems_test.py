@@ -138,7 +138,8 @@ class ManagersTest(ProblemRig):
         Path("libswarm_agent.so").write_bytes(agent.replace(version + b"\0", b"0.3.0\0"))
         self.configure(3, {"path": [str(self.home)]})
         self.await_problem("cluster/differ", "n3")
-        self.cure("gateway/rules", "n3 has release 0.3", "0.3.0", fix=lambda: self.ctl("node", "demote", "n3"))
+        self.cure("gateway/rules", "n3 has release 0.3", "0.3.0",
+                  fix=lambda: self.ctl("node", "demote", "n3"))
         self.ctl("node", "promote", "n3")
         self.cure("cluster/differ", "n3", "0.3.0", fix=lambda: self.configure(3, {}))
 

@@ -174,7 +174,9 @@ class BackupsTest(ProblemRig):
     def test(self):
         Path("bin").mkdir()
         Path("bin/restic").write_text(f"""#!/bin/sh
-case " $* " in *" prune "* | *" forget "*) [ ! -e {Path.cwd()}/no-pruning ] || {{ echo not now >&2; exit 1; }} ;; esac
+case " $* " in *" prune "* | *" forget "*)
+  [ ! -e {Path.cwd()}/no-pruning ] || {{ echo not now >&2; exit 1; }} ;;
+esac
 exec {shutil.which("restic")} "$@"
 """)
         Path("bin/restic").chmod(0o755)
