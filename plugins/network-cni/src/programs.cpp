@@ -37,7 +37,7 @@ Result<std::string> Programs::Find(const std::string& type) const {
   for (const std::string& folder : folders_) {
     std::string path = folder;
     path.append("/").append(type);
-    if (access(path.c_str(), X_OK) == 0) return path;
+    if (::access(path.c_str(), X_OK) == 0) return path;
     if (!all.empty()) all += ", ";
     all += folder;
   }

@@ -220,10 +220,13 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
 void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
   const auto endpoint = network.endpoints.extract(id);
   if (endpoint.empty()) return;
-  if (const Endpoint& gone = endpoint.mapped(); gone.lost && gone.ready && !gone.service_id.empty())
-    network.lost_services[gone.service_id] = members_.all().at(gone.member).address;
+  const Endpoint& gone = endpoint.mapped();
+  // A node that changes its address forgets the members first.
+  const auto member = members_.all().find(gone.member);
+  if (gone.lost && gone.ready && !gone.service_id.empty() && member != members_.all().end())
+    network.lost_services[gone.service_id] = member->second.address;
   names_.Remove(network.network.id, id);
-  Forget(endpoint.mapped().address);
+  Forget(gone.address);
   Changed(network);
 }
 

@@ -64,7 +64,9 @@ void Overlay::CheckTasksOf(const std::vector<PublishedService>& services) {
     for (const PublishedTask& task : service.tasks) {
       const auto node = nodes.find(task.ingress_address);
       const bool is_here = !task.gateway_address.empty();
-      if (!task.ready || (!is_here && node == nodes.end())) continue;
+      const bool is_ipv4 = std::ranges::count(task.ingress_address, '.') == 3;
+      if (!task.ready || (!is_here && node == nodes.end()) || (service.internal && !is_ipv4))
+        continue;
       TaskTarget target = TargetOf(service, task, is_here ? "" : node->second);
       target.lost = !is_here && lost.contains(task.ingress_address);
       targets.insert(std::move(target));

@@ -137,12 +137,14 @@ class MachinesTest(StatusRig):
         self.add_node(3)
         until(lambda: self.ctl("node", "ls").count(" REACHABLE") == 3)
         self.cut_power(2)
-        self.follow(self.expect_first("shop_web .*volume shop_data.* n2"))
+        # The node may come back, so nothing that gives up its data is suggested.
+        self.assertIn("shop_data", self.follow(self.expect_first("shop_web .*volume shop_data.* n2")))
+        self.ctl("backup", "restore", "shop_data")
         self.expect_first("n2 is down")
 
     def lose_the_majority(self):
         self.kill_node(3)
-        self.expect_first(r"managers that answer: 10.77.0.1:4242\n2 of 3 managers unreachable")
+        self.expect_first(r"it needs 2 of its 3 managers.\nn1 cannot reach n[23] .*, n[23] ")
         self.start_node(3)
         self.restore_power(2)
         self.expect_well("shop")

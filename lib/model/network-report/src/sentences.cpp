@@ -1,3 +1,5 @@
+#include <absl/strings/str_cat.h>
+
 #include <utility>
 
 #include "base/strings.h"
@@ -53,8 +55,8 @@ std::string Sentence(const Fault& fault) {
   for (const auto& [kind, protocol] : {std::pair("udp/", "UDP"), std::pair("tcp/", "TCP")}) {
     const auto port = NumberBehind(fault.what, kind);
     if (!port) continue;
-    return node + " cannot reach " + fault.peer + ": " + protocol + " port " +
-           std::to_string(*port) + " is closed; open it " + way;
+    return absl::StrCat(node, " cannot reach ", fault.peer, ": ", protocol, " port ", *port,
+                        " is closed; open it ", way);
   }
   return node + " cannot reach " + fault.peer + ": " + fault.what;
 }
