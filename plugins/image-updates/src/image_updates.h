@@ -63,10 +63,10 @@ class ImageUpdates final : public ComponentLogic {
   const bool switched_;
   registry::Client client_;
   std::map<Image, Watched> images_;
-  std::map<std::string, Image> followed_;    // by service
-  std::map<std::string, RaisedFault> silent_;             // registries that did not answer last
-  std::map<std::string, Status> unwritten_;  // by service: why its last rollout failed
-  std::set<std::string> spared_;             // services whose label does not say so yet
+  std::map<std::string, Image> followed_;      // by service
+  std::map<std::string, RaisedFault> silent_;  // registries that did not answer last
+  std::map<std::string, Status> unwritten_;    // by service: why its last rollout failed
+  std::set<std::string> spared_;               // services whose label does not say so yet
   SteadyTime next_question_{};
   std::unique_ptr<Timer> timer_;
 };
