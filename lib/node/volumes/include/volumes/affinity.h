@@ -38,11 +38,13 @@ class PlacementAffinity {
   // a node has changed, or a task is given up. It always asks again in the transaction that assigns
   // the task.
   virtual Affinity AffinityOf(const Task& task, const Reader& store) const noexcept = 0;
-  // The one node on which a running task should be: its own, or that to which it should move. It is
-  // empty if the task may run anywhere.
-  virtual Affinity HomeOf(const Task& task, const Reader& store) const noexcept = 0;
   // Called in the transaction that gives the task its node. It may add labels to the task.
   virtual Status OnAssigned(Task& task, Transaction& tx) const noexcept = 0;
+  // The one node on which a running task should be: its own, or that to which it should move. It is
+  // empty if the task may run anywhere.
+  virtual Affinity HomeOf(const Task& /*task*/, const Reader& /*store*/) const noexcept {
+    return {};
+  }
 };
 
 }  // namespace swarm::volumes
