@@ -42,6 +42,7 @@ class NetworkTest(ProblemRig):
         until(lambda: self.visit(2, "http://any:9090") == "200")
 
     def stop_listening(self):
+        # A node reports only a port that it has seen open, and it does not tell when it has seen that.
         script = "httpd -f -h / & sleep 12; kill $!; echo gave up; exec sleep 9999"
         self.deploy("taken", {"web": service(script, ports=["9090:80"], deploy=pinned_to("n1"))}, "--wait")
         self.cure("service/unreachable", "task on n1 no longer accepts connections at TCP port 9090",
