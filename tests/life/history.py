@@ -70,6 +70,8 @@ class Period:
     # The node and the error of each failed request.
     failed_visits: list[tuple[str, str]] = field(default_factory=list)
     failed_orders: list[tuple[str, str]] = field(default_factory=list)
+    # "visits" or "orders", if such a request had to wait for its answer.
+    delayed: set[str] = field(default_factory=set)
     verdicts: list[Verdict] = field(default_factory=list)
     # The state at the end: the tasks that have a container, and the slots of `web`.
     running: list[Task] = field(default_factory=list)

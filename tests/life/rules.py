@@ -185,10 +185,11 @@ def failure_is_reported(history: History) -> Iterator[str]:
 
 @rule
 def no_false_outage(history: History) -> Iterator[str]:
-    """`status` never says OUTAGE about a service that has served throughout."""
+    """`status` never says OUTAGE about a service that has served throughout, and without delay."""
     now = history.now
-    served = {"web": not now.failed_visits and not was_without_replica(history),
-              "db": not now.failed_orders and not now.tasks("db", "starts", "stops", "ends")}
+    served = {"web": not (now.failed_visits or "visits" in now.delayed or was_without_replica(history)),
+              "db": not (now.failed_orders or "orders" in now.delayed
+                         or now.tasks("db", "starts", "stops", "ends"))}
     for verdict in [] if now.may_replace_all else now.verdicts:
         for service, text in verdict.outages.items():
             if served.get(service):

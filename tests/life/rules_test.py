@@ -64,6 +64,7 @@ class RulesTest(unittest.TestCase):
         self.assertEqual(broken(([], {"verdicts": verdicts})), {"no-false-outage"})
         failing = {"failed_orders": [("n1", "503")], "may_fail": {"n1"}}
         self.assertEqual(broken(([], {"verdicts": verdicts, **failing})), set())
+        self.assertEqual(broken(([], {"verdicts": verdicts, "delayed": {"orders"}})), set())
 
     def test_a_paused_update_keeps_the_definition_of_each_slot(self) -> None:
         paused = stops(ONE) + starts(NEW_ONE) + stops(NEW_ONE), RELEASE

@@ -19,6 +19,8 @@ VISIT_PAUSE, ORDER_PAUSE = 0.4, 1.0
 BY_DOMAIN = 5
 # On a busy machine, an answer may be slow. Only a lost answer is a failure.
 PATIENCE = 10
+# TCP carries a request through a short outage. A node is not taken for down in less time than this.
+DELAY = 1.5
 TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 TLS.check_hostname, TLS.verify_mode = False, ssl.CERT_NONE
 
@@ -74,9 +76,12 @@ class Visitors:
                 if self.ending.wait(pause):
                     return
                 # A failure belongs to the period in which its request began.
-                failures = getattr(self.reports.history.now, "failed_" + name)
+                period = self.reports.history.now
+                failures = getattr(period, "failed_" + name)
                 by_domain = number % BY_DOMAIN == 0
                 who, sent = f"the {name} at {', '.join(each.name for each in nodes)}", time.monotonic()
+                delay = threading.Timer(DELAY, period.delayed.add, [name])
+                delay.start()
                 try:
                     request(node, by_domain)
                     self.failing_since.pop(who, None)
@@ -86,5 +91,6 @@ class Visitors:
                     self.counters[name + " failed"] += 1
                     way = "domain" if by_domain else "port"
                     failures.append((node.name, f"{time.strftime('%T')}, by the {way}: {error}"))
+                delay.cancel()
 
         threading.Thread(target=requests, daemon=True).start()
