@@ -16,8 +16,8 @@
 // Text that is no address is left out, so nobody can smuggle rules into a script.
 //
 // The rules count on this in the switch: the default route leads through the uplink's host end; the
-// bridge of the tasks' addresses is called "gateway"; and the bridge of the ingress network has the
-// MAC address 02:42 followed by this node's ingress address.
+// bridge of the tasks' addresses is called "gateway", and is in kGatewayGroup; and the bridge of
+// the ingress network has the MAC address 02:42 followed by this node's ingress address.
 #pragma once
 
 #include <cstdint>
@@ -30,17 +30,33 @@
 
 namespace swarm::network_overlay {
 
+// The interface group of the bridges through which tasks leave the node.
+inline constexpr std::uint32_t kGatewayGroup = 1;
+// A network's gateway address leads to the machine, except for this port of the name server.
+inline constexpr std::uint16_t kNameServerPortOnNetworks = 65053;
+
 struct VirtualIp {
   std::string address = {};
   // Addresses of those that are ready, by slot. Empty: connections are refused.
   std::vector<std::string> tasks = {};
+  // Addresses of the tasks whose connections appear to come from the virtual IP.
+  std::vector<std::string> callers = {};
 
   friend bool operator==(const VirtualIp&, const VirtualIp&) = default;
 };
 
-// A task's whole rules. `name_server`: what answers for 127.0.0.11. `starting`: its program has yet
-// to listen, so for some seconds connections to closed ports are dropped instead of refused.
-std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
+struct TaskAddresses {
+  std::string name_server;  // it answers for 127.0.0.11
+  std::uint16_t name_server_port = 53;
+  // Published ports arrive at the first address. If no server listens there, TCP connections go to
+  // the second address, that of the task's hostname. Empty: the task needs no such rule.
+  std::string at_gateway = {};
+  std::string of_hostname = {};
+};
+
+// A task's whole rules. `starting`: its program has yet to listen, so for some seconds connections
+// to closed ports are dropped instead of refused.
+std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,
                       bool starting = false);
 std::string RemoveTaskRules(bool ipv6);
 // Replaces `before` by `after` in the rules of a task; one without an address is none. If the rules

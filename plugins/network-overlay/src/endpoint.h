@@ -46,6 +46,8 @@ struct Endpoint {
   // Its node is one of ours, which needs no source translation for published ports.
   bool on_swarmd = false;
   bool starting = false;  // it is not ready yet, but is used while no other task is
+  // While it is its service's only replica, other tasks see the virtual IP as its address.
+  bool calls_as_service = false;
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };

@@ -81,6 +81,8 @@ class KernelSwitch final : public Switch {
   Status SetOtherNetworksRules();
   Status ReadTunnelAddress();
   Result<std::uint32_t> FreeAddress();
+  Result<std::uint32_t> AddressFor(const TaskPlug& plug);
+  Status MakeGateway(const std::string& network, const Cable& cable);
   Result<std::vector<Cable>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
   // Give routes the path MTU. `also_lift`: they may have one that is not needed any more.
   Status LimitIngress();

@@ -18,6 +18,7 @@ Endpoint EndpointIn(const NameMessage& message) {
   out.task_names.assign(record.task_aliases().begin(), record.task_aliases().end());
   out.ready = !record.service_disabled();
   out.starting = record.starting();
+  out.calls_as_service = record.calls_as_service();
   out.lost = message.lost();
   out.doubtful = message.doubtful();
   return out;
@@ -60,6 +61,7 @@ NameMessage NameMessageOf(const Endpoint& endpoint) {
   record.mutable_task_aliases()->Assign(endpoint.task_names.begin(), endpoint.task_names.end());
   record.set_service_disabled(!endpoint.ready || endpoint.outranked);
   record.set_starting(StandingOf(endpoint) == Standing::kStarting);
+  record.set_calls_as_service(endpoint.calls_as_service);
   out.set_remote(!endpoint.member.empty());
   out.set_lost(endpoint.lost);
   out.set_doubtful(endpoint.doubtful);

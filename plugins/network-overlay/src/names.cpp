@@ -62,6 +62,11 @@ struct Names::Network {
     for (const std::string& alias : endpoint.aliases) CountService(endpoint, alias, change);
     CountTask(endpoint, endpoint.name, change);
     for (const std::string& other : endpoint.task_names) CountTask(endpoint, other, change);
+    // A server that trusts by name looks up the caller's address, and then the name that it gets.
+    for (const std::string& address : {endpoint.virtual_ip, endpoint.virtual_ip6}) {
+      if (endpoint.calls_as_service && !address.empty())
+        Count(pointers, address, Pointer(endpoint.lost, endpoint.service), change);
+    }
     if (!endpoint.ready || endpoint.name.empty()) return;
     const Pointer pointer{endpoint.lost, endpoint.name};
     Count(pointers, endpoint.address, pointer, change);

@@ -309,18 +309,21 @@ std::map<std::string, VirtualIp> Overlay::WantedVirtualIps(const Network& networ
   for (const auto& [address, virtual_ip] : network.virtual_ips) {
     if (virtual_ip.tasks.empty() && !network.peers.ClaimsOf(address).empty()) release(address);
   }
+  std::vector<const Endpoint*> local;
   for (const std::string& id : network.tasks) {
     const auto task = tasks_.find(id);
     if (task == tasks_.end()) continue;
     for (const PlannedNetwork& planned : task->second.plan.networks) {
-      if (planned.network.id == network.network.id) release(planned.endpoint.address);
+      if (planned.network.id != network.network.id) continue;
+      release(planned.endpoint.address);
+      local.push_back(&planned.endpoint);
     }
   }
   for (const auto& [id, service] : network.listed) {
     known.try_emplace(service.virtual_ip);
     if (!service.virtual_ip6.empty()) known.try_emplace(service.virtual_ip6);
   }
-  return VirtualIpsOf(network.endpoints, known);
+  return VirtualIpsOf(network.endpoints, known, std::move(local));
 }
 
 void Overlay::ApplyVirtualIps(Network& network) {

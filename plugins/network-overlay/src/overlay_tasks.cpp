@@ -45,6 +45,18 @@ bool ShareAnAddress(const TaskPlan& a, const TaskPlan& b) {
          std::ranges::find_first_of(a.networks, b.networks, same) != a.networks.end();
 }
 
+// A VPN in the task may take the default route, so the name server has to be on a local network.
+TaskAddresses AddressesOf(const TaskPlan& plan, const std::string& at_gateway,
+                          const std::string& name_server) {
+  for (const PlannedNetwork& planned : plan.networks) {
+    if (planned.endpoint.address == at_gateway)
+      return {planned.network.subnets.front().gateway, kNameServerPortOnNetworks};
+  }
+  return {.name_server = name_server,
+          .at_gateway = at_gateway,
+          .of_hostname = plan.networks.empty() ? "" : plan.networks.front().endpoint.address};
+}
+
 }  // namespace
 
 std::string Overlay::NewRecordId() {
@@ -192,7 +204,8 @@ Status Overlay::Join(Task& task) {
   for (const PlannedNetwork& planned : task.plan.networks) {
     Network& network = Know(planned.network);
     network.tasks.insert(task.plan.task_id);
-    if (network.virtual_ips.contains(planned.endpoint.address)) ApplyVirtualIps(network);
+    if (planned.endpoint.calls_as_service || network.virtual_ips.contains(planned.endpoint.address))
+      ApplyVirtualIps(network);
     SWARM_RETURN_IF_ERROR(Install(network));
   }
   if (task.plan.ingress) {
@@ -232,6 +245,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   plug.ingress = plan.ingress.has_value();
   plug.other_networks = plan.other_networks;
   plug.standalone = plan.standalone;
+  if (follows_compose_) plug.way_out = plan.WayOut();
   ConnectedTask out;
   for (const PlannedNetwork& planned : plan.networks) {
     plug.interfaces.push_back({planned.network.id, planned.address, MacOf(planned.address)});
@@ -240,6 +254,10 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   gone_.erase(task.gateway_address);
+  // A server that listens at its hostname takes the first address.
+  std::ranges::stable_partition(out.addresses, [&task](const std::string& address) {
+    return WithoutPrefix(address) == task.gateway_address;
+  });
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
@@ -282,8 +300,9 @@ Status Overlay::SetTaskRules(const Task& task, bool starting) {
     }
   }
   const std::string& id = task.plan.task_id;
-  SWARM_RETURN_IF_ERROR(
-      switch_->RulesInTask(id, TaskRules(virtual_ips, switch_->gateway_address(), starting)));
+  const TaskAddresses addresses =
+      AddressesOf(task.plan, task.gateway_address, switch_->gateway_address());
+  SWARM_RETURN_IF_ERROR(switch_->RulesInTask(id, TaskRules(virtual_ips, addresses, starting)));
   return rest.empty() ? Status::Ok() : switch_->ChangeInTask(id, rest);
 }
 
@@ -438,6 +457,9 @@ void Overlay::LeaveNetwork(Task& task, const std::string& id) {
     ids.erase(peer);
   }
   network->second.tasks.erase(task.plan.task_id);
+  // It may have been a caller without ever having had an endpoint.
+  const auto is_caller = [](const PlannedNetwork& one) { return one.endpoint.calls_as_service; };
+  if (std::ranges::any_of(task.plan.networks, is_caller)) Changed(network->second);
   if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
 }
 

@@ -79,6 +79,7 @@ std::string EncodeEndpoint(const Endpoint& endpoint) {
   record.set_virtual_ipv6(endpoint.virtual_ip6);
   record.set_service_disabled(!endpoint.ready);
   record.set_starting(endpoint.starting);
+  record.set_calls_as_service(endpoint.calls_as_service);
   return record.SerializeAsString();
 }
 
@@ -117,6 +118,7 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   out.task_names.assign(record.task_aliases().begin(), record.task_aliases().end());
   out.ready = !record.service_disabled();
   out.starting = record.starting();
+  out.calls_as_service = record.calls_as_service();
   return out;
 }
 

@@ -41,7 +41,7 @@ Status TrySwitch() {
   uplink.switch_end = links::AddressText(ends.inside);
   SWARM_RETURN_IF_ERROR(ApplyRules(kernel.host, HostRules(uplink, {})));
   return ApplyRules(kernel.inside,
-                    SwitchRules(uplink, {}) + TaskRules({{"10.0.0.2", {"10.0.0.3"}}}, ""));
+                    SwitchRules(uplink, {}) + TaskRules({{"10.0.0.2", {"10.0.0.3"}}}, {}));
 }
 
 Status TryEncryption() {

@@ -102,22 +102,23 @@ bool OnIngress(const Uplink& uplink) {
          ValidAddress(uplink.ingress_address, uplink.ipv6);
 }
 
+std::string Definition(std::string_view name, const std::string& value) {
+  return "define " + std::string(name) + " = " + value + "\n";
+}
+
 std::string UplinkDefinitions(const Uplink& uplink) {
   // Where there is nothing, rules match nothing.
   const char* nobody = uplink.ipv6 ? "::" : "255.255.255.255";
   const bool on_ingress = OnIngress(uplink);
-  const auto define = [](std::string_view name, const std::string& value) {
-    return "define " + std::string(name) + " = " + value + "\n";
-  };
-  return define("uplink", "\"" + ValidName(uplink.name) + "\"") +
-         define("host_end", ValidAddress(uplink.host_end, uplink.ipv6).value_or(nobody)) +
-         define("switch_end", ValidAddress(uplink.switch_end, uplink.ipv6).value_or(nobody)) +
-         define("gateway_subnet",
-                ValidSubnet(uplink.gateway_subnet, uplink.ipv6).value_or(nobody)) +
-         define("ingress_subnet",
-                on_ingress ? *ValidSubnet(uplink.ingress_subnet, uplink.ipv6) : nobody) +
-         define("ingress_address",
-                on_ingress ? *ValidAddress(uplink.ingress_address, uplink.ipv6) : nobody);
+  return Definition("uplink", "\"" + ValidName(uplink.name) + "\"") +
+         Definition("host_end", ValidAddress(uplink.host_end, uplink.ipv6).value_or(nobody)) +
+         Definition("switch_end", ValidAddress(uplink.switch_end, uplink.ipv6).value_or(nobody)) +
+         Definition("gateway_subnet",
+                    ValidSubnet(uplink.gateway_subnet, uplink.ipv6).value_or(nobody)) +
+         Definition("ingress_subnet",
+                    on_ingress ? *ValidSubnet(uplink.ingress_subnet, uplink.ipv6) : nobody) +
+         Definition("ingress_address",
+                    on_ingress ? *ValidAddress(uplink.ingress_address, uplink.ipv6) : nobody);
 }
 
 std::string_view ProtocolName(Protocol protocol) {

@@ -48,6 +48,8 @@ inline constexpr std::string_view kTimeouts = R"(
 
 // Whether this node is on the ingress network.
 bool OnIngress(const Uplink& uplink);
+// Lets the rest of a script write "$name" for the value.
+std::string Definition(std::string_view name, const std::string& value);
 // Gives the uplink's fields the names that tables use: "$switch_end".
 std::string UplinkDefinitions(const Uplink& uplink);
 

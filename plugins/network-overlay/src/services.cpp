@@ -39,10 +39,40 @@ void KeepSlots(const std::vector<Task>& known, std::span<Task> tasks, Address ad
   }
 }
 
+// The old and the new task of an update are one replica. Of several tasks with the same address,
+// the first counts.
+void AddCallers(const std::vector<const Endpoint*>& tasks, std::map<std::string, VirtualIp>& out) {
+  if (std::ranges::none_of(tasks, &Endpoint::calls_as_service)) return;
+  // A task's name is SERVICE.SLOT.ID.
+  const auto slot_of = [](const Endpoint* task) {
+    return std::string_view(task->name).substr(0, task->name.rfind('.'));
+  };
+  std::unordered_set<std::string_view> seen;
+  std::map<std::string_view, std::vector<const Endpoint*>> services;
+  for (const Endpoint* task : tasks) {
+    if (!task->outranked && seen.insert(task->address).second && !task->virtual_ip.empty())
+      services[task->virtual_ip].push_back(task);
+  }
+  const auto add = [&out](const std::string& address, const std::string& caller) {
+    VirtualIp& virtual_ip = out[address];
+    virtual_ip.address = address;
+    virtual_ip.callers.insert(std::ranges::lower_bound(virtual_ip.callers, caller), caller);
+  };
+  for (const auto& [address, own] : services) {
+    if (std::ranges::adjacent_find(own, std::not_equal_to(), slot_of) != own.end()) continue;
+    for (const Endpoint* task : own) {
+      if (!task->calls_as_service) continue;
+      add(task->virtual_ip, task->address);
+      if (!task->virtual_ip6.empty()) add(task->virtual_ip6, task->address6);
+    }
+  }
+}
+
 }  // namespace
 
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
-                                              const std::map<std::string, VirtualIp>& known) {
+                                              const std::map<std::string, VirtualIp>& known,
+                                              std::vector<const Endpoint*> local) {
   std::map<std::string, VirtualIp> out;
   for (const auto& [address, virtual_ip] : known) out[address].address = address;
   for (const auto& [id, endpoint] : endpoints) {
@@ -61,7 +91,9 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
   for (const Endpoint* endpoint : ByStanding(endpoints)) {
     add(StandingOf(*endpoint), endpoint->virtual_ip, endpoint->address);
     add(StandingOf(*endpoint), endpoint->virtual_ip6, endpoint->address6);
+    local.push_back(endpoint);
   }
+  AddCallers(local, out);
   for (auto& [address, virtual_ip] : out) {
     const auto old = known.find(address);
     if (old == known.end()) continue;

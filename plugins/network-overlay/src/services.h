@@ -18,8 +18,11 @@ using Endpoints = std::map<std::string, Endpoint>;  // by id
 // Here and for ports, tasks keep the slots that they have in `known` as far as they can, so that
 // one task changes two slots at most. Tasks of nodes that do not answer are used only if there is
 // no other, because they run on if only swarmd is down.
+//
+// `local`: the tasks of this node, which call others before they have announced themselves.
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
-                                              const std::map<std::string, VirtualIp>& known);
+                                              const std::map<std::string, VirtualIp>& known,
+                                              std::vector<const Endpoint*> local = {});
 
 // Ids of lost endpoints whose address a living node has, as after their node's address has changed.
 // They would be the last resort when their task has ended.

@@ -131,7 +131,7 @@ Status KernelSwitch::Adopt() {
     known.push_back(kNetworkPort + ShortId(task->id) + "-");
     if (!task->outside) inside += InsideElement("add", task->address);
     addresses_[task->address] = task->id;
-    last_address_ = std::max(last_address_, task->address);
+    if (gateway_.Contains(task->address)) last_address_ = std::max(last_address_, task->address);
     std::string id = task->id;
     tasks_.insert_or_assign(std::move(id), std::move(*task));
   }

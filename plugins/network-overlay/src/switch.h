@@ -6,6 +6,9 @@
 //        ─eth1─ bridge of network B ─ tunnel ═══ other nodes
 //        ─gateway─ bridge "gateway" ─(routing, name server, published ports)─ uplink ─ host
 //
+// A task may also have no cable to the bridge "gateway". The bridge of one of its networks is then
+// its gateway, and the switch knows the task by its address on that network.
+//
 // On the host there are only the other end of the uplink and what switch_traces.h names. So
 // removing those and the namespace removes everything. A small helper process holds the namespace
 // while swarmd is restarted, and ends together with the last task.
@@ -75,6 +78,9 @@ struct TaskPlug {
   bool other_networks = false;
   // An engine may add interfaces later, and the namespace lives on after the task is unplugged.
   bool standalone = false;
+  // Index of the interface that is also its way out. Unset: it gets an interface for that. A task
+  // that is connected already keeps the interfaces that it has.
+  std::optional<std::size_t> way_out = {};
 };
 
 // Of encrypted networks: the cluster's keys for "networking:ipsec".

@@ -70,15 +70,18 @@ void KernelSwitch::LimitTask(const PluggedTask& task, bool also_lift) {
   };
   int at_gateway = std::max(path_mtu, kSmallestMtu);
   for (const auto& [id, known] : networks_) {
-    const OverlayNetwork& network = known.network();
-    const int fitting = FittingMtu(network, path_mtu, tunnel_address_.ipv6());
     // Answers at published ports leave through the gateway, and may then take a tunnel.
-    if (network.ingress && task.ingress) at_gateway = fitting;
-    const auto own = std::ranges::find(task.networks, id);
-    if (own != task.networks.end())
-      limit(own - task.networks.begin(), RouteMtu(fitting, network.mtu));
+    if (known.network().ingress && task.ingress)
+      at_gateway = FittingMtu(known.network(), path_mtu, tunnel_address_.ipv6());
   }
-  limit(task.networks.size(), RouteMtu(at_gateway, kEthernetMtu));
+  for (std::size_t i = 0; i < task.networks.size(); ++i) {
+    const auto known = networks_.find(task.networks[i]);
+    if (known == networks_.end()) continue;
+    const OverlayNetwork& network = known->second.network();
+    const int fitting = FittingMtu(network, path_mtu, tunnel_address_.ipv6());
+    limit(i, RouteMtu(i == task.way_out ? std::min(fitting, at_gateway) : fitting, network.mtu));
+  }
+  if (task.way_out == task.networks.size()) limit(task.way_out, RouteMtu(at_gateway, kEthernetMtu));
 }
 
 }  // namespace swarm::network_overlay

@@ -1,6 +1,8 @@
 #include <netinet/in.h>
 #include <sys/socket.h>
 
+#include <algorithm>
+
 #include "addresses.h"
 #include "kernel_switch.h"
 #include "switch_names.h"
@@ -26,6 +28,8 @@ std::string InsideScript(std::uint32_t address, bool inside) {
   return InsideElement("add", address) + (inside ? "" : InsideElement("delete", address));
 }
 
+bool IsWayOut(const Cable& cable) { return !cable.alias.empty(); }
+
 }  // namespace
 
 std::string InsideElement(const char* action, std::uint32_t address) {
@@ -44,6 +48,25 @@ Result<std::uint32_t> KernelSwitch::FreeAddress() {
   }
   return Status(Code::kResourceExhausted, "all addresses of " + gateway_.Subnet().ToString() +
                                               " belong to tasks; choose a larger gateway_subnet");
+}
+
+Result<std::uint32_t> KernelSwitch::AddressFor(const TaskPlug& plug) {
+  if (!plug.way_out) return FreeAddress();
+  const auto own = links::ParsePrefix(plug.interfaces.at(*plug.way_out).address);
+  // A task of a removed network may have the same address while it stops.
+  if (own && !addresses_.contains(own->address)) return own->address;
+  return FreeAddress();
+}
+
+// Lets the task at the end of the cable use the bridge of its network as its gateway.
+Status KernelSwitch::MakeGateway(const std::string& network, const Cable& cable) {
+  // Nobody on this network may send in the name of another network's task.
+  SWARM_RETURN_IF_ERROR(kernel_->inside.Inside([&] {
+    return links::WriteSetting("net/ipv4/conf/" + BridgeName(network) + "/rp_filter", "1");
+  }));
+  // The bridge of a removed network with the same subnet may still exist.
+  SWARM_RETURN_IF_ERROR(kernel_->links.SetRoute({{cable.address.address}, 0, cable.bridge}));
+  return kernel_->links.Change(cable.bridge, {.group = kGatewayGroup});
 }
 
 Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
@@ -77,8 +100,14 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
     for (const SwitchNetwork::Segment& other : network.segments()) {
       if (&other != own) cable.ways.push_back({other.subnet, own->gateway});
     }
+    if (address->address == task.address) {
+      cable.port = TaskPortName(plug.task_id);
+      cable.alias = task.ToAlias();
+      cable.ways.push_back({{0, 0}, own->gateway});
+    }
     cables.push_back(std::move(cable));
   }
+  if (std::ranges::any_of(cables, IsWayOut)) return cables;
   SWARM_ASSIGN_OR_RETURN(const links::Link gateway, kernel_->links.Find(kGateway));
   Cable cable{.port = TaskPortName(plug.task_id),
               .bridge = gateway.index,
@@ -86,7 +115,8 @@ Result<std::vector<Cable>> KernelSwitch::CablesOf(const TaskPlug& plug,
               .mac = links::MacOf(task.address),
               .mtu = gateway.mtu,
               .address = {task.address, gateway_.bits},
-              .alias = task.ToAlias()};
+              .alias = task.ToAlias(),
+              .isolated = true};
   if (plug.outside) cable.ways.push_back({{0, 0}, gateway_.address});
   if (plug.outside && ipv6) {
     cable.twin = OwnTwin(cable.address);
@@ -115,7 +145,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
       SWARM_RETURN_IF_ERROR(kernel_->links.RemoveAll(known->second.Ports()));
     }
   } else {
-    SWARM_ASSIGN_OR_RETURN(task.address, FreeAddress());
+    SWARM_ASSIGN_OR_RETURN(task.address, AddressFor(plug));
   }
   SWARM_ASSIGN_OR_RETURN(std::vector<Cable> cables, CablesOf(plug, task));
   if (plug.other_networks) {
@@ -129,7 +159,11 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     task.networks.push_back(interface.network);
   }
+  task.way_out = static_cast<std::size_t>(std::ranges::find_if(cables, IsWayOut) - cables.begin());
+  const Cable& way_out = cables[task.way_out];
   Status status = LayCables(*kernel_, space, cables);
+  if (status.ok() && task.way_out < task.networks.size())
+    status = MakeGateway(task.networks[task.way_out], way_out);
   if (status.ok() && plug.sctp) status = space.Inside(&AllowSctp);
   if (status.ok() && !task.networks.empty()) {
     status = space.Inside([&] {
@@ -138,7 +172,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
     });
   }
   if (status.ok()) {
-    status = kernel_->links.SetNeighbour(cables.back().bridge, {task.address, cables.back().mac});
+    status = kernel_->links.SetNeighbour(way_out.bridge, {task.address, way_out.mac});
   }
   task.space.emplace(std::move(space));
   if (!status.ok()) {
@@ -187,7 +221,8 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
     // It is not known which networks a task of an earlier run had.
     other_networks |= !task.space || !task.other_routes.empty();
     for (std::string& port : task.Ports()) ports.push_back(std::move(port));
-    if (gateway.ok()) {
+    // On a network's bridge, the entry and the route stay right for any later task.
+    if (gateway.ok() && gateway_.Contains(task.address)) {
       Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
     }
     if (!task.outside) script += InsideScript(task.address, false);

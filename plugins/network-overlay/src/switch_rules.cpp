@@ -45,7 +45,7 @@ constexpr std::string_view kSwitchTable = R"(
     iifname "gateway" ip saddr != $gateway_subnet drop
     ct direction reply meta mark set ct mark
     ct state established,related accept
-    iifname "gateway" accept
+    iifgroup $gateways accept
     ip daddr $switch_end ip saddr $host_end ct mark set $by_uplink
     ip daddr $switch_end fib saddr . iif oif missing ct mark set $by_uplink
     ip daddr $ingress_subnet ip saddr != $ingress_subnet ct mark set ether saddr map @nodes
@@ -60,7 +60,7 @@ constexpr std::string_view kSwitchTable = R"(
   }
   chain new_connections {
     type nat hook prerouting priority dstnat
-    iifname "gateway" return
+    iifgroup $gateways return
     meta l4proto { tcp, udp, sctp } dnat ip to ip daddr . meta l4proto . th dport map @arrivals
     jump choose
   }
@@ -72,7 +72,8 @@ constexpr std::string_view kSwitchTable = R"(
   chain own {
     type filter hook input priority filter
     ct state established,related,untracked accept
-    iifname { "lo", "gateway" } accept
+    iifname "lo" accept
+    iifgroup $gateways accept
     icmp type echo-request accept
     goto refuse
   }
@@ -85,8 +86,8 @@ constexpr std::string_view kSwitchTable = R"(
     tcp flags syn tcp option maxseg size set rt mtu
     ct state established,related accept
     ct status dnat accept
-    iifname "gateway" rt nexthop != $host_end goto refuse
-    iifname != "gateway" ip daddr $ingress_subnet goto refuse
+    iifgroup $gateways rt nexthop != $host_end goto refuse
+    iifgroup != $gateways ip daddr $ingress_subnet goto refuse
   }
   chain leaving {
     type nat hook postrouting priority srcnat
@@ -174,8 +175,9 @@ std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService
       AddTasks(uplink, service, elements);
   }
   const std::string choosing = ChoosingChains("ip daddr $switch_end", "meta l4proto . th dport");
-  return UplinkDefinitions(uplink) + "define by_uplink = " + std::to_string(kByUplink) + "\n" +
-         "define hidden_client = " + std::to_string(kHiddenClient) + "\n" +
+  return UplinkDefinitions(uplink) + Definition("by_uplink", std::to_string(kByUplink)) +
+         Definition("hidden_client", std::to_string(kHiddenClient)) +
+         Definition("gateways", std::to_string(kGatewayGroup)) +
          NewTable(TableOf(uplink),
                   std::string(kTimeouts)
                       .append(kSwitchTable)

@@ -49,10 +49,8 @@ Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamesp
     if (!end.ok()) return end.status();
   }
   links::LinkChange change{.up = true};
-  if (!cable.alias.empty()) {
-    change.alias = cable.alias;
-    change.isolated = true;
-  }
+  if (!cable.alias.empty()) change.alias = cable.alias;
+  if (cable.isolated) change.isolated = true;
   SWARM_RETURN_IF_ERROR(links.Change(port->index, change));
   SWARM_RETURN_IF_ERROR(SetInterfaceSettings(cable));
   SWARM_RETURN_IF_ERROR(inside.Change(end->index, {.up = true}));

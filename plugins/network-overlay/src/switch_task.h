@@ -18,12 +18,13 @@ namespace swarm::network_overlay {
 struct PluggedTask {
   std::string id;
   std::uint32_t address = 0;   // at the gateway
-  std::size_t interfaces = 0;  // without the one to the gateway
+  std::size_t interfaces = 0;  // one for each network
   bool outside = true;
   // Unknown until this run has plugged it.
   bool ingress = false;
   bool standalone = false;
-  std::vector<std::string> interface_names = {};  // in its namespace; the gateway's is the last
+  std::vector<std::string> interface_names = {};  // in its namespace, in the order of `networks`
+  std::size_t way_out = 0;                        // index of the one that leads to the gateway
   std::vector<links::Prefix> other_routes = {};   // see FitBesideOtherNetworks
   std::vector<std::string> networks = {};
   std::optional<links::NetworkNamespace> space = {};
@@ -48,8 +49,8 @@ struct Cable {
     base::IpAddress via;
   };
   std::vector<Way> ways = {};
-  // Only of the cable to the gateway. Its tasks do not reach each other there.
-  std::string alias = {};
+  std::string alias = {};  // only the task's way out has one
+  bool isolated = false;   // tasks do not reach each other through its bridge
 };
 
 // Lays those that are missing or wrong. After an error none of the task's cables is left.

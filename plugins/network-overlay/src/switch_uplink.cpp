@@ -6,6 +6,7 @@
 #include "addresses.h"
 #include "balancing.h"
 #include "links/nft.h"
+#include "rules_text.h"
 #include "switch_names.h"
 #include "switch_traces.h"
 
@@ -105,50 +106,64 @@ std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
 
 // Sets of a running switch keep their elements. A task in `inside` reaches nothing beyond the
 // gateway. `routed`: bridges of networks with several subnets, between which the switch forwards.
+//
+// `prerouting`: the switch must not count as a hop. EC2 answers with a hop limit that just reaches
+// a container behind its machine.
+//
+// `to_machine`: as under Docker, the gateway address of a task's network is the machine.
+//
+// `output`: without the name server, as while swarmd is restarted, tasks are not told that nobody
+// listens. So they ask again.
+constexpr std::string_view kGatewayTable = R"(
+add table ip gateway
+flush table ip gateway
+table ip gateway {
+  set inside { type ipv4_addr; }
+  set routed { type ifname . ifname; }
+  chain prerouting {
+    type filter hook prerouting priority mangle + 1
+    ip ttl 1 iifname "uplink" ip ttl set 2
+  }
+  chain to_machine {
+    type nat hook prerouting priority dstnat
+    iifgroup != $gateways return
+    iifname "gateway" return
+    fib daddr . iif type != local return
+    meta l4proto { tcp, udp } th dport $name_server_port dnat to $name_server:53
+    dnat to $host_end
+  }
+  chain outbound {
+    type filter hook prerouting priority dstnat + 1
+    iifgroup $gateways ct direction original ip daddr != { $tasks, $switch_end } meta mark set $outbound
+  }
+  chain forward {
+    type filter hook forward priority filter; policy drop;
+    iifname "gateway" ip saddr != $tasks drop
+    iifname "gateway" ip saddr @inside ct state new reject with icmp type net-prohibited
+    ct state established,related accept
+    ct status dnat accept
+    iifgroup $gateways oifname "uplink" accept
+    iifname . oifname @routed accept
+  }
+  chain postrouting {
+    type nat hook postrouting priority srcnat
+    oifname "uplink" meta mark $outbound masquerade
+  }
+  chain output {
+    type filter hook output priority filter
+    oifgroup $gateways icmp type destination-unreachable @th,240,16 53 drop
+  }
+}
+)";
+
 std::string SwitchRulesFor(const Prefix& gateway, const UplinkEnds& ends) {
-  const std::string tasks = gateway.Subnet().ToString();
-  return "table ip gateway {\n"
-         "  set inside { type ipv4_addr; }\n"
-         "  set routed { type ifname . ifname; }\n"
-         "  chain prerouting { type filter hook prerouting priority mangle + 1; policy accept; }\n"
-         "  chain forward { type filter hook forward priority filter; policy drop; }\n"
-         "  chain postrouting { type nat hook postrouting priority srcnat; policy accept; }\n"
-         "  chain output { type filter hook output priority filter; policy accept; }\n"
-         "}\n"
-         "flush chain ip gateway forward\n"
-         "flush chain ip gateway output\n"
-         "flush chain ip gateway postrouting\n"
-         "flush chain ip gateway prerouting\n"
-         "table ip gateway {\n"
-         "  chain prerouting {\n"
-         "    iifname \"gateway\" ct direction original ip daddr != { " +
-         tasks + ", " + links::AddressText(ends.inside) + " } meta mark set " +
-         std::to_string(kOutbound.mark) +
-         "\n"
-         "  }\n"
-         "  chain forward {\n"
-         "    iifname \"gateway\" ip saddr != " +
-         tasks +
-         " drop\n"
-         "    iifname \"gateway\" ip saddr @inside ct state new reject with icmp type "
-         "net-prohibited\n"
-         "    ct state established,related accept\n"
-         // Published ports.
-         "    ct status dnat accept\n"
-         "    iifname \"gateway\" oifname \"uplink\" accept\n"
-         "    iifname . oifname @routed accept\n"
-         "  }\n"
-         "  chain postrouting {\n"
-         "    oifname \"uplink\" ip saddr " +
-         tasks +
-         " masquerade\n"
-         "  }\n"
-         // Without the name server, as while swarmd is restarted, tasks are not told that nobody
-         // listens. So they ask again.
-         "  chain output {\n"
-         "    oifname \"gateway\" icmp type destination-unreachable @th,240,16 53 drop\n"
-         "  }\n"
-         "}\n";
+  return Definition("tasks", gateway.Subnet().ToString()) +
+         Definition("name_server", links::AddressText(gateway.address)) +
+         Definition("name_server_port", std::to_string(kNameServerPortOnNetworks)) +
+         Definition("host_end", links::AddressText(ends.host)) +
+         Definition("switch_end", links::AddressText(ends.inside)) +
+         Definition("gateways", std::to_string(kGatewayGroup)) +
+         Definition("outbound", std::to_string(kOutbound.mark)) + std::string(kGatewayTable);
 }
 
 // The switch has routes and addresses in the subnets of all its networks, and the LAN may use the
@@ -159,7 +174,7 @@ Status RouteOutbound(SwitchKernel& kernel, const UplinkEnds& ends) {
     return links::WriteSetting(std::string("net/ipv4/conf/") + kUplink + "/accept_local", "1");
   }));
   SWARM_RETURN_IF_ERROR(kernel.links.SetRoute({{0, 0}, ends.host, 0, kOutbound.table}));
-  return kernel.links.AddMarkRuleBeforeLocal(kOutbound, kGateway);
+  return kernel.links.AddMarkRuleBeforeLocal(kOutbound);
 }
 
 }  // namespace
@@ -200,6 +215,7 @@ Status PrepareSwitch(SwitchKernel& kernel, const Prefix& gateway) {
     bridge = kernel.links.Find(kGateway);
     if (!bridge.ok()) return bridge.status();
   }
+  SWARM_RETURN_IF_ERROR(kernel.links.Change(bridge->index, {.group = kGatewayGroup}));
   return kernel.links.AddAddress(bridge->index, gateway);
 }
 

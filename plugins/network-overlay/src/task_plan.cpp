@@ -16,6 +16,7 @@
 #include "privileges/publish_addresses.h"
 #include "swarm/task.h"
 #include "switch_names.h"
+#include "volumes/project_label.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -124,6 +125,8 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
   auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
   aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());
   out.on_swarmd = true;
+  out.calls_as_service =
+      task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel));
   return out;
 }
 
@@ -224,6 +227,21 @@ std::vector<std::string> TaskPlan::SearchOrder() const {
     }
   }
   return out;
+}
+
+// The switch has no IPv6 address on a network, and its uplink takes no jumbo frames. Tasks on one
+// network can disturb each other's traffic, so a network of the task's own stack comes first.
+std::optional<std::size_t> TaskPlan::WayOut() const {
+  if (stack.empty() || ipv6 || other_networks) return std::nullopt;
+  for (const bool own : {true, false}) {
+    for (std::size_t i = 0; i < networks.size(); ++i) {
+      const OverlayNetwork& network = networks[i].network;
+      if (networks[i].of_own_stack == own && !network.internal && network.subnets.size() == 1 &&
+          network.mtu <= kEthernetMtu)
+        return i;
+    }
+  }
+  return std::nullopt;
 }
 
 bool HasOverlay(const pb::Task& task) {

@@ -46,6 +46,8 @@ struct TaskPlan {
   bool OnOverlay() const { return !networks.empty() || ingress; }
   // Ids of the networks whose names the task finds. The first that knows a name answers.
   std::vector<std::string> SearchOrder() const;
+  // Index of the network that can also be the way out of a stack's task, as under Compose.
+  std::optional<std::size_t> WayOut() const;
 };
 
 bool IsOverlay(const pb::Network& network);

@@ -42,6 +42,9 @@ constexpr std::string_view kStarting = R"(
 // A packet that still has a virtual IP as its destination found no task. Programs that have a
 // network of their own within the task come through `for_others` and `refuse_others`. What comes
 // from the virtual IP's own network was balanced by an engine, with the network's option `dsr`.
+//
+// `from_callers` translates in the task that is called, because the old and the new task of an
+// update could not both send from the virtual IP.
 constexpr std::string_view kVirtualIps = R"(
   set virtual_ips {
     type ipv4_addr
@@ -51,6 +54,9 @@ constexpr std::string_view kVirtualIps = R"(
   }
   map tasks {
     type ipv4_addr . mark : ipv4_addr
+  }
+  map callers {
+    type ipv4_addr : ipv4_addr
   }
   set called {
     type inet_proto
@@ -85,6 +91,10 @@ constexpr std::string_view kVirtualIps = R"(
     type filter hook forward priority filter
     ip daddr @virtual_ips goto refuse
   }
+  chain from_callers {
+    type nat hook input priority 100
+    iifname != "lo" snat to ip saddr map @callers
+  }
   chain from_loopback {
     type nat hook postrouting priority srcnat
     oifname != "lo" ip saddr 127.0.0.0/8 masquerade
@@ -101,6 +111,9 @@ void AddVirtualIp(const VirtualIp& virtual_ip, Elements& elements) {
     if (valid) elements.Add("tasks", *address + " . " + std::to_string(count++), *valid);
   }
   if (count > 0) elements.Add("choices", *address, "jump " + DrawingChain(count));
+  for (const std::string& caller : virtual_ip.callers) {
+    if (const auto valid = ValidAddress(caller, ipv6)) elements.Add("callers", *valid, *address);
+  }
   elements.Add("virtual_ips", *address);
 }
 
@@ -123,18 +136,34 @@ links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
     ++count;
   }
   if (count > 0) elements.insert({"choices", key, "", DrawingChain(count)});
+  for (const std::string& text : virtual_ip.callers) {
+    const auto caller = base::IpAddress::Parse(text);
+    if (caller && caller->ipv6() == address->ipv6())
+      elements.insert({"callers", KeyOf(*caller), key});
+  }
   return elements;
 }
 
-std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
+// It comes after the rules with which a program leads ports to its own containers.
+std::string ToHostnameChain(const TaskAddresses& addresses, bool ipv6) {
+  const auto from = ValidAddress(addresses.at_gateway, ipv6);
+  const auto to = ValidAddress(addresses.of_hostname, ipv6);
+  if (!from || !to) return "";
+  return "  chain to_hostname {\n    type nat hook prerouting priority dstnat + 1\n"
+         "    socket transparent { 0, 1 } accept; meta l4proto tcp ip daddr " +
+         *from + " dnat to " + *to + "\n  }\n";
+}
+
+std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,
                       bool starting, bool ipv6) {
   // It comes before the rules with which an engine leads to its own name server.
   std::string own = "  chain for_own {\n    type nat hook output priority -101\n";
-  if (const auto server = ValidAddress(name_server, ipv6)) {
+  if (const auto server = ValidAddress(addresses.name_server, ipv6)) {
     own += "    meta mark != " + std::to_string(kForwardedQuestionMark) +
-           " ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + "\n";
+           " ip daddr 127.0.0.11 meta l4proto { tcp, udp } th dport 53 dnat to " + *server + ":" +
+           std::to_string(addresses.name_server_port) + "\n";
   }
-  own += "    jump balance\n  }\n";
+  own += "    jump balance\n  }\n" + ToHostnameChain(addresses, ipv6);
   Elements elements;
   std::set<std::string> seen;
   for (const VirtualIp& virtual_ip : virtual_ips) {
@@ -152,10 +181,10 @@ std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, std::string_vie
 
 }  // namespace
 
-std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, std::string_view name_server,
+std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,
                       bool starting) {
-  return TaskTable(virtual_ips, name_server, starting, false) +
-         TaskTable(virtual_ips, name_server, starting, true);
+  return TaskTable(virtual_ips, addresses, starting, false) +
+         TaskTable(virtual_ips, addresses, starting, true);
 }
 
 std::string RemoveTaskRules(bool ipv6) { return RemoveTable({kTaskTable, ipv6}); }

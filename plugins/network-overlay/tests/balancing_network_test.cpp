@@ -289,7 +289,7 @@ TEST_F(BalancingNetworkTest, ATaskThatDoesNotListenYetRefusesNobody) {
     return AskFrom(nodes_->Space(from), address, port);
   };
   // The period of the rules could end during the test.
-  nodes_->Apply("c", TaskRules({}, "169.254.64.1", true) +
+  nodes_->Apply("c", TaskRules({}, {"169.254.64.1"}, true) +
                          "flush set ip swarm starting\n"
                          "add element ip swarm starting { tcp timeout 1h }\n");
   EXPECT_EQ(ask("a", "10.0.1.13", kLate).error, ETIMEDOUT);

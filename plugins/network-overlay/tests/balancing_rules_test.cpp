@@ -49,7 +49,7 @@ std::string Applied(const std::vector<std::string>& scripts) {
 std::string Changed(const std::vector<VirtualIp>& steps) {
   std::string rules;
   const Status status = links::NetworkNamespace::Make()->Inside([&] {
-    EXPECT_TRUE(links::RunNft(TaskRules({steps.front()}, "169.254.64.1")).ok);
+    EXPECT_TRUE(links::RunNft(TaskRules({steps.front()}, {"169.254.64.1"})).ok);
     SWARM_ASSIGN_OR_RETURN(const links::NftSocket socket, links::NftSocket::Open());
     for (std::size_t i = 1; i < steps.size(); ++i) {
       links::ElementChanges changes;
@@ -107,6 +107,7 @@ TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew
     const auto with = [&](std::uint32_t count) { return WithTasks(count, address); };
     VirtualIp reversed = with(3);
     std::ranges::reverse(reversed.tasks);
+    reversed.callers = {reversed.tasks.front()};
     EXPECT_EQ(Changed({with(0), with(2)}), Changed({with(2)}));
     EXPECT_EQ(Changed({with(2), with(5000), with(3), reversed}), Changed({reversed}));
     EXPECT_EQ(Changed({with(2), {}, with(0)}), Changed({with(0)}));
@@ -116,7 +117,7 @@ TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew
 
 TEST_F(BalancingRulesTest, AChangeThatDoesNotFitFailsAsAWhole) {
   const Status status = links::NetworkNamespace::Make()->Inside([] {
-    EXPECT_TRUE(links::RunNft(TaskRules({WithTasks(1, "10.0.1.5")}, "")).ok);
+    EXPECT_TRUE(links::RunNft(TaskRules({WithTasks(1, "10.0.1.5")}, {})).ok);
     const std::string before = links::RunNft("list ruleset").output;
     SWARM_ASSIGN_OR_RETURN(const links::NftSocket socket, links::NftSocket::Open());
     links::ElementChanges fits;
@@ -184,7 +185,7 @@ TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {
   Uplink uplink = kUplink;
   uplink.name = "a\" }; b";
   for (const std::string& script : {HostRules(uplink, services), SwitchRules(uplink, services),
-                                    TaskRules(virtual_ips, any())}) {
+                                    TaskRules(virtual_ips, {any(), 53, any(), any()})}) {
     EXPECT_EQ(script.find("10.0.0.9"), std::string::npos);
     const std::string rules = Applied({"table ip others {}\n", script});
     EXPECT_NE(rules.find("table ip others"), std::string::npos) << rules.substr(0, 2000);

@@ -116,6 +116,9 @@ TEST_F(NamesTest, AnAddressIsNamedByTaskAndNetwork) {
   EXPECT_EQ(names_.FindAddress({"n1", "n2"}, "10.0.2.1").pointer, "web.1.n7f0x.back.end");
   EXPECT_FALSE(names_.FindAddress({"n1"}, "10.0.2.1").known);
   EXPECT_FALSE(names_.FindAddress({"n2"}, "10.0.2.100").known);
+  web.calls_as_service = true;
+  names_.Set(web);
+  EXPECT_EQ(names_.FindAddress({"n2"}, "10.0.2.100").pointer, "web.back.end");
 }
 
 TEST_F(NamesTest, TheIngressNetworkHasNoNames) {

@@ -68,7 +68,7 @@ link set uplink up
 route add default via 169.254.1.1
 link add gateway type bridge
 addr add 169.254.64.1/18 dev gateway
-link set gateway up
+link set gateway group 1 up
 link add overlay type bridge
 addr add 10.0.1.1/24 dev overlay
 link set overlay up
@@ -147,7 +147,7 @@ Nodes::Nodes() : prefix_("swarm-nodes-" + std::to_string(getpid()) + "-") {
   }
   for (const char* task : {"a", "b", "c"}) {
     In(Space(task), [] { Set(TaskSettings("gateway")); });
-    Apply(task, TaskRules({}, "169.254.64.1"));
+    Apply(task, TaskRules({}, {"169.254.64.1"}));
   }
 }
 

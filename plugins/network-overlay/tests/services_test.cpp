@@ -41,6 +41,28 @@ TEST(ServicesTest, AVirtualIpHasTheTasksThatAreReady) {
   EXPECT_THAT(VirtualIpsOf(endpoints, found)["10.0.1.5"].tasks, ElementsAre("10.0.1.8"));
 }
 
+TEST(ServicesTest, OnlyASingleReplicaCallsFromItsVirtualIp) {
+  const auto task = [](const std::string& name, const std::string& address) {
+    Endpoint out = Task(name, address, "10.0.1.5");
+    out.name = name;
+    out.calls_as_service = true;
+    return out;
+  };
+  Endpoints endpoints = {{"a", task("web.1.a", "10.0.1.8")}};
+  const auto callers = [&endpoints](const std::vector<const Endpoint*>& local) {
+    return VirtualIpsOf(endpoints, {}, local)["10.0.1.5"].callers;
+  };
+  EXPECT_THAT(callers({&endpoints["a"]}), ElementsAre("10.0.1.8"));
+  const Endpoint successor = task("web.1.b", "10.0.1.7");
+  EXPECT_THAT(callers({&successor}), ElementsAre("10.0.1.7", "10.0.1.8"));
+  const Endpoint replica = task("web.2.c", "10.0.1.9");
+  EXPECT_THAT(callers({&replica}), IsEmpty());
+  const Endpoint next_owner = Task("d", "10.0.1.8", "10.0.1.6");
+  EXPECT_THAT(callers({&next_owner}), IsEmpty());
+  endpoints["a"].calls_as_service = false;
+  EXPECT_THAT(callers({&successor}), ElementsAre("10.0.1.7"));
+}
+
 TEST(ServicesTest, AVirtualIpWithoutTasksRefusesUntilItsAddressIsSomebodyElses) {
   const std::map<std::string, VirtualIp> known = {{"10.0.1.5", {"10.0.1.5", {"10.0.1.7"}}}};
   const auto refusing = VirtualIpsOf({}, known);

@@ -72,6 +72,23 @@ TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
   EXPECT_TRUE(plan->outside);
 }
 
+TEST(TaskPlanTest, ATaskOfAStackLeavesThroughAnOrdinaryNetworkAndPrefersItsOwn) {
+  ConnectRequest request = Request();
+  AddNetwork(&request.task, "n2", "10.0.2.0/24", "10.0.2.7/24");
+  const auto way_out = [&request] { return PlanTask(request, "")->WayOut(); };
+  EXPECT_EQ(way_out(), std::nullopt);
+  const std::string stack = "com.docker.stack.namespace";
+  (*request.task.mutable_service_annotations()->mutable_labels())[stack] = "shop";
+  EXPECT_EQ(way_out(), 0U);
+  pb::NetworkSpec& own = *request.task.mutable_networks(1)->mutable_network()->mutable_spec();
+  (*own.mutable_annotations()->mutable_labels())[stack] = "shop";
+  EXPECT_EQ(way_out(), 1U);
+  own.set_internal(true);
+  EXPECT_EQ(way_out(), 0U);
+  own.set_ipv6_enabled(true);
+  EXPECT_EQ(way_out(), std::nullopt);
+}
+
 TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
   ConnectRequest request = Request();
   auto* dns = request.task.mutable_spec()->mutable_container()->mutable_dns_config();

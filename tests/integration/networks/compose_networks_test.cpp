@@ -21,11 +21,30 @@ class ComposeNetworksTest : public LanTest {
     Node(0).GoodCtl({"network", "create", "--name", "back", "--internal"});
     Node(0).GoodCtl({"network", "create", "--name", "front"});
   }
-  void Create(const std::string& name, const Words& more) {
+  void Create(const std::string& name, const Words& more, const std::string& args = "serve") {
     Node(0).GoodCtl(Words{"service", "create", "--name", name, "--image", "none", "--label",
                           "swarm.executor=process", "--env", "NODE={{.Service.Name}}{{.Task.Slot}}",
-                          "--args", probe_ + ",serve"} +
+                          "--args", probe_ + "," + args} +
                     more);
+  }
+  // A service of a Compose project, whose server listens at its hostname.
+  void CreateInProject(const std::string& name, const std::string& node, const Words& more) {
+    Create(name,
+           Words{"--label", "com.docker.stack.namespace=shop", "--label", "swarm.project-node=n0",
+                 "--constraint", "node.hostname==" + node} +
+               more,
+           "serve,hostname");
+    ASSERT_TRUE(Runs(name));
+  }
+  // What `web` answers to a program with this prefix at the published port of an address.
+  void ExpectAtPort(const Words& prefix, const std::string& way, const std::string& address,
+                    const std::string& client) {
+    std::string heard;
+    const auto fits = [&] {
+      heard = Execute(prefix + Words{probe_, "ask", way, address, "8080", "1"}).out;
+      return heard == "web1 " + client + "\n";
+    };
+    EXPECT_TRUE(Eventually(fits, HasFailure() ? 0s : 60s)) << way << " " << address << " " << heard;
   }
   bool Runs(const std::string& name, int count = 1) {
     return Eventually([&] { return RunningTasks(Node(0), name) == count; }, 90s);
@@ -83,6 +102,42 @@ TEST_F(ComposeNetworksTest, HostGatewayIsTheMachineAlsoAfterTheUplinkHasLostItsA
   EXPECT_THAT(Shell(On(0), "ip -br link | grep ^swarm"), testing::HasSubstr(" 02:42:"));
   Shell(On(0), "ip addr flush dev $(ip -br link | grep -o '^swarm[^@]*')");
   ExpectSoon(0, "machine", "app1 [0-9.]+\n", "8080");
+}
+
+TEST_F(ComposeNetworksTest, ATaskOfAProjectHasOneInterfaceAndOneAddress) {
+  ASSERT_TRUE(cluster_.StartNode("n1", "worker"));
+  Node(0).GoodCtl({"network", "create", "--name", "shop", "--subnet", "10.9.0.0/24"});
+  ASSERT_NO_FATAL_FAILURE(CreateInProject(
+      "web", "n0", {"--network", "shop", "--publish", "8080:80", "--publish", "8080:80/udp"}));
+  ASSERT_NO_FATAL_FAILURE(CreateInProject("app", "n1", {"--network", "shop"}));
+  const std::string app = Shell(InTask(0), "getent ahostsv4 app | awk '{printf $1; exit}'");
+  const auto check = [&] {
+    EXPECT_EQ(Shell(InTask(0), "ip -br link show type veth | cut -d@ -f1"), "eth0\n");
+    for (const char* way : {"tcp4", "udp4"}) {
+      for (const int node : {0, 1}) ExpectAtPort(On(kClient), way, Ip(node), Ip(kClient));
+      ExpectAtPort(On(0), way, "127.0.0.1", "10.9.0.1");
+      ExpectAtPort(InTask(0), way, "10.9.0.1", "10.9.0.1");
+    }
+    ExpectSoon(1, "web", "web1 " + app + "\n");
+  };
+  check();
+  EXPECT_THAT(Shell(InTask(0), "getent hosts " + app), testing::HasSubstr(" app.shop\n"));
+  ASSERT_TRUE(Node(0).Stop());
+  check();
+  ASSERT_TRUE(Node(0).Start());
+  check();
+  Shell(On(kClient), "echo 2 > /proc/sys/net/ipv4/ip_default_ttl");
+  ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
+
+  // The answer must come from the LAN, although the switch has the same address on `ingress`.
+  Shell(On(0), "ip route add 10.0.0.1 dev eth0");
+  Shell(On(kClient), "ip address add 10.0.0.1/32 dev eth0");
+  EXPECT_THAT(Shell(InTask(0), "busybox ping -c 1 -W 30 10.0.0.1"), testing::HasSubstr("ttl=1 "));
+}
+
+TEST_F(ComposeNetworksTest, APortReachesTheHostnameOfATaskOnAnInternalNetwork) {
+  ASSERT_NO_FATAL_FAILURE(CreateInProject("web", "n0", {"--network", "back", "-p", "8080:80"}));
+  ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
 }
 
 TEST_F(ComposeNetworksTest, ModeNoneLeavesOnlyTheLoopbackInterface) {

@@ -164,6 +164,7 @@ Status Links::Change(int link, const LinkChange& change) {
   if (change.alias) message.PutText(IFLA_IFALIAS, *change.alias);
   if (change.mtu) message.Put(IFLA_MTU, static_cast<std::uint32_t>(*change.mtu));
   if (change.mac && !message.PutMac(IFLA_ADDRESS, *change.mac)) return BadMac(*change.mac);
+  if (change.group) message.Put(IFLA_GROUP, *change.group);
   if (change.isolated) {
     message.Nest(IFLA_LINKINFO, [&] {
       message.PutText(IFLA_INFO_SLAVE_KIND, "bridge");

@@ -187,17 +187,20 @@ Status Links::RemoveMarkRule(const MarkRule& rule) {
              : Refusal(error, "remove the rule for packets with mark " + std::to_string(rule.mark));
 }
 
-Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface) {
+Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule) {
   // Nothing can come before the priority 0, which the local table has at first. So that moves. An
   // earlier release has moved it to 2.
   const MarkRule local{0, RT_TABLE_LOCAL};
-  NetlinkMessage own = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, rule, 1);
-  own.PutText(FRA_IIFNAME, interface);
+  NetlinkMessage arriving = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, rule, 1);
+  // An ICMP error that this namespace sends about such a packet has the same mark.
+  NetlinkMessage own =
+      RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, {rule.mark, RT_TABLE_MAIN}, 0);
+  own.PutText(FRA_IIFNAME, "lo");
   NetlinkMessage later =
       RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, local, kMarkPriority + 1);
   NetlinkMessage first = RuleMessage(RTM_DELRULE, 0, local, 0);
   NetlinkMessage second = RuleMessage(RTM_DELRULE, 0, local, 2);
-  for (NetlinkMessage* message : {&own, &later, &first, &second}) {
+  for (NetlinkMessage* message : {&own, &arriving, &later, &first, &second}) {
     const int error = socket_->Ask(*message);
     if (error != 0 && error != (message == &first || message == &second ? ENOENT : EEXIST)) {
       return Refusal(error, "add a rule for packets with mark " + std::to_string(rule.mark));

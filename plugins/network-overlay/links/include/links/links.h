@@ -54,6 +54,7 @@ struct LinkChange {
   std::optional<std::string> mac = {};
   // Of a bridge's port: reaches the bridge, but no other isolated port.
   std::optional<bool> isolated = {};
+  std::optional<std::uint32_t> group = {};  // rules match it with `iifgroup`
 };
 
 struct Route {
@@ -123,9 +124,9 @@ class Links {
   Result<std::vector<MarkRule>> MarkRules() const;
   Status AddMarkRule(const MarkRule& rule);
   Status RemoveMarkRule(const MarkRule& rule);
-  // For IPv4 packets that arrive at `interface`. They take the table's routes even if their
+  // For IPv4 packets that arrive from outside. They take the table's routes even if their
   // destination is an address of this namespace. From then on, that holds for AddMarkRule too.
-  Status AddMarkRuleBeforeLocal(const MarkRule& rule, const std::string& interface);
+  Status AddMarkRuleBeforeLocal(const MarkRule& rule);
 
   // Permanent entries.
   Result<std::vector<Neighbour>> Neighbours(int link) const;
