@@ -14,7 +14,9 @@
 #include "constraint/one_off.h"
 #include "manager/resolve.h"
 #include "stacks/cluster_state.h"
+#include "stacks/obstacles.h"
 #include "template/expand.h"
+#include "volumes/project_label.h"
 #include "volumes/ties.h"
 
 namespace swarm::ctl {
@@ -82,17 +84,40 @@ std::pair<Holder, std::uint64_t> HolderOf(const LocalVolume& copy, const pb::Ser
   return best;
 }
 
-// Bind mounts and network shares have no copies, but may exist only where the service runs.
-Result<std::optional<pb::Node>> NodeOfMounts(Client& client, const pb::Service& service) {
+// The service's tasks. If it is not deployed, those of its project stand in for them.
+Result<std::vector<pb::Task>> TasksToJoin(Client& client, const pb::Service& service) {
+  pb::ListTasksRequest::Filters filters;
+  if (service.id().empty()) {
+    SWARM_ASSIGN_OR_RETURN(const auto stack, ServicesOf(client, StackOf(service)));
+    for (const pb::Service& other : stack.services()) {
+      if (volumes::HasProjectLabel(other.spec()) && other.spec().replicated().replicas() == 1)
+        filters.add_service_ids(other.id());
+    }
+  } else {
+    filters.add_service_ids(service.id());
+  }
+  if (filters.service_ids().empty()) return std::vector<pb::Task>();
+  return ListTasks(client, filters);
+}
+
+bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
+  services::ClusterFacts facts;
+  facts.nodes = {node};
+  return node.description().engine().labels().contains(constraint::kRunsLabel) &&
+         !FindObstacle(spec, facts);
+}
+
+// Bind mounts and network shares have no copies, but may exist only where the service runs. A
+// service of a Compose project expects the machine of that project, if the machine can run it.
+Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service& service) {
   const auto& mounts = service.spec().task().container().mounts();
   const auto is_of_node = [](const pb::Mount& mount) {
     return mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::VOLUME;
   };
-  if (service.id().empty() || std::ranges::none_of(mounts, is_of_node))
+  const bool follows_mounts = !service.id().empty() && std::ranges::any_of(mounts, is_of_node);
+  if (!follows_mounts && !volumes::HasProjectLabel(service.spec()))
     return std::optional<pb::Node>();
-  pb::ListTasksRequest::Filters filters;
-  filters.add_service_ids(service.id());
-  SWARM_ASSIGN_OR_RETURN(auto tasks, ListTasks(client, filters));
+  SWARM_ASSIGN_OR_RETURN(auto tasks, TasksToJoin(client, service));
   std::ranges::sort(tasks, {}, [](const pb::Task& task) {
     return std::pair(task.status().state() != pb::RUNNING, -task.meta().created_at().seconds());
   });
@@ -101,7 +126,7 @@ Result<std::optional<pb::Node>> NodeOfMounts(Client& client, const pb::Service& 
     if (task.node_id().empty()) continue;
     auto node = FindNode(client, task.node_id());
     if (IsUnanswered(node.status())) return node.status();
-    if (!node.ok()) continue;
+    if (!node.ok() || (!follows_mounts && !CanRunOneOff(service.spec(), *node))) continue;
     if (node->status().state() == pb::NodeStatus::READY &&
         node->spec().availability() == pb::NodeSpec::ACTIVE) {
       return std::optional(*std::move(node));
@@ -180,7 +205,7 @@ Result<Replica> ChooseReplica(Client& client, const pb::Service& service) {
     SWARM_RETURN_IF_ERROR(ListCopiesOf(client, service, &replica));
   }
   if (replica.copies.empty()) {
-    SWARM_ASSIGN_OR_RETURN(replica.node, NodeOfMounts(client, service));
+    SWARM_ASSIGN_OR_RETURN(replica.node, NodeOfService(client, service));
     return replica;
   }
   const LocalVolume& best = *std::ranges::min_element(replica.copies, {}, [&](const auto& copy) {

@@ -104,8 +104,9 @@ TEST_F(StackMountsTest, AProjectRunsOnTheNodeThatItsPlanNames) {
   ASSERT_TRUE(cluster_.StartNode("n2", "worker"));
   WriteText(project_ / "compose.yaml", R"(services:
   a: &quiet {image: 'tool:1', command: sleep 1000, stop_grace_period: 0s, network_mode: none}
-  b: *quiet
+  b: {<<: *quiet, environment: ['NODE={{.Node.Hostname}}']}
   c: {<<: *quiet, deploy: {labels: {team: x}, resources: {reservations: {memory: 8M}}}}
+  tool: {<<: *quiet, profiles: [tools], environment: ['NODE={{.Node.Hostname}}']}
   spread: {<<: *quiet, scale: 2})");
   const auto place = [this](const std::string& service) {
     return manager().GoodCtl({"service", "ps", service, "--format={{.Node}}"});
@@ -116,6 +117,8 @@ TEST_F(StackMountsTest, AProjectRunsOnTheNodeThatItsPlanNames) {
   EXPECT_THAT(deployed.err, HasSubstr("Note: stack s: runs on node " + node.substr(0, 2) + ";"));
   EXPECT_EQ(place("s_b") + place("s_c"), node + node);
   EXPECT_THAT(place("s_spread"), AllOf(HasSubstr("n1"), HasSubstr("n2")));
+  for (const char* service : {"b", "tool"})
+    EXPECT_EQ(Good(InFolder({"run", "--stack=s", service, "sh", "-c", "echo $NODE"})), node);
 }
 
 TEST_F(StackMountsTest, CommonLinesWorkAndARepeatedDeploymentChangesNothing) {
