@@ -13,6 +13,7 @@
 #include "stacks/plan.h"
 #include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
+#include "stacks/short_names.h"
 #include "stacks/stack_commands.h"
 
 namespace swarm::ctl {
@@ -118,13 +119,15 @@ Result<pb::Service> FindServiceToRun(Invocation& run, const std::string& name) {
   sources.name = run.flags.String("stack");
   sources.service = name;
   const auto project = compose::ReadProject(sources);
-  if (!names_files && project.status().code() == Code::kNotFound) return found;
-  if (!project.ok())
+  if (!project.ok() && (names_files || project.status().code() != Code::kNotFound))
     return Bad(Escaped("cannot look for service " + name +
                        " in the Compose files: " + project.status().message()));
-  if (!project->service.empty()) return ServiceOfProject(run, *project);
-  if (!names_files) return found;
-  return Status(Code::kNotFound, "the Compose files have no service " + Escaped(name));
+  if (project.ok() && !project->service.empty()) return ServiceOfProject(run, *project);
+  if (names_files)
+    return Status(Code::kNotFound, "the Compose files have no service " + Escaped(name));
+  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, name));
+  if (of_stack) return *of_stack;
+  return found;
 }
 
 }  // namespace swarm::ctl

@@ -100,7 +100,7 @@ Status ServiceLogs(Invocation& run) {
   for (const std::string& text : run.arguments) {
     Result<pb::Service> service = FindService(run.client, text);
     if (service.status().code() == Code::kNotFound && !removed) {
-      SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run.client, text));
+      SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, text));
       if (of_stack) service = *of_stack;
     }
     if (service.ok()) {

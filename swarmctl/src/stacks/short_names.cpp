@@ -6,11 +6,14 @@
 #include "output/output.h"
 #include "output/words.h"
 #include "stacks/cluster_state.h"
+#include "stacks/stack_commands.h"
 
 namespace swarm::ctl {
 
-Result<std::optional<pb::Service>> FindServiceByShortName(Client& client, const std::string& name) {
-  SWARM_ASSIGN_OR_RETURN(const auto all, AllServices(client));
+Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run,
+                                                          const std::string& name) {
+  SWARM_ASSIGN_OR_RETURN(const auto all, AllServices(run.client));
+  const auto here = compose::ReadProjectName(SourcesOf(run));
   // A deployment stores `container_name` as an alias.
   const auto has_alias = [&name](const pb::NetworkAttachmentConfig& use) {
     return std::ranges::count(use.aliases(), name) > 0;
@@ -19,9 +22,15 @@ Result<std::optional<pb::Service>> FindServiceByShortName(Client& client, const 
   std::vector<std::string> names;
   for (const pb::Service& service : all.services()) {
     const std::string stack = StackOf(service);
-    if (stack.empty() || (NameOf(service) != convert::ServiceName(stack, name) &&
-                          std::ranges::none_of(service.spec().task().networks(), has_alias)))
+    const bool is_key = NameOf(service) == convert::ServiceName(stack, name);
+    if (stack.empty() ||
+        (!is_key && std::ranges::none_of(service.spec().task().networks(), has_alias)))
       continue;
+    // In the folder of a test stack, `exec db` must not enter the database of production.
+    if (is_key && here.ok()) {
+      if (stack == *here) return std::optional(service);
+      continue;
+    }
     found = service;
     names.push_back(NameOf(service));
   }

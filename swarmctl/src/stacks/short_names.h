@@ -4,13 +4,13 @@
 #include <optional>
 #include <string>
 
-#include "manager/client.h"
+#include "cli/command.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {
 
 // Returns the service of a stack that has this `container_name`, network alias or key, or nothing.
-// It is an error if there are several.
-Result<std::optional<pb::Service>> FindServiceByShortName(Client& client, const std::string& name);
+// It is an error if there are several. In a project's folder, a key means that project's service.
+Result<std::optional<pb::Service>> FindServiceByShortName(Invocation& run, const std::string& name);
 
 }  // namespace swarm::ctl

@@ -187,7 +187,7 @@ Status RunCopy(Invocation& run) {
   const bool upload = source.task.empty();
   const CopyArgument& remote = upload ? destination : source;
   if (remote.path.empty()) return run.Misused("name a path after \"" + remote.task + ":\"");
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run.client, remote.task));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run, remote.task));
   Copy copy(run, task.id());
   return upload ? copy.Upload(source.path, destination.path)
                 : copy.Download(source.path, destination.path);

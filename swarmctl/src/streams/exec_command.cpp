@@ -113,7 +113,7 @@ Status RunExec(Invocation& run) {
                                              : "name a command, such as: -- sh");
   }
   SWARM_ASSIGN_OR_RETURN(StreamRequest::Exec exec, ExecOf(run));
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run.client, run.arguments[0]));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run, run.arguments[0]));
   return ExecInTask(run, task.id(), std::move(exec));
 }
 

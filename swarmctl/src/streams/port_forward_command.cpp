@@ -213,7 +213,7 @@ Status RunPortForward(Invocation& run) {
     SWARM_ASSIGN_OR_RETURN(PortListener listener, ListenFor(host, run.arguments[i]));
     listeners.push_back(std::move(listener));
   }
-  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run.client, run.arguments[0]));
+  SWARM_ASSIGN_OR_RETURN(const pb::Task task, FindTaskToEnter(run, run.arguments[0]));
   const std::string name = run.client.TaskName(task.id());
   SWARM_RETURN_IF_ERROR(CheckMayEnter(run.client, task).WithContext("cannot forward to " + name));
   for (const PortListener& listener : listeners) {

@@ -64,7 +64,8 @@ Status Explained(const Status& error) {
 
 }  // namespace
 
-Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text) {
+Result<pb::Task> FindTaskToEnter(Invocation& run, const std::string& text) {
+  Client& client = run.client;
   const auto service = FindService(client, text);
   if (service.ok()) return ChooseTask(client, *service);
   const Code code = service.status().code();
@@ -72,7 +73,7 @@ Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text) {
   auto task = FindTask(client, text);
   if (task.status().code() != Code::kNotFound) return task;
   if (code != Code::kNotFound) return service.status();
-  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(client, text));
+  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, text));
   if (of_stack) return ChooseTask(client, *of_stack);
   return Status(Code::kNotFound, "no service or task is named " + text +
                                      "\nsee `swarmctl service ls` and `swarmctl task ls`");

@@ -8,6 +8,7 @@
 #include <string_view>
 
 #include "base/fd.h"
+#include "cli/command.h"
 #include "manager/client.h"
 #include "swarmd/v1/task_streams.pb.h"
 
@@ -19,7 +20,7 @@ using StreamResponse = ::swarmd::v1::TaskStreamResponse;
 inline constexpr std::size_t kStreamChunkBytes = std::size_t{64} * 1024;
 
 // The task that `text` names, or the running task of that service with the lowest slot.
-Result<pb::Task> FindTaskToEnter(Client& client, const std::string& text);
+Result<pb::Task> FindTaskToEnter(Invocation& run, const std::string& text);
 
 // "<what>: <the text of errno>"
 Status SystemError(const std::string& what);

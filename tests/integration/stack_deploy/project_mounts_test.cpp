@@ -168,6 +168,7 @@ secrets: {key: {file: key}}
   EXPECT_THAT(InFolder({"run", "tool", "true"}).err, HasSubstr("no stack is named s"));
   manager().GoodCtl(Deploy());
   EXPECT_EQ(manager().GoodCtl({"exec", "db", "sh", "-c", "cat /data/row"}), "row\n");
+  EXPECT_EQ(manager().GoodCtl({"run", "db", "sh", "-c", "cat /data/row"}), "row\n");
   EXPECT_EQ(manager().GoodCtl({"service", "logs", "--raw", "db"}), "started\n");
   EXPECT_EQ(manager().GoodCtl({"run", "-c", project_ / "compose.yaml", "tool", "--", "sh", "-c",
                                "cat /data/row /note /run/secrets/key"}),

@@ -13,7 +13,6 @@
 #include "rollout/history.h"
 #include "service/label_warnings.h"
 #include "stacks/cluster_state.h"
-#include "stacks/short_names.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/verdict.h"
 #include "validation/writes.h"
@@ -485,13 +484,26 @@ TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
         stack + R"(_db" labels { key: "com.docker.stack.namespace" value: ")" + stack + R"(" } }
         task { networks { aliases: "store" } } })");
   };
-  Client client([this]() -> Result<std::shared_ptr<Channel>> { return {manager_}; }, {});
+  Refuse("GetService", {Code::kNotFound, "no such service"});
+  Refuse("GetTask", {Code::kNotFound, "no such task"});
+  Answer("ListTasks", pb::ListTasksResponse());
+  manager_->answers["ListServices"] = [this](const Payload& request) {
+    pb::ListServicesResponse out;
+    if (!(*request.As<pb::ListServicesRequest>())->has_filters()) {
+      for (const auto& [id, service] : services_) *out.add_services() = service;
+    }
+    return Payload::Of(std::move(out));
+  };
+  const auto enter = [this](const std::string& name) { return Run({"exec", name, "true"}).err; };
   add("shop");
-  EXPECT_EQ(NameOf(FindServiceByShortName(client, "store").value().value()), "shop_db");
-  EXPECT_FALSE(FindServiceByShortName(client, "other").value());
+  EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
+  EXPECT_THAT(enter("other"), HasSubstr("no service or task is named other"));
+  files_["compose.yaml"] = "name: blog";
+  EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
+  EXPECT_THAT(enter("db"), HasSubstr("no service or task is named db"));
   add("blog");
-  EXPECT_THAT(FindServiceByShortName(client, "store").status().message(),
-              HasSubstr("blog_db, shop_db"));
+  EXPECT_THAT(enter("db"), HasSubstr("blog_db has no running task"));
+  EXPECT_THAT(enter("store"), HasSubstr("blog_db, shop_db"));
 }
 
 TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {
