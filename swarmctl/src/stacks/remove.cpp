@@ -175,7 +175,12 @@ Status RemoveDependantsFirst(Invocation& run, const std::string& stack,
   rollout::MigrationNeeds needs;
   const auto releases = ListReleases(run.client, stack);
   if (IsUnanswered(releases.status())) return releases.status();
-  if (releases.ok() && !releases->empty()) needs = releases->rbegin()->migration_needs();
+  if (releases.ok()) {
+    // Only an earlier release knows the dependencies of a service that a rollback has brought back.
+    for (const auto& release : *releases) {
+      for (const auto& [name, direct] : release.migration_needs()) needs[name] = direct;
+    }
+  }
   std::vector<const pb::Service*> left;
   for (const pb::Service& service : own.services()) left.push_back(&service);
   while (!left.empty()) {

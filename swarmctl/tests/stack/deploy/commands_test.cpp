@@ -435,7 +435,10 @@ TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
 TEST_F(StackCommandTest, RemovalStopsDependantsFirstAndOutlastsATaskThatHangs) {
   Deploy("services: {a: {image: i}, b: {image: i}, c: {image: i}}");
   Answer("ListReleases", Make<swarmd::v1::ListReleasesResponse>(R"(releases {
-      migration_needs { key: "s_b" value { names: "s_a" } }
+      migration_needs { key: "s_a" value { names: "s_c" } }
+      migration_needs { key: "s_b" value { names: "s_a" } } }
+    releases {
+      migration_needs { key: "s_a" value {} }
       migration_needs { key: "s_c" value { names: "s_b" } } })"));
   Answer("RemoveService", pb::RemoveServiceResponse());
   Answer("RemoveNetwork", pb::RemoveNetworkResponse());
