@@ -40,8 +40,9 @@ const api::Release* RollbackOver(const rollout::Releases& releases, const std::s
 // Most migrations must not run twice on the same data, so a rollback alone repeats none.
 void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::ReleasePlan* plan,
                           std::vector<std::string>* warnings) {
-  const rollout::MigrationNeeds needs = rollout::NeedsOfMigrations(*plan);
-  if (needs.empty()) return;
+  if (std::ranges::none_of(plan->steps(), constraint::RunsOnce, &api::ReleasePlan::Step::spec))
+    return;
+  const rollout::MigrationNeeds needs = rollout::DirectNeedsOf(*plan);
   const rollout::Releases releases = ReleasesOf(recorder, store);
   for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
     const std::string& name = NameOf(step);

@@ -119,7 +119,7 @@ class ReleaseRulesTest : public testing::Test {
     request.set_target(target);
     rollout::AnnounceWrites(plan, &request);
     recorder_->Begin(request, "", Now());
-    recorder_->NoteMigrationNeeds(rollout::NeedsOfMigrations(plan));
+    if (target == 0) recorder_->NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
     plan_ = plan;
     steps_.emplace(std::move(plan), failing_);
     return GoOn();

@@ -64,17 +64,6 @@ std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeed
   return names;
 }
 
-MigrationNeeds NeedsOfMigrations(const api::ReleasePlan& plan) {
-  std::set<std::string> migrations;
-  for (const api::ReleasePlan::Step& step : plan.steps()) {
-    if (constraint::RunsOnce(step.spec())) migrations.insert(NameOf(step));
-  }
-  const MigrationNeeds all = DirectNeedsOf(plan);
-  MigrationNeeds out;
-  for (const std::string& name : WithNeeds(std::move(migrations), all)) out[name] = all.at(name);
-  return out;
-}
-
 void ProtectMigrations(const std::vector<const pb::Service*>& stored, const MigrationNeeds& earlier,
                        api::ReleasePlan* plan) {
   std::set<std::string> touched;

@@ -10,12 +10,11 @@
 
 namespace swarm::rollout {
 
-// The direct dependencies of migrations, of those dependencies, and so on, by the services' names.
+// The direct dependencies of each service, by its name.
 using MigrationNeeds = google::protobuf::Map<std::string, api::ServiceNames>;
 
-// The needs of the plan's steps must name steps. The first function covers all services.
+// The needs of the plan's steps must name steps.
 MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan);
-MigrationNeeds NeedsOfMigrations(const api::ReleasePlan& plan);
 // Returns `names` and all services that they need, directly or not.
 std::set<std::string> WithNeeds(std::set<std::string> names, const MigrationNeeds& needs);
 
