@@ -103,7 +103,8 @@ Status AddSteps(Conversion& all, ServiceDraft& service, Drafts& drafts) {
     Inherit(service.out, step);
     step.out.needs = std::exchange(needs, {{step.key, {step.out.place, Condition::kCompleted}}});
     if (const std::string key = step.key; !drafts.emplace(key, std::move(step)).second)
-      return Fields(item).Error("this step needs the name of the service " + key + "; rename that");
+      return Fields(item).Error("this step's job is named " + key +
+                                ", and so is a service; rename the service");
   }
   service.out.needs.merge(needs);
   return Status::Ok();
@@ -118,9 +119,15 @@ std::string KeyOfPreStartStep(const std::string& service, std::size_t number) {
 Status ConvertPreStart(Conversion& all, Drafts& drafts) {
   for (auto& [key, service] : drafts) {
     const pb::ServiceSpec& spec = service.out.spec;
-    const bool starts = !spec.has_replicated() || spec.replicated().replicas() > 0;
-    if (starts && !service.fields["pre_start"].items().empty())
+    const Fields steps = service.fields["pre_start"];
+    if (steps.items().empty()) continue;
+    if (spec.has_replicated() && spec.replicated().replicas() == 0) {
+      all.Warn(steps, service.Path("pre_start") +
+                          " does not run, because the service has no replicas; to start it with "
+                          "its steps, raise the number in the file and deploy again");
+    } else {
       SWARM_RETURN_IF_ERROR(AddSteps(all, service, drafts));
+    }
   }
   return Status::Ok();
 }

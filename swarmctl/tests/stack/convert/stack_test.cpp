@@ -164,6 +164,7 @@ TEST_F(ConvertTest, PreStartStepsThatCannotWorkAreRefused) {
       ErrorOf(Web(step + ", volumes: [/d:/d], deploy: {labels: {swarm.volumes: exclusive}}")),
       testing::HasSubstr("second writer of /d"));
   EXPECT_EQ(Convert(Web(step + ", scale: 0")).services.size(), 1U);
+  EXPECT_THAT(warnings_, testing::Contains(testing::HasSubstr("pre_start does not run")));
 }
 
 }  // namespace
