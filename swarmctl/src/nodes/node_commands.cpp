@@ -215,6 +215,7 @@ Status DrainNodes(Invocation& run) {
     });
     if (!status.ok()) return status;
     WarnOfDrainedData(run, node);
+    WarnOfWaitingProjects(run, node);
     drained.push_back(node.id());
     return status;
   });
@@ -294,6 +295,7 @@ Status UpdateNode(Invocation& run) {
   LabelCheck(run).Warn("node " + text, spec);
   if (run.flags.Given("availability") && spec.availability() == pb::NodeSpec::DRAIN) {
     WarnOfDrainedData(run, node);
+    WarnOfWaitingProjects(run, node);
   }
   return Status::Ok();
 }

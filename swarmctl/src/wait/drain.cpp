@@ -1,8 +1,10 @@
 #include "wait/drain.h"
 
 #include <absl/strings/str_cat.h>
+#include <absl/strings/str_join.h>
 
 #include <algorithm>
+#include <chrono>
 #include <iterator>
 #include <map>
 #include <set>
@@ -12,6 +14,7 @@
 #include "constraint/handover.h"
 #include "manager/resolve.h"
 #include "output/words.h"
+#include "volumes/project_label.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -80,7 +83,53 @@ Result<Undrained> FindUndrainedTasks(Client& client, const std::string& node_id)
                                     "machine down, or start swarmd there and wait again");
 }
 
+// Adds the services whose next task finds no node to `waiting`. Returns false while the leader has
+// yet to decide about one of the services.
+Result<bool> FindWaitingServices(Client& client, const std::string& node_id,
+                                 const pb::ListTasksRequest::Filters& services,
+                                 std::set<std::string>* waiting) {
+  SWARM_ASSIGN_OR_RETURN(const auto tasks, ListTasks(client, services));
+  std::set<std::string> undecided;
+  std::set<std::string> decided;
+  for (const pb::Task& task : tasks) {
+    if (task.desired_state() > pb::RUNNING || task.status().state() > pb::RUNNING) continue;
+    const bool is_refused = task.node_id().empty() && !task.status().err().empty();
+    const bool has_moved = !task.node_id().empty() && task.node_id() != node_id;
+    (is_refused || has_moved ? decided : undecided).insert(task.service_id());
+    if (is_refused) waiting->insert(task.service_annotations().name());
+  }
+  return std::ranges::includes(decided, undecided);
+}
+
 }  // namespace
+
+// Only the leader knows whether a service can do without its machine, so this waits for its answer.
+void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
+  constexpr int kMostLooks = 20;
+  pb::ListTasksRequest::Filters on_node;
+  on_node.add_node_ids(node.id());
+  const auto tasks = ListTasks(run.client, on_node);
+  if (!tasks.ok()) return;
+  pb::ListTasksRequest::Filters services;
+  for (const pb::Task& task : *tasks) {
+    if (task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel)) &&
+        std::ranges::count(services.service_ids(), task.service_id()) == 0)
+      services.add_service_ids(task.service_id());
+  }
+  if (services.service_ids().empty()) return;
+  std::set<std::string> waiting;
+  for (int looks = 1;; ++looks) {
+    waiting.clear();
+    const Result<bool> decided = FindWaitingServices(run.client, node.id(), services, &waiting);
+    if (!decided.ok() || *decided || looks == kMostLooks ||
+        !run.environment.pause(std::chrono::milliseconds(100)))
+      break;
+  }
+  if (waiting.empty()) return;
+  run.Warn(absl::StrCat("these services cannot move from node ", node.description().hostname(),
+                        ", and wait: ", Shortened(absl::StrJoin(waiting, ", "), 400),
+                        "; `swarmctl service ps ", *waiting.begin(), "` says why"));
+}
 
 Status AwaitDrain(Invocation& run, const std::string& node_id) {
   const std::string name = run.client.NodeName(node_id);

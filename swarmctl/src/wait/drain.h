@@ -1,4 +1,4 @@
-// node drain --wait.
+// What becomes of the tasks of a drained node.
 #pragma once
 
 #include <string>
@@ -6,6 +6,9 @@
 #include "cli/command.h"
 
 namespace swarm::ctl {
+
+// Names the services of Compose projects that find no other node. Call it after the drain began.
+void WarnOfWaitingProjects(Invocation& run, const pb::Node& node);
 
 // Returns when all tasks of services on the node have ended. Fails if the node is down and has not
 // reported that, or if it is no longer drained.

@@ -509,6 +509,29 @@ TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
   EXPECT_THAT(enter("store"), HasSubstr("blog_db, shop_db"));
 }
 
+TEST_F(StackCommandTest, ADrainNamesTheServicesOfProjectsThatFindNoOtherNode) {
+  Answer("GetNode",
+         Make<pb::GetNodeResponse>(R"(node { id: "n" description { hostname: "n1" } })"));
+  Answer("UpdateNode", pb::UpdateNodeResponse());
+  const auto task = [](const std::string& service, const std::string& more) {
+    return "tasks { service_id: '" + service + "' desired_state: RUNNING service_annotations { " +
+           "name: '" + service + "' labels { key: 'swarm.project-node' } } " + more + " }";
+  };
+  const std::string old = task("s_web", "node_id: 'n'") + task("s_monitor", "node_id: 'n'");
+  Answer("ListTasks", Make<pb::ListTasksResponse>(old));
+  // The leader decides only after the command has looked once.
+  paused_ = [&] {
+    Answer("ListTasks",
+           Make<pb::ListTasksResponse>(old + task("s_web", "node_id: 'other'") +
+                                       task("s_monitor",
+                                            "status { err: 'no suitable node' } annotations { "
+                                            "labels { key: 'swarm.needs-end-of' } }")));
+    return true;
+  };
+  EXPECT_THAT(Run({"node", "drain", "n"}).err,
+              HasSubstr("cannot move from node n1, and wait: s_monitor;"));
+}
+
 TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {
   Refuse("RemoveNetwork", {Code::kFailedPrecondition, "network n1 is in use by task t"});
   EXPECT_THAT(Run({"stack", "rm", "s"}).err,
