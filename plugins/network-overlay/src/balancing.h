@@ -52,6 +52,9 @@ struct TaskAddresses {
   // the second address, that of the task's hostname. Empty: the task needs no such rule.
   std::string at_gateway = {};
   std::string of_hostname = {};
+  // The subnet of `at_gateway`, if other tasks reach that address. They must not get to a server
+  // on another network, so of this subnet only the gateway, which is `name_server`, is redirected.
+  std::string neighbours = {};
 };
 
 // A task's whole rules. `starting`: its program has yet to listen, so for some seconds connections

@@ -45,16 +45,18 @@ bool ShareAnAddress(const TaskPlan& a, const TaskPlan& b) {
          std::ranges::find_first_of(a.networks, b.networks, same) != a.networks.end();
 }
 
-// A VPN in the task may take the default route, so the name server has to be on a local network.
 TaskAddresses AddressesOf(const TaskPlan& plan, const std::string& at_gateway,
                           const std::string& name_server) {
+  TaskAddresses out{.name_server = name_server, .at_gateway = at_gateway};
+  if (!plan.networks.empty()) out.of_hostname = plan.networks.front().endpoint.address;
   for (const PlannedNetwork& planned : plan.networks) {
-    if (planned.endpoint.address == at_gateway)
-      return {planned.network.subnets.front().gateway, kNameServerPortOnNetworks};
+    if (planned.endpoint.address != at_gateway) continue;
+    // A VPN in the task may take the default route, so the name server must be on a local network.
+    out.name_server = planned.network.subnets.front().gateway;
+    out.name_server_port = kNameServerPortOnNetworks;
+    out.neighbours = planned.network.subnets.front().prefix;
   }
-  return {.name_server = name_server,
-          .at_gateway = at_gateway,
-          .of_hostname = plan.networks.empty() ? "" : plan.networks.front().endpoint.address};
+  return out;
 }
 
 }  // namespace
@@ -254,10 +256,6 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   gone_.erase(task.gateway_address);
-  // A server that listens at its hostname takes the first address.
-  std::ranges::stable_partition(out.addresses, [&task](const std::string& address) {
-    return WithoutPrefix(address) == task.gateway_address;
-  });
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }

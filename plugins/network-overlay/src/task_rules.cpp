@@ -148,10 +148,14 @@ links::SetElements ElementsOf(const VirtualIp& virtual_ip) {
 std::string ToHostnameChain(const TaskAddresses& addresses, bool ipv6) {
   const auto from = ValidAddress(addresses.at_gateway, ipv6);
   const auto to = ValidAddress(addresses.of_hostname, ipv6);
-  if (!from || !to) return "";
-  return "  chain to_hostname {\n    type nat hook prerouting priority dstnat + 1\n"
-         "    socket transparent { 0, 1 } accept; meta l4proto tcp ip daddr " +
-         *from + " dnat to " + *to + "\n  }\n";
+  if (!from || !to || from == to) return "";
+  std::string chain = "  chain to_hostname {\n    type nat hook prerouting priority dstnat + 1\n";
+  const auto neighbours = ValidSubnet(addresses.neighbours, ipv6);
+  const auto gateway = ValidAddress(addresses.name_server, ipv6);
+  if (neighbours && gateway)
+    chain += "    ip saddr " + *neighbours + " ip saddr != " + *gateway + " accept\n";
+  return chain + "    socket transparent { 0, 1 } accept; meta l4proto tcp ip daddr " + *from +
+         " dnat to " + *to + "\n  }\n";
 }
 
 std::string TaskTable(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,

@@ -185,7 +185,7 @@ TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {
   Uplink uplink = kUplink;
   uplink.name = "a\" }; b";
   for (const std::string& script : {HostRules(uplink, services), SwitchRules(uplink, services),
-                                    TaskRules(virtual_ips, {any(), 53, any(), any()})}) {
+                                    TaskRules(virtual_ips, {any(), 53, any(), any(), any()})}) {
     EXPECT_EQ(script.find("10.0.0.9"), std::string::npos);
     const std::string rules = Applied({"table ip others {}\n", script});
     EXPECT_NE(rules.find("table ip others"), std::string::npos) << rules.substr(0, 2000);

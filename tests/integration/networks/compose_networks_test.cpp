@@ -140,6 +140,18 @@ TEST_F(ComposeNetworksTest, APortReachesTheHostnameOfATaskOnAnInternalNetwork) {
   ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
 }
 
+TEST_F(ComposeNetworksTest, OnlyPublishedPortsLeadToTheHostnameOnAnotherNetwork) {
+  ASSERT_TRUE(cluster_.StartNode("n1", "worker"));
+  ASSERT_NO_FATAL_FAILURE(
+      CreateInProject("web", "n0", {"--network", "back", "--network", "front", "-p", "8080:80"}));
+  ASSERT_NO_FATAL_FAILURE(
+      CreateInProject("app", "n1", {"--network", "back", "--network", "front"}));
+  ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
+  ExpectAtPort(On(0), "tcp4", "127.0.0.1", Shell(InTask(0), "ip route | awk '{printf $3; exit}'"));
+  ExpectSoon(1, "web.back", "web1 [0-9.]+\n");
+  ExpectSoon(1, "web.front", refused_);
+}
+
 TEST_F(ComposeNetworksTest, ModeNoneLeavesOnlyTheLoopbackInterface) {
   Create("app", {"--container-label", "swarm.network-mode=none"});
   ASSERT_TRUE(Runs("app"));
