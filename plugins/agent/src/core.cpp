@@ -156,7 +156,11 @@ void Core::Describe(Function<void()> then) {
     described_ = std::move(then);
     describe_limit_ = parts_.loop.After(parts_.options.rpc_timeout, [this] {
       auto fired = std::move(describe_limit_);
-      if (described_) std::exchange(described_, nullptr)();
+      // Without a description, the managers would take this node for a healthy Docker Engine.
+      if (described_) {
+        OnDescribed(parts_.parameters.executors.front().first,
+                    Status(Code::kUnavailable, "it does not answer"));
+      }
     });
   }
   if (parts_.parameters.executors.empty()) {

@@ -23,8 +23,9 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
               {{"executor", executor}, {"error", answer.status().ToString()}});
   }
   std::string reason;
-  // Other errors do not say that tasks cannot run.
-  if (answer.status().code() == Code::kUnavailable) {
+  // Other errors do not say that tasks cannot run, and an executor that has answered may be busy.
+  const Code code = answer.status().code();
+  if (code == Code::kUnavailable || (code == Code::kDeadlineExceeded && !state.answered)) {
     if (!state.failing_since) state.failing_since = now;
     if (state.answered && now - *state.failing_since < patience_) return;
     reason = answer.status().message().empty() ? "no answer" : answer.status().message();

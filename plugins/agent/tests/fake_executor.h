@@ -55,6 +55,7 @@ class FakeExecutor : public Executor, public TaskKeeper {
   bool automatic = true;
   std::optional<Status> refuse;  // every new controller
   Result<pb::NodeDescription> description = pb::NodeDescription();
+  bool hangs = false;  // it does not describe itself
   std::map<std::string, FakeTask> tasks;
   std::vector<pb::Node> configured;
   std::vector<std::vector<pb::EncryptionKey>> keys;
@@ -62,7 +63,7 @@ class FakeExecutor : public Executor, public TaskKeeper {
   int live_controllers = 0;
 
   void Describe(Function<void(Result<pb::NodeDescription>)> done) noexcept override {
-    done(description);
+    if (!hangs) done(description);
   }
   void Configure(const pb::Node& node) noexcept override { configured.push_back(node); }
   Result<std::unique_ptr<Controller>> NewController(

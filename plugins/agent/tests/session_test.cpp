@@ -372,5 +372,26 @@ TEST(AgentSessionTest, AnExecutorThatHasNeverAnsweredOrSaysSoIsUnavailableAtOnce
   EXPECT_EQ(ToldOutage(rig, "fake"), "engine away") << "what it offers is still unknown";
 }
 
+TEST(AgentSessionTest, AnExecutorWhoseFirstAnswerIsATimeoutIsUnavailable) {
+  Rig rig;
+  rig.executor.description = Status(Code::kDeadlineExceeded, "busy");
+  rig.Start();
+  EXPECT_EQ(ToldOutage(rig, "fake"), "busy");
+}
+
+TEST(AgentSessionTest, AnExecutorThatHangsAtTheStartIsUnavailableUntilItAnswers) {
+  Rig rig;
+  rig.executor.hangs = true;
+  rig.Make();
+  rig.unit->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
+  rig.sim.RunFor(1s);
+  rig.executor.hangs = false;
+  rig.sim.RunFor(5s);
+  ASSERT_FALSE(rig.manager.session_requests.empty());
+  EXPECT_EQ(ToldOutage(rig, "fake"), "it does not answer");
+  rig.sim.RunFor(1min);
+  EXPECT_EQ(ToldOutage(rig, "fake"), "");
+}
+
 }  // namespace
 }  // namespace swarm::agent
