@@ -109,6 +109,10 @@ Status PlanHostPorts(const pb::Task& task, TaskPlan* out) {
   return Status::Ok();
 }
 
+bool IsOfProject(const pb::Task& task) {
+  return task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel));
+}
+
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
   const pb::Task& task = request.task;
   Endpoint out;
@@ -125,8 +129,7 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
   auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
   aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());
   out.on_swarmd = true;
-  out.calls_as_service =
-      task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel));
+  out.calls_as_service = IsOfProject(task);
   return out;
 }
 
@@ -340,6 +343,12 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
     if (IsOverlay(attachment.network()) || !out.OnOverlay()) continue;
     out.other_networks = true;
     out.outside |= !attachment.network().spec().internal();
+  }
+  // As under Compose, the way out is eth0, and so it has the task's hostname and its service's
+  // name.
+  if (const auto way_out = out.WayOut(); way_out && IsOfProject(task)) {
+    const auto network = out.networks.begin() + static_cast<std::ptrdiff_t>(*way_out);
+    std::rotate(out.networks.begin(), network, network + 1);
   }
   return out;
 }

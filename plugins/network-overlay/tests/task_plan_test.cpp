@@ -83,8 +83,11 @@ TEST(TaskPlanTest, ATaskOfAStackLeavesThroughAnOrdinaryNetworkAndPrefersItsOwn) 
   pb::NetworkSpec& own = *request.task.mutable_networks(1)->mutable_network()->mutable_spec();
   (*own.mutable_annotations()->mutable_labels())[stack] = "shop";
   EXPECT_EQ(way_out(), 1U);
-  own.set_internal(true);
+  (*request.task.mutable_service_annotations()->mutable_labels())["swarm.project-node"] = "";
   EXPECT_EQ(way_out(), 0U);
+  EXPECT_EQ(PlanTask(request, "")->networks.front().network.id, "n2");
+  own.set_internal(true);
+  EXPECT_EQ(PlanTask(request, "")->networks.front().network.id, "n1");
   own.set_ipv6_enabled(true);
   EXPECT_EQ(way_out(), std::nullopt);
 }

@@ -142,8 +142,11 @@ TEST_F(ComposeNetworksTest, APortReachesTheHostnameOfATaskOnAnInternalNetwork) {
 
 TEST_F(ComposeNetworksTest, OnlyPublishedPortsLeadToTheHostnameOnAnotherNetwork) {
   ASSERT_TRUE(cluster_.StartNode("n1", "worker"));
-  ASSERT_NO_FATAL_FAILURE(
-      CreateInProject("web", "n0", {"--network", "back", "--network", "front", "-p", "8080:80"}));
+  Create("web",
+         {"--label", "com.docker.stack.namespace=shop", "--constraint", "node.hostname==n0",
+          "--network", "back", "--network", "front", "-p", "8080:80"},
+         "serve,hostname");
+  ASSERT_TRUE(Runs("web"));
   ASSERT_NO_FATAL_FAILURE(
       CreateInProject("app", "n1", {"--network", "back", "--network", "front"}));
   ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
