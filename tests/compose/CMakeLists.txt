@@ -3,6 +3,10 @@ if(SWARM_TESTS)
   add_test(NAME compose_comparison_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_comparison_test.py)
   set_tests_properties(compose_comparison_test PROPERTIES LABELS tools TIMEOUT 1800 SKIP_RETURN_CODE 77
     ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONDONTWRITEBYTECODE=1")
+  # What the programs of generated projects observe during their life, under Compose and on a node.
+  add_test(NAME compose_life_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_life_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_life_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
   # Five projects with real servers, under Compose and on two nodes.
   add_test(NAME compose_projects_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_projects_test.py ${CMAKE_BINARY_DIR})
   set_tests_properties(compose_projects_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
