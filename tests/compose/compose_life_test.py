@@ -5,6 +5,7 @@
 usage: compose_life_test.py BUILD      exit code 77: not possible on this machine
 SWARM_SEED=17 runs that project alone, and SWARM_RUNS=10 runs ten projects.
 """
+import collections
 import http.server
 import ipaddress
 import json
@@ -46,6 +47,8 @@ KINDS = {
 }
 # What the programs have told during this step: (machine's address, project, service, event).
 EVENTS = []
+# How often each observation had a result under Compose. A broken one would be empty on all hosts, and equal.
+RESULTS = collections.Counter()
 
 
 def generate(seed, first_port):
@@ -193,7 +196,7 @@ class Project:
         yield "hostname", "same" if now["hostname"] == before.get("hostname") else "new"
         for what, folder in (("files outside volumes", "/tmp"), ("files in named volumes", "/named"),
                              ("files in anonymous volumes", "/anonymous")):
-            yield what, "kept" if str(STEPS.index(step) - 1) in now.get(folder, "").split() else "none"
+            yield what, str(STEPS.index(step) - 1) in now.get(folder, "").split()
 
     def network(self, key, _):
         now, service = self.reports[key], self.services[key]
@@ -294,6 +297,8 @@ def read_table():
 def compare(step, projects, listed, occurred):
     """`projects` has the same project on each host, Compose's first. Returns the unlisted differences."""
     theirs, *others = in_parallel(lambda project: project.observe(step), projects)
+    for (_, what), value in theirs.items():
+        RESULTS[what] += any(value.values()) if isinstance(value, dict) else bool(value)
     unlisted = []
     for project, ours in zip(projects[1:], others):
         for (key, what), value in ours.items():
@@ -358,6 +363,8 @@ def main(folder, build):
         if set(USUAL_SEEDS) <= set(seeds):
             faults += ["the manual lists a difference that never occurred: %s (%s; %s)" % row
                        for row in sorted(listed - occurred)]
+            faults += ["no program has observed this: " + what for what in RESULTS if not RESULTS[what]]
+    print(dict(RESULTS))
     for fault in faults:
         print("FAILED: " + fault)
     return 1 if faults else 0
