@@ -113,6 +113,18 @@ bool IsOfProject(const pb::Task& task) {
   return task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel));
 }
 
+// Compose calls the container of the task shop_db.1 "shop-db-1". Empty if the task has no such
+// name.
+std::string ContainerNameInCompose(const pb::Task& task) {
+  const pb::Annotations& service = task.service_annotations();
+  const auto stack = service.labels().find(kStack);
+  if (!IsOfProject(task) || stack == service.labels().end() ||
+      !service.name().starts_with(stack->second + "_"))
+    return "";
+  return stack->second + "-" + service.name().substr(stack->second.size() + 1) + "-" +
+         std::to_string(task.slot());
+}
+
 Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& attachment) {
   const pb::Task& task = request.task;
   Endpoint out;
@@ -125,6 +137,8 @@ Endpoint EndpointOf(const ConnectRequest& request, const pb::NetworkAttachment& 
     if (virtual_ip.network_id() == out.network) out.virtual_ip = WithoutPrefix(virtual_ip.addr());
   }
   out.task_names = request.names;
+  if (std::string name = ContainerNameInCompose(task); !name.empty())
+    out.task_names.push_back(std::move(name));
   // Docker Engines read `aliases` only for the tasks of services.
   auto& aliases = task.spec().has_attachment() ? out.task_names : out.aliases;
   aliases.insert(aliases.end(), attachment.aliases().begin(), attachment.aliases().end());

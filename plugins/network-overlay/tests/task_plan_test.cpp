@@ -92,6 +92,17 @@ TEST(TaskPlanTest, ATaskOfAStackLeavesThroughAnOrdinaryNetworkAndPrefersItsOwn) 
   EXPECT_EQ(way_out(), std::nullopt);
 }
 
+TEST(TaskPlanTest, ATaskOfAProjectHasItsContainersNameUnderCompose) {
+  ConnectRequest request = Request();
+  const auto names = [&] { return PlanTask(request, "")->networks.front().endpoint.task_names; };
+  pb::Annotations& service = *request.task.mutable_service_annotations();
+  service.set_name("my_shop_web");
+  (*service.mutable_labels())["com.docker.stack.namespace"] = "my_shop";
+  EXPECT_THAT(names(), ElementsAre("0123456789ab"));
+  (*service.mutable_labels())["swarm.project-node"] = "";
+  EXPECT_THAT(names(), ElementsAre("0123456789ab", "my_shop-web-1"));
+}
+
 TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
   ConnectRequest request = Request();
   auto* dns = request.task.mutable_spec()->mutable_container()->mutable_dns_config();
