@@ -8,3 +8,11 @@ if(SWARM_TESTS)
   set_tests_properties(compose_projects_test PROPERTIES LABELS tools TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
 endif()
+
+# PHP, Django, RabbitMQ, Node and Traefik on two nodes, through crashes, a reboot, updates and a drain.
+if(SWARM_TESTS)
+  add_test(NAME compose_applications_test
+    COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_applications_test.py ${CMAKE_BINARY_DIR})
+  set_tests_properties(compose_applications_test PROPERTIES LABELS tools TIMEOUT 2400 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT PYTHONDONTWRITEBYTECODE=1)
+endif()

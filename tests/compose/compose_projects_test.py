@@ -6,7 +6,6 @@ usage: compose_projects_test.py BUILD      exit code 77: not possible on this ma
 """
 import base64
 import gzip
-import http.client
 import io
 import json
 import os
@@ -14,15 +13,14 @@ import re
 import shutil
 import sys
 import tarfile
-from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
-HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "package"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "package"))
 import built  # noqa: E402
 import debian  # noqa: E402
 import machines  # noqa: E402
 import registry  # noqa: E402
+import two_nodes  # noqa: E402
 from machines import check, eventually, run  # noqa: E402
 
 PORTS = {"guestbook": 8001, "registry": 8002, "settings": 8003, "wiki": 8004, "dashboard": 8005}
@@ -45,30 +43,12 @@ READS = [
 
 
 def request(machine, project, *words):
-    """Returns the status with the body, and the headers."""
-    connection = http.client.HTTPConnection(machine.address, PORTS[project], timeout=20)
-    try:
-        connection.request(*words)
-        answer = connection.getresponse()
-        return "%d %s" % (answer.status, answer.read().decode()), answer.headers
-    except (OSError, http.client.HTTPException) as error:
-        return str(error), {}
-    finally:
-        connection.close()
+    return two_nodes.request(machine, PORTS[project], *words)
 
 
 def await_answer(machine, project, words, pattern):
-    answers = []
-
-    def matches():
-        answers.append(request(machine, project, *words)[0])
-        return re.fullmatch(pattern, answers[-1], re.DOTALL)
-
-    try:
-        eventually("%s on %s answers %s" % (project, machine.name, words[1]), matches, pause=0.5)
-    except RuntimeError as error:
-        raise RuntimeError("%s: %.300r" % (error, answers[-1])) from None
-    return answers[-1]
+    return two_nodes.await_text("%s on %s answers %s" % (project, machine.name, words[1]),
+                                lambda: request(machine, project, *words)[0], pattern)
 
 
 def write(machine):
@@ -115,16 +95,11 @@ def save_images(path, images):
         add(json.dumps(manifest).encode(), "manifest.json")
 
 
-def for_each_project(function):
-    with ThreadPoolExecutor(len(PORTS)) as pool:
-        return list(pool.map(function, PORTS))
-
-
-class Projects(built.Cluster):
+class Projects(two_nodes.Cluster):
     def __init__(self, folder, build):
-        self.nodes = {"m%d" % n: built.Machine("m%d" % n, "10.0.0.%d" % n, folder, build) for n in (1, 2)}
+        super().__init__(folder, build)
         self.engine = built.Machine("engine", "10.0.0.9", folder, build)
-        self.cut_off = self.expected = None
+        self.expected = None
 
     def compose_up(self):
         self.engine.type("setsid dockerd > /run/dockerd.log 2>&1 < /dev/null &")
@@ -139,16 +114,8 @@ class Projects(built.Cluster):
         self.engine.end()
 
     def found(self):
-        for node in self.nodes.values():
-            node.type("systemctl start swarmd")
-        self.type("swarmctl init")
-        token = re.search(r"Worker: (\S+)", self.type("swarmctl cluster inspect"))[1]
-        self.nodes["m2"].type("swarmctl join 10.0.0.1:4242 " + token)
-        eventually("both nodes are ready", lambda: self.type("swarmctl node ls").count("READY") == 2)
+        super().found()
         self.type("swarmctl image load images.tar")
-
-    def deploy(self, name, variables=""):
-        return self.type("cd %s; %s swarmctl stack deploy --wait --timeout 4m" % (name, variables))
 
     def compare(self):
         for node in self.nodes.values():
@@ -156,13 +123,13 @@ class Projects(built.Cluster):
                 check(ours == theirs, "%s answers %.300r, the engine %.300r" % (node.name, ours, theirs))
 
     def deploy_all(self):
-        for_each_project(self.deploy)
+        two_nodes.in_parallel(self.deploy, PORTS)
         check(len({task["node_id"] for task in self.ask("task ls")}) == 1, "a project has left its node")
         write(self.nodes["m2"])
         self.compare()
 
     def deploy_again(self):
-        for said in for_each_project(self.deploy):
+        for said in two_nodes.in_parallel(self.deploy, PORTS):
             check(not re.search(r"(created|updated)$|runs again", said, re.MULTILINE), said)
         self.compare()
         listed = self.type("swarmctl service ls")
@@ -187,8 +154,7 @@ def main(folder, build):
 
 
 def prepare(folder, _):
-    shared = shutil.copytree(HERE / "projects", Path(folder, "shared"))
-    run("chmod", "-R", "a+rX", shared)
+    shared = two_nodes.share("projects", folder)
     os.symlink(debian.output_of("../../tools/compose") + "/docker-compose", shared / "docker-compose")
     small = Path(debian.output_of("small-layers"))
     busybox = gzip.decompress(registry.busybox_layer())

@@ -121,7 +121,7 @@ ALL = (
     Stage("other-etcd", "the newest and the oldest etcd that Debian has",
           (DEV, Step("fetch-etcd", (("tools/other-etcd", "newest"), ("tools/other-etcd", "oldest")))),
           of_dev("other-etcd")),
-    Stage("tools", "Traefik and Ansible, unchanged, and the comparison with Docker Compose",
+    Stage("tools", "Traefik, Ansible and real applications, and the comparison with Docker Compose",
           (DEV, Step("fetch-traefik", (("tools/traefik",),)), Step("fetch-compose", (("tools/compose",),))),
           of_dev("tools")),
     Stage("emulated", "IPVS, ESP, SCTP, NFS and control groups v2, on Debian's kernel in a virtual machine",
