@@ -11,7 +11,9 @@
 #include "stacks/apply.h"
 #include "stacks/mount_facts.h"
 #include "stacks/plan.h"
+#include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
+#include "stacks/short_names.h"
 #include "stacks/stack_commands.h"
 
 namespace swarm::ctl {
@@ -54,6 +56,7 @@ Result<pb::Service> PrepareService(Invocation& run, const compose::Project& proj
   for (const std::string& warning : mounts.warnings) run.Warn(warning);
   if (!mounts.errors.empty()) return Bad(Escaped(mounts.errors.front()));
   for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
+  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
   SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
   SWARM_RETURN_IF_ERROR(images.Build());
   SWARM_ASSIGN_OR_RETURN(const auto state, ReadClusterState(run.client, stack, facts.keeps_data));
@@ -116,13 +119,15 @@ Result<pb::Service> FindServiceToRun(Invocation& run, const std::string& name) {
   sources.name = run.flags.String("stack");
   sources.service = name;
   const auto project = compose::ReadProject(sources);
-  if (!names_files && project.status().code() == Code::kNotFound) return found;
-  if (!project.ok())
+  if (!project.ok() && (names_files || project.status().code() != Code::kNotFound))
     return Bad(Escaped("cannot look for service " + name +
                        " in the Compose files: " + project.status().message()));
-  if (!project->service.empty()) return ServiceOfProject(run, *project);
-  if (!names_files) return found;
-  return Status(Code::kNotFound, "the Compose files have no service " + Escaped(name));
+  if (project.ok() && !project->service.empty()) return ServiceOfProject(run, *project);
+  if (names_files)
+    return Status(Code::kNotFound, "the Compose files have no service " + Escaped(name));
+  SWARM_ASSIGN_OR_RETURN(const auto of_stack, FindServiceByShortName(run, name));
+  if (of_stack) return *of_stack;
+  return found;
 }
 
 }  // namespace swarm::ctl

@@ -13,7 +13,6 @@
 #include "rollout/history.h"
 #include "service/label_warnings.h"
 #include "stacks/cluster_state.h"
-#include "stacks/short_names.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/verdict.h"
 #include "validation/writes.h"
@@ -436,7 +435,10 @@ TEST_F(StackCommandTest, RemovalNamesTheFoldersOfEarlierDefaults) {
 TEST_F(StackCommandTest, RemovalStopsDependantsFirstAndOutlastsATaskThatHangs) {
   Deploy("services: {a: {image: i}, b: {image: i}, c: {image: i}}");
   Answer("ListReleases", Make<swarmd::v1::ListReleasesResponse>(R"(releases {
-      migration_needs { key: "s_b" value { names: "s_a" } }
+      migration_needs { key: "s_a" value { names: "s_c" } }
+      migration_needs { key: "s_b" value { names: "s_a" } } }
+    releases {
+      migration_needs { key: "s_a" value {} }
       migration_needs { key: "s_c" value { names: "s_b" } } })"));
   Answer("RemoveService", pb::RemoveServiceResponse());
   Answer("RemoveNetwork", pb::RemoveNetworkResponse());
@@ -485,13 +487,49 @@ TEST_F(StackCommandTest, AServiceIsFoundByItsContainerNameIfNoOtherHasIt) {
         stack + R"(_db" labels { key: "com.docker.stack.namespace" value: ")" + stack + R"(" } }
         task { networks { aliases: "store" } } })");
   };
-  Client client([this]() -> Result<std::shared_ptr<Channel>> { return {manager_}; }, {});
+  Refuse("GetService", {Code::kNotFound, "no such service"});
+  Refuse("GetTask", {Code::kNotFound, "no such task"});
+  Answer("ListTasks", pb::ListTasksResponse());
+  manager_->answers["ListServices"] = [this](const Payload& request) {
+    pb::ListServicesResponse out;
+    if (!(*request.As<pb::ListServicesRequest>())->has_filters()) {
+      for (const auto& [id, service] : services_) *out.add_services() = service;
+    }
+    return Payload::Of(std::move(out));
+  };
+  const auto enter = [this](const std::string& name) { return Run({"exec", name, "true"}).err; };
   add("shop");
-  EXPECT_EQ(NameOf(FindServiceByShortName(client, "store").value().value()), "shop_db");
-  EXPECT_FALSE(FindServiceByShortName(client, "other").value());
+  EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
+  EXPECT_THAT(enter("other"), HasSubstr("no service or task is named other"));
+  files_["compose.yaml"] = "name: blog";
+  EXPECT_THAT(enter("store"), HasSubstr("shop_db has no running task"));
+  EXPECT_THAT(enter("db"), HasSubstr("no service or task is named db"));
   add("blog");
-  EXPECT_THAT(FindServiceByShortName(client, "store").status().message(),
-              HasSubstr("blog_db, shop_db"));
+  EXPECT_THAT(enter("db"), HasSubstr("blog_db has no running task"));
+  EXPECT_THAT(enter("store"), HasSubstr("blog_db, shop_db"));
+}
+
+TEST_F(StackCommandTest, ADrainNamesTheServicesOfProjectsThatFindNoOtherNode) {
+  Answer("GetNode",
+         Make<pb::GetNodeResponse>(R"(node { id: "n" description { hostname: "n1" } })"));
+  Answer("UpdateNode", pb::UpdateNodeResponse());
+  const auto task = [](const std::string& service, const std::string& more) {
+    return "tasks { service_id: '" + service + "' desired_state: RUNNING service_annotations { " +
+           "name: '" + service + "' labels { key: 'swarm.project-node' } } " + more + " }";
+  };
+  const std::string old = task("s_web", "node_id: 'n'") + task("s_monitor", "node_id: 'n'");
+  Answer("ListTasks", Make<pb::ListTasksResponse>(old));
+  // The leader decides only after the command has looked once.
+  paused_ = [&] {
+    Answer("ListTasks",
+           Make<pb::ListTasksResponse>(old + task("s_web", "node_id: 'other'") +
+                                       task("s_monitor",
+                                            "status { err: 'no suitable node' } annotations { "
+                                            "labels { key: 'swarm.needs-end-of' } }")));
+    return true;
+  };
+  EXPECT_THAT(Run({"node", "drain", "n"}).err,
+              HasSubstr("cannot move from node n1, and wait: s_monitor;"));
 }
 
 TEST_F(StackCommandTest, RemovalSaysWhatItWaitsFor) {
