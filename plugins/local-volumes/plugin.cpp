@@ -47,6 +47,7 @@ class VolumeAffinity final : public Provides<volumes::PlacementAffinity> {
   Status OnAssigned(Task& task, Transaction& tx) const noexcept override {
     RecordProjectNode(tx, task, ties_);
     ExpectData(tx, &task);
+    MarkStrictWriter(tx, &task);
     return ClaimMounts(tx, task);
   }
 

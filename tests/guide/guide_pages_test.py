@@ -2,7 +2,7 @@
 """Types the commands of docs/guide in the order of its pages, and compares the output that they show.
 
 A folder stands in for S3, pebble for Let's Encrypt, and local sockets for ssh. tests/package/try-ssh plays
-the commands that install and upgrade machines.
+the commands that install and upgrade machines, and from_compose_test.py plays the page that needs Compose.
 """
 import os
 import re
@@ -154,7 +154,7 @@ class GuideTest(GatewayRig):
 
         self.play("from-docker-swarm", {"1. Copy images and secrets": self.start_docker_swarm})
         self.type("swarmctl exec wiki_app -- cat /run/secrets/wiki_key", shown="old-key")
-        self.assertEqual(self.played, {page.stem for page in ROOT.glob("docs/guide/*.md")})
+        self.assertEqual(self.played | {"from-compose"}, {page.stem for page in ROOT.glob("docs/guide/*.md")})
 
 
 if __name__ == "__main__":

@@ -17,7 +17,8 @@ swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp
 
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-volume
-  program/checksum.cpp program/exchange.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
+  program/checksum.cpp program/database_users.cpp
+  program/exchange.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
   program/snapshot.cpp program/swarm_volume.cpp program/tree_copy.cpp program/tree_writer.cpp program/unpack.cpp)
 target_include_directories(swarm-volume PRIVATE include ${PROJECT_SOURCE_DIR}/core/include)
 target_link_libraries(swarm-volume PRIVATE swarm_basics PkgConfig::archive swarm_warnings)

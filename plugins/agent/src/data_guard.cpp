@@ -56,20 +56,17 @@ void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
   if (user.expected.empty() && user.written.empty()) return;
   user.name = service.name() + "." + std::to_string(task.slot());
   user.service_id = task.service_id();
-  user.program = volumes::ProgramOf(container);
-  user.database_folder = volumes::DatabaseFolderOf(container);
-  user.exclusive = volumes::HasPolicy(service, volumes::kExclusive);
+  user.writer = {service, container,
+                 task.annotations().labels().contains(std::string(volumes::kStrictWriterLabel))};
   user.writes_folder =
       circumstances.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
         return data.first.starts_with('/');
       });
   user.keeps_data = circumstances.keeps_data;
-  user.shares = volumes::HasPolicy(service, volumes::kShared);
   user.desired = task.desired_state();
   tasks_[task.id()] = std::move(user);
   // A task that waited when swarmd stopped is in the state STARTING too.
-  const auto wait = constraint::DataWaitOf(task.status().err());
-  const bool waits = wait && !wait->writer_id.empty();
+  const bool waits = constraint::DataWaitOf(task.status().err()).has_value();
   SetWriting(task.id(), circumstances.may_run && !waits);
   if (circumstances.may_run) FindInodesLater(task.id());
 }
@@ -78,7 +75,12 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   User& user = found->second;
-  const bool joins = starts && (user.writes_folder || HasOtherWriters(task_id));
+  // Only the node can mount the volumes of a slot, which have no target here.
+  const bool is_exposed =
+      user.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
+        return !data.second.target.empty();
+      });
+  const bool joins = starts && (is_exposed || HasOtherWriters(task_id));
   if (joins || !user.expected.empty()) {
     if (resumed_.first != task_id) {
       if (gathered_.insert(task_id).second) AskAfter(Duration::zero());
@@ -86,6 +88,7 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
     }
     Status status = CheckExpected(user, *resumed_.second);
     if (status.ok() && joins) status = CheckWriters(task_id, *resumed_.second);
+    if (status.ok() && joins) status = CheckForeignWriters(task_id, *resumed_.second);
     if (!status.ok()) {
       SetWriting(task_id, false);
       gathered_.insert(task_id);
@@ -148,35 +151,84 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                   constraint::WriterWaitText(name, other_id, other.name) +
                       (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
   };
-  if (user.exclusive || other.exclusive) {
+  if (user.writer.exclusive || other.writer.exclusive) {
     return wait(of_slot ? first->second.name() : data.name,
                 ": the label swarm.volumes=exclusive allows one writer; run one replica, remove "
                 "the other service, or mount it read-only");
   }
-  if (!user.keeps_data || user.shares || other.shares) return Status::Ok();
+  if (!user.keeps_data || user.writer.shares || other.writer.shares) return Status::Ok();
   const bool same_service = user.service_id == other.service_id;
-  const bool same_program = same_service || user.program == other.program;
+  const bool same_program = same_service || user.writer.program == other.writer.program;
   const bool succeeds =
       (other.desired == pb::REMOVE && other.written.at(key).target == data.target) ||
       (other.desired >= pb::SHUTDOWN && same_program);
   if (succeeds && !same_service) return wait(data.name, "");
-  if (!same_program || !volumes::MayBeSameDatabase(user.database_folder, other.database_folder))
-    return Status::Ok();
+  if (volumes::MayShareDatabase(user.writer, other.writer)) return Status::Ok();
   if (first == end && !findings.lists.ok())
     return WaitFor(data.name, ": " + findings.lists.message());
   bool is_new = !other.expected.contains(data.name);
   for (auto at = first; at != end; ++at) {
     const FolderProbe& probe = at->second.probe();
     SWARM_RETURN_IF_ERROR(CheckAnswered(at->second));
-    if (probe.database()) {
-      return wait(at->second.name(),
-                  ": a second server would destroy its database; run one replica, remove the other "
-                  "service, or, if this is no such server, add the label swarm.volumes=shared");
+    if (volumes::IsSecondWriter(user.writer, other.writer, volumes::DatabaseUseOf(probe),
+                                OwnDatabase(user, other, findings),
+                                OwnDatabase(other, user, findings))) {
+      return wait(
+          at->second.name(),
+          same_program
+              ? ": a second server would destroy its database; run one replica, remove the other "
+                "service, or, if this is no such server, add the label swarm.volumes=shared"
+              : ": a second server would destroy its database, and the two services are not in one "
+                "stack; remove one of the services, mount the data read-only, or, if this is no "
+                "such server, add the label swarm.volumes=shared");
     }
-    is_new = is_new || !probe.has_files();
+    // The other task may also be about to open what has passed for a backup.
+    is_new = is_new || !probe.has_files() || probe.database();
   }
   const bool undecided = is_new && !of_slot && clock_.SteadyNow() < other.creates_until;
   return undecided ? User().status : Status::Ok();
+}
+
+Status DataGuard::CheckForeignWriters(const std::string& task_id, const Findings& findings) const {
+  const User& user = tasks_.at(task_id);
+  if (!user.keeps_data) return Status::Ok();
+  const bool needs_answers = user.writer.strict && !user.writer.shares;
+  for (const auto& [key, data] : user.written) {
+    if (needs_answers && !data.target.empty() && !findings.lists.ok() &&
+        !findings.volumes.contains(data.name))
+      return WaitFor(data.name, ": " + findings.lists.message());
+    const auto tasks = writers_.find(key);
+    const bool has_tasks =
+        tasks != writers_.end() && tasks->second.size() > tasks->second.count(task_id);
+    for (auto [at, end] = findings.volumes.equal_range(data.name); at != end; ++at) {
+      const FolderProbe& probe = at->second.probe();
+      if (needs_answers) SWARM_RETURN_IF_ERROR(CheckAnswered(at->second));
+      for (const FolderProbe::ForeignWriter& foreign : probe.foreign_writers()) {
+        // The processes of another executor's task can look foreign.
+        if (has_tasks && !foreign.confirmed()) continue;
+        if (!volumes::MustAwait(user.writer, foreign, volumes::DatabaseUseOf(probe),
+                                OwnDatabase(user, {}, findings)))
+          continue;
+        return WaitFor(
+            at->second.name(),
+            ", which is in use by " + volumes::Describe(foreign) + ": " +
+                volumes::HowToStop(foreign) +
+                " on the node, or, if both are to write, add the label swarm.volumes=shared");
+      }
+    }
+  }
+  return Status::Ok();
+}
+
+volumes::DatabaseUse DataGuard::OwnDatabase(const User& user, const User& other,
+                                            const Findings& findings) {
+  volumes::DatabaseUse most;
+  for (const auto& [key, data] : user.written) {
+    if (other.written.contains(key)) continue;
+    for (auto [at, end] = findings.volumes.equal_range(data.name); at != end; ++at)
+      most = std::max(most, volumes::DatabaseUseOf(at->second.probe()));
+  }
+  return most;
 }
 
 bool DataGuard::HasOtherWriters(const std::string& task_id) const {
@@ -257,11 +309,22 @@ void DataGuard::Ask() {
 
 void DataGuard::OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists) {
   std::set<std::string> names;
+  std::set<std::string> keys;
+  std::set<std::string> neighbours;
   for (const std::string& id : task_ids) {
     const auto found = tasks_.find(id);
     if (found == tasks_.end()) continue;
     for (const auto& [name, expectation] : found->second.expected) names.insert(name);
-    for (const auto& [key, data] : found->second.written) names.insert(data.name);
+    for (const auto& [key, data] : found->second.written) {
+      names.insert(data.name);
+      if (const auto others = writers_.find(key);
+          others != writers_.end() && keys.insert(key).second)
+        neighbours.insert(others->second.begin(), others->second.end());
+    }
+  }
+  // Their other data shows whether they run on a database of their own.
+  for (const std::string& id : neighbours) {
+    for (const auto& [key, data] : tasks_.at(id).written) names.insert(data.name);
   }
   Status listed;
   std::vector<NodeVolume> wanted;

@@ -45,10 +45,7 @@ class DataGuard : public std::enable_shared_from_this<DataGuard> {
   struct User {
     std::string name;  // "shop_db.1"
     std::string service_id;
-    std::string program;
-    std::string database_folder;
-    bool exclusive = false;
-    bool shares = false;
+    volumes::Writer writer;
     bool keeps_data = false;
     bool writes_folder = false;
     bool writes = false;                          // it may run
@@ -78,6 +75,10 @@ class DataGuard : public std::enable_shared_from_this<DataGuard> {
   Status CheckWriters(const std::string& task_id, const Findings& findings) const;
   Status CheckWriter(const User& user, const std::string& key, const std::string& other_id,
                      const Findings& findings) const;
+  Status CheckForeignWriters(const std::string& task_id, const Findings& findings) const;
+  // Of the data that `user` writes and `other` does not.
+  static volumes::DatabaseUse OwnDatabase(const User& user, const User& other,
+                                          const Findings& findings);
   bool HasOtherWriters(const std::string& task_id) const;
   void SetWriting(const std::string& task_id, bool writes);
 

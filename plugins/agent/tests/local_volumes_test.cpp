@@ -136,6 +136,28 @@ class LocalVolumesTest : public testing::Test {
     task.set_slot(slot);
     return task;
   }
+  // The name is "STACK_SERVICE". Each has an image of its own, unless it names one.
+  static pb::Task StrictWriter(const std::string& name, const std::string& image = "") {
+    pb::Task task = Writer(name, name);
+    task.mutable_spec()->mutable_container()->set_image(image.empty() ? name : image);
+    (*task.mutable_service_annotations()->mutable_labels())[volumes::kNamespaceLabel] =
+        name.substr(0, name.find('_'));
+    (*task.mutable_annotations()->mutable_labels())["swarm.strict-writer"] = "true";
+    return task;
+  }
+  FolderProbe& AddDatabase(const std::string& name, FolderProbe::DatabaseUse use) {
+    FolderProbe& probe = first.AddProbed(name);
+    probe.set_has_files(true);
+    probe.set_database(true);
+    probe.set_database_use(use);
+    return probe;
+  }
+  // Adds the task, and returns what it waits for.
+  std::string WaitOf(const pb::Task& task) {
+    rig.Change(task);
+    const pb::TaskStatus status = StatusOf(task.id());
+    return status.state() == pb::RUNNING ? "runs" : status.err();
+  }
   pb::TaskStatus StatusOf(const std::string& id) {
     rig.sim.RunFor(2s);
     return rig.manager.Newest(id);
@@ -360,6 +382,75 @@ TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAge
   EXPECT_EQ(StatusOf("two").state(), pb::STARTING);
   rig.Assign({Writer("two", "db", 2)});
   EXPECT_EQ(StatusOf("two").state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, OnlyOneStackOrALabelSharesADatabase) {
+  SwitchDefaults();
+  AddDatabase("db", FolderProbe::NESTED);
+  EXPECT_EQ(WaitOf(StrictWriter("shop_db")), "runs");
+  EXPECT_EQ(WaitOf(StrictWriter("shop_backup")), "runs");
+  EXPECT_THAT(WaitOf(StrictWriter("shop_copy", "shop_db")), HasSubstr("a second server"));
+  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("not in one stack"));
+  EXPECT_THAT(WaitOf(StrictWriter("_alone")), HasSubstr("not in one stack"));
+  pb::Task labelled = StrictWriter("tools_vacuum");
+  (*labelled.mutable_service_annotations()->mutable_labels())["swarm.volumes"] = "shared";
+  EXPECT_EQ(WaitOf(labelled), "runs");
+}
+
+TEST_F(LocalVolumesTest, WritersFromBeforeTheRuleKeepTheirPartners) {
+  SwitchDefaults();
+  AddDatabase("db", FolderProbe::SERVED).add_foreign_writers()->set_confirmed(true);
+  for (const char* name : {"tools_backup", "shop_db"}) {
+    pb::Task task = StrictWriter(name);
+    task.clear_annotations();
+    EXPECT_EQ(WaitOf(task), "runs");
+  }
+  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("a second server"));
+}
+
+TEST_F(LocalVolumesTest, ServersWithDatabasesOfTheirOwnShareBackups) {
+  SwitchDefaults();
+  const auto server = [this](const std::string& name) {
+    pb::Task task = StrictWriter(name, "postgres");
+    pb::Mount& own = *task.mutable_spec()->mutable_container()->add_mounts();
+    own = User("", name).spec().container().mounts(0);
+    own.set_target("/own");
+    AddDatabase(name, FolderProbe::TOP_LEVEL);
+    return task;
+  };
+  FolderProbe& common = AddDatabase("db", FolderProbe::NESTED);
+  EXPECT_EQ(WaitOf(server("shop_db")), "runs");
+  rig.sim.RunFor(5s);
+  EXPECT_EQ(WaitOf(server("shop_stats")), "runs");
+  // Their own volumes have the backups, and the server runs on the common one.
+  common.set_database_use(FolderProbe::SERVED);
+  EXPECT_THAT(WaitOf(server("shop_third")), HasSubstr("a second server"));
+}
+
+TEST_F(LocalVolumesTest, ATaskWaitsForAForeignWriterAlsoAfterARestartOfTheAgent) {
+  SwitchDefaults();
+  FolderProbe& probe = AddDatabase("db", FolderProbe::SERVED);
+  probe.add_foreign_writers()->set_name("process 7 (postgres)");
+  const std::vector tasks = {StrictWriter("shop_db"), StrictWriter("shop_backup")};
+  for (const pb::Task& task : tasks)
+    EXPECT_THAT(WaitOf(task), HasSubstr("in use by process 7 (postgres): stop that process"));
+  rig.Stop();
+  rig.Start();
+  SwitchDefaults();
+  rig.Assign(tasks);
+  for (const pb::Task& task : tasks) EXPECT_EQ(StatusOf(task.id()).state(), pb::STARTING);
+  probe.clear_foreign_writers();
+  for (const pb::Task& task : tasks) EXPECT_EQ(StatusOf(task.id()).state(), pb::RUNNING);
+}
+
+TEST_F(LocalVolumesTest, OtherDataIsOnlyGuardedAgainstTheSameProjectUnderCompose) {
+  SwitchDefaults();
+  first.AddProbed("db").set_has_files(true);
+  FolderProbe::ForeignWriter& container = *first.AddProbed("db").add_foreign_writers();
+  container.set_confirmed(true);
+  container.set_compose_project("shop");
+  EXPECT_EQ(WaitOf(StrictWriter("blog_web")), "runs");
+  EXPECT_THAT(WaitOf(StrictWriter("shop_web")), HasSubstr("`docker compose -p shop down`"));
 }
 
 TEST_F(LocalVolumesTest, ReplicasShareOtherDataUnlessTheLabelForbidsIt) {

@@ -18,6 +18,8 @@ namespace swarm::executor_docker {
 namespace {
 
 constexpr Duration kVolumeListTimeout = std::chrono::seconds(10);
+constexpr Duration kWritersTimeout = std::chrono::seconds(2);
+constexpr int kMostForeignWriters = 8;
 // The engine deletes the files before it answers.
 constexpr Duration kVolumeRemovalTimeout = std::chrono::hours(1);
 
@@ -47,6 +49,25 @@ engine::Request ContainersWithVolume(const std::string& name) {
   return engine::Request::Get("/containers/json")
       .Query("all", "1")
       .Query("filters", engine::Filters({{"volume", {name}}}));
+}
+
+std::string NameOfContainer(const nlohmann::json& container) {
+  // A link gives it further names, such as "/web/db".
+  for (const nlohmann::json& entry : At(container, "Names")) {
+    if (const std::string name = Text(entry); name.rfind('/') == 0) return name.substr(1);
+  }
+  return Text(At(container, "Id"));
+}
+
+std::set<std::string> WrittenPaths(const nlohmann::json& container,
+                                   const std::map<std::string, std::string>& paths_of_volumes) {
+  std::set<std::string> out;
+  for (const nlohmann::json& mount : At(container, "Mounts")) {
+    if (At(mount, "RW") != true) continue;
+    const auto volume = paths_of_volumes.find(Text(At(mount, "Name")));
+    out.insert(volume != paths_of_volumes.end() ? volume->second : Text(At(mount, "Source")));
+  }
+  return out;
 }
 
 Status UsedByContainer(const std::string& name) {
@@ -94,6 +115,13 @@ void EngineVolumes::PlaceImport(const std::string& name, Function<void(Result<Im
 
 void EngineVolumes::RegisterImport(const NodeVolume& volume, Done done) {
   Launch(Register(volume), std::move(done));
+}
+
+void EngineVolumes::NameWriters(const std::vector<std::string>& paths,
+                                std::vector<FolderProbe> probes, Probed done) {
+  if (std::ranges::count(probes, FolderProbe::FOLDER, &FolderProbe::state) == 0)
+    return done(std::move(probes));
+  Launch(AskWriters(paths, std::move(probes)), std::move(done));
 }
 
 NodeVolume EngineVolumes::Parse(const nlohmann::json& described) const {
@@ -166,6 +194,8 @@ Flow<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
       continue;
     if (At(described, "ClusterVolume").is_null()) out.push_back(Parse(described));
   }
+  paths_.clear();
+  for (const NodeVolume& volume : out) paths_[volume.name()] = volume.path();
   if (out.empty()) co_return out;
   // The agent knows only the volumes that its own tasks use.
   request = engine::Request::Get("/containers/json").Within(kVolumeListTimeout);
@@ -202,6 +232,35 @@ Flow<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string name
     if (container.is_object() && !IsOwn(container)) container.erase("Labels");
   }
   co_return ParseContainerList(*body);
+}
+
+// The kernel cannot tell tasks from the engine's other containers, and knows no container that is
+// about to be restarted. Without an answer, the kernel's writers stay.
+Flow<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string> paths,
+                                                         std::vector<FolderProbe> probes) {
+  engine::Request request = engine::Request::Get("/containers/json").Within(kWritersTimeout);
+  const auto running = co_await AskJson(std::move(request));
+  if (!running.ok()) co_return probes;
+  for (const nlohmann::json& container : *running) {
+    FolderProbe::ForeignWriter writer;
+    writer.set_container_id(Text(At(container, "Id")));
+    writer.set_compose_project(Text(At(At(container, "Labels"), "com.docker.compose.project")));
+    writer.set_confirmed(true);
+    writer.set_name("container " + NameOfContainer(container));
+    const std::set<std::string> written = WrittenPaths(container, paths_);
+    for (std::size_t i = 0; i < probes.size(); ++i) {
+      auto& writers = *probes[i].mutable_foreign_writers();
+      const auto seen = std::find_if(writers.begin(), writers.end(), [&writer](const auto& one) {
+        return one.container_id() == writer.container_id();
+      });
+      const bool writes = seen != writers.end() ||
+                          (written.contains(paths[i]) && probes[i].state() == FolderProbe::FOLDER);
+      if (seen != writers.end()) writers.erase(seen);
+      if (writes && !IsOwn(container) && writers.size() < kMostForeignWriters)
+        *writers.Add() = writer;
+    }
+  }
+  co_return probes;
 }
 
 // A new volume has no Mountpoint yet: it is created only when all its files are there.

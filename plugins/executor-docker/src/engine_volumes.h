@@ -3,6 +3,7 @@
 #pragma once
 
 #include <list>
+#include <map>
 #include <memory>
 #include <set>
 #include <string>
@@ -15,6 +16,7 @@
 
 namespace swarm::executor_docker {
 
+using volumes::FolderProbe;
 using volumes::NodeVolume;
 
 class EngineVolumes final : public volumes::DiskVolumes {
@@ -41,6 +43,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
   void Remove(const std::string& name, Done done) override;
   void PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) override;
   void RegisterImport(const NodeVolume& volume, Done done) override;
+  void NameWriters(const std::vector<std::string>& paths, std::vector<FolderProbe> probes,
+                   Probed done) override;
 
   template <class T>
   void Launch(Flow<T> flow, Function<void(T)> done);
@@ -49,6 +53,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Flow<Result<NodeVolume>> AskVolume(std::string name);
   // The containers that mount the volume, in any state. Only this node's have a task id.
   Flow<Result<std::vector<ContainerRow>>> AskUsers(std::string name);
+  Flow<std::vector<FolderProbe>> AskWriters(std::vector<std::string> paths,
+                                            std::vector<FolderProbe> probes);
   Flow<Result<ImportPlace>> AskPlace(std::string name);
   Flow<Status> SendCreate(NodeVolume volume);
   Flow<Status> SendRemove(std::string name);
@@ -59,7 +65,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Link& link_;
   const bool local_;
   std::string node_id_;
-  std::set<std::string> adopted_;  // names of anonymous volumes
+  std::set<std::string> adopted_;             // names of anonymous volumes
+  std::map<std::string, std::string> paths_;  // of the volumes of the last list, by their names
   bool swept_ = false;
   std::set<std::string> ignored_options_;  // names of volumes
   std::list<FlowSlot> flows_;

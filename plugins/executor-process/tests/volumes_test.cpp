@@ -3,6 +3,8 @@
 #include <sys/mount.h>
 #include <sys/xattr.h>
 
+#include <fstream>
+
 #include "process_fixture.h"
 #include "volume_client.h"
 
@@ -184,6 +186,28 @@ TEST_F(VolumeStoreTest, OnlyFoldersThatTheNodeMadeAreListed) {
   rig_.Restart();
   EXPECT_THAT(store().List(), testing::IsEmpty());
   Sh("test -d made");
+}
+
+TEST_F(VolumeStoreTest, AProbeTellsWhoUsesADatabase) {
+  using volumes::FolderProbe;
+  const auto probe = [this] { return store().Probe(rig_.folder() + "/data"); };
+  Sh("mkdir -p data/{monday,pg}; touch data/monday/{PG_VERSION,backup_label}");
+  EXPECT_EQ(probe().database_use(), FolderProbe::BACKUP);
+  Sh("touch data/pg/ibdata1");
+  EXPECT_EQ(probe().database_use(), FolderProbe::NESTED);
+  const std::string file = rig_.folder() + "/data/pg/ibdata1";
+  {
+    const std::ifstream reader(file);
+    EXPECT_THAT(probe().foreign_writers(), testing::IsEmpty());
+    const std::ofstream writer(file);
+    const FolderProbe served = probe();
+    EXPECT_EQ(served.database_use(), FolderProbe::SERVED);
+    ASSERT_EQ(served.foreign_writers_size(), 1);
+    EXPECT_THAT(served.foreign_writers(0).name(), HasSubstr(std::to_string(getpid())));
+  }
+  Sh("touch data/PG_VERSION");
+  EXPECT_EQ(probe().database_use(), FolderProbe::TOP_LEVEL);
+  EXPECT_THAT(probe().foreign_writers(), testing::IsEmpty());
 }
 
 TEST_F(VolumeStoreTest, AProbeTellsAnEmptiedFolderFromItsReplacement) {

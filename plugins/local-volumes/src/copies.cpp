@@ -132,6 +132,13 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
     volume.clear_probe();
     if (copy->volume().has_probe()) *volume.mutable_probe() = ProbeOf(*copy);
   }
+  if (volume.has_probe()) {
+    // Process IDs change all the time, and only their node needs them.
+    auto& writers = *volume.mutable_probe()->mutable_foreign_writers();
+    writers.erase(std::remove_if(writers.begin(), writers.end(),
+                                 [](const auto& one) { return !one.confirmed(); }),
+                  writers.end());
+  }
   // Each change is a write to the log, so the stored size follows only in large steps.
   constexpr std::uint64_t kLeastStep = 1 << 20;
   const std::uint64_t before = copy->volume().size().disk_bytes();

@@ -95,6 +95,7 @@ class DataPlanner {
   }
 
   void AddSecondWriters(const ServicePtr& service, const std::vector<ServicePtr>& waiting) {
+    Add(*service, VolumeNotice::REFUSAL, ForeignWriterRefusal(store_, ties_, service));
     const ServicePtr stored = store_.Get<pb::Service>(service->id());
     std::vector<ServicePtr> others = PossibleWriters(store_, service);
     others.insert(others.end(), waiting.begin(), waiting.end());
@@ -122,8 +123,8 @@ class DataPlanner {
         Add(*service, VolumeNotice::REFUSAL, why);
       } else if (KeepsData(store_) && AreTwoServers(store_, overlap)) {
         Add(*service, VolumeNotice::TWO_WRITERS,
-            absl::StrCat("it runs the same program on the database in ", data, " as service ",
-                         other, ", so one of them waits"));
+            absl::StrCat("it would be a second writer of the database in ", data,
+                         " beside service ", other, ", so one of them waits"));
       } else if (intent != Intent::kInSameFiles) {
         Add(*service, VolumeNotice::TWO_WRITERS,
             absl::StrCat("service ", other, ", which is not in these files, also writes to ",

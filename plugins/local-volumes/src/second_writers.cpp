@@ -28,11 +28,58 @@ bool MayShare(const Overlap& overlap) {
          volumes::HasPolicy(overlap.other->spec().annotations(), volumes::kShared);
 }
 
-bool RunSameServer(const Overlap& overlap) {
-  const pb::ContainerSpec& a = ContainerOf(overlap.service);
-  const pb::ContainerSpec& b = ContainerOf(overlap.other);
-  return !MayShare(overlap) && volumes::ProgramOf(a) == volumes::ProgramOf(b) &&
-         volumes::MayBeSameDatabase(volumes::DatabaseFolderOf(a), volumes::DatabaseFolderOf(b));
+// Whether the service has written some of this data since before the rule for other stacks came.
+bool IsEstablished(const Reader& store, const std::string& service_id,
+                   const pb::ContainerSpec& container) {
+  const auto written = volumes::WrittenDataOf(container);
+  bool established = false;
+  (void)store.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {
+    const bool strict =
+        task->extras && !LabelOf(task->extras->annotations, volumes::kStrictWriterLabel).empty();
+    // A task on which no node has reported may never have been assigned.
+    if (!strict && task->status.applied_by.empty()) return true;
+    const auto had = volumes::WrittenDataOf(task->spec->container());
+    if (std::ranges::none_of(had, [&](const auto& data) { return written.contains(data.first); }))
+      return true;
+    established = !strict;
+    return false;
+  });
+  return established;
+}
+
+volumes::Writer WriterOf(const Reader& store, const ServicePtr& service) {
+  return {service->spec().annotations(), ContainerOf(service),
+          !IsEstablished(store, service->id(), ContainerOf(service))};
+}
+
+volumes::DatabaseUse UseOf(const Reader& store, const std::string& name) {
+  volumes::DatabaseUse most;
+  for (const Copy& copy : RankedCopies(store, name))
+    most = std::max(most, volumes::DatabaseUseOf(ProbeOf(copy)));
+  return most;
+}
+
+// Of the data that `service` writes and `other` does not.
+volumes::DatabaseUse OwnDatabase(const Reader& store, const pb::Service& service,
+                                 const pb::Service& other) {
+  const auto theirs = CommonDataOf(other);
+  volumes::DatabaseUse most;
+  for (const auto& [key, data] : CommonDataOf(service)) {
+    if (!theirs.contains(key)) most = std::max(most, UseOf(store, data.name));
+  }
+  return most;
+}
+
+bool IsSecondWriter(const Reader& store, const ServicePtr& service, const ServicePtr& other,
+                    volumes::DatabaseUse common) {
+  return common && volumes::IsSecondWriter(WriterOf(store, service), WriterOf(store, other), common,
+                                           OwnDatabase(store, *service, *other),
+                                           OwnDatabase(store, *other, *service));
+}
+
+bool HasOwnCommand(const pb::ContainerSpec& container) {
+  return !container.command().empty() ||
+         (!container.args().empty() && !container.args(0).starts_with('-'));
 }
 
 // Constraints give two services a copy each.
@@ -70,7 +117,11 @@ bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent inten
   if (intent == Intent::kLeftOut)
     return same_program || (same_target && (same_image || HasDatabase(store, data.name)));
   const bool is_twin = same_program && same_target && std::ranges::is_permutation(a.env(), b.env());
-  if (StackOf(*service) == StackOf(*other)) return is_twin;
+  if (StackOf(*service) == StackOf(*other)) {
+    // Only the images know what these two run.
+    return is_twin || (same_target && !HasOwnCommand(a) && !HasOwnCommand(b) &&
+                       UseOf(store, data.name) >= FolderProbe::TOP_LEVEL);
+  }
   const bool is_renamed = is_twin || (same_image && KeyInFile(*service) == KeyInFile(*other));
   if (!data.name.starts_with('/')) return is_renamed && Declares(service, data.name);
   // Several stacks may well write to /var/log, or to a share.
@@ -106,16 +157,16 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
   }
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
   if (mount.templated) return nullptr;
-  const bool is_database = HasDatabase(store, mount.name) ||
-                           std::ranges::any_of(ties.ProbesOf(mount.name), [](const auto& probe) {
-                             return probe.second.database();
-                           });
+  volumes::DatabaseUse use = UseOf(store, mount.name);
+  for (const auto& [node, probe] : ties.ProbesOf(mount.name))
+    use = std::max(use, volumes::DatabaseUseOf(probe));
   std::vector<ServicePtr> others = PossibleWriters(store, service);
   others.push_back(service);
   for (const ServicePtr& other : others) {
-    const bool excludes = IsExclusive(*service) || IsExclusive(*other) ||
-                          (is_database && RunSameServer({service, other, {}}));
-    if (!excludes || !CommonDataOf(*other).contains(mount.name)) continue;
+    if (!CommonDataOf(*other).contains(mount.name)) continue;
+    if (!IsExclusive(*service) && !IsExclusive(*other) &&
+        !IsSecondWriter(store, service, other, use))
+      continue;
     for (const TaskPtr& writer : TasksOf(store, By::Service(other->id()))) {
       if (writer->id != task.id && (MayStillWrite(store, writer) || IsOnSilentNode(store, *writer)))
         return writer;
@@ -205,7 +256,7 @@ bool HasDatabase(const Reader& store, const std::string& name) {
 }
 
 bool AreTwoServers(const Reader& store, const Overlap& overlap) {
-  return RunSameServer(overlap) && HasDatabase(store, overlap.data.name);
+  return IsSecondWriter(store, overlap.service, overlap.other, UseOf(store, overlap.data.name));
 }
 
 bool Succeeds(const Reader& store, const Overlap& overlap) {
@@ -240,8 +291,54 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
     return forbidden + own_data + cure + "; otherwise mount it read-only in one of them";
   }
   if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
-  return both + ", whose place it seems to take" + own_data + cure +
+  const bool is_other_database = !own_data.empty() && AreTwoServers(store, overlap);
+  return both +
+         (is_other_database ? ", but only the services of one stack may share a database"
+                            : ", whose place it seems to take") +
+         own_data + cure +
          "; the data stays. If both are to write, add swarm.volumes=shared to deploy.labels";
+}
+
+std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service) {
+  if (!KeepsData(store)) return "";
+  auto written = CommonDataOf(*service);
+  // A service that already has the data waits on its node, and holds up no deployment.
+  if (const ServicePtr stored = store.Get<pb::Service>(service->id())) {
+    for (const auto& [key, data] : CommonDataOf(*stored)) written.erase(key);
+  }
+  const volumes::Writer next(service->spec().annotations(), ContainerOf(service), true);
+  for (const auto& [key, data] : written) {
+    NodeProbes probes = ties.ProbesOf(data.name);
+    for (const Copy& copy : RankedCopies(store, data.name)) {
+      if (!IsFolder(copy)) probes[copy.node_id()] = ProbeOf(copy);
+    }
+    for (const auto& [node_id, probe] : probes) {
+      const NodePtr node = store.Get<pb::Node>(node_id);
+      if (!CanBeAsked(node.get()) || !Allows(service->spec().task(), *node)) continue;
+      for (const FolderProbe::ForeignWriter& foreign : probe.foreign_writers()) {
+        if (!foreign.confirmed() ||
+            !volumes::MustAwait(next, foreign, volumes::DatabaseUseOf(probe),
+                                OwnDatabase(store, *service, {})))
+          continue;
+        return volumes::DescribeData(data.name) + " on node " + HostnameOf(*node) +
+               " is in use by " + volumes::Describe(foreign) +
+               "\nhint: " + volumes::HowToStop(foreign) + " on " + HostnameOf(*node) +
+               ", and deploy again; the data stays. If both are to write, add swarm.volumes=shared "
+               "to deploy.labels";
+      }
+    }
+  }
+  return "";
+}
+
+void MarkStrictWriter(const Reader& store, Task* task) {
+  const pb::ContainerSpec& container = task->spec->container();
+  if (volumes::WrittenDataOf(container).empty() || !KeepsData(store) ||
+      IsEstablished(store, task->service_id, container))
+    return;
+  auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
+  (*extras->annotations.mutable_labels())[std::string(volumes::kStrictWriterLabel)] = "true";
+  task->extras = std::move(extras);
 }
 
 Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,

@@ -30,13 +30,18 @@ std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& s
 // In whatever version.
 bool HaveSameImage(const pb::Service& a, const pb::Service& b);
 bool HasDatabase(const Reader& store, const std::string& name);
-// Whether the nodes would take the two for servers of one database.
+// Whether the nodes would keep the two from running together, because of a database.
 bool AreTwoServers(const Reader& store, const Overlap& overlap);
 
 // What is known of the other service.
 enum class Intent : std::uint8_t { kUnknown, kInSameFiles, kLeftOut };
 // Why the service must not be written, with the cure; or "".
 std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent intent);
+// The same for a container that is no task, such as one of the project under Docker Compose. The
+// probes of the service's copies must be current.
+std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const ServicePtr& service);
+// Gives a task that is being assigned the label volumes::kStrictWriterLabel, if it needs it.
+void MarkStrictWriter(const Reader& store, Task* task);
 // Whether the other service, which a deployment removes, has to end first.
 bool Succeeds(const Reader& store, const Overlap& overlap);
 // For a single write, of any client.

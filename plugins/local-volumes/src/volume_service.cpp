@@ -282,6 +282,19 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
       for (const Copy& copy : CopiesAround(*now, service)) nodes.insert(copy.node_id());
     }
   }
+  // Docker Compose may have created a volume since its node's last list.
+  constexpr std::size_t kMostNodesToSearch = 16;
+  const bool has_unknown_volume = std::ranges::any_of(planned, [&now](const ServicePtr& service) {
+    return std::ranges::any_of(MountsOf(service), [&now](const VolumeMount& mount) {
+      return mount.ties && !mount.folder && FindCopies(*now, Named(mount.name), 1).empty();
+    });
+  });
+  if (has_unknown_volume && now->Count(Table::kNode) <= kMostNodesToSearch) {
+    const auto all = now->Find<pb::Node>(By::All());
+    for (const NodePtr& node : *all) {
+      if (CanBeAsked(node.get())) nodes.insert(node->id());
+    }
+  }
   auto answer = [this, request, planned, reply = std::move(reply)](const Ties& ties) mutable {
     const ViewPtr view = context_.Read();
     api::DataPlan plan = MakeDataPlan(*view, ties, *request);

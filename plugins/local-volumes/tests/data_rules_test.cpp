@@ -263,6 +263,89 @@ TEST_F(DataRulesTest, AServiceTakesThePlaceOfAnotherOnlyAfterThat) {
   EXPECT_EQ(RefusalOf(other_stack), "");
 }
 
+NodeVolume Database(const std::string& name, FolderProbe::DatabaseUse use) {
+  FolderProbe probe = Probe(name);
+  probe.set_database(true);
+  probe.set_database_use(use);
+  return Probed(name, probe);
+}
+
+pb::ServiceSpec WithImage(pb::ServiceSpec spec, const std::string& image) {
+  spec.mutable_task()->mutable_container()->set_image(image);
+  return spec;
+}
+
+TEST_F(DataRulesTest, OnlyOneFileSharesADatabaseWhateverTheImagesAreCalled) {
+  const pb::ServiceSpec db = WithImage(SpecInStack("shop_db", {"data"}), "shop-db");
+  Deploy(db);
+  Report("n1", {Database("data", FolderProbe::TOP_LEVEL)});
+  pb::ServiceSpec other = WithImage(SpecInStack("store_pg", {"data"}), "store-db");
+  FirstMount(other).set_target("/elsewhere");
+  EXPECT_THAT(PlanOf({other}), AllOf(HasSubstr("REFUSAL"), HasSubstr("of one stack")));
+  EXPECT_THAT(RefusalOf(other), HasSubstr("`swarmctl service remove shop_db`"));
+  pb::ServiceSpec backup = WithImage(SpecInStack("shop_backup", {"data"}), "backup");
+  EXPECT_EQ(PlanOf({db, backup}), "NOTE shares volume data with shop_backup\n");
+  // Docker's client does not say whether the file still has shop_db.
+  EXPECT_THAT(RefusalOf(backup), HasSubstr("--prune"));
+  FirstMount(backup).set_target("/source");
+  EXPECT_EQ(RefusalOf(backup), "");
+}
+
+TEST_F(DataRulesTest, ABackupInACommonVolumeIsNoDatabaseOfTwoServers) {
+  Deploy(SpecInStack("shop_db", {"own", "backups"}));
+  pb::ServiceSpec stats = SpecInStack("stats_pg", {"backups", "other"});
+  stats.mutable_task()->mutable_container()->add_env("POSTGRES_DB=stats");
+  Report("n1", {Database("own", FolderProbe::SERVED), Database("backups", FolderProbe::NESTED)});
+  EXPECT_THAT(PlanOf({stats}), AllOf(Not(HasSubstr("REFUSAL")), Not(HasSubstr("waits"))));
+  Report("n1", {Database("own", FolderProbe::TOP_LEVEL), Database("backups", FolderProbe::SERVED)});
+  EXPECT_THAT(PlanOf({stats}), HasSubstr("REFUSAL"));
+}
+
+TEST_F(DataRulesTest, OnlyAServiceFromBeforeTheRuleIsNoStrictWriter) {
+  Deploy(SpecInStack("shop_db", {"data"}));
+  const auto is_strict = [this] {
+    const TaskPtr task = world_.Wanted("shop_db").at(0);
+    return task->extras && LabelOf(task->extras->annotations, "swarm.strict-writer") == "true";
+  };
+  EXPECT_TRUE(is_strict());
+  Update("shop_db", Force);
+  EXPECT_TRUE(is_strict());
+  for (const TaskPtr& task : TasksOf(*world_.view(), By::Service("shop_db"))) {
+    world_.EditTask(task->id, [](Task& old) {
+      old.extras = nullptr;
+      old.status.applied_by = "an earlier leader";
+    });
+  }
+  Update("shop_db", Force);
+  EXPECT_FALSE(is_strict());
+  Update("shop_db", [](pb::ServiceSpec& spec) { FirstMount(spec).set_source("other"); });
+  EXPECT_TRUE(is_strict());
+}
+
+TEST_F(DataRulesTest, APlanNamesTheProjectThatStillRunsUnderCompose) {
+  NodeVolume volume = Probed("data", Probe("a"));
+  FolderProbe::ForeignWriter& container = *volume.mutable_probe()->add_foreign_writers();
+  container.set_name("container shop-db-1");
+  container.set_compose_project("shop");
+  container.set_confirmed(true);
+  Report("n1", {volume});
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  EXPECT_THAT(PlanOf({db}),
+              AllOf(HasSubstr("REFUSAL volume data on node n1 is in use by container shop-db-1"),
+                    HasSubstr("`docker compose -p shop down` on n1")));
+  const pb::ServiceSpec other = SpecInStack("blog_db", {"data"});
+  EXPECT_EQ(PlanOf({other}), "");
+  volume.mutable_probe()->set_database(true);
+  container.set_compose_project("$(reboot)");
+  Report("n1", {volume});
+  EXPECT_THAT(PlanOf({other}), HasSubstr("`docker stop shop-db-1`"));
+  WithLabel("swarm.volumes", "shared")(db);
+  EXPECT_EQ(PlanOf({db}), "");
+  volume.mutable_probe()->clear_foreign_writers();
+  Report("n1", {volume});
+  EXPECT_EQ(PlanOf({other}), "");
+}
+
 TEST_F(DataRulesTest, APlanSeesAWriterWhoseFolderDoesNotExistYet) {
   Deploy(SpecInStack("shop_web", {"/srv/uploads"}));
   const pb::ServiceSpec renamed = SpecInStack("store_web", {"/srv/uploads"});

@@ -65,6 +65,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.pre-start", kContainer},
     {"swarm.executors"},
     {"swarm.expects:"},
+    {"swarm.strict-writer"},
     {"swarm.unavailable"},
     {"swarm.unavailable."},
     {"swarm.condition."},

@@ -15,6 +15,7 @@
 
 #include "base/fd.h"
 #include "base/strings.h"
+#include "database_users.h"
 #include "operations.h"
 #include "volumes/helper_protocol.h"
 #include "volumes/placeholders.h"
@@ -57,15 +58,37 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
+bool Has(const fs::path& folder, const char* name) {
+  return ::access((folder / name).c_str(), F_OK) == 0;
+}
+
+// The flag for FolderProbe.DatabaseUse.
+std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& databases,
+                          std::string* writers) {
+  if (databases.empty()) return "";
+  const auto is_backup = [](const fs::path& folder) {
+    return Has(folder, "backup_label") || Has(folder, "xtrabackup_checkpoints");
+  };
+  const DatabaseUsers users = FindDatabaseUsers(root, databases);
+  for (const std::string& writer : users.foreign) *writers += " " + writer;
+  if (users.is_served) return {kIsServed};
+  // A backup at the top level may have been restored for a server that is about to start.
+  if (databases[0] == root) return is_backup(root) ? "" : std::string{kIsTopLevel};
+  return std::ranges::all_of(databases, is_backup) ? std::string{kIsBackup} : "";
+}
+
 // A folder that cannot be read, or not to its end, may have files.
-std::string ContentFlags(const fs::path& root) {
+std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {
     const auto [folder, depth] = folders[next];
     if (has_files && depth > kDeepestDatabase) break;
-    for (const char* name : kDatabaseFiles) {
-      if (::access((folder / name).c_str(), F_OK) == 0) return {kHasFiles, kHasDatabase};
+    const fs::path& path = folder;
+    if (std::ranges::any_of(kDatabaseFiles, [&path](auto name) { return Has(path, name); })) {
+      databases->push_back(folder);
+      has_files = true;
+      continue;
     }
     std::error_code error;
     fs::directory_iterator entry(folder, error);
@@ -80,11 +103,13 @@ std::string ContentFlags(const fs::path& root) {
     }
     has_files = has_files || static_cast<bool>(error);
   }
+  if (!databases->empty()) return {kHasFiles, kHasDatabase};
   return has_files ? std::string(1, kHasFiles) : "";
 }
 
 // `types` keeps the file systems by their devices.
-std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* types) {
+std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* types,
+                      std::string* writers) {
   struct statx info{};
   fs::path existing = path;
   while (statx(AT_FDCWD, existing.c_str(), 0, STATX_TYPE | STATX_INO | STATX_BTIME, &info) != 0) {
@@ -92,7 +117,10 @@ std::string ProbeLine(const fs::path& path, std::map<std::string, std::string>* 
     existing = existing.parent_path();
   }
   if (!S_ISDIR(info.stx_mode)) return {kIsNoFolder};
-  std::string flags = existing == path ? kIsFolder + ContentFlags(path) : std::string{kIsMissing};
+  std::vector<fs::path> databases;
+  std::string flags =
+      existing == path ? kIsFolder + ContentFlags(path, &databases) : std::string{kIsMissing};
+  flags += DatabaseFlags(path, databases, writers);
   const auto [known, is_new] = types->try_emplace(DeviceOf(info));
   if (is_new) known->second = FileSystemOf(known->first);
   const std::string& type = known->second;
@@ -120,9 +148,11 @@ void ProbeFolders() {
   std::map<std::string, std::string> types;
   for (const std::string& path : base::SplitNonEmpty(base::ReadAll(0), {"\0", 1})) {
     alarm(kIdleSeconds);
-    const std::string line = ProbeLine(path, &types);
+    std::string writers;
+    const std::string line = ProbeLine(path, &types, &writers);
     const bool whole = line.find(' ') != std::string::npos;
-    if (!base::WriteAll(1, (whole ? base::Join({line, boot_id}, " ") : line) + "\n")) return;
+    if (!base::WriteAll(1, (whole ? base::Join({line, boot_id + writers}, " ") : line) + "\n"))
+      return;
   }
 }
 

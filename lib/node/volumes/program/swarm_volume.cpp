@@ -3,7 +3,8 @@
 //   measure               reads paths that each end with NUL. Prints a line for each: "DISK_BYTES
 //                         ENTRIES FILE_BYTES", or "!ERRNO"
 //   probe                 reads the same. Prints a line for each: "FLAGS IDENTITY INODE BOOT_ID",
-//                         or less if it is no folder or cannot be reached
+//                         or less if it is no folder or cannot be reached. The foreign writers of
+//                         a database follow, as in database_users.h
 //   export FOLDER         prints a tar archive
 //   import PARENT FOLDER [BYTES]
 //                         unpacks its input below PARENT, and then gives it the place of FOLDER

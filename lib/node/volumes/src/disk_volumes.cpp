@@ -98,7 +98,10 @@ void DiskVolumes::Inspect(const std::string& name, bool measure, Found done) {
 }
 
 void DiskVolumes::Probe(const std::vector<std::string>& paths, Probed done) {
-  prober_->Probe(paths, std::move(done));
+  prober_->Probe(paths,
+                 [this, paths, done = std::move(done)](std::vector<FolderProbe> probes) mutable {
+                   NameWriters(paths, std::move(probes), std::move(done));
+                 });
 }
 
 void DiskVolumes::CreateIfAbsent(const NodeVolume& volume, Done done) {

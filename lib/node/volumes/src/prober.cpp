@@ -5,6 +5,7 @@
 #include <sstream>
 #include <utility>
 
+#include "base/strings.h"
 #include "volumes/helper_protocol.h"
 
 namespace swarm::volumes {
@@ -15,8 +16,15 @@ constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 FolderProbe ParseProbe(const std::string& line) {
   FolderProbe out;
   std::string flags;
-  std::istringstream(line) >> flags >> *out.mutable_identity() >> *out.mutable_inode() >>
-      *out.mutable_boot_id();
+  std::istringstream words(line);
+  words >> flags >> *out.mutable_identity() >> *out.mutable_inode() >> *out.mutable_boot_id();
+  for (std::string word; words >> word;) {
+    const std::vector<std::string> parts = base::Split(word, ':');
+    if (parts.size() != 3) continue;
+    FolderProbe::ForeignWriter& writer = *out.add_foreign_writers();
+    writer.set_name("process " + parts[0] + " (" + parts[1] + ")");
+    writer.set_container_id(parts[2]);
+  }
   const auto has = [&flags](char flag) { return flags.find(flag) != std::string::npos; };
   if (has(kIsFolder)) out.set_state(FolderProbe::FOLDER);
   if (has(kIsMissing)) out.set_state(FolderProbe::MISSING);
@@ -24,6 +32,9 @@ FolderProbe ParseProbe(const std::string& line) {
   if (!has(kIsFolder)) out.clear_identity();
   out.set_has_files(has(kHasFiles));
   out.set_database(has(kHasDatabase));
+  if (has(kIsBackup)) out.set_database_use(FolderProbe::BACKUP);
+  if (has(kIsTopLevel)) out.set_database_use(FolderProbe::TOP_LEVEL);
+  if (has(kIsServed)) out.set_database_use(FolderProbe::SERVED);
   out.set_shared(has(kIsShared));
   out.set_temporary(has(kIsTemporary));
   return out;

@@ -1,6 +1,7 @@
 #include "volumes/writers.h"
 
 #include <algorithm>
+#include <cctype>
 #include <vector>
 
 #include "base/strings.h"
@@ -9,6 +10,10 @@
 
 namespace swarm::volumes {
 namespace {
+
+using swarmd::v1::FolderProbe;
+
+constexpr char kDatabaseServer[] = "database server";
 
 std::string LastPart(const std::string& path) { return path.substr(path.rfind('/') + 1); }
 
@@ -24,6 +29,30 @@ bool IsDatabaseServer(const std::string& name) {
 // As programs, these are clients.
 bool IsDatabaseImage(const std::string& name) {
   return IsDatabaseServer(name) || name == "mysql" || name == "mariadb" || name == "mongo";
+}
+
+std::string DatabaseFolderOf(const pb::ContainerSpec& container) {
+  constexpr std::string_view kPrefix = "PGDATA=";
+  std::string out;
+  for (const std::string& variable : container.env()) {
+    if (!variable.starts_with(kPrefix)) continue;
+    const std::string path = CleanPath(variable.substr(kPrefix.size())) + "/";
+    out = path;
+    for (const pb::Mount& mount : container.mounts()) {
+      const std::string target = CleanPath(mount.target());
+      if (path.starts_with(target + "/") && path.size() - target.size() < out.size())
+        out = path.substr(target.size());
+    }
+  }
+  return out;
+}
+
+bool AreAlike(const Writer& a, const Writer& b) {
+  return a.service == b.service || a.program == b.program;
+}
+
+bool IsOnlyBackup(DatabaseUse common, DatabaseUse own) {
+  return common == FolderProbe::BACKUP || own > common;
 }
 
 }  // namespace
@@ -63,16 +92,63 @@ std::string ProgramOf(const pb::ContainerSpec& container) {
   if (!words.empty() && words[0].starts_with('-')) words.clear();
   const std::string image = ImageFamily(container.image());
   if (words.empty() ? IsDatabaseImage(image) : IsDatabaseServer(LastPart(words[0])))
-    return "database server";
+    return kDatabaseServer;
   words.push_back(image);
   return base::Join(words, "\n");
 }
 
-std::string DatabaseFolderOf(const pb::ContainerSpec& container) {
-  for (const std::string& variable : container.env()) {
-    if (variable.starts_with("PGDATA=")) return variable;
-  }
-  return "";
+Writer::Writer(const pb::Annotations& of_service, const pb::ContainerSpec& container,
+               bool is_strict)
+    : service(of_service.name()),
+      program(ProgramOf(container)),
+      database_folder(DatabaseFolderOf(container)),
+      exclusive(HasPolicy(of_service, kExclusive)),
+      shares(HasPolicy(of_service, kShared)),
+      strict(is_strict) {
+  const auto label = of_service.labels().find(kNamespaceLabel);
+  if (label != of_service.labels().end()) stack = label->second;
+}
+
+DatabaseUse DatabaseUseOf(const FolderProbe& probe) {
+  return probe.database() ? DatabaseUse(probe.database_use()) : std::nullopt;
+}
+
+bool MayShareDatabase(const Writer& a, const Writer& b) {
+  const bool are_apart = !a.database_folder.empty() && !b.database_folder.empty() &&
+                         a.database_folder != b.database_folder;
+  if (a.shares || b.shares || are_apart) return true;
+  if (AreAlike(a, b)) return false;
+  return (!a.stack.empty() && a.stack == b.stack) || (!a.strict && !b.strict);
+}
+
+bool IsSecondWriter(const Writer& next, const Writer& running, DatabaseUse common,
+                    DatabaseUse own_of_next, DatabaseUse own_of_running) {
+  if (!common || MayShareDatabase(next, running) || own_of_running > common) return false;
+  return AreAlike(next, running) || !IsOnlyBackup(common, own_of_next);
+}
+
+bool MustAwait(const Writer& next, const FolderProbe::ForeignWriter& foreign, DatabaseUse common,
+               DatabaseUse own) {
+  if (next.shares) return false;
+  const bool is_predecessor = !next.stack.empty() && next.stack == foreign.compose_project();
+  if (!next.strict)
+    return common == FolderProbe::SERVED && (is_predecessor || next.program == kDatabaseServer);
+  return is_predecessor || next.exclusive || (common && !IsOnlyBackup(common, own));
+}
+
+std::string Describe(const FolderProbe::ForeignWriter& foreign) {
+  const std::string& project = foreign.compose_project();
+  return foreign.name() + (project.empty() ? "" : " of the Compose project " + project);
+}
+
+std::string HowToStop(const FolderProbe::ForeignWriter& foreign) {
+  // Anybody who starts a container can choose its labels, and the text is meant for a shell.
+  const std::string& project = foreign.compose_project();
+  const bool is_plain = std::ranges::all_of(
+      project, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; });
+  if (!project.empty() && is_plain) return "run `docker compose -p " + project + " down`";
+  if (!foreign.confirmed()) return "stop that process";
+  return "run `docker stop " + foreign.name().substr(foreign.name().find(' ') + 1) + "`";
 }
 
 }  // namespace swarm::volumes

@@ -56,6 +56,11 @@ class DiskVolumes {
   virtual void PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) = 0;
   // The imported files are about to take that place. The volume may exist.
   virtual void RegisterImport(const NodeVolume& volume, Done done) = 0;
+  // Corrects the foreign writers of the paths, if the executor's engine knows containers.
+  virtual void NameWriters(const std::vector<std::string>& /*paths*/,
+                           std::vector<FolderProbe> probes, Probed done) {
+    done(std::move(probes));
+  }
 
   // Deletes the folders in `parent` that are named with kTemporaryPrefix, in the background.
   void Sweep(const std::string& parent);

@@ -33,6 +33,9 @@ inline constexpr char kIsMissing = 'm';
 inline constexpr char kIsNoFolder = 'n';
 inline constexpr char kHasFiles = 'f';
 inline constexpr char kHasDatabase = 'b';
+inline constexpr char kIsBackup = 'k';
+inline constexpr char kIsTopLevel = 'l';
+inline constexpr char kIsServed = 'v';
 inline constexpr char kIsShared = 's';
 inline constexpr char kIsTemporary = 't';
 

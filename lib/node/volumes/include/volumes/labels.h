@@ -21,6 +21,9 @@ inline constexpr std::string_view kMaxPauseLabel = "swarm.backup.max-pause";
 // The name of a volume or a folder follows this prefix in the label of a task that must find it on
 // its node. volumes/expectation.h explains the value.
 inline constexpr std::string_view kExpectedPrefix = "swarm.expects:";
+// The label of a task that shares a database only within its stack. Without it, the task's service
+// has written its data since before release 0.5.0, and keeps the partners that it had.
+inline constexpr std::string_view kStrictWriterLabel = "swarm.strict-writer";
 // A service's label with names of volumes, separated by commas. The service's new volumes are
 // created on the node that has those, because another service mounts them together.
 inline constexpr std::string_view kNearLabel = "swarm.volumes.near";

@@ -1,0 +1,22 @@
+// Asks the kernel which processes of this machine use the files of a database.
+#pragma once
+
+#include <filesystem>
+#include <string>
+#include <vector>
+
+namespace swarm::volumes::program {
+
+struct DatabaseUsers {
+  // A process works in a database's folder, or has a file in it open for writing.
+  bool is_served = false;
+  // "PID:NAME:CONTAINER_ID" of such processes, and of those that have the files mounted writable.
+  // The processes that swarmd has started are left out, and a container appears once.
+  std::vector<std::string> foreign;
+};
+
+// `databases` are `root` itself, or folders below it.
+DatabaseUsers FindDatabaseUsers(const std::filesystem::path& root,
+                                const std::vector<std::filesystem::path>& databases);
+
+}  // namespace swarm::volumes::program
