@@ -44,6 +44,7 @@ void Core::OnRegistered() {
   worker_->SetConnected(true);
   backoff_ = Duration::zero();
   session_id_ = session_->id();
+  writer_->SetRefusedAs("");
   parts_.parameters.managers->Report(session_->channel(), true);
   reporter_->Begin(session_->channel(), session_id_, [this](const Status& why) {
     if (session_) session_->Fail(why);
@@ -113,6 +114,7 @@ void Core::OnSessionEnd(const Status& why) {
     EndAllTasks("This node was removed from the cluster: its tasks are ended");
   } else if (why.cause() == Cause::kClonedNode) {
     session_id_ = constraint::kRefusedCloneSession;
+    writer_->SetRefusedAs(parts_.parameters.node_id);
     EndAllTasks("Another machine is served as this node: the tasks here are ended");
   }
   Connect(delay);

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "constraint/clones.h"
 #include "constraint/needs.h"
 #include "constraint/one_off.h"
 #include "plugin_list/plugin_list.h"
@@ -132,6 +133,8 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   *node.mutable_description() = *description_;
   ConfigureAll(node);
   started_ = true;
+  if (!node.id().empty() && writer_->refused_as() == node.id())
+    session_id_ = constraint::kRefusedCloneSession;
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
   if (parts_.own_tasks) parts_.own_tasks->Attach(parts_.weak_loop, local_);

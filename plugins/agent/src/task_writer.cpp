@@ -31,6 +31,8 @@ std::vector<TaskRecord> WithoutOutdated(std::vector<TaskRecord> records) {
   return out;
 }
 
+std::string RefusalPath(const std::string& directory) { return directory + "/refused-clone"; }
+
 }  // namespace
 
 TaskWriter::TaskWriter(Parts parts) : parts_(std::move(parts)) {
@@ -48,13 +50,16 @@ void TaskWriter::Open(Function<void(Result<StoredTasks>)> done) {
   if (!log_) return done(StoredTasks());
   busy_ = true;
   auto opened = Bind(parts_.weak_loop, weak_from_this(),
-                     [this, done = std::move(done)](Result<StoredTasks> tasks) mutable {
+                     [this, done = std::move(done)](Result<StoredTasks> tasks,
+                                                    const Result<std::string>& refused_as) mutable {
+                       if (refused_as.ok()) stored_refused_as_ = refused_as_ = *refused_as;
                        done(std::move(tasks));
                        OnWritten({}, {});
                      });
   Worker().Post([log = log_, files = &parts_.runtime.files(), directory = parts_.directory,
                  logger = parts_.log, opened = std::move(opened)]() mutable {
-    opened(OpenOrTakeOver(*files, directory, *log, logger));
+    opened(OpenOrTakeOver(*files, directory, *log, logger),
+           ReadFile(*files, RefusalPath(directory)));
   });
 }
 
@@ -68,24 +73,35 @@ void TaskWriter::Append(TaskRecord record) {
   });
 }
 
+void TaskWriter::SetRefusedAs(std::string node_id) {
+  refused_as_ = std::move(node_id);
+  if (log_ && !scheduled_) Flush();
+}
+
 void TaskWriter::Flush() {
   scheduled_ = false;
-  if (!busy_ && !retry_ && !pending_.empty()) Write();
+  if (!busy_ && !retry_ && HasNews()) Write();
 }
 
 void TaskWriter::Write() {
   busy_ = true;
   if (!trying_since_) trying_since_ = parts_.runtime.clock().SteadyNow();
-  auto written = Bind(parts_.weak_loop, weak_from_this(),
-                      [this](const Status& status, std::vector<TaskRecord> lost) {
-                        OnWritten(status, std::move(lost));
-                      });
-  Worker().Post(
-      [log = log_, records = std::exchange(pending_, {}), written = std::move(written)]() mutable {
-        const Status status = log->Append(records);
-        if (!log->lost_records()) records.clear();
-        written(status, WithoutOutdated(std::move(records)));
-      });
+  auto written =
+      Bind(parts_.weak_loop, weak_from_this(),
+           [this, refused_as = refused_as_](const Status& status, std::vector<TaskRecord> lost) {
+             if (status.ok()) stored_refused_as_ = refused_as;
+             OnWritten(status, std::move(lost));
+           });
+  const auto refusal =
+      refused_as_ == stored_refused_as_ ? std::nullopt : std::optional(refused_as_);
+  Worker().Post([log = log_, records = std::exchange(pending_, {}), refusal,
+                 files = &parts_.runtime.files(), path = RefusalPath(parts_.directory),
+                 written = std::move(written)]() mutable {
+    Status status = log->Append(records);
+    if (!log->lost_records()) records.clear();
+    if (status.ok() && refusal) status = WriteFileAtomically(*files, path, *refusal, 0600);
+    written(status, WithoutOutdated(std::move(records)));
+  });
 }
 
 std::string TaskWriter::Stall() const {
@@ -117,7 +133,7 @@ void TaskWriter::OnWritten(const Status& status, std::vector<TaskRecord> lost) {
     return;
   }
   if (!worked) parts_.log.Info("The task file is written again");
-  if (!pending_.empty()) return Flush();
+  if (HasNews()) return Flush();
   if (closed_) return EndThread();
   idle_ = parts_.loop.After(parts_.idle, [this] {
     auto fired = std::move(idle_);
@@ -136,7 +152,7 @@ void TaskWriter::Close(Function<void()> done) {
   idle_.reset();
   if (busy_) return;
   retry_.reset();
-  if (pending_.empty() && last_write_.ok()) return EndThread();
+  if (!HasNews() && last_write_.ok()) return EndThread();
   Write();
 }
 

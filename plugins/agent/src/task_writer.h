@@ -32,6 +32,10 @@ class TaskWriter : public std::enable_shared_from_this<TaskWriter> {
   void Open(Function<void(Result<StoredTasks>)> done);
   // Soon; together with what else gathers. A failed write is repeated, and the agent goes on.
   void Append(TaskRecord record);
+  // The ID of the node as which this machine was refused, because it is a clone; or "". It is
+  // stored like a record.
+  const std::string& refused_as() const { return refused_as_; }
+  void SetRefusedAs(std::string node_id);
   // `done` once everything appended is on disk (or has failed) and no thread is left.
   void Close(Function<void()> done);
   // Says what is wrong if writes have hung or failed for long, other than for lack of space.
@@ -40,6 +44,7 @@ class TaskWriter : public std::enable_shared_from_this<TaskWriter> {
   bool written() const { return !busy_ && pending_.empty(); }
 
  private:
+  bool HasNews() const { return !pending_.empty() || refused_as_ != stored_refused_as_; }
   void Flush();
   void Write();
   void OnWritten(const Status& status, std::vector<TaskRecord> lost);
@@ -54,6 +59,8 @@ class TaskWriter : public std::enable_shared_from_this<TaskWriter> {
   Status last_write_;
   std::optional<SteadyTime> trying_since_;
   std::vector<TaskRecord> pending_;
+  std::string refused_as_;
+  std::string stored_refused_as_;
   bool busy_ = false;
   bool scheduled_ = false;
   Function<void()> closed_;

@@ -123,6 +123,22 @@ TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   EXPECT_EQ(rig.manager.session_requests.back().session_id(), constraint::kRefusedCloneSession);
 }
 
+TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItIsServed) {
+  const auto first_request_after_restart = [this] {
+    rig.Stop();
+    const std::size_t before = rig.manager.session_requests.size();
+    rig.Start();
+    rig.sim.RunFor(20s);
+    return rig.manager.session_requests.at(before).session_id();
+  };
+  LoseManager({web});
+  rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
+  rig.sim.RunFor(20s);
+  rig.manager.refuse.reset();
+  EXPECT_EQ(first_request_after_restart(), constraint::kRefusedCloneSession);
+  EXPECT_EQ(first_request_after_restart(), "");
+}
+
 TEST_F(LocalRestartTest, NotAJob) {
   web.set_desired_state(pb::COMPLETE);
   LoseManager({web});

@@ -33,6 +33,12 @@ class NodeReview {
     const auto state = node_.status().state();
     // A new leader does not know yet which nodes live, and only those that do report conditions.
     if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
+    // The leader sets this condition, so it also holds while the served machine is away.
+    const auto& engine = node_.description().engine().labels();
+    const auto clone =
+        engine.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
+    if (state != pb::NodeStatus::READY && clone != engine.end())
+      AddLabel(clone->first, clone->second);
     if (state == pb::NodeStatus::DOWN) return AddDown();
     // The leader waits much longer before it takes the node for down.
     if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10)) AddSilent();

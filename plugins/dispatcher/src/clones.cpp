@@ -1,17 +1,19 @@
-// Two machines with the identity of one node: the one that was there first is served.
+// Two machines with the identity of one node: the one that was there first is served, until a
+// person chooses the other one. The refused machine has other data, so no outage changes that.
 //
 // An address proves nothing, because it may change, or be that of a NAT. So a machine is refused
 // only if another agent has resumed the node's session after that machine asked for one.
 #include "constraint/clones.h"
 
+#include <absl/strings/str_cat.h>
+#include <absl/strings/str_split.h>
+
 #include <algorithm>
 #include <utility>
 
+#include "conditions/labels.h"
 #include "constraint/defaults.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
 #include "hub.h"
-#include "swarm/times.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -20,8 +22,8 @@ namespace {
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
 // A refused agent asks again within 8 s.
 constexpr Duration kCloneGoneAfter = std::chrono::seconds(30);
-// A clone has older volumes, so it does not take over while the other machine is expected back.
-constexpr Duration kExpectedBack = std::chrono::minutes(5);
+// A node's label with two addresses, "OLD/NEW": the refused machine at NEW replaces that at OLD.
+constexpr char kReplaceMachineLabel[] = "swarm.replace-machine";
 
 // The agent of an engine that is known by its address moves between hosts, and two may overlap.
 // All engines of a host move at once, so one search fills `known` for them all.
@@ -44,9 +46,12 @@ bool UnderstandsRefusal(const pb::SessionRequest& request) {
   return request.description().has_engine() && !constraint::PredatesDefaults(node);
 }
 
-bool IsExpectedBack(const pb::Node& node, WallTime now) {
-  return (constraint::IsInMassLoss(node) || constraint::IsShuttingDown(node.description())) &&
-         std::chrono::abs(now - ToWallTime(node.meta().updated_at())) < kExpectedBack;
+// Both addresses are empty if nobody has chosen.
+std::pair<std::string, std::string> ReplacementOf(const pb::Node& node) {
+  const auto& labels = node.spec().annotations().labels();
+  const auto label = labels.find(kReplaceMachineLabel);
+  if (label == labels.end()) return {};
+  return absl::StrSplit(label->second, '/');
 }
 
 }  // namespace
@@ -54,8 +59,17 @@ bool IsExpectedBack(const pb::Node& node, WallTime now) {
 bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
                          const pb::SessionRequest& request) {
   NodeRecord* record = Find(node.id());
-  if (request.session_id() == constraint::kRefusedCloneSession) {
-    if (!record && !IsExpectedBack(node, parts_.runtime.clock().Now())) return false;
+  const std::string address = AddressOf(*stream->context());
+  const std::string& served = node.status().addr();
+  const auto [replaced, chosen] = ReplacementOf(node);
+  const bool was_refused = request.session_id() == constraint::kRefusedCloneSession;
+  // Behind one address, the chosen machine can only be told from the other one once that has gone.
+  if (was_refused && !chosen.empty() && address == chosen &&
+      (served == chosen ? !record || record->sessions.empty() : served == replaced)) {
+    ShowClone(node.id(), "");
+    return false;
+  }
+  if (was_refused || (!chosen.empty() && address == replaced && served != replaced)) {
     RefuseClone(node, *stream);
     return true;
   }
@@ -66,9 +80,8 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
   }
   // Behind one address a clone is taken for a restart at first. The displaced agent then gets the
   // node back, and the clone shows itself by asking for the same.
-  const bool suspect = record->WasDisplaced(request.session_id())
-                           ? record->retaken
-                           : AddressOf(*stream->context()) != node.status().addr();
+  const bool suspect =
+      record->WasDisplaced(request.session_id()) ? record->retaken : address != served;
   if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||
       IsHostedEngine(*parts_.store.Read(), node.id(), &hosted_engines_)) {
     return false;
@@ -91,27 +104,52 @@ void Hub::RefuseContender(NodeRecord* record) {
 }
 
 void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
+  const std::string& served = node.status().addr();
+  const std::string refused = AddressOf(*stream.context());
   // A manager's copy that leaves would demote the original too.
   const char* cure = node.role() == pb::MANAGER
-                         ? "switch the copy off, then restart swarmd on the original"
-                         : "run `swarmctl leave` and `swarmctl join` on the copy";
+                         ? "switch the refused machine off, then restart swarmd on the other one"
+                         : "run `swarmctl leave` and `swarmctl join` on the refused machine";
   // Agents of older releases recognise the beginning of this text.
-  const std::string message =
-      "two machines have the identity of this node: " + node.status().addr() + " is served and " +
-      AddressOf(*stream.context()) + " is refused; " + cure;
+  const std::string message = absl::StrCat(
+      "two machines have the identity of this node: ", served, " is served and ", refused,
+      " is refused. To keep it so, ", cure,
+      ". To use the refused machine with its own data instead, run `swarmctl node update ",
+      node.id(), " --label-add ", kReplaceMachineLabel, "=", served, "/", refused, "`");
   stream.Finish({Code::kAlreadyExists, message, Cause::kClonedNode});
-  NodeRecord* record = Find(node.id());
-  if (!record || record->session_id.empty()) return;
   // Of several clones, one is named until it has gone.
-  if (!record->clone.empty() && record->clone != message) return;
-  record->clone_timer = parts_.loop.After(kCloneGoneAfter, [this, record] {
-    const auto fired = std::move(record->clone_timer);
-    record->clone.clear();
-    writes_->ReportNode(record->id, ConnectedReport(record->id));
-  });
-  if (!std::exchange(record->clone, message).empty()) return;
-  parts_.log.Notice("A node was cloned", {{"node.id", node.id()}, {"error", message}});
-  writes_->ReportNode(node.id(), ConnectedReport(node.id()));
+  const auto shown = clones_.find(node.id());
+  if (shown != clones_.end() && shown->second.message != message) return;
+  if (shown == clones_.end())
+    parts_.log.Notice("A node was cloned", {{"node.id", node.id()}, {"error", message}});
+  ShowClone(node.id(), message);
+}
+
+void Hub::AwaitEndOfClone(const std::string& node_id, const std::string& message) {
+  clones_[node_id] = {message, parts_.loop.After(kCloneGoneAfter, [this, node_id] {
+                        const auto fired = clones_.extract(node_id);
+                        ShowClone(node_id, "");
+                      })};
+}
+
+void Hub::ShowClone(const std::string& node_id, const std::string& message) {
+  if (message.empty()) {
+    clones_.erase(node_id);
+  } else {
+    AwaitEndOfClone(node_id, message);
+  }
+  // This is no report, because the node's state stays as it is.
+  const auto write = [node_id, message](Transaction& tx) {
+    const auto stored = tx.Get<pb::Node>(node_id);
+    if (!stored || CloneOf(*stored) == message) return Status::Ok();
+    auto node = std::make_shared<pb::Node>(*stored);
+    conditions::SetLabel(conditions::kCloned, message, node->mutable_description());
+    return tx.Update(std::move(node));
+  };
+  const auto written = [this, node_id](const Result<Index>& result) {
+    if (!result.ok() && !stopped_ && !clones_.contains(node_id)) AwaitEndOfClone(node_id, "");
+  };
+  parts_.writer->Update(write, Bind(parts_.weak_loop, weak_from_this(), written));
 }
 
 }  // namespace swarm::dispatcher

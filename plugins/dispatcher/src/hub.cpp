@@ -85,6 +85,8 @@ void Hub::Start() {
   if (!nodes.ok()) return;
   const bool moved = HasOnlyManagerMoved(*nodes, parts_.node);
   for (const auto& node : *nodes) {
+    if (const std::string clone = CloneOf(*node); !clone.empty())
+      AwaitEndOfClone(node->id(), clone);
     if (node->status().state() == pb::NodeStatus::DOWN) {
       if (constraint::IsInMassLoss(*node)) mass_lost_.insert(node->id());
       given_up_.OnNode(*node, false);
@@ -117,6 +119,7 @@ void Hub::Stop() {
   for (auto& [id, record] : dismissed_) record->EndStreams(why);
   dismissed_.clear();
   down_.clear();
+  clones_.clear();
   for (const auto& writes : {writes_, bulk_writes_}) {
     writes->Stop({Code::kAborted, "dispatcher is stopped"});
   }

@@ -123,6 +123,9 @@ class Hub : public std::enable_shared_from_this<Hub> {
                       const pb::SessionRequest& request);
   void RefuseContender(NodeRecord* record);
   void RefuseClone(const pb::Node& node, ServerStream& stream);
+  // Sets the node's condition `cloned`. It ends unless the refused machine keeps asking.
+  void ShowClone(const std::string& node_id, const std::string& message);
+  void AwaitEndOfClone(const std::string& node_id, const std::string& message);
 
   // mass_loss.cpp
   // False after a restore, during a demotion or a shutdown, and for this manager's own node.
@@ -169,6 +172,11 @@ class Hub : public std::enable_shared_from_this<Hub> {
   std::unordered_map<std::string, std::unique_ptr<NodeRecord>> dismissed_;  // until they know
   // Nodes that are down, each with the timer until its tasks are orphaned.
   std::unordered_map<std::string, std::unique_ptr<Timer>> down_;
+  struct Clone {
+    std::string message;
+    std::unique_ptr<Timer> timer;
+  };
+  std::map<std::string, Clone> clones_;   // by node
   std::set<std::string> hosted_engines_;  // their nodes, as of the last search
   std::shared_ptr<attachment::SilentMachines::Watcher> machine_watcher_;
   std::map<std::string, SteadyTime> silent_machines_;  // by node: since when

@@ -50,8 +50,6 @@ struct NodeRecord {
   bool retaken = false;       // this session is that of an agent which had been displaced
   ServerStreamPtr contender;  // is refused if the present agent resumes its session in time
   std::unique_ptr<Timer> probe_timer;
-  std::string clone;  // the message of the refusal, while a clone keeps asking
-  std::unique_ptr<Timer> clone_timer;
 
   std::int64_t attempts = 0;
   std::optional<SteadyTime> window_start;

@@ -106,7 +106,6 @@ NodeReport Hub::ConnectedReport(const std::string& node_id) {
   const bool waits = returned_.contains(node_id);
   report.state = waits ? pb::NodeStatus::UNKNOWN : pb::NodeStatus::READY;
   if (waits) report.message = constraint::kReturnedMessage;
-  if (const NodeRecord* record = Find(node_id)) report.clone = record->clone;
   return report;
 }
 

@@ -82,6 +82,12 @@ void MoveSome(Map* from, std::size_t most, Map* to) {
 
 }  // namespace
 
+std::string CloneOf(const pb::Node& node) {
+  const auto& labels = node.description().engine().labels();
+  const auto label = labels.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
+  return label == labels.end() ? "" : label->second;
+}
+
 bool SameReport(const Task& task, const pb::TaskStatus& report) {
   return task.status.state == report.state() && task.status.message == report.message() &&
          task.status.err == report.err() && SameContainer(task, report) && SamePorts(task, report);
@@ -125,7 +131,7 @@ struct WriteQueue::Flight {
     if (!report.address.empty()) status->set_addr(report.address);
     if (report.description) ApplyDescription(*report.description, node->mutable_description());
     if (node->has_description()) {
-      conditions::SetLabel(conditions::kCloned, report.clone, node->mutable_description());
+      conditions::SetLabel(conditions::kCloned, CloneOf(*stored), node->mutable_description());
     }
     if (MessageDifferencer::Equals(*node, *stored)) return {};
     return tx.Update(std::move(node));

@@ -25,10 +25,12 @@ namespace swarm::dispatcher {
 struct NodeReport {
   pb::NodeStatus::State state = pb::NodeStatus::UNKNOWN;
   std::string message;
-  std::string clone;                                       // the condition "cloned"; empty: none
   std::string address;                                     // empty: as it was
   std::shared_ptr<const pb::NodeDescription> description;  // null: as it was
 };
+
+// The message of the node's condition `cloned`, in whatever state the node is; or "".
+std::string CloneOf(const pb::Node& node);
 
 // A stored value that a report would not change: of equal content, whenever it was made.
 bool SameReport(const Task& task, const pb::TaskStatus& report);

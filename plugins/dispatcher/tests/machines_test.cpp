@@ -8,6 +8,7 @@
 #include "constraint/node_shutdown.h"
 #include "constraint/silence.h"
 #include "rig.h"
+#include "write_queue.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -78,15 +79,68 @@ TEST_F(MachinesTest, TwoHostsOfOneEngineAreNotTakenForClones) {
   EXPECT_FALSE(Compete()->messages.empty());
 }
 
-TEST_F(MachinesTest, AMachineThatHasShutDownIsDownAtOnceAndNoCloneTakesItsPlace) {
+TEST_F(MachinesTest, AMachineThatHasShutDownIsDownAtOnce) {
   rig.Start();
   Open("", true).reset();
   rig.sim.RunFor(2s);
   EXPECT_EQ(State(), pb::NodeStatus::DOWN);
   EXPECT_EQ(rig.NodeStatus("n1").message(), "the machine was shut down");
+}
+
+TEST_F(MachinesTest, ARefusedCloneStaysRefusedAndShownThroughOutagesAndLeaders) {
+  rig.Start();
+  Open().reset();
+  for (int minute = 0; minute < 20; ++minute) {
+    if (minute == 10) {
+      rig.Stop();
+      rig.Start();
+    }
+    for (int i = 0; i < 6; ++i) {
+      ASSERT_TRUE(Open(constraint::kRefusedCloneSession)->end);
+      rig.sim.RunFor(10s);
+      ASSERT_THAT(CloneOf(*rig.Stored<pb::Node>("n1")),
+                  testing::HasSubstr("swarm.replace-machine="));
+    }
+  }
+  EXPECT_EQ(State(), pb::NodeStatus::DOWN);
+  EXPECT_FALSE(Open()->end);
+  EXPECT_TRUE(ShowsClone());
+  rig.Stop();
+  rig.Start();
+  rig.sim.RunFor(31s);
+  EXPECT_EQ(CloneOf(*rig.Stored<pb::Node>("n1")), "");
+}
+
+TEST_F(MachinesTest, APersonCanChooseTheRefusedMachine) {
+  rig.Start();
+  Open().reset();
+  const std::string here = rig.NodeStatus("n1").addr();
+  const auto choose = [this](const std::string& served, const std::string& label) {
+    rig.Edit<pb::Node>("n1", [&](pb::Node& node) {
+      node.mutable_status()->set_addr(served);
+      (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.replace-machine"] =
+          label;
+    });
+  };
+  for (const std::string& other : {here, "10.0.0.7/" + here, std::string("10.0.0.9/10.0.0.8")}) {
+    choose("10.0.0.9", other);
+    EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end) << other;
+  }
+  choose("10.0.0.9", "10.0.0.9/" + here);
+  original = Open(constraint::kRefusedCloneSession);
+  EXPECT_FALSE(original->end);
+  EXPECT_FALSE(ShowsClone());
+  // A further clone behind the chosen address.
   EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end);
-  rig.sim.RunFor(5min);
-  EXPECT_FALSE(Open(constraint::kRefusedCloneSession)->end);
+
+  // The replaced machine was never refused, and returns while the chosen one is away.
+  original.reset();
+  rig.sim.RunFor(1min);
+  choose("10.0.0.9", here + "/10.0.0.9");
+  EXPECT_EQ(Open()->end.value().cause(), Cause::kClonedNode);
+  // It keeps its place for as long as no other machine has taken it.
+  choose(here, here + "/10.0.0.9");
+  EXPECT_FALSE(Open()->end);
 }
 
 TEST_F(MachinesTest, AMachineIsNotDownEarlyWhileItsTasksStop) {

@@ -141,11 +141,11 @@ TEST_P(LostNodesTest, ANodeThatReturnsAloneGetsTheTasksOfTheOthers) {
   EXPECT_EQ(Wanted(By::TaskState(pb::RUNNING)), Wanted());
 }
 
-TEST_P(LostNodesTest, ACloneIsRefusedUntilTheOtherMachineIsDown) {
+TEST_P(LostNodesTest, ACloneIsRefusedUntilAPersonChoosesIt) {
   AddService("web", [](pb::ServiceSpec&) {});
   const auto before = Wanted();
   const std::string address = Stored(nodes[0]).status().addr();
-  StartCloneOf(nodes[0]);
+  SimulatedNode& clone = StartCloneOf(nodes[0]);
   sim.RunFor(5s);
   ChangeLeader();
   sim.RunFor(20s);
@@ -153,11 +153,29 @@ TEST_P(LostNodesTest, ACloneIsRefusedUntilTheOtherMachineIsDown) {
   CrashNode(nodes[0]);
   sim.RunFor(1min);
   EXPECT_THAT(conditions::Of(Stored(nodes[0]))["cloned"], HasSubstr(address + " is served and "));
+  const std::string message = conditions::Of(Stored(nodes[0]))["cloned"];
+  const std::size_t value = message.rfind('=') + 1;
 
-  StopAgent(nodes[0]);
+  network.Partition(manager, *nodes[0].machine);
+  sim.RunFor(1min);
+  CrashNode(clone);
+  ChangeLeader();
+  sim.RunFor(10min);
+  EXPECT_EQ(Stored(nodes[0]).status().state(), pb::NodeStatus::DOWN);
+  EXPECT_EQ(Stored(nodes[0]).status().addr(), address);
+
+  Write([&](Transaction& tx) {
+    auto node = std::make_shared<pb::Node>(*tx.Get<pb::Node>(clone.id));
+    (*node->mutable_spec()->mutable_annotations()->mutable_labels())["swarm.replace-machine"] =
+        message.substr(value, message.rfind('`') - value);
+    return tx.Update(std::move(node));
+  });
   sim.RunFor(30s);
   EXPECT_NE(Stored(nodes[0]).status().addr(), address);
   EXPECT_FALSE(conditions::Of(Stored(nodes[0])).contains("cloned"));
+  network.Heal(manager, *nodes[0].machine);
+  sim.RunFor(1min);
+  EXPECT_THAT(conditions::Of(Stored(nodes[0]))["cloned"], HasSubstr(address + " is refused"));
 }
 
 TEST_P(LostNodesTest, AMachineThatVanishesAndStartsAtAnotherAddressIsNoClone) {

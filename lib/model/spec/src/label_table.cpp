@@ -56,6 +56,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.image-updates", kService, kFlag, "image-updates"},
     {"swarm.engine-host", kNode, kFlag, "engine-pool"},
     {"swarm.drain", kNode, kValue},
+    {"swarm.replace-machine", kNode, kValue},
     {"swarm.silence-timeout", kElsewhere, kValue},
     {"swarm.certificate", kElsewhere, kValue},
 

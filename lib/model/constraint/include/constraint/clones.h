@@ -6,8 +6,8 @@
 
 namespace swarm::constraint {
 
-// A refused agent gives this as the ID of its last session. So it cannot take the node over while
-// the other machine restarts swarmd, or looks for a new leader.
+// A refused agent gives this as the ID of its last session, also after a restart. So it cannot take
+// the node over while the other machine is away.
 inline constexpr std::string_view kRefusedCloneSession = "refused-clone";
 
 }  // namespace swarm::constraint
