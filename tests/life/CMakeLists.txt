@@ -55,6 +55,8 @@ set_tests_properties(life_every_fault_test PROPERTIES RUN_SERIAL ON)
 life_suite(life_docker_releases_test faults --executor docker --machines m PLAY ${releases})
 life_suite(life_status_test faults PLAY open_shop lasting_fault:n3:4789 await_calm lasting_fault:n3:7946 await_calm
   lasting_fault:n3:4242 lasting_fault:n3:swarmd await_calm lasting_fault:n2:one-link await_calm)
+life_suite(life_second_writers_test faults --machines mw PLAY renamed_image:n2:swarmctl renamed_image:n1:docker
+  foreign_container:n1:swarmctl foreign_container:n2:docker open_shop clone_during_outage)
 life_suite(life_chat_test faults --machines mmm PLAY open_shop busy_minutes:30)
 life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
 function(life_sweep victim role machines)

@@ -9,12 +9,14 @@ import drills  # noqa: F401
 import faults  # noqa: F401
 import outages  # noqa: F401
 import races  # noqa: F401
+import writer_steps
 from steps import NODE, STEPS, Kind, Step
 
 # Seeds take these clusters in turn.
 CLUSTERS = ("mmm", "m", "mww", "mw")
 # Every fifth seed has no project, whose files would stay behind, and searches for leaks instead.
 LEAK_SEEDS = 5
+WITH_PROJECT = (data_steps.__name__, writer_steps.__name__)
 # The share of the actions that a fault hits, and of the faults that a second fault joins.
 HIT_ACTIONS, SECOND_FAULTS = 0.4, 0.2
 MOMENTS = ("", "wait:0.2", "await_command", "await_command+wait:2", "await_command+wait:2")
@@ -39,7 +41,7 @@ class Generator:
         steps = [step for _, step in sorted(STEPS.items())
                  if step.kind in kinds and step.weight and step.fits(self.roles)
                  and (self.with_shop or not step.needs_shop)
-                 and (self.with_project or step.function.__module__ != data_steps.__name__)]
+                 and (self.with_project or step.function.__module__ not in WITH_PROJECT)]
         return [step for step in steps if step.name in self.only] or steps
 
     def choose(self, steps: list[Step]) -> Step:
