@@ -293,8 +293,10 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
   if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
   const bool is_other_database = !own_data.empty() && AreTwoServers(store, overlap);
   return both +
-         (is_other_database ? ", but only the services of one stack may share a database"
-                            : ", whose place it seems to take") +
+         (is_other_database
+              ? ", but only the services of one stack may share a database"
+                "\nhint: if it only reads the files, as a backup does, mount them read-only"
+              : ", whose place it seems to take") +
          own_data + cure +
          "; the data stays. If both are to write, add swarm.volumes=shared to deploy.labels";
 }
