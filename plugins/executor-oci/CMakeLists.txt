@@ -9,7 +9,7 @@ swarm_add_plugin(executor-oci
 add_executable(swarm-container
   helper/bundle.cpp helper/container_paths.cpp helper/runtime_config.cpp
   helper/swarm_container.cpp helper/users.cpp helper/volumes.cpp)
-target_link_libraries(swarm-container PRIVATE swarm_supervisor_program swarm_warnings)
+target_link_libraries(swarm-container PRIVATE swarm_supervisor_program swarm_pause_record swarm_warnings)
 # Loading the C++ library would cost each container a millisecond and private memory.
 target_link_options(swarm-container PRIVATE -static-libstdc++ -static-libgcc)
 install(TARGETS swarm-container RUNTIME DESTINATION ${CMAKE_INSTALL_BINDIR})

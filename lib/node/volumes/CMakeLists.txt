@@ -3,7 +3,7 @@ add_library(swarm_volume_roles INTERFACE)
 target_include_directories(swarm_volume_roles INTERFACE include)
 target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api)
 
-# pause_record.h alone, for programs without the core.
+# pause_record.h and image_files.h alone, for programs without the core.
 add_library(swarm_pause_record INTERFACE)
 target_include_directories(swarm_pause_record INTERFACE include)
 

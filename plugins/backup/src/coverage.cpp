@@ -31,7 +31,12 @@ bool HasBind(const pb::Service& service, const std::string& path) {
       });
 }
 
-// Those that tasks only read have no record.
+// A read-only folder or a single file of the machine. No slot claims such a path.
+bool IsOnlyRead(const LocalVolume& copy) {
+  return copy.volume().preexisting() && copy.claims().empty();
+}
+
+// Those that tasks only read have no record of the project.
 void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName* items) {
   for (const auto& [key, value] : service->spec().annotations().labels()) {
     const std::size_t colon = value.find(":/");
@@ -40,11 +45,13 @@ void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName
     const std::string node_id = value.substr(0, colon);
     // Any deployer can write the label, but not the mount.
     if (!HasBind(*service, path) || !volumes::MayHoldData(path)) continue;
-    const bool has_record =
-        std::ranges::count(volumes::StoredCopies(store, path), node_id, &LocalVolume::node_id) > 0;
+    const bool has_record = std::ranges::any_of(
+        volumes::StoredCopies(store, path),
+        [&node_id](const auto& copy) { return copy.node_id() == node_id && !IsOnlyRead(copy); });
     if (has_record) continue;
     const auto node = store.Get<pb::Node>(node_id);
     Item& item = (*items)[path][node_id];
+    item.copy.Clear();
     item.copy.mutable_volume()->set_name(path);
     item.copy.mutable_volume()->set_kind(api::NodeVolume::FOLDER);
     item.copy.set_node_id(node_id);
@@ -120,6 +127,9 @@ std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for
   if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
     return "only tasks see its files; add the label swarm.backup.dump";
+  // A restore must not replace such a folder as /etc/ssl/certs.
+  if (IsOnlyRead(item.copy))
+    return "it is a read-only folder or a single file of the machine; save it by other means";
   if (volume.preexisting() && !asked_for)
     return "it is a folder of the machine; add the label swarm.backup=true";
   if (volume.executor() == "docker" && item.users.empty() && item.copy.stack().empty() &&

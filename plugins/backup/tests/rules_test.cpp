@@ -10,6 +10,7 @@
 #include "stored.h"
 #include "swarm/times.h"
 #include "verify.h"
+#include "volumes/stored_copies.h"
 
 namespace swarm::backup {
 namespace {
@@ -150,6 +151,29 @@ TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
   EXPECT_FALSE(spec.has_endpoint() || spec.annotations().labels().contains("swarm.domain"));
   EXPECT_TRUE(spec.task().networks().empty());
   EXPECT_EQ(spec.task().container().labels().at("swarm.network-mode"), "none");
+}
+
+TEST(BackupCoverage, AReadOnlyFolderIsSavedOnlyIfItIsAProjects) {
+  fakes::World world;
+  world.AddService("web", 1, [](pb::Service& service) {
+    service.mutable_spec()->MergeFrom(FromText<pb::ServiceSpec>(R"(
+      annotations { labels { key: 'swarm.backup' value: 'true' }
+                    labels { key: 'swarm.mount:site' value: 'n1:/shop/site' } }
+      task { container { mounts { type: BIND source: '/shop/site' readonly: true }
+                         mounts { type: BIND source: '/etc/ssl' readonly: true } } })"));
+  });
+  constexpr kit::Records<api::LocalVolume> kCopies(
+      {.kind = volumes::kCopyKind, .prefix = "copy-", .description = "copies"});
+  for (const std::string path : {"/shop/site", "/etc/ssl"}) {
+    const auto copy = FromText<api::LocalVolume>(
+        "node_id: 'n1' volume { kind: FOLDER preexisting: true name: '" + path + "' }");
+    world.Write([&](Transaction& tx) { return kCopies.Put(tx, path.substr(1, 3), copy); });
+  }
+  std::map<std::string, std::string> not_covered;
+  for (const Item& item : CoverageOf(*world.view(), {}, {}))
+    not_covered[item.name()] = item.not_covered;
+  EXPECT_EQ(not_covered.at("/shop/site"), "");
+  EXPECT_THAT(not_covered.at("/etc/ssl"), HasSubstr("read-only folder"));
 }
 
 TEST(BackupProblems, AgeAloneIsOneAlthoughNothingHasFailed) {

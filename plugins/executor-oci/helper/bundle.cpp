@@ -105,7 +105,7 @@ std::string MountBundle(const supervisor::Plan& plan, const std::string& folder)
   for (Place& place : places) {
     const PlanMount::Kind kind = place.mount->kind;
     if (kind == PlanMount::Kind::kTmpfs) continue;
-    std::string why = kind == PlanMount::Kind::kVolume ? PrepareVolume(folder, &place) : "";
+    std::string why = kind == PlanMount::Kind::kVolume ? PrepareVolume(plan, folder, &place) : "";
     if (why.empty()) why = MakeTarget(place);
     if (why.empty()) why = Attach(place);
     if (!why.empty()) return "mount at " + place.mount->target + ": " + why;

@@ -23,6 +23,7 @@
 #include "supervisor/groups.h"
 #include "supervisor/workload.h"
 #include "users.h"
+#include "volumes.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -165,6 +166,7 @@ class ContainerWorkload final : public supervisor::Workload {
     mounts_.Reset();
     if (created_) (void)Call({"delete", "--force"});
     RemoveWritableLayer(folder_);
+    ReleaseVolumes(plan_);
   }
 
  private:

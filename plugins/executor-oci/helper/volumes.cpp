@@ -18,6 +18,7 @@
 #include "bundle.h"
 #include "container_paths.h"
 #include "supervisor/workload.h"
+#include "volumes/image_files.h"
 
 namespace swarm::executor_oci {
 namespace {
@@ -178,6 +179,57 @@ std::string FillFromImage(const PlanMount& volume, const std::string& path, bool
   return {};
 }
 
+// The volume of a slot gets the files of each new image, until a task has written to it. The caller
+// makes sure that no other container has the volume.
+std::string RenewFromImage(const PlanMount& volume, const std::string& image) {
+  const std::string& path = volume.source;
+  const std::string record_path = FileBeside(volume, volumes::kImageFilesEnding);
+  const std::string record = supervisor::ReadWhole(record_path);
+  std::error_code error;
+  if (!record.ends_with(" " + image) && volumes::HasOnlyImageFiles(path, record)) {
+    const std::string marker = FileBeside(volume, ".incomplete");
+    if (!supervisor::WriteAtomically(marker, "", true)) return WithErrno("cannot write " + marker);
+    // The folder itself stays, because the leader expects its identity.
+    std::filesystem::directory_iterator entry(path, error);
+    while (!error && entry != end(entry)) {
+      std::filesystem::remove_all(entry->path(), error);
+      if (!error) entry.increment(error);
+    }
+    if (error) return "cannot delete the files of the former image: " + error.message();
+  }
+  const bool was_empty = std::filesystem::is_empty(path, error);
+  if (std::string why = FillFromImage(volume, path, true); !why.empty() || !was_empty) return why;
+  // Without a valid record, the files count as written.
+  (void)supervisor::WriteAtomically(record_path, volumes::FingerprintOf(path) + " " + image, true);
+  return {};
+}
+
+// The supervisor of each container that has the volume keeps a read lock. Only one that gets the
+// write lock first is alone, and may renew the files.
+std::string FillSlotVolume(const PlanMount& volume, const std::string& image) {
+  const std::string name = FileBeside(volume, ".users");
+  base::Fd users(open(name.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
+  const auto take = [&users](short type) {
+    struct flock lock{};
+    lock.l_type = type;
+    return fcntl(users.get(), F_SETLK, &lock) == 0;
+  };
+  const bool is_alone = take(F_WRLCK);
+  if (std::string why = is_alone ? RenewFromImage(volume, image) : ""; !why.empty()) return why;
+  while (!take(F_RDLCK)) {
+    if (errno != EAGAIN && errno != EACCES) return WithErrno("cannot lock " + name);
+    usleep(50'000);
+  }
+  (void)users.Release();
+  return is_alone ? "" : FillFromImage(volume, volume.source, true);
+}
+
+std::string ImageKeyOf(const supervisor::Plan& plan) {
+  std::string layers;
+  for (const std::string& layer : plan.container.layers) layers += layer + ":";
+  return "image-" + std::to_string(std::hash<std::string>()(layers));
+}
+
 // Mounts at `path` what the supervisor `holder` has at that path of its own bundle. The kernel
 // clones a mount only for a process in its namespace.
 std::string MountFromHolder(pid_t holder, const std::string& path) {
@@ -232,7 +284,16 @@ bool CoversKernelFiles(const std::string& target) {
   return target == "/" || target == "/dev" || (target + "/").starts_with("/proc/");
 }
 
-std::string PrepareVolume(const std::string& task_folder, supervisor::Place* place) {
+// A process loses its locks of a file when it closes any descriptor of that file.
+void ReleaseVolumes(const supervisor::Plan& plan) {
+  for (const PlanMount& mount : plan.mounts) {
+    if (mount.kind == PlanMount::Kind::kVolume)
+      base::Fd(open(FileBeside(mount, ".users").c_str(), O_RDONLY | O_CLOEXEC)).Reset();
+  }
+}
+
+std::string PrepareVolume(const supervisor::Plan& plan, const std::string& task_folder,
+                          supervisor::Place* place) {
   const PlanMount& volume = *place->mount;
   const auto target = ContainerPaths().Resolve(volume.target);
   if (target && CoversKernelFiles(*target)) return kMisplacedVolume;
@@ -244,9 +305,15 @@ std::string PrepareVolume(const std::string& task_folder, supervisor::Place* pla
     path = place->target + ".device";
     if (std::string why = MountDevice(volume, path); !why.empty()) return why;
   }
+  const bool of_slot = ::access(FileBeside(volume, volumes::kImageFilesEnding).c_str(), F_OK) == 0;
   if (volume.copy_image && volume.subpath.empty() && ::access(path.c_str(), W_OK) == 0) {
     const bool named = !volume.source.starts_with(task_folder + "/");
-    if (std::string why = FillFromImage(volume, path, named); !why.empty()) return why;
+    std::string why =
+        of_slot ? FillSlotVolume(volume, ImageKeyOf(plan)) : FillFromImage(volume, path, named);
+    if (!why.empty()) return why;
+  } else if (of_slot) {
+    // This container holds no lock, so no later one may renew the files.
+    unlink(FileBeside(volume, volumes::kImageFilesEnding).c_str());
   }
   if (!volume.read_only) {
     if (std::string why = AbandonCopy(volume); !why.empty()) return why;

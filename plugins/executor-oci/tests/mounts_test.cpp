@@ -154,6 +154,38 @@ TEST_P(MountsTest, TheImagesVolumeOutlivesTheTasksOfItsSlot) {
             2U);
 }
 
+TEST_P(MountsTest, ANewImageBringsItsFilesUntilATaskHasWritten) {
+  AddData();
+  config().volumes = {"/data"};
+  task_.set_service_id("sid");
+  task_.set_slot(2);
+  task_.mutable_service_annotations()->set_name("db");
+  (*task_.mutable_annotations()->mutable_labels())[volumes::kSlotVolumesLabel] = "true";
+  const auto probe = [this] {
+    return volumes::VolumeClient(rig_.executor())
+        .Probe(rig_.folder() + "/volumes/db.2.data.0cdb3b25");
+  };
+  EXPECT_EQ(OutputOf("touch /data/pid; rm /data/pid; cat /data/file"), "image\n");
+  const volumes::FolderProbe first = probe();
+  EXPECT_FALSE(first.has_files());
+  Forget();
+  const std::string newer = rig_.AddLayer() + "/data";
+  WriteText(newer + "/file", "newer\n");
+  ASSERT_EQ(mknod((newer + "/link").c_str(), S_IFCHR, makedev(0, 0)), 0);
+  EXPECT_EQ(OutputOf("ls /data; cat /data/file"), "file\nnewer\n");
+  EXPECT_FALSE(probe().has_files());
+  EXPECT_EQ(probe().identity(), first.identity());
+  Forget();
+  // This write keeps the file's size and its time of modification.
+  EXPECT_EQ(
+      OutputOf("touch -r /data/file /time; echo wrote > /data/file; touch -r /time /data/file"),
+      "");
+  EXPECT_TRUE(probe().has_files());
+  Forget();
+  WriteText(rig_.AddLayer() + "/data/file", "third\n");
+  EXPECT_EQ(OutputOf("cat /data/file"), "wrote\n");
+}
+
 TEST_P(MountsTest, ASubpathStaysInItsVolume) {
   WriteText(rig_.folder() + "/volumes/data/part/file", "part\n");
   std::filesystem::create_symlink("/etc", rig_.folder() + "/volumes/data/out");

@@ -4,6 +4,7 @@
 #include <tuple>
 #include <utility>
 
+#include "files.h"
 #include "kit/caller.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -91,6 +92,13 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   int added = 0;
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
+    if (copy && mount.needs_content && (!mount.ties || IsFile(*copy))) {
+      // A path that was forgotten is protected again from its next use on.
+      if (!is_new || Counts(*copy)) continue;
+      AssumeNew(&*copy);
+      SWARM_RETURN_IF_ERROR(PutCopy(tx, *copy));
+      continue;
+    }
     // Only the node knows whether the source of a bind mount is a folder.
     if (!mount.ties || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
@@ -135,7 +143,14 @@ Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& 
            !(ProbeOf(copy).has_files() || ProbeOf(copy).shared());
   });
   for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(task.node_id).get())) {
-    auto copy = GetCopy(store, mount.name, task.node_id);
+    auto copy = FilesAt(store, {}, mount, task.node_id).copy;
+    if (auto content = ContentToRead(store, task, service, mount)) {
+      if (copy && HasContent(ProbeOf(*copy))) {
+        out.push_back(*copy);
+      } else if (content->WasReadBySlot()) {
+        out.push_back(std::move(content->copy));
+      }
+    }
     if (!copy || IsShare(*copy)) continue;
     // A task that can do without it must still not put an empty one in the place of another's data.
     if ((mount.ties && !IsDisposable(service)) || HasDependents(store, *copy))
@@ -243,7 +258,7 @@ Copies CopiesAround(const Reader& store, const ServicePtr& service) {
 
 Copies RankedCopies(const Reader& store, const std::string& name) {
   Copies copies = FindCopies(store, Named(name));
-  std::erase_if(copies, [](const Copy& copy) { return !Counts(copy); });
+  std::erase_if(copies, [](const Copy& copy) { return !Counts(copy) || IsFile(copy); });
   // Among equals the largest comes first, since the others tend to be what a failover has left.
   std::ranges::stable_sort(copies, {}, [](const Copy& copy) {
     return std::tuple(RankOf(copy), ~copy.volume().size().disk_bytes());

@@ -32,7 +32,7 @@ void AddFullCopies(const Reader& store, const Task& task, Copies* own);
 // Those that have a claim under the name of the service, or a name that it mounts.
 Copies CopiesAround(const Reader& store, const ServicePtr& service);
 
-// The copies of a name that count, the likeliest home first.
+// The copies of a name that count, the likeliest home first. Single files are left out.
 Copies RankedCopies(const Reader& store, const std::string& name);
 // Who has data in a copy.
 enum class Rank : std::uint8_t { kService, kPerNodeService, kJob, kNobody };

@@ -128,7 +128,8 @@ void SetReported(const NodeVolume& reported, Copy* copy) {
   NodeVolume volume = reported;
   volume.clear_in_use();
   volume.clear_incoming();
-  if (volume.probe().state() != FolderProbe::FOLDER) {
+  const bool is_file = volume.preexisting() && volume.probe().state() == FolderProbe::NO_FOLDER;
+  if (volume.probe().state() != FolderProbe::FOLDER && !is_file) {
     volume.clear_probe();
     if (copy->volume().has_probe()) *volume.mutable_probe() = ProbeOf(*copy);
   }

@@ -13,6 +13,7 @@
 #include "kit/records.h"
 #include "swarm/store.h"
 #include "swarmd/v1/local_volumes.pb.h"
+#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 
@@ -75,6 +76,23 @@ inline bool IsFolder(const Copy& copy) { return copy.volume().kind() == NodeVolu
 inline const FolderProbe& ProbeOf(const Copy& copy) { return copy.volume().probe(); }
 inline bool IsEmptyFolder(const FolderProbe& probe) {
   return probe.state() == FolderProbe::FOLDER && !probe.has_files();
+}
+// The source of a bind mount may be a single file.
+inline bool IsFile(const Copy& copy) { return ProbeOf(copy).state() == FolderProbe::NO_FOLDER; }
+inline bool HasContent(const FolderProbe& probe) {
+  return probe.has_files() || probe.state() == FolderProbe::NO_FOLDER;
+}
+inline bool IsScratch(const NodeVolume& volume) {
+  return volumes::IsScratchTarget(volume.slot().target());
+}
+// The volume of a slot in which no task has left a file.
+inline bool IsUnwritten(const NodeVolume& volume) {
+  return volume.has_slot() && IsEmptyFolder(volume.probe());
+}
+// A copy that was not probed may have files.
+inline bool HasFiles(const Copy& copy) {
+  return copy.state() != Copy::MISSING && !IsEmptyFolder(ProbeOf(copy)) &&
+         !IsScratch(copy.volume());
 }
 // Whether the node has ever told of it.
 inline bool WasReported(const Copy& copy) {

@@ -9,6 +9,8 @@
 #include <utility>
 
 #include "claims.h"
+#include "constraint/reasons.h"
+#include "files.h"
 #include "mount_warnings.h"
 #include "placement.h"
 #include "project_node.h"
@@ -50,8 +52,12 @@ class DataPlanner {
       for (const std::string& path : request_.services(index++).image_volumes())
         image_volumes.insert(volumes::CleanPath(path));
       AddChanges(service);
+      for (const VolumeMount& mount : MountsOf(service)) AddIfNew(service, mount);
       if (IsDisposable(*service)) continue;
-      for (const VolumeMount& mount : MountsOf(service)) AddMount(service, mount);
+      for (const auto& text :
+           OtherFilesWarnings(store_, store_.Get<pb::Service>(service->id()), service))
+        Add(*service, VolumeNotice::CHANGED_MOUNT, text);
+      if (KeepsData(store_)) AddPlace(service);
       for (const auto& text : ReplicaWarnings(store_, service))
         Add(*service, VolumeNotice::TWO_WRITERS, text);
       Add(*service, VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service));
@@ -162,6 +168,7 @@ class DataPlanner {
     if (const ServicePtr stored = store_.Get<pb::Service>(service->id())) {
       const std::vector<MountedCopy> in_use = DataInUse(store_, stored);
       for (const MountedCopy& former : in_use) {
+        Add(*service, VolumeNotice::CHANGED_MOUNT, HiddenFilesWarning(former, *stored, service));
         if (!HasFiles(former.copy)) continue;
         const std::string text = ChangeWarning(store_, former, service);
         Add(*service, VolumeNotice::CHANGED_MOUNT,
@@ -191,17 +198,89 @@ class DataPlanner {
            " too, those files stay behind in " + Describe(former.copy);
   }
 
-  void AddMount(const ServicePtr& service, const VolumeMount& mount) {
-    if (!mount.ties || mount.templated || !IsData(mount.name) || !KeepsData(store_)) return;
-    const Copies copies = RankedCopies(store_, mount.name);
-    const auto is_out_of_reach = [this](const Copy& copy) {
-      return IsLost(store_, copy) || StateOfNode(store_, copy.node_id()) != Copy::READY;
-    };
+  void AddIfNew(const ServicePtr& service, const VolumeMount& mount) {
+    if (!mount.ties || mount.templated || !IsData(mount.name) || !mount.device.empty() ||
+        !RankedCopies(store_, mount.name).empty())
+      return;
+    const std::string data = volumes::DescribeData(mount.name);
     const bool has_files = std::ranges::any_of(
         ties_.ProbesOf(mount.name), [](const auto& probe) { return probe.second.has_files(); });
-    if (!copies.empty() && !has_files && !IsPerNode(*service) &&
-        std::ranges::all_of(copies, is_out_of_reach))
-      Add(*service, VolumeNotice::WAITING, "a new task will be " + WaitingText(store_, copies[0]));
+    if (mount.external) {
+      Add(*service, VolumeNotice::CHANGED_MOUNT,
+          data +
+              " is external, but no node reports it, so it starts empty: check its name with "
+              "`swarmctl volume ls`, or import its files first");
+    } else if (!has_files && KeepsData(store_) && !IsDisposable(*service) &&
+               announced_.insert(mount.name).second) {
+      Add(*service, VolumeNotice::NOTE, data + " starts empty");
+    }
+  }
+
+  // The last replica is the one that is new, if any is.
+  static Task LastReplicaOf(const ServicePtr& service) {
+    return ExampleTask(service,
+                       std::max<std::uint64_t>(service->spec().replicated().replicas(), 1));
+  }
+
+  // The nodes that may get that replica now.
+  const std::set<std::string>& NodesOf(const ServicePtr& service) {
+    const auto [known, is_new] = nodes_.try_emplace(ServiceName(*service));
+    if (!is_new) return known->second;
+    const Task task = LastReplicaOf(service);
+    const volumes::Affinity place = ForecastPlace(task, *service, store_, ties_);
+    for (const NodePtr& node : OpenNodes(store_, task)) {
+      if (!place.required || place.Has(node->id())) known->second.insert(node->id());
+    }
+    return known->second;
+  }
+
+  void AddPlace(const ServicePtr& service) {
+    if (CopiesAround(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
+    const volumes::Affinity place = ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
+    const auto wait = constraint::DataWaitOf(place.reason);
+    if (place.required && wait && wait->writer_id.empty() && NodesOf(service).empty())
+      Add(*service, VolumeNotice::WAITING, "a new task will be " + place.reason);
+    for (const VolumeMount& mount : MountsOf(service)) {
+      if (mount.templated || !HasTasks(service->spec())) continue;
+      AddPassedOver(service, mount);
+      if (mount.ties && IsData(mount.name)) AddSharing(service, mount);
+    }
+  }
+
+  // Warns if files exist, but new tasks will run on nodes that lack them.
+  void AddPassedOver(const ServicePtr& service, const VolumeMount& mount) {
+    const Copies copies = RankedCopies(store_, mount.name);
+    const auto source = std::ranges::find_if(copies, &HasFiles);
+    if (source == copies.end() || IsShare(*source) || !mount.device.empty()) return;
+    const Task task = LastReplicaOf(service);
+    const bool has_own = std::ranges::any_of(copies, [&](const Copy& copy) {
+      return IsGlobal(*service) || IsJob(*service) ? IsClaimedBy(copy, ServiceName(*service))
+                                                   : IsClaimedBy(copy, task);
+    });
+    // Readers have no claims.
+    if (has_own || (!mount.ties && !service->id().empty())) return;
+    const std::set<std::string>& nodes = NodesOf(service);
+    const auto with_files =
+        static_cast<std::size_t>(std::ranges::count_if(nodes, [&](const std::string& id) {
+          return FilesAt(store_, ties_, mount, id).has_content;
+        }));
+    if (with_files == nodes.size()) return;
+    const std::string files = " without the files of " + Describe(*source);
+    if (with_files == 0) {
+      Add(*service, VolumeNotice::CHANGED_MOUNT,
+          absl::StrCat(
+              mount.target, " starts empty,", files,
+              ", because the service cannot run there: change its placement, or bring the "
+              "files to a node that it may use",
+              IsFolder(*source) ? "" : " (`swarmctl volume move " + mount.name + " NODE`)"));
+    } else if (IsGlobal(*service) || (IsPerNode(*service) && task.slot > with_files)) {
+      Add(*service, VolumeNotice::SEPARATE_COPIES,
+          "its tasks are spread, so on other nodes " + mount.target + " starts empty," + files);
+    }
+  }
+
+  void AddSharing(const ServicePtr& service, const VolumeMount& mount) {
+    const Copies copies = RankedCopies(store_, mount.name);
     std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
     if (machine.empty())
       machine = LabelOf(service->spec().annotations(), volumes::kProjectNodeLabel);
@@ -212,22 +291,38 @@ class DataPlanner {
               Describe(copies[0]));
     if (!described_.insert(mount.name).second) return;
     const std::string data = volumes::DescribeData(mount.name);
-    if (copies.empty() && !has_files) Add(*service, VolumeNotice::NOTE, data + " starts empty");
-    std::vector<std::string> others;
+    const auto is_spread = [](const ServicePtr& one) {
+      return IsPerNode(*one) || IsDisposable(*one);
+    };
+    const std::set<std::string>& own = NodesOf(service);
+    std::vector<std::string> sharing;
+    std::vector<std::string> apart;
+    bool any_spread = is_spread(service);
     for (const ServicePtr& user : users_.at(mount.name)) {
-      if (user != service) others.push_back(ServiceName(*user));
+      if (user == service || own.empty() || NodesOf(user).empty()) continue;
+      const bool meets = std::ranges::any_of(
+          NodesOf(user), [&own](const std::string& id) { return own.contains(id); });
+      (meets ? sharing : apart).push_back(ServiceName(*user));
+      any_spread = any_spread || (meets && is_spread(user));
     }
-    if (!others.empty())
-      Add(*service, VolumeNotice::NOTE, "shares " + data + " with " + ShortList(others));
-  }
-
-  static bool HasFiles(const Copy& copy) {
-    return copy.state() != Copy::MISSING && !IsEmptyFolder(ProbeOf(copy));
+    if (!sharing.empty()) {
+      Add(*service, VolumeNotice::NOTE,
+          "shares " + data + " with " + ShortList(sharing) +
+              (any_spread ? ", but only where their tasks run on the same node" : ""));
+    }
+    // A folder may lie on a share.
+    if (!apart.empty() && !mount.folder) {
+      Add(*service, VolumeNotice::SEPARATE_COPIES,
+          "it runs on another node than " + ShortList(apart) + ", so each has its own " + data +
+              ", with separate files");
+    }
   }
 
   // The source of a bind mount may be a file.
   bool IsData(const std::string& name) const {
-    if (!name.starts_with('/') || !FindCopies(store_, Named(name), 1).empty()) return true;
+    if (!name.starts_with('/')) return true;
+    if (const Copies copies = FindCopies(store_, Named(name), 1); !copies.empty())
+      return !IsFile(copies[0]);
     const NodeProbes& probes = ties_.ProbesOf(name);
     return !probes.empty() && std::ranges::none_of(probes, [](const auto& probe) {
       return probe.second.state() == FolderProbe::NO_FOLDER;
@@ -241,7 +336,9 @@ class DataPlanner {
   const std::set<std::string> removed_;
   std::set<std::string> names_;                           // of the planned services
   std::map<std::string, std::vector<ServicePtr>> users_;  // by the names of what they mount
+  std::map<std::string, std::set<std::string>> nodes_;    // by the names of services
   std::set<std::string> described_;
+  std::set<std::string> announced_;  // the data that is new
   std::set<std::pair<std::string, std::string>> said_;
   api::DataPlan plan_;
 };

@@ -18,6 +18,10 @@ constexpr Duration kRefreshTimeout = std::chrono::seconds(3);
 constexpr Duration kRetryDelay = std::chrono::seconds(10);
 // While a node lacks data, since its disk may be mounted at any time.
 constexpr Duration kMissingPoll = std::chrono::seconds(3);
+// While a task may write the first file of its VOLUME. If its node fails, the last list decides
+// whether the slot starts on another node.
+constexpr Duration kUnwrittenPoll = std::chrono::seconds(10);
+constexpr Duration kUnwrittenTtl = std::chrono::seconds(60);
 // Between two questions to one node, unless a client waits.
 constexpr Duration kLeastPause = std::chrono::milliseconds(500);
 constexpr Duration kPausePerVolume = std::chrono::milliseconds(1);
@@ -37,7 +41,9 @@ Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
 // By the hostname, so that a machine which has joined again is asked for its former folders.
 std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node) {
   if (!KeepsData(store)) return {};
-  std::set<std::string> folders = NodeUsers(store, node.id()).folders();
+  const NodeUsers users(store, node.id());
+  std::set<std::string> folders = users.folders();
+  for (const auto& [path, is_created] : users.read_paths()) folders.insert(path);
   for (const Copy& copy : FindCopies(store, PreexistingOn(HostnameOf(node))))
     folders.insert(NameOf(copy));
   return folders;
@@ -195,7 +201,13 @@ void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<List
   if (!listing.ok()) return Finish(node->id(), listing.status());
   auto volumes = std::make_shared<VolumesByName>();
   for (NodeVolume& volume : *listing) (*volumes)[volume.name()].Swap(&volume);
-  nodes_.at(node->id()).report.volumes = volumes;
+  Entry& listed = nodes_.at(node->id());
+  listed.report.volumes = volumes;
+  listed.listed_at = context_.SteadyNow();
+  auto unwritten = UnwrittenVolumesIn(*before, node->id(), *volumes, context_.Now());
+  listed.awaits_writes =
+      std::ranges::any_of(unwritten, [](const auto& one) { return !one.second.has_ended; });
+  ties_.PutUnwritten(node->id(), std::move(unwritten));
   RemoveExpired(node->id(), *volumes);
   const auto finish = [this, id = node->id()](const Status& status) {
     Entry& entry = nodes_.at(id);
@@ -224,6 +236,9 @@ void Inventory::Finish(const std::string& node_id, const Status& status) {
                            {{"node.id", node_id}, {"error", status.ToString()}});
   }
   entry.report.status = status;
+  if (context_.SteadyNow() - entry.listed_at > kUnwrittenTtl &&
+      CanBeAsked(context_.Read()->Get<pb::Node>(node_id).get()))
+    ties_.PutUnwritten(node_id, {});
   entry.busy = false;
   --asking_;
   const auto count = entry.report.volumes ? std::ssize(*entry.report.volumes) : 0;
@@ -238,6 +253,8 @@ void Inventory::Finish(const std::string& node_id, const Status& status) {
     AskAfter(node_id, entry, pause);
   } else if (!FindCopies(*context_.Read(), MissingOn(node_id), 1).empty()) {
     AskAfter(node_id, entry, std::max(pause, kMissingPoll));
+  } else if (entry.awaits_writes) {
+    AskAfter(node_id, entry, std::max(pause, std::min(interval_, kUnwrittenPoll)));
   } else {
     AskAfter(node_id, entry, status.ok() ? interval_ : std::min(interval_, kRetryDelay));
   }

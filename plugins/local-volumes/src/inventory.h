@@ -23,8 +23,13 @@ using NodeReports = std::map<std::string, NodeReport>;  // by the nodes' ids
 class Inventory {
  public:
   // `background` compares long lists with the store.
-  Inventory(ComponentContext& context, NodeCalls& calls, Loop& background, Duration interval)
-      : context_(context), calls_(calls), background_(background), interval_(interval) {}
+  Inventory(ComponentContext& context, NodeCalls& calls, Loop& background, TieCache& ties,
+            Duration interval)
+      : context_(context),
+        calls_(calls),
+        background_(background),
+        ties_(ties),
+        interval_(interval) {}
 
   void Begin(const View& view);
   void OnCommit(const Commit& commit);
@@ -49,8 +54,10 @@ class Inventory {
     std::unique_ptr<Timer> timer;
     SteadyTime due;
     SteadyTime not_before;
-    bool busy = false;   // it is queued or being asked
-    bool again = false;  // something has happened since it was asked
+    SteadyTime listed_at;
+    bool awaits_writes = false;  // a task runs with a volume to which it has not written yet
+    bool busy = false;           // it is queued or being asked
+    bool again = false;          // something has happened since it was asked
     bool sizes = false;
     bool was_away = true;  // since its last answer to this leader
     Waiters next;          // for the next answer
@@ -69,6 +76,7 @@ class Inventory {
   ComponentContext& context_;
   NodeCalls& calls_;
   Loop& background_;
+  TieCache& ties_;
   const Duration interval_;
   std::map<std::string, Entry> nodes_;  // that serve volumes
   std::deque<std::string> queue_;

@@ -6,6 +6,7 @@
 
 #include "base/strings.h"
 #include "claims.h"
+#include "files.h"
 #include "second_writers.h"
 #include "volumes/task_mounts.h"
 #include "volumes/ties.h"
@@ -139,6 +140,62 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
   return changes + ", which starts empty: " + stays +
          "; to put them in place of whatever the new volume has by then, run " +
          CopyCommand(store, copy, mount->name + " --replace --stop");
+}
+
+std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePtr& before,
+                                            const ServicePtr& next) {
+  const auto part = [](const VolumeMount& mount) {
+    return mount.subpath.empty() ? "the root" : "the subpath " + mount.subpath;
+  };
+  const auto earlier =
+      before ? EveryMountOf(ExampleTask(before, 1), nullptr) : std::vector<VolumeMount>();
+  std::vector<std::string> out;
+  for (const VolumeMount& mount : EveryMountOf(ExampleTask(next, 1), nullptr)) {
+    if (mount.folder) continue;
+    const auto same = std::ranges::find_if(earlier, [&mount](const VolumeMount& old) {
+      return old.name == mount.name && old.target == mount.target;
+    });
+    // A new mount is compared with one that has no options.
+    VolumeMount former = same == earlier.end() ? mount : *same;
+    if (same == earlier.end()) former.device.clear();
+    for (const Copy& copy : RankedCopies(store, mount.name)) {
+      const Files had = FilesAt(store, {}, former, copy.node_id());
+      const Files gets = FilesAt(store, {}, mount, copy.node_id());
+      // Nodes report a share's device without its password.
+      const bool is_comparable = same != earlier.end() || !IsShare(copy);
+      if (had.device != gets.device && is_comparable && (had.has_content || !had.device.empty())) {
+        out.push_back(
+            absl::StrCat("with its new driver options, ", mount.target,
+                         " no longer leads to the files of ", Describe(copy),
+                         ", which stay where they are: scale the service to 0 and copy them to "
+                         "the new device first, or keep the former options"));
+      } else if (former.subpath != mount.subpath && had.has_content) {
+        out.push_back(absl::StrCat(mount.target, " changes to ", part(mount), " of ",
+                                   Describe(copy), ": its files stay behind in ", part(former)));
+      } else {
+        continue;
+      }
+      break;
+    }
+  }
+  return out;
+}
+
+std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& before,
+                               const ServicePtr& next) {
+  const auto& [copy, target, slot] = former;
+  const pb::ServiceSpec& spec = next->spec();
+  if (!copy.volume().has_slot() || ProbeOf(copy).database() || IsDisposable(*next) ||
+      spec.task().container().image() == before.spec().task().container().image() ||
+      !WouldUse(ExampleTask(next, slot), {}, copy))
+    return "";
+  const bool overlaps = spec.update().order() == pb::UpdateConfig::START_FIRST;
+  if (!HasFiles(copy) && !overlaps) return "";
+  return "the VOLUME " + target + " keeps its present files" +
+         (HasFiles(copy) ? "" : " with the order start-first") +
+         ", which hide any that the new image has there: to get the image's files, add the label "
+         "swarm.volumes=disposable and restart the service; if the present files are data, copy "
+         "them into a named volume";
 }
 
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service) {

@@ -25,6 +25,13 @@ std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& servic
 
 // What becomes of the data if `next` follows its user. "" if nothing changes.
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next);
+// For the mounts that keep their volume's name, but get other files by a subpath or by options.
+// `before` is null for a new service.
+std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePtr& before,
+                                            const ServicePtr& next);
+// "" unless the files of a slot's volume may hide those of a new image.
+std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& before,
+                               const ServicePtr& next);
 // "volume data on node n1", and for how long it is kept.
 std::string FateOf(const Copy& copy, bool service_ends);
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service);

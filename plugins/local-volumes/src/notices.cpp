@@ -101,6 +101,7 @@ class ServiceNotices {
       if (!claim) continue;
       for (const std::uint64_t slot : claim->departed_slots()) {
         if (!Uses(copy, slot) || TasksOf(store_, By::Slot(service_->id(), slot)).empty()) continue;
+        if (IsUnwritten(copy.volume())) continue;
         if (IsFolder(copy) && !LeavesFiles(copy, slot)) continue;
         left_behind_.insert(NameOf(copy));
         Add(VolumeNotice::LEFT_BEHIND,
@@ -170,9 +171,13 @@ class ServiceNotices {
     for (const auto& text : ImageVolumeWarnings(store_, service_, {}))
       Add(VolumeNotice::IMAGE_VOLUME, text);
     if (!service_->has_previous_spec()) return;
-    for (const MountedCopy& former :
-         DataInUse(store_, ServiceWith(service_->previous_spec(), service_->id())))
+    const ServicePtr before = ServiceWith(service_->previous_spec(), service_->id());
+    for (const auto& text : OtherFilesWarnings(store_, before, service_))
+      Add(VolumeNotice::CHANGED_MOUNT, text);
+    for (const MountedCopy& former : DataInUse(store_, before)) {
       Add(VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, service_));
+      Add(VolumeNotice::CHANGED_MOUNT, HiddenFilesWarning(former, *before, service_));
+    }
   }
 
   void AddSeparateCopies(const std::string& volume) {
@@ -210,12 +215,15 @@ class ServiceNotices {
     std::vector<std::string> data;
     data.reserve(copies_.size());
     for (const Copy& copy : copies_) {
+      if (IsUnwritten(copy.volume())) continue;
       const std::string& target = copy.volume().slot().target();
       data.push_back(Describe(copy) + (target.empty() ? "" : " (" + target + ")"));
     }
+    const bool has_copies = !data.empty();
     for (const VolumeMount& mount : mounts_) {
-      if (copies_.empty()) data.push_back("volume " + mount.name);
+      if (!has_copies) data.push_back("volume " + mount.name);
     }
+    if (data.empty()) return;
     if (KeepsData(store_)) {
       if (!said_.contains(VolumeNotice::WAITING)) {
         Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));

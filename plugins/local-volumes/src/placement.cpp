@@ -9,6 +9,7 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/reasons.h"
+#include "files.h"
 #include "kit/text.h"
 #include "plans.h"
 #include "project_node.h"
@@ -38,6 +39,12 @@ bool MayRoam(const Copy& folder) { return ProbeOf(folder).shared() && !ProbeOf(f
 bool CanTake(const Reader& store, const Copy& copy, const Task& task) {
   return StateOfNode(store, copy.node_id()) == Copy::READY && !IsLost(store, copy) &&
          Allows(*task.spec, *NodeOf(store, copy));
+}
+
+bool HasOpenNode(const Reader& store, const Affinity& affinity) {
+  return !affinity.required || std::ranges::any_of(affinity.nodes, [&store](const std::string& id) {
+    return StateOfNode(store, id) == Copy::READY;
+  });
 }
 
 // Narrows the nodes down, volume by volume.
@@ -288,6 +295,46 @@ class NodeChoice {
   std::optional<Affinity> delay_;
 };
 
+// Whether the task is to run on another node than that of its slot's volume.
+bool ShouldLeave(const Task& task, const ServicePtr& service, const Reader& store, TieCache& cache,
+                 const Copy& copy) {
+  if (!CanTake(store, copy, task)) return !OpenNodes(store, task).empty();
+  if (!IsInProject(*service) || !volumes::HasProjectLabel(service->spec())) return false;
+  Task staying = task;
+  staying.node_id = copy.node_id();
+  return !NodeToReturnTo(staying, service, store, cache).Has(copy.node_id());
+}
+
+// Removes the volumes from `own` if the slot should leave them, and no task has written to any of
+// them. Returns the answer for the time until that is certain.
+std::optional<Affinity> LeaveUnwritten(const Task& task, const ServicePtr& service,
+                                       const Reader& store, TieCache& cache, Copies* own) {
+  std::optional<Affinity> delay;
+  for (const Copy& copy : *own) {
+    if (IsFolder(copy)) continue;
+    const auto seen = IsUnwritten(copy.volume()) ? cache.FindUnwritten(copy) : std::nullopt;
+    if (!seen || !ShouldLeave(task, service, store, cache, copy)) return std::nullopt;
+    TaskPtr writer;
+    bool is_current = true;
+    for (const TaskPtr& other : TasksOf(store, By::Slot(service->id(), task.slot))) {
+      if (other->node_id != copy.node_id()) continue;
+      if (IsOnNode(*other)) writer = other;
+      is_current = is_current && other->created_at <= seen->last_task;
+    }
+    if (StateOfNode(store, copy.node_id()) >= Copy::DOWN) {
+      if (!is_current || !seen->has_settled) return std::nullopt;
+    } else if (writer) {
+      // A program may write its first file when it is stopped, so only a later list counts.
+      delay = Nowhere(WrittenByText(NameOf(copy), *writer));
+      delay->expires = true;
+    } else if (!delay && !(is_current && seen->has_ended)) {
+      delay = Affinity{.pending = true};
+    }
+  }
+  std::erase_if(*own, [](const Copy& copy) { return !IsFolder(copy); });
+  return delay;
+}
+
 // `own`: the copies to which the task keeps while others of their names are locked.
 std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copies& own,
                                const std::vector<VolumeMount>& mounts) {
@@ -304,19 +351,54 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
 }
 
 // Whether the task just returns to data that its service holds, so that no node has to be asked.
-bool OnlyReturns(const Task& task, const Reader& store, const Copies& own,
-                 const std::vector<VolumeMount>& mounts) {
+bool OnlyReturns(const Task& task, const pb::Service& service, const Reader& store,
+                 const Copies& own, const std::vector<VolumeMount>& mounts) {
   const auto is_held = [&](const Copy& copy) {
     return HasLiveClaim(store, copy) && copy.node_id() == own.front().node_id() &&
            (!IsFolder(copy) || (CanTake(store, copy, task) && !MayRoam(copy)));
   };
   const bool has_all = std::ranges::all_of(mounts, [&](const VolumeMount& mount) {
+    if (const auto content = ContentToRead(store, task, service, mount)) {
+      return !own.empty() && content->copy.node_id() == own.front().node_id() &&
+             !IsLost(store, content->copy);
+    }
     if (task.node_id.empty())
       return !mount.ties || std::ranges::count(own, mount.name, &NameOf) > 0;
     const auto copy = GetCopy(store, mount.name, task.node_id);
     return !mount.ties || !copy || HasLiveClaim(store, *copy);
   });
   return has_all && (!task.node_id.empty() || (!own.empty() && std::ranges::all_of(own, is_held)));
+}
+
+// Rules out the nodes on which the task would find an empty folder in place of what it reads.
+void KeepToContent(const Task& task, const pb::Service& service, const Reader& store,
+                   const Ties& ties, const std::vector<VolumeMount>& mounts, Affinity* affinity) {
+  for (const VolumeMount& mount : mounts) {
+    const auto content = ContentToRead(store, task, service, mount);
+    if (!content) continue;
+    std::vector<std::string> with_content;
+    bool any_lacks = IsLost(store, content->copy);
+    for (const NodePtr& node : OpenNodes(store, task)) {
+      if (WouldLack(store, ties, mount, *content, node->id())) {
+        any_lacks = true;
+      } else {
+        with_content.push_back(node->id());
+      }
+    }
+    if (!any_lacks) continue;
+    std::ranges::sort(with_content);
+    std::vector<std::string> common = with_content;
+    std::erase_if(common, [affinity](const std::string& id) { return !affinity->Has(id); });
+    if (common.empty() && affinity->required) {
+      // Other data decides. It may take a slot to a path at which the slot has never had content.
+      if (!content->WasReadBySlot() || !HasOpenNode(store, *affinity)) continue;
+    } else if (common.empty()) {
+      common = std::move(with_content);
+    }
+    if (common.empty() || !affinity->required) affinity->reason = WaitingText(store, content->copy);
+    affinity->nodes = std::move(common);
+    affinity->required = true;
+  }
 }
 
 constraint::DataObstacle ObstacleOf(Copy::NodeState state) {
@@ -349,7 +431,12 @@ std::string WaitingText(const Reader& store, const Copy& copy) {
   }
   if (WhyImmovable(store, copy).empty())
     text += ", move the data (" + MoveCommand(store, copy, "NODE") + ")";
-  if (IsFolder(copy) && !lost && state < Copy::DOWN) text += ", " + FolderToVolumeHint(copy);
+  if (IsFolder(copy) && copy.claims().empty())
+    text += ", put the same files at that path on another node";
+  if (IsFolder(copy) && !IsFile(copy) && !lost && state < Copy::DOWN)
+    text += ", " + FolderToVolumeHint(copy);
+  if (copy.volume().has_slot())
+    text += ", add the label swarm.volumes=disposable if the service can do without these files";
   // The other ways give up data, which still exists if the node is only away.
   if (!lost && state != Copy::REMOVED) {
     if (state != Copy::DOWN) return text;
@@ -411,7 +498,10 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   }
   if (IsDisposable(*service)) return with_project({}, {});
   if (task.node_id.empty()) AddFullCopies(store, task, &own);
-  const bool needs_ties = KeepsData(store) && !OnlyReturns(task, store, own, mounts);
+  const bool may_be_left = task.node_id.empty() && KeepsData(store) &&
+                           std::ranges::any_of(own, &IsUnwritten, &Copy::volume);
+  const auto delay = may_be_left ? LeaveUnwritten(task, service, store, cache, &own) : std::nullopt;
+  const bool needs_ties = KeepsData(store) && !OnlyReturns(task, *service, store, own, mounts);
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};
   Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
@@ -422,8 +512,22 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   out.nodes.erase(std::unique(out.nodes.begin(), out.nodes.end()), out.nodes.end());
   out = with_project(std::move(out), *ties);
   if (out.pending) return out;
+  if (needs_ties) KeepToContent(task, *service, store, *ties, mounts, &out);
   AwaitWritersOfShares(store, *ties, task, mounts, &out);
-  out.expires = !ties->probes.empty() || (needs_ties && out.required);
+  if (delay && HasOpenNode(store, out)) return *delay;
+  out.expires = !ties->probes.empty() || ((needs_ties || may_be_left) && out.required);
+  return out;
+}
+
+Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reader& store,
+                       const Ties& ties) {
+  if (IsGlobal(service) || IsDisposable(service)) return {};
+  Copies own = OwnCopies(store, task);
+  std::erase_if(own, [](const Copy& copy) { return IsUnwritten(copy.volume()); });
+  const auto mounts = MountsOf(task, nullptr);
+  Affinity out = NodeChoice(task, service, store, ties).Choose(std::move(own), mounts);
+  std::ranges::sort(out.nodes);
+  KeepToContent(task, service, store, ties, mounts, &out);
   return out;
 }
 

@@ -14,4 +14,9 @@ volumes::Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& ca
 // For which copy a task waits, and the ways out.
 std::string WaitingText(const Reader& store, const Copy& copy);
 
+// Where data would send a new task of a service that need not be stored yet. The scheduler follows
+// the same rules.
+volumes::Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reader& store,
+                                const Ties& ties);
+
 }  // namespace swarm::local_volumes

@@ -8,6 +8,7 @@
 
 #include "base/canonical_bytes.h"
 #include "claims.h"
+#include "files.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
@@ -111,7 +112,7 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
 // lie on a disk that is not mounted.
 bool IsMissed(const Reader& store, const Copy& copy, bool was_away) {
   if (!HasExisted(copy)) return false;
-  if (HasDependents(store, copy)) return true;
+  if (HasDependents(store, copy) || HasReaders(store, copy)) return true;
   return (was_away || copy.state() == Copy::MISSING) && RankOf(copy) != Rank::kNobody &&
          !copy.volume().has_slot() && KeepsData(store);
 }
@@ -140,6 +141,11 @@ bool IsWorthARecord(const Reader& store, const pb::Node& node, const NodeVolume&
   if (volume.kind() == NodeVolume::FOLDER && volume.probe().state() == FolderProbe::MISSING)
     return false;
   if (!volume.preexisting()) return true;
+  // A single file is at risk only if a node would create a folder in its place.
+  const auto read = users.read_paths().find(volume.name());
+  if (read != users.read_paths().end() &&
+      (read->second ? HasContent(volume.probe()) : volume.probe().has_files()))
+    return true;
   Copy copy = NewCopy(volume.name(), node, Copy::PRESENT);
   *copy.mutable_volume() = volume;
   return volume.probe().state() == FolderProbe::FOLDER &&
@@ -208,6 +214,27 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
     writes.emplace_back([id](Transaction& tx) { return AdoptTask(tx, id); });
   }
   return writes;
+}
+
+TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::string& node_id,
+                                              const VolumesByName& listed, WallTime now) {
+  // Most programs that keep data create their first file when they start.
+  constexpr Duration kFirstWrites = std::chrono::seconds(30);
+  TieCache::UnwrittenVolumes out;
+  for (const auto& [name, volume] : listed) {
+    if (!IsUnwritten(volume) || IsScratch(volume) || volume.slot().number() == 0) continue;
+    TieCache::Unwritten& found = out[name];
+    for (const TaskPtr& task :
+         TasksOf(before, By::Slot(volume.slot().service_id(), volume.slot().number()))) {
+      if (task->node_id != node_id) continue;
+      found.last_task = std::max(found.last_task, task->created_at);
+      if (!IsOnNode(*task)) continue;
+      found.has_ended = false;
+      found.has_settled &=
+          task->status.state == pb::RUNNING && ToWallTime(task->updated_at) + kFirstWrites <= now;
+    }
+  }
+  return out;
 }
 
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,

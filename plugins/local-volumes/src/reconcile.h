@@ -6,6 +6,7 @@
 #include <vector>
 
 #include "copies.h"
+#include "tie_cache.h"
 
 namespace swarm::local_volumes {
 
@@ -22,5 +23,9 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
 // Whether it is the volume of a slot whose service is gone, and is empty or has had its time.
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
                 WallTime now);
+
+// `before` is the store at the time of the request.
+TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::string& node_id,
+                                              const VolumesByName& listed, WallTime now);
 
 }  // namespace swarm::local_volumes

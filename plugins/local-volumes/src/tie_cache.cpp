@@ -18,6 +18,7 @@ void TieCache::Connect(std::function<void(const std::string&)> ask) {
   const std::lock_guard lock(mutex_);
   ask_ = std::move(ask);
   entries_.clear();
+  unwritten_.clear();
   announcements_.clear();
 }
 
@@ -52,6 +53,19 @@ void TieCache::Ask(const std::string& key, std::unique_lock<std::mutex> lock) {
   const auto ask = ask_;
   lock.unlock();
   ask(key);
+}
+
+void TieCache::PutUnwritten(const std::string& node_id, UnwrittenVolumes volumes) {
+  const std::lock_guard lock(mutex_);
+  unwritten_.erase(node_id);
+  if (!volumes.empty()) unwritten_.emplace(node_id, std::move(volumes));
+}
+
+std::optional<TieCache::Unwritten> TieCache::FindUnwritten(const Copy& copy) const {
+  const std::lock_guard lock(mutex_);
+  const auto node = unwritten_.find(copy.node_id());
+  if (node == unwritten_.end() || !node->second.contains(NameOf(copy))) return std::nullopt;
+  return node->second.at(NameOf(copy));
 }
 
 ServicePtr TieCache::Announcement::Find(const std::string& service_name) const {

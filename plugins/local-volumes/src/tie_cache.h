@@ -8,6 +8,7 @@
 #include <map>
 #include <memory>
 #include <mutex>
+#include <optional>
 #include <string>
 #include <vector>
 
@@ -27,6 +28,16 @@ class TieCache {
   void Put(const std::string& key, std::shared_ptr<const Ties> ties);
   // Drops the ties if nobody has used them since Put, and else asks for new ones.
   void Expire(const std::string& key);
+
+  // A node's last list has found that no task has written to the volume of a slot.
+  struct Unwritten {
+    TaskTime last_task{};     // the creation of the slot's newest task on that node
+    bool has_ended = true;    // no task of the slot could write any more
+    bool has_settled = true;  // each that could had been running for a while
+  };
+  using UnwrittenVolumes = std::map<std::string, Unwritten>;  // by name
+  void PutUnwritten(const std::string& node_id, UnwrittenVolumes volumes);
+  std::optional<Unwritten> FindUnwritten(const Copy& copy) const;
 
   // The services that a client is about to deploy.
   struct Announcement {
@@ -56,7 +67,8 @@ class TieCache {
   mutable std::mutex mutex_;
   std::function<void(const std::string&)> ask_;
   std::map<std::string, Entry> entries_;
-  std::deque<Announcement> announcements_;  // the newest first
+  std::map<std::string, UnwrittenVolumes> unwritten_;  // by the nodes' ids
+  std::deque<Announcement> announcements_;             // the newest first
 };
 
 }  // namespace swarm::local_volumes

@@ -57,6 +57,14 @@ std::string NameOfSource(const std::string& source, bool folder) {
   return text::Repaired(folder ? volumes::CleanPath(source) : source);
 }
 
+// A constraint already keeps the task on the node that has such a path.
+bool IsPathOfProject(const Task& task, const std::string& source) {
+  return std::ranges::any_of(task.service_annotations->labels(), [&source](const auto& label) {
+    return label.first.starts_with(volumes::kMountLabelPrefix) &&
+           label.second.ends_with(volumes::MountLabelValue("", source));
+  });
+}
+
 // Whether the task mounts something else where the volume of its slot was.
 bool Covers(const Task& task, const NodeVolume& volume) {
   const auto& mounts = task.spec->container().mounts();
@@ -68,7 +76,12 @@ bool Covers(const Task& task, const NodeVolume& volume) {
 
 }  // namespace
 
-std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
+std::string DeviceOf(const google::protobuf::Map<std::string, std::string>& options) {
+  const auto device = options.find("device");
+  return device == options.end() ? "" : device->second;
+}
+
+std::vector<VolumeMount> EveryMountOf(const Task& task, const pb::Node* node) {
   std::vector<VolumeMount> written;
   pb::ContainerSpec sources;
   bool has_templates = false;
@@ -81,19 +94,31 @@ std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
     const bool folder = mount.type() == pb::Mount::BIND;
     const bool ties =
         folder ? !mount.readonly() : volumes::IsOnLocalDisk(driver.name(), driver.options());
+    const bool creates = mount.bind_options().createmountpoint();
+    const bool needs_content =
+        folder && !per_task && (mount.readonly() || creates) && !IsPathOfProject(task, source);
     written.push_back({"", volumes::CleanPath(mount.target()), folder, !mount.readonly(),
-                       ties && !per_task, templated,
-                       folder && !mount.bind_options().createmountpoint()});
+                       ties && !per_task, templated, folder && !creates, needs_content});
+    const pb::Mount::VolumeOptions& options = mount.volume_options();
+    VolumeMount& added = written.back();
+    added.external = !folder && !options.labels().contains(access::kStackLabel);
+    added.device = DeviceOf(driver.options());
+    added.subpath = volumes::CleanPath(options.subpath()).substr(1);
     sources.add_mounts()->set_source(source);
     has_templates = has_templates || templated;
   }
-  std::vector<VolumeMount> out;
-  if (has_templates && !ExpandSources(task, node, &sources).ok()) return out;
+  if (has_templates && !ExpandSources(task, node, &sources).ok()) return {};
   int index = 0;
-  std::map<std::string, std::size_t> places;
-  for (VolumeMount& next : written) {
+  for (VolumeMount& next : written)
     next.name = NameOfSource(sources.mounts(index++).source(), next.folder);
-    if (next.name.empty()) continue;
+  std::erase_if(written, [](const VolumeMount& mount) { return mount.name.empty(); });
+  return written;
+}
+
+std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node) {
+  std::vector<VolumeMount> out;
+  std::map<std::string, std::size_t> places;
+  for (VolumeMount& next : EveryMountOf(task, node)) {
     const auto [same, is_new] = places.emplace(next.name, out.size());
     if (is_new) {
       out.push_back(std::move(next));
@@ -124,10 +149,10 @@ bool WouldUse(const Reader& store, const Task& task, const Copy& copy) {
 bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Copy& copy) {
   const NodeVolume& volume = copy.volume();
   if (volume.kind() == NodeVolume::SLOT && volume.slot().service_id() == task.service_id) {
-    return !Covers(task, volume);
+    return !Covers(task, volume) && !IsScratch(volume);
   }
   const auto mount = std::ranges::find(mounts, volume.name(), &VolumeMount::name);
-  return mount != mounts.end() && mount->ties && !IsShare(copy);
+  return mount != mounts.end() && mount->ties && !IsShare(copy) && !IsFile(copy);
 }
 
 Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
@@ -239,9 +264,9 @@ NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
     by_slot_[{task->service_id, task->slot}].push_back(task);
     for (const auto& mount : MountsOf(*task, node.get())) {
       by_name_[mount.name].push_back(task);
-      if (mount.folder && mount.ties &&
-          !volumes::HasPolicy(*task->service_annotations, volumes::kDisposable))
-        folders_.insert(mount.name);
+      if (volumes::HasPolicy(*task->service_annotations, volumes::kDisposable)) continue;
+      if (mount.folder && mount.ties) folders_.insert(mount.name);
+      if (mount.needs_content && task->slot != 0) read_paths_[mount.name] |= !mount.must_exist;
     }
   }
 }

@@ -24,9 +24,19 @@ struct VolumeMount {
   bool ties = false;  // the slot has its data in it, on one node only
   bool templated = false;
   bool must_exist = false;  // a node that lacks it rejects the task
+  // A read-only folder, or perhaps a single file. If it had content, no empty folder may replace
+  // it.
+  bool needs_content = false;
+  bool external = false;  // a named volume that the Compose file does not declare
+  std::string device{};   // DeviceOf its options
+  std::string subpath{};  // clean, or empty
 };
 
+// The part of a volume's options that says where its files lie. It is empty if they do not.
+std::string DeviceOf(const google::protobuf::Map<std::string, std::string>& options);
 // The named volumes and folders. Without `node`, names that depend on the node are left out.
+std::vector<VolumeMount> EveryMountOf(const Task& task, const pb::Node* node);
+// The same with each name only once.
 std::vector<VolumeMount> MountsOf(const Task& task, const pb::Node* node);
 // Those of the first slot.
 std::vector<VolumeMount> MountsOf(const ServicePtr& service);
@@ -84,9 +94,12 @@ class NodeUsers {
   std::vector<TaskPtr> Of(const NodeVolume& volume) const;
   // The folders in which they have data.
   const std::set<std::string>& folders() const { return folders_; }
+  // The paths whose content they need. The value is true if a node would create the path.
+  const std::map<std::string, bool>& read_paths() const { return read_paths_; }
 
  private:
   std::set<std::string> folders_;
+  std::map<std::string, bool> read_paths_;
   std::map<std::string, std::vector<TaskPtr>> by_name_;
   std::map<std::pair<std::string, std::uint64_t>, std::vector<TaskPtr>> by_slot_;
 };

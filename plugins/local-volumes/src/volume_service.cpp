@@ -27,7 +27,7 @@ VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
       admissions_(std::move(admissions)),
       background_(host.runtime().NewLoop("volume-lists", LoopKind::kBlocking)),
       calls_(context, std::move(own)),
-      inventory_(context, calls_, *background_, host.settings().GetDuration("interval")),
+      inventory_(context, calls_, *background_, ties, host.settings().GetDuration("interval")),
       ties_(ties),
       resolver_(context, calls_, inventory_, ties),
       author_(host, "local-volumes"),
@@ -281,6 +281,15 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
     for (const ServicePtr& service : services) {
       for (const Copy& copy : CopiesAround(*now, service)) nodes.insert(copy.node_id());
     }
+  }
+  // An external volume may have been created on any node since its last list.
+  const auto lacks_volume = [&now](const ServicePtr& service) {
+    return std::ranges::any_of(MountsOf(service), [&now](const VolumeMount& mount) {
+      return mount.external && !mount.templated && RankedCopies(*now, mount.name).empty();
+    });
+  };
+  if (std::ranges::any_of(planned, lacks_volume)) {
+    for (const auto& [id, report] : inventory_.Reports()) nodes.insert(id);
   }
   auto answer = [this, request, planned, reply = std::move(reply)](const Ties& ties) mutable {
     const ViewPtr view = context_.Read();

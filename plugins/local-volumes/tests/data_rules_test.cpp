@@ -3,6 +3,7 @@
 #include "data_plan.h"
 #include "placement.h"
 #include "second_writers.h"
+#include "swarm/times.h"
 #include "volume_world.h"
 
 namespace swarm::local_volumes {
@@ -49,19 +50,41 @@ pb::ServiceSpec SpecInStack(const std::string& name, const std::vector<std::stri
 
 class DataRulesTest : public LocalVolumesTest {
  protected:
-  void SetUp() override { Start(3); }
+  void SetUp() override {
+    Start(3);
+    cache_.Connect([](const std::string&) {});
+  }
 
   void Deploy(const pb::ServiceSpec& spec) {
     AddOnN1(spec.annotations().name(), {}, [&spec](pb::ServiceSpec& own) { own = spec; });
   }
   // Where the service's next task would go, with `ties_`.
-  volumes::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1) {
+  volumes::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1,
+                              const std::string& chosen_node = "") {
     const ServicePtr service = world_.view()->Get<pb::Service>(id);
     FindGroups({}, &ties_);
-    cache_.Connect([](const std::string&) {});
     ties_.versions[id] = service->spec_version().index();
     cache_.Put(TieKeyOf(*service), std::make_shared<const Ties>(ties_));
-    return AffinityToVolumes(ExampleTask(service, slot), *world_.view(), cache_);
+    Task next = ExampleTask(service, slot);
+    next.node_id = chosen_node;
+    return AffinityToVolumes(next, *world_.view(), cache_);
+  }
+  // n1 lists the VOLUME of the service's first slot, `age` after its task has started.
+  void ReportImageVolume(const std::string& id, const std::string& target, bool is_written,
+                         Duration age = std::chrono::minutes(1)) {
+    NodeVolume volume = Probed(id + ".1.data", Probe("a", is_written));
+    volume.set_kind(NodeVolume::SLOT);
+    volume.mutable_slot()->set_service_id(id);
+    volume.mutable_slot()->set_number(1);
+    volume.mutable_slot()->set_target(target);
+    const WallTime started = ToWallTime(LastTaskOfSlot(*world_.view(), id, 1)->updated_at);
+    cache_.PutUnwritten(
+        "n1", UnwrittenVolumesIn(*world_.view(), "n1", {{volume.name(), volume}}, started + age));
+    Report("n1", {volume});
+  }
+  void Crash(const std::string& id) {
+    world_.SetState(world_.Running(id).at(0)->id, pb::FAILED);
+    Pass();
   }
   // A line for each notice, which begins with its kind.
   std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
@@ -117,8 +140,7 @@ TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
   }
   Report("n1", {Probed("data", Probe("mount point", false))});
   EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("a new task will be waiting"));
-  world_.SetState(world_.Running("db").at(0)->id, pb::FAILED);
-  Pass();
+  Crash("db");
   EXPECT_THAT(Error("db"), HasSubstr("no longer has it: mount its disk"));
   Report("n1", {Probed("data", Probe("restored"))});
   EXPECT_THAT(Places("db"), ElementsAre("n1"));
@@ -134,8 +156,7 @@ TEST_F(DataRulesTest, DataIsMissedUntilAVersionWithoutItHasRun) {
       spec.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
       Constrain("node.id==" + node)(spec);
     });
-    world_.SetState(world_.Running(name).at(0)->id, pb::FAILED);
-    Pass();
+    Crash(name);
     Report("n1", {});
     EXPECT_EQ(GetCopy(*world_.view(), name, "n1").has_value(), node == "none");
   }
@@ -173,11 +194,72 @@ TEST_F(DataRulesTest, ASlotLeavesItsFolderOnlyForOneWithFiles) {
   SetAvailability("n1", pb::NodeSpec::ACTIVE);
   SetAvailability("n1", pb::NodeSpec::PAUSE);
   EXPECT_THAT(NextPlace("web").reason, HasSubstr("written by task"));
-  world_.SetState(world_.Running("web").at(0)->id, pb::FAILED);
-  Pass();
+  Crash("web");
   EXPECT_TRUE(NextPlace("web").pending);
   ties_.asked_at = WallTime::max();
   EXPECT_FALSE(NextPlace("web").required || NextPlace("web").pending);
+}
+
+void AsReadBind(pb::ServiceSpec& spec) {
+  AsBind(spec);
+  FirstMount(spec).set_readonly(true);
+  FirstMount(spec).mutable_bind_options()->set_createmountpoint(true);
+}
+
+TEST_F(DataRulesTest, AReaderGoesOnlyToNodesWithContent) {
+  AddOnN1("web", {"/site"}, AsReadBind);
+  Report("n1", {Probed("/site", Probe("first"))});
+  ties_.probes["/site"] = {{"n1", Probe("first")}, {"n2", Probe("a")}, {"n3", Probe("b")}};
+  EXPECT_TRUE(NextPlace("web").empty());
+  SetState("n1", pb::NodeStatus::DOWN);
+  EXPECT_THAT(Error("web"), HasSubstr("put the same files at that path on another node"));
+  ties_.probes["/site"] = {{"n2", Probe("")}, {"n3", Probe("mount point", false)}};
+  for (const std::uint64_t slot : {1, 2}) {
+    EXPECT_TRUE(NextPlace("web", slot).required);
+    EXPECT_THAT(NextPlace("web", slot).nodes, IsEmpty());
+  }
+  ties_.probes["/site"]["n3"] = Probe("synced");
+  EXPECT_THAT(NextPlace("web").nodes, ElementsAre("n3"));
+  // The rebalancer gives its tasks their nodes in advance.
+  EXPECT_THAT(NextPlace("web", 1, "n2").nodes, ElementsAre("n3"));
+  SetState("n1", pb::NodeStatus::READY);
+  EXPECT_EQ(Place("web"), "n1");
+  EXPECT_EQ(LabelOf(world_.Wanted("web").at(0)->extras->annotations, "swarm.expects:/site"),
+            "first");
+  // A new constraint does not lead to an empty folder either.
+  Update("web", Constrain("node.id==n2"));
+  EXPECT_THAT(NextPlace("web").reason, HasSubstr("waiting for folder /site on node n1"));
+}
+
+TEST_F(DataRulesTest, AReaderWaitsForContentThatItsNodeHasLost) {
+  FolderProbe file;
+  file.set_state(FolderProbe::NO_FOLDER);
+  for (const FolderProbe& content : {Probe("first"), file}) {
+    const std::string name = content.has_files() ? "folder" : "file";
+    const std::string path = "/mnt/" + name;
+    AddOnN1(name, {path}, AsReadBind);
+    Report("n1", {Probed(path, content)});
+    Report("n1", {Probed(path, Probe(""))});
+    Crash(name);
+    EXPECT_THAT(Error(name), HasSubstr("no longer has it"));
+    Report("n1", {Probed(path, content)});
+    EXPECT_EQ(Place(name), "n1");
+    Report("n1", {Probed(path, Probe("mount point", false))});
+    Crash(name);
+    EXPECT_EQ(Place(name), "");
+    EXPECT_EQ(Call(ForgetNow, path), "");
+    EXPECT_NE(Place(name), "");
+  }
+}
+
+TEST_F(DataRulesTest, AFolderWithoutContentHoldsNoReader) {
+  AddOnN1("empty", {"/empty"}, AsReadBind);
+  AddOnN1("emptied", {"/emptied"}, AsReadBind);
+  Report("n1", {Probed("/empty", Probe("a", false)), Probed("/emptied", Probe("b"))});
+  Report("n1", {Probed("/empty", Probe("a", false)), Probed("/emptied", Probe("b", false))});
+  EXPECT_FALSE(GetCopy(*world_.view(), "/empty", "n1"));
+  SetState("n1", pb::NodeStatus::DOWN);
+  for (const char* id : {"empty", "emptied"}) EXPECT_THAT(Place(id), testing::AnyOf("n2", "n3"));
 }
 
 TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
@@ -331,6 +413,130 @@ TEST_F(DataRulesTest, APlanNamesWhatStaysBehind) {
   }
   image_volumes_ = {"/db/files/", "/db/config"};
   EXPECT_EQ(PlanOf({db}), "");
+}
+
+TEST_F(DataRulesTest, APlanSeesSubpathsAndOptions) {
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data", "data"});
+  const auto second = [](pb::ServiceSpec& spec) {
+    return spec.mutable_task()->mutable_container()->mutable_mounts(1);
+  };
+  second(db)->set_target("/wal");
+  second(db)->mutable_volume_options()->set_subpath("one");
+  Deploy(db);
+  NodeVolume volume = Probed("data", Probe("a"));
+  Report("n1", {volume});
+  second(db)->mutable_volume_options()->set_subpath("./one/");
+  EXPECT_EQ(PlanOf({db}), "");
+  pb::ServiceSpec changed = db;
+  second(changed)->mutable_volume_options()->set_subpath("two");
+  EXPECT_EQ(PlanOf({changed}),
+            "CHANGED_MOUNT /wal changes to the subpath two of volume data on node n1: its files "
+            "stay behind in the subpath one\n");
+
+  changed = db;
+  auto& driver = *FirstMount(changed).mutable_volume_options()->mutable_driver_config();
+  (*driver.mutable_options())["device"] = "/mnt/disk";
+  const auto warns = HasSubstr("/db/files no longer leads to the files of volume data on node n1");
+  EXPECT_THAT(PlanOf({changed}), warns);
+  world_.RemoveService("shop_db");
+  Pass();
+  EXPECT_THAT(PlanOf({changed}), warns);
+  volume.set_executor("docker");
+  Report("n1", {volume});
+  EXPECT_THAT(PlanOf({changed}), Not(warns));
+}
+
+TEST_F(DataRulesTest, APlanSeesWherePlacementLeads) {
+  Report("n1", {Probed("data", Probe("imported"))});
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  EXPECT_EQ(PlanOf({db}), "");
+  pb::ServiceSpec elsewhere = SpecInStack("shop_backup", {"data"});
+  Constrain("node.id==n2")(elsewhere);
+  const auto starts_empty = HasSubstr("starts empty, without the files of volume data on node n1");
+  EXPECT_THAT(PlanOf({elsewhere}), starts_empty);
+  Deploy(db);
+  EXPECT_THAT(PlanOf({db, elsewhere}),
+              AllOf(starts_empty, HasSubstr("separate files"), Not(HasSubstr("shares"))));
+  pb::ServiceSpec spread = db;
+  spread.mutable_task()->mutable_placement()->set_max_replicas(1);
+  EXPECT_EQ(PlanOf({spread}), "");
+  spread.mutable_replicated()->set_replicas(3);
+  EXPECT_THAT(PlanOf({spread}), starts_empty);
+  Constrain("node.id==n2")(db);
+  EXPECT_THAT(PlanOf({db}), AllOf(HasSubstr("WAITING"), Not(starts_empty)));
+}
+
+TEST_F(DataRulesTest, APlanWarnsOfAMissingExternalVolume) {
+  pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
+  FirstMount(db).clear_volume_options();
+  EXPECT_THAT(PlanOf({db}), HasSubstr("CHANGED_MOUNT volume data is external, but no node"));
+  Report("n2", {Probed("data", Probe("a", false))});
+  EXPECT_EQ(PlanOf({db}), "");
+}
+
+TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
+  AddOnN1("cache", {});
+  ReportImageVolume("cache", "/data", false);
+  EXPECT_THAT(NextPlace("cache").nodes, ElementsAre("n1"));
+  // The task goes on if no other node could take its successor.
+  for (const char* node : {"n1", "n2", "n3"}) SetAvailability(node, pb::NodeSpec::PAUSE);
+  EXPECT_THAT(NextPlace("cache").nodes, ElementsAre("n1"));
+  SetAvailability("n2", pb::NodeSpec::ACTIVE);
+  EXPECT_THAT(NextPlace("cache").reason, HasSubstr("written by task"));
+  Crash("cache");
+  EXPECT_TRUE(NextPlace("cache").pending);
+  ReportImageVolume("cache", "/data", false);
+  EXPECT_FALSE(NextPlace("cache").required || NextPlace("cache").pending);
+  // Its last act was to save its data.
+  ReportImageVolume("cache", "/data", true);
+  EXPECT_THAT(NextPlace("cache").nodes, ElementsAre("n1"));
+  EXPECT_THAT(NextPlace("cache").reason, HasSubstr("swarm.volumes=disposable"));
+}
+
+TEST_F(DataRulesTest, AfterANodeHasFailedOnlyAListOfASettledTaskCounts) {
+  AddOnN1("cache", {});
+  ReportImageVolume("cache", "/data", false);
+  const TieCache::Unwritten settled = cache_.FindUnwritten(Stored("cache.1.data")).value();
+  ReportImageVolume("cache", "/data", false, std::chrono::seconds(1));
+  world_.EditNode("n1", [](pb::Node& node) {
+    node.mutable_status()->set_state(pb::NodeStatus::DOWN);
+    node.mutable_status()->set_message(std::string(constraint::kSilenceSuffix));
+  });
+  EXPECT_TRUE(NextPlace("cache").required);
+  cache_.PutUnwritten("n1", {{"cache.1.data", settled}});
+  EXPECT_FALSE(NextPlace("cache").required || NextPlace("cache").pending);
+  // The list is older than the slot's last task.
+  cache_.PutUnwritten("n1", {{"cache.1.data", {}}});
+  EXPECT_TRUE(NextPlace("cache").required);
+  // A new leader has no list.
+  cache_.PutUnwritten("n1", {});
+  EXPECT_TRUE(NextPlace("cache").required);
+}
+
+TEST_F(DataRulesTest, AVolumeAtTmpOrRunHoldsNoTask) {
+  const std::map<std::string, std::string> targets = {
+      {"api", "/tmp"}, {"daemon", "/run"}, {"queue", "/tmp/logs"}};
+  for (const auto& [id, target] : targets) {
+    AddOnN1(id, {});
+    ReportImageVolume(id, target, true);
+    SetAvailability("n1", pb::NodeSpec::DRAIN);
+    EXPECT_EQ(Place(id).empty(), id == "queue") << target;
+    EXPECT_EQ(Notice(id, VolumeNotice::LEFT_BEHIND), "");
+    SetAvailability("n1", pb::NodeSpec::ACTIVE);
+  }
+}
+
+TEST_F(DataRulesTest, APlanSaysThatFilesHideThoseOfANewImage) {
+  pb::ServiceSpec web = SpecInStack("shop_web", {});
+  Deploy(web);
+  ReportImageVolume("shop_web", "/www", true);
+  EXPECT_EQ(PlanOf({web}), "");
+  web.mutable_task()->mutable_container()->set_image("postgres:16");
+  EXPECT_THAT(PlanOf({web}), HasSubstr("the VOLUME /www keeps its present files, which hide"));
+  ReportImageVolume("shop_web", "/www", false);
+  EXPECT_EQ(PlanOf({web}), "");
+  web.mutable_update()->set_order(pb::UpdateConfig::START_FIRST);
+  EXPECT_THAT(PlanOf({web}), HasSubstr("keeps its present files with the order start-first"));
 }
 
 TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {

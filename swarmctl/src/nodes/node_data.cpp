@@ -9,6 +9,7 @@
 
 #include "output/words.h"
 #include "storage/volume_transfers.h"
+#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
@@ -27,6 +28,14 @@ std::vector<LocalVolume> ExistingCopies(const ListLocalVolumesResponse& found) {
     if (copy.state() != LocalVolume::MISSING) copies.push_back(copy);
   }
   return copies;
+}
+
+// Such a VOLUME of an image holds no task to its node.
+bool IsSlotVolumeWithoutData(const LocalVolume& copy) {
+  const NodeVolume& volume = copy.volume();
+  const bool is_empty =
+      volume.probe().state() == swarmd::v1::FolderProbe::FOLDER && !volume.probe().has_files();
+  return volume.has_slot() && (is_empty || volumes::IsScratchTarget(volume.slot().target()));
 }
 
 // Whether a task that other nodes could take over has its data in this copy.
@@ -143,7 +152,8 @@ std::vector<LocalVolume> DataOnThisNode(Invocation& run) {
 }
 
 void WarnOfDrainedData(Invocation& run, const pb::Node& node) {
-  const std::vector<LocalVolume> copies = DataOnNode(run, node, true);
+  std::vector<LocalVolume> copies = DataOnNode(run, node, true);
+  std::erase_if(copies, IsSlotVolumeWithoutData);
   NameDataLeft(run, "Warning: this data stays on the drained node:", copies);
   const bool needed = std::ranges::any_of(copies, HoldsDataOfSlot);
   // The scheduler may have placed the tasks elsewhere already.

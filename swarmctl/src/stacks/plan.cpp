@@ -226,10 +226,12 @@ class Planner {
       const auto changes = DiffMessages(CreationOptions(mount->second->volume_options()),
                                         CreationOptions(volume.options));
       if (changes.empty()) continue;
-      Warn(absl::StrCat(volume.place, ": volumes.", key),
-           absl::StrCat("nodes that have the volume ", volume.name,
-                        " keep it with its old options (", ChangesText(changes),
-                        "); give it another `name` to get a new, empty one"));
+      Warn(
+          absl::StrCat(volume.place, ": volumes.", key),
+          absl::StrCat("the options of volume ", volume.name, " change (", ChangesText(changes),
+                       "); a Docker Engine that has the volume ignores that, and the executor oci "
+                       "mounts it with the new `driver_opts`; give it another `name` to get a new, "
+                       "empty one"));
     }
   }
 

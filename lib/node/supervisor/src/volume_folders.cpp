@@ -14,6 +14,7 @@
 #include "supervisor/system.h"
 #include "swarm/times.h"
 #include "volumes/helper_protocol.h"
+#include "volumes/image_files.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::supervisor {
@@ -118,6 +119,10 @@ NodeVolume VolumeFolders::Describe(NodeVolume record) const {
 Status VolumeFolders::CreateFolder(const NodeVolume& volume) {
   SWARM_RETURN_IF_ERROR(WriteFirstRecord(volume));
   SWARM_RETURN_IF_ERROR(runtime_.files().CreateDirectory(PathOf(volume.name()), 0755));
+  if (volume.kind() == NodeVolume::SLOT && rules_.containers) {
+    SWARM_RETURN_IF_ERROR(WriteFileAtomically(
+        runtime_.files(), PathOf("." + volume.name() + volumes::kImageFilesEnding), "", 0600));
+  }
   return runtime_.files().SyncDirectory(parent_);
 }
 
@@ -205,7 +210,8 @@ Status VolumeFolders::RemoveFolder(const std::string& name) {
   Sweep(parent_);
   cache_.erase(name);
   (void)files.Remove(RecordPathOf(name));
-  for (const char* ending : {".lock", ".holders"}) (void)files.Remove(PathOf("." + name + ending));
+  for (const char* ending : {".lock", ".holders", ".users", volumes::kImageFilesEnding})
+    (void)files.Remove(PathOf("." + name + ending));
   return RemoveFillMarker(name);
 }
 

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -17,6 +18,7 @@
 #include "base/strings.h"
 #include "operations.h"
 #include "volumes/helper_protocol.h"
+#include "volumes/image_files.h"
 #include "volumes/placeholders.h"
 
 namespace swarm::volumes::program {
@@ -57,8 +59,19 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
+bool IsAsItsImageLeftIt(const fs::path& root) {
+  // swarmd waits for all probes for only two seconds.
+  static const auto kDeadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  std::string record;
+  std::getline(
+      std::ifstream(root.parent_path() / ("." + root.filename().native() + kImageFilesEnding)),
+      record);
+  return HasOnlyImageFiles(root, record, kDeadline);
+}
+
 // A folder that cannot be read, or not to its end, may have files.
 std::string ContentFlags(const fs::path& root) {
+  if (IsAsItsImageLeftIt(root)) return "";
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {

@@ -13,9 +13,10 @@
 namespace swarm::volumes {
 
 // "IDENTITY", or "IDENTITY@BOOT_ID" if it holds only until the next boot. It is empty if the volume
-// was not probed, and then just has to exist.
+// was not probed, and then just has to exist. Any file will do in place of a single file.
 inline std::string ExpectationOf(const NodeVolume& volume) {
   const FolderProbe& probe = volume.probe();
+  if (probe.state() == FolderProbe::NO_FOLDER) return "file";
   const bool ends =
       volume.kind() == NodeVolume::FOLDER && probe.temporary() && !probe.identity().empty();
   return ends ? probe.identity() + "@" + probe.boot_id() : probe.identity();

@@ -50,6 +50,11 @@ inline bool MayHoldData(const std::string& path) {
          !folder.starts_with("/var/run/");
 }
 
+// Whether an image's VOLUME at this clean path is for temporary files. One below it may have data.
+inline bool IsScratchTarget(std::string_view target) {
+  return target == "/tmp" || target == "/run" || target == "/var/run";
+}
+
 // `policy`: a value of kPolicyLabel.
 inline bool HasPolicy(const docker::swarmkit::v1::Annotations& service, std::string_view policy) {
   const auto found = service.labels().find(std::string(kPolicyLabel));

@@ -1,0 +1,82 @@
+#include "files.h"
+
+#include <algorithm>
+
+#include "volumes/expectation.h"
+
+namespace swarm::local_volumes {
+namespace {
+
+// The claims of a writable folder say who needs it.
+bool IsContentFor(const VolumeMount& mount, const Copy& copy) {
+  return mount.needs_content && Counts(copy) &&
+         (IsFile(copy) || (!mount.writable && ProbeOf(copy).has_files()));
+}
+
+bool Reads(const Reader& store, const Task& task, const Copy& copy) {
+  return std::ranges::any_of(MountsOf(task, NodeOf(store, copy).get()), [&](const auto& mount) {
+    return mount.name == NameOf(copy) && IsContentFor(mount, copy);
+  });
+}
+
+}  // namespace
+
+Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,
+              const std::string& node_id) {
+  Files out{GetCopy(store, mount.name, node_id)};
+  if (out.copy && !Counts(*out.copy)) out.copy.reset();
+  // A Docker Engine keeps the options that it has created a volume with. `oci` obeys each mount.
+  const auto is_fixed = [](const NodeVolume& volume) {
+    return volume.executor().empty() || volume.executor() == "docker";
+  };
+  out.device = out.copy && (mount.device.empty() || is_fixed(out.copy->volume()))
+                   ? DeviceOf(out.copy->volume().options())
+                   : mount.device;
+  const NodeProbes& probes = ties.ProbesOf(mount.name);
+  const auto probe = probes.find(node_id);
+  out.has_content =
+      probe == probes.end() ? out.copy && HasFiles(*out.copy) : HasContent(probe->second);
+  return out;
+}
+
+std::optional<ReadContent> ContentToRead(const Reader& store, const Task& task,
+                                         const pb::Service& service, const VolumeMount& mount) {
+  if (!mount.needs_content || IsGlobal(service) || IsDisposable(service)) return std::nullopt;
+  const TaskPtr last = LastTaskOfSlot(store, service.id(), task.slot);
+  std::optional<ReadContent> out;
+  for (const Copy& copy : FindCopies(store, Named(mount.name))) {
+    if (!IsContentFor(mount, copy)) continue;
+    const std::string last_node = last && Reads(store, *last, copy) ? last->node_id : "";
+    if (copy.node_id() == last_node) return ReadContent{copy, last_node};
+    // The labels of a removed node are not known, so the task might have been meant for it.
+    const NodePtr node = store.Get<pb::Node>(copy.node_id());
+    if (!out && !IsPerNode(service) && (!node || Allows(*task.spec, *node)))
+      out = ReadContent{copy, last_node};
+  }
+  return out;
+}
+
+bool WouldLack(const Reader& store, const Ties& ties, const VolumeMount& mount,
+               const ReadContent& content, const std::string& node_id) {
+  const Files files = FilesAt(store, ties, mount, node_id);
+  if (files.has_content) return false;
+  const NodeProbes& probes = ties.ProbesOf(mount.name);
+  const auto probe = probes.find(node_id);
+  if (files.copy && IsContentFor(mount, *files.copy)) {
+    return probe == probes.end() ||
+           volumes::IsLoss(volumes::ExpectationOf(files.copy->volume()), probe->second);
+  }
+  // A node that cannot tell may be tried if it would reject the task instead of creating a folder.
+  return node_id != content.last_node && !(probe == probes.end() && mount.must_exist);
+}
+
+bool HasReaders(const Reader& store, const Copy& copy) {
+  if (!IsFolder(copy)) return false;
+  return std::ranges::any_of(TasksOf(store, By::Node(copy.node_id())), [&](const TaskPtr& task) {
+    if (task->desired_state == pb::REMOVE || !Reads(store, *task, copy)) return false;
+    const TaskPtr last = LastTaskOfSlot(store, task->service_id, task->slot);
+    return last && last->id == task->id;
+  });
+}
+
+}  // namespace swarm::local_volumes
