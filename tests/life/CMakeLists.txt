@@ -50,6 +50,10 @@ life_suite(life_outages_test "${ci}" PLAY open_shop prepare_outages short_silenc
   long_silence stopped_worker dead_machine boot_without_manager)
 
 life_suite(life_seeds_test faults --seeds 3 4 5 6 --jobs 2)
+# Options, subpaths and constraints lead to other files. A reader and a service without data lose their node.
+life_suite(life_mounts_test faults PLAY add:a:database:volume add:b:uploads:volume constrain:b:n1 deploy:same:prune
+  subpath:a deploy:same:prune volume_options:a deploy:same:prune rename_service:b constrain:b:n2 deploy:same:prune
+  evict:drain evict:power_cut)
 life_suite(life_every_fault_test faults --machines mmmw --every-fault)
 set_tests_properties(life_every_fault_test PROPERTIES RUN_SERIAL ON)
 life_suite(life_docker_releases_test faults --executor docker --machines m PLAY ${releases})

@@ -3,7 +3,8 @@ import itertools
 
 from history import Violation
 
-NEVER_EMPTY, ONE_WRITER, NOTHING_DELETED = RULES = ("never-empty", "one-writer", "nothing-deleted")
+RULES = ("never-empty", "one-writer", "nothing-deleted", "no-needless-wait")
+NEVER_EMPTY, ONE_WRITER, NOTHING_DELETED, NO_NEEDLESS_WAIT = RULES
 
 
 def in_same_slot(a, b):
@@ -11,7 +12,11 @@ def in_same_slot(a, b):
 
 
 def name_same_data(a, b):
-    return (a.kind, a.source) == (b.kind, b.source)
+    return (a.kind, a.source, a.part) == (b.kind, b.source, b.part)
+
+
+def warns(plan, source, words):
+    return any(line.startswith("Warning") and source in line and words in line for line in plan.splitlines())
 
 
 def may_overlap(a, b):
@@ -36,6 +41,20 @@ class Model:
         self.unannounced = set()
         # The pairs of services of which the manual says that no rule can tell them from sharing.
         self.uncovered = set()
+        # The data of which a constraint may have given a service a separate copy.
+        self.separated = set()
+
+    def note_constraint(self, source, plan):
+        """A service with a constraint mounts `source`. `plan` is None if the user could not see one."""
+        if plan is None or warns(plan, source, "starts empty") or warns(plan, source, "separate files"):
+            self.separated.add(source)
+
+    def check_eviction(self, content, waiting):
+        """`content`: whether each running reader sees its file. `waiting`: the services without data that
+        have stayed down although another node could run them."""
+        self.require(NEVER_EMPTY, all(content), "a reader has got an empty folder in place of its files")
+        self.counters["needless waits"] += len(waiting)
+        self.require(NO_NEEDLESS_WAIT, not waiting, f"the services {waiting} have no data, and stay down")
 
     def looks_like_sharing(self, a, b):
         """A rename that changes the variables too, of which no client has told the leader."""
@@ -79,6 +98,8 @@ class Model:
                          f"volume prune has deleted {writer.kind} {writer.source}, which is still needed")
             self.counts[writer] = 0
             self.history.remove(writer)
+        # The files on a device outlive their volume, but nothing leads to their node any more.
+        self.history = [one for one in self.history if "/" not in one.part or one.source in needed]
 
     def after_own_deletion(self, files):
         """The user has deleted files. That is no permission to start without them."""
@@ -89,6 +110,8 @@ class Model:
 
     def predecessor(self, writer):
         """The last writer whose data this one has to find."""
+        if writer.source in self.separated:
+            return self.last(lambda other: name_same_data(writer, other) and in_same_slot(writer, other))
         if writer.kind == "volume":
             return self.last(lambda other: name_same_data(writer, other))
         if writer.kind == "folder":
@@ -106,5 +129,8 @@ class Model:
                          f"{writer} has started on {place} without the rows of {expected}")
             self.counters["starts with data"] += expected in spans
         elif is_empty and plan is not None and (former := self.last(lambda old: in_same_slot(writer, old))):
-            self.require(NEVER_EMPTY, former.source in plan,
+            # Any plan may name a volume that the service still mounts.
+            is_told = warns(plan, former.source, "stay") if former.source == writer.source else (
+                former.source in plan)
+            self.require(NEVER_EMPTY, is_told,
                          f"{writer} has started empty, and the deployment did not name {former.source}")

@@ -65,6 +65,23 @@ class RulesTest(unittest.TestCase):
         self.assertIsNone(self.broken(files, plan="shop_data stays"))
         self.assertIsNone(self.broken(files))
 
+    def test_a_plan_warns_of_another_part_of_the_same_volume(self):
+        files = disks([FIRST], [task(2, part="two")])
+        self.assertEqual(self.broken(files, plan="Warning: nodes keep shop_data"), NEVER_EMPTY)
+        self.assertIsNone(self.broken(files, plan="Warning: the files of shop_data stay behind"))
+
+    def test_a_constraint_excuses_a_separate_copy_only_after_a_warning_and_for_another_slot(self):
+        warning = "Warning: it starts empty, without shop_data"
+        for plan, service, rule in (("Note: shares shop_data", "other", NEVER_EMPTY),
+                                    (warning, "other", None), (warning, "id", NEVER_EMPTY)):
+            self.model.note_constraint("shop_data", plan)
+            self.assertEqual(self.broken(disks([FIRST], [task(2, service_id=service)])), rule)
+
+    def test_a_reader_keeps_its_files_and_a_service_without_data_does_not_wait(self):
+        self.model.check_eviction([True], [])
+        self.assertRaisesRegex(Violation, "empty folder", self.model.check_eviction, [False], [])
+        self.assertRaisesRegex(Violation, "stay down", self.model.check_eviction, [True], ["idle"])
+
     def test_only_sharing_that_the_file_asks_for_is_allowed(self):
         for changes, rule in (({}, ONE_WRITER), ({"service_id": "renamed"}, ONE_WRITER),
                               ({"slot": "2"}, None), ({"update_order": "start-first"}, None),
@@ -115,7 +132,8 @@ class SequencesTest(unittest.TestCase):
                 if step.kind is steps.Kind.EDIT:
                     step.function(life, *words)
             file = json.loads(project.text())
-            sources = {mount.split(":")[0] for each in file["services"].values() for mount in each["volumes"]}
+            sources = {mount.split(":")[0] if isinstance(mount, str) else mount["source"]
+                       for each in file["services"].values() for mount in each["volumes"]}
             self.assertEqual({source for source in sources if "/" not in source}, set(file["volumes"]))
 
     def test_a_wrong_step_is_refused_with_its_form(self):

@@ -12,6 +12,7 @@ FOLDERS = "/var/lib/srv"
 TARGETS = "/run/targets"
 PLAIN_IMAGE, IMAGE_WITH_VOLUME, IMAGE_VOLUME = "plain:1", "with-volume:1", TARGETS + "/state/current"
 MOUNTS = ("volume", "fixed-name", "folder", "prepared", "project", "image", "above-image")
+NAMED = ("volume", "fixed-name")
 
 
 @dataclass
@@ -24,11 +25,17 @@ class Service:
     target: str = TARGETS + "/data"
     replicas: int = 1
     update_order: str = "stop-first"
+    # These two count only for a named volume.
+    subpath: str = ""
+    disk: str = ""
+    node: str = "any"
 
 
 class Project:
-    def __init__(self, has_images=True):
-        self.stack, self.release, self.has_images = "notes", 1, has_images
+    def __init__(self, executor="oci"):
+        self.stack, self.release, self.has_images = "notes", 1, executor != "process"
+        # A Docker Engine ignores new options of a volume, and Debian's has no subpaths.
+        self.has_volume_options = executor == "oci"
         # By application.
         self.services = {}
         self.names = 0
@@ -51,6 +58,12 @@ class Project:
                 return "project", service.data
         return "image", IMAGE_VOLUME
 
+    def parts_of(self, service):
+        """The subpath and the device of its volume. Each may be empty."""
+        if service.mount not in NAMED or not self.has_volume_options:
+            return "", ""
+        return service.subpath, service.disk and f"{FOLDERS}/{service.disk}-{self.source_of(service)[1]}"
+
     def sources(self, *mounts):
         return {self.source_of(service)[1] for service in self.services.values() if service.mount in mounts}
 
@@ -69,6 +82,12 @@ class Project:
                 volumes[source] = {"name": source}
             case "project":
                 source = "./" + source
+        subpath, device = self.parts_of(service)
+        if device:
+            volumes[source]["driver_opts"] = {"type": "none", "o": "bind", "device": device}
+        if subpath:
+            volume = {"subpath": subpath}
+            return [{"type": "volume", "source": source, "target": service.target, "volume": volume}]
         return [f"{source}:{service.target}"]
 
     def text(self, resolved_in=None):
@@ -80,7 +99,7 @@ class Project:
                 kind, source = "folder", f"{resolved_in}/{source}"
             writer = Writer("{{.Task.ID}}", "{{.Service.ID}}", "{{.Service.Name}}", "{{.Task.Slot}}",
                             application, service.role, service.update_order, kind, source,
-                            f"{self.release}{service.target}")
+                            f"{self.release}{service.target}", "".join(self.parts_of(service)) or "-")
             services[service.name] = {
                 "image": IMAGE_WITH_VOLUME if kind == "image" else PLAIN_IMAGE,
                 "environment": {"WRITER": " ".join(writer), "ROLE": service.role,
@@ -88,6 +107,9 @@ class Project:
                 "volumes": self.mounts_of(service, volumes),
                 "deploy": {"replicas": service.replicas, "restart_policy": {"delay": "1s"},
                            "update_config": {"order": service.update_order, "monitor": "100ms"}}}
+            if service.node != "any":
+                placement = {"constraints": ["node.hostname==" + service.node]}
+                services[service.name]["deploy"]["placement"] = placement
             if not self.has_images:
                 script = SCRIPT.replace("/busybox ", "").replace("$", "$$")
                 services[service.name]["entrypoint"] = ["/bin/sh", "-c", script]

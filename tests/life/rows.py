@@ -18,6 +18,8 @@ class Writer(NamedTuple):
     source: str
     # What else its variables hold.
     version: str = "1"
+    # The subpath and the device, which choose other files under the name of the same volume.
+    part: str = "-"
 
     def __str__(self):
         return f"{self.service}.{self.slot} (task {self.task[:6]})"

@@ -8,7 +8,7 @@ import textwrap
 from pathlib import Path
 
 import disks
-from cluster import FAILURES, retry
+from cluster import FAILURES, VOLUMES, retry
 from image_archives import image_archive
 from project import FOLDERS, IMAGE_VOLUME, IMAGE_WITH_VOLUME, PLAIN_IMAGE, SCRIPT, Project
 
@@ -22,7 +22,7 @@ class User:
     def __init__(self, cluster, model, folder, verbose):
         self.cluster, self.model, self.folder, self.verbose = cluster, model, folder, verbose
         self.program = cluster.manager().build + "/bin/swarmctl"
-        self.project = Project(has_images=cluster.executor != "process")
+        self.project = Project(cluster.executor)
         self.checkouts, self.backup, self.plan, self.has_deployed = 1, None, None, False
         # The services that the hints of the last command name.
         self.to_remove = set()
@@ -80,11 +80,26 @@ class User:
     def checkout(number):
         return f"{FOLDERS}/checkout{number}"
 
-    def deploy(self, how, flags):
-        self.has_deployed = True
-        for folder in self.project.sources("prepared"):
+    def prepare_folders(self):
+        """A subpath has to exist before a task mounts it, so only an existing volume gets one."""
+        folders = self.project.sources("prepared")
+        for service in self.project.services.values():
+            subpath, device = self.project.parts_of(service)
+            if device:
+                folders.add(f"{device}/{subpath}")
+            elif subpath:
+                volume = f"{VOLUMES['oci']}/{self.project.source_of(service)[1]}"
+                homes = [node for node in self.cluster.nodes if node.is_on and node.path(volume).is_dir()]
+                service.subpath = subpath if homes else ""
+                for node in homes:
+                    retry(lambda: node.type(f"mkdir -p {volume}/{subpath} && sync {volume}"))
+        for folder in folders:
             for node in self.cluster.nodes:
                 retry(lambda: node.type(f"mkdir -p {folder} && sync {folder}"))
+
+    def deploy(self, how, flags):
+        self.has_deployed = True
+        self.prepare_folders()
         words = ["stack", "deploy", "-c", "compose.yaml", *flags, self.project.stack]
         if how == "laptop":
             printed = self.plan = self.deploy_from_laptop(words)
@@ -95,6 +110,11 @@ class User:
                                            for one in self.project.services.values()}
         else:
             printed = self.plan = self.swarmctl(*words, folder=self.write_checkout(self.project.text()))
+        for service in self.project.services.values():
+            if service.node != "any":
+                # Docker's client shows no plan. After a fault, the plan may have been lost.
+                self.model.note_constraint(self.project.source_of(service)[1],
+                                           None if how.startswith("docker") else printed)
         volumes = set() if printed is None else self.project.sources("volume", "fixed-name")
         self.releases[self.project.stack].append(volumes)
         if self.to_remove and "--prune" in flags:
