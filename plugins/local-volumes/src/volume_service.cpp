@@ -27,7 +27,7 @@ VolumeService::VolumeService(ComponentContext& context, InstanceContext& host,
       admissions_(std::move(admissions)),
       background_(host.runtime().NewLoop("volume-lists", LoopKind::kBlocking)),
       calls_(context, std::move(own)),
-      inventory_(context, calls_, *background_, host.settings().GetDuration("interval")),
+      inventory_(context, calls_, *background_, ties, host.settings().GetDuration("interval")),
       ties_(ties),
       resolver_(context, calls_, inventory_, ties),
       author_(host, "local-volumes"),
@@ -282,14 +282,17 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
       for (const Copy& copy : CopiesAround(*now, service)) nodes.insert(copy.node_id());
     }
   }
-  // Docker Compose may have created a volume since its node's last list.
+  // Docker Compose or a person may have created a volume since its node's last list.
   constexpr std::size_t kMostNodesToSearch = 16;
-  const bool has_unknown_volume = std::ranges::any_of(planned, [&now](const ServicePtr& service) {
-    return std::ranges::any_of(MountsOf(service), [&now](const VolumeMount& mount) {
-      return mount.ties && !mount.folder && FindCopies(*now, Named(mount.name), 1).empty();
-    });
+  const bool is_small = now->Count(Table::kNode) <= kMostNodesToSearch;
+  const auto is_sought = [&](const VolumeMount& mount) {
+    return (mount.external || (is_small && mount.ties && !mount.folder)) && !mount.templated &&
+           RankedCopies(*now, mount.name).empty();
+  };
+  const bool has_unknown_volume = std::ranges::any_of(planned, [&](const ServicePtr& service) {
+    return std::ranges::any_of(MountsOf(service), is_sought);
   });
-  if (has_unknown_volume && now->Count(Table::kNode) <= kMostNodesToSearch) {
+  if (has_unknown_volume) {
     const auto all = now->Find<pb::Node>(By::All());
     for (const NodePtr& node : *all) {
       if (CanBeAsked(node.get())) nodes.insert(node->id());

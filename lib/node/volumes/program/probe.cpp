@@ -5,6 +5,7 @@
 
 #include <algorithm>
 #include <cerrno>
+#include <chrono>
 #include <ctime>
 #include <filesystem>
 #include <fstream>
@@ -18,6 +19,7 @@
 #include "database_users.h"
 #include "operations.h"
 #include "volumes/helper_protocol.h"
+#include "volumes/image_files.h"
 #include "volumes/placeholders.h"
 
 namespace swarm::volumes::program {
@@ -58,6 +60,16 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
+bool IsAsItsImageLeftIt(const fs::path& root) {
+  // swarmd waits for all probes for only two seconds.
+  static const auto kDeadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  std::string record;
+  std::getline(
+      std::ifstream(root.parent_path() / ("." + root.filename().native() + kImageFilesEnding)),
+      record);
+  return HasOnlyImageFiles(root, record, kDeadline);
+}
+
 bool Has(const fs::path& folder, const char* name) {
   return ::access((folder / name).c_str(), F_OK) == 0;
 }
@@ -79,6 +91,7 @@ std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& dat
 
 // A folder that cannot be read, or not to its end, may have files.
 std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
+  if (IsAsItsImageLeftIt(root)) return "";
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {
