@@ -129,8 +129,11 @@ class Model:
                          f"{writer} has started on {place} without the rows of {expected}")
             self.counters["starts with data"] += expected in spans
         elif is_empty and plan is not None and (former := self.last(lambda old: in_same_slot(writer, old))):
+            # The slot may have waited through a deployment in which another replica got other data.
+            latest = self.last(lambda old: old.service_id == writer.service_id and
+                               not name_same_data(old, writer)) or former
             # Any plan may name a volume that the service still mounts.
-            is_told = warns(plan, former.source, "stay") if former.source == writer.source else (
-                former.source in plan)
+            is_told = any(warns(plan, old.source, "stay") if old.source == writer.source else
+                          old.source in plan for old in (former, latest))
             self.require(NEVER_EMPTY, is_told,
                          f"{writer} has started empty, and the deployment did not name {former.source}")

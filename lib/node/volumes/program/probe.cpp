@@ -60,14 +60,18 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
-bool IsAsItsImageLeftIt(const fs::path& root) {
-  // swarmd waits for all probes for only two seconds.
+// swarmd waits for all probes for only two seconds.
+bool IsLate() {
   static const auto kDeadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
+  return std::chrono::steady_clock::now() > kDeadline;
+}
+
+bool IsAsItsImageLeftIt(const fs::path& root) {
   std::string record;
   std::getline(
       std::ifstream(root.parent_path() / ("." + root.filename().native() + kImageFilesEnding)),
       record);
-  return HasOnlyImageFiles(root, record, kDeadline);
+  return HasOnlyImageFiles(root, record, &IsLate);
 }
 
 bool Has(const fs::path& folder, const char* name) {

@@ -7,7 +7,6 @@
 
 #include <sys/stat.h>
 
-#include <chrono>
 #include <cstdint>
 #include <filesystem>
 #include <functional>
@@ -22,17 +21,16 @@ inline constexpr std::uint64_t kMaxImageFiles = 100'000;
 
 // "COUNT SUM" of all that is no folder. It is empty if there are more than `max_files`, if time
 // runs out, or if anything cannot be read. No task can write to a file and keep its ctime.
-inline std::string FingerprintOf(
-    const std::string& folder, std::uint64_t max_files = kMaxImageFiles,
-    std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max()) {
+inline std::string FingerprintOf(const std::string& folder,
+                                 std::uint64_t max_files = kMaxImageFiles,
+                                 bool (*is_late)() = nullptr) {
   std::uint64_t count = 0;
   std::uint64_t sum = 0;
   std::error_code error;
   std::filesystem::recursive_directory_iterator entry(folder, error);
   for (; !error && entry != end(entry); entry.increment(error)) {
     struct stat file{};
-    if (lstat(entry->path().c_str(), &file) != 0 || std::chrono::steady_clock::now() > deadline)
-      return "";
+    if (lstat(entry->path().c_str(), &file) != 0 || (is_late && is_late())) return "";
     if (S_ISDIR(file.st_mode)) continue;
     if (++count > max_files) return "";
     std::string facts = entry->path().native().substr(folder.size());
@@ -45,12 +43,11 @@ inline std::string FingerprintOf(
 }
 
 // `record`: the text of the volume's record.
-inline bool HasOnlyImageFiles(
-    const std::string& folder, const std::string& record,
-    std::chrono::steady_clock::time_point deadline = std::chrono::steady_clock::time_point::max()) {
+inline bool HasOnlyImageFiles(const std::string& folder, const std::string& record,
+                              bool (*is_late)() = nullptr) {
   std::uint64_t count = 0;
   if (!(std::istringstream(record) >> count)) return false;
-  const std::string found = FingerprintOf(folder, count, deadline);
+  const std::string found = FingerprintOf(folder, count, is_late);
   return !found.empty() && record.starts_with(found + " ");
 }
 
