@@ -6,6 +6,7 @@
 
 #include "claims.h"
 #include "constraint/constraint.h"
+#include "constraint/defaults.h"
 #include "constraint/needs.h"
 #include "volumes/expectation.h"
 
@@ -52,7 +53,7 @@ class GroupChoice {
     for (const ServicePtr& member : group_) {
       Keep([&member](const pb::Node& node) { return Allows(member->spec().task(), node); });
       const constraint::ExecutorNeed need(member->spec().task(), &member->spec().annotations(),
-                                          false);
+                                          constraint::ClusterRequiresImages(store_));
       Keep([&need](const pb::Node& node) {
         return need.LackOn(node) == constraint::ExecutorNeed::Lack::kNone;
       });
