@@ -19,6 +19,9 @@ constexpr Duration kDataPoll = std::chrono::seconds(1);
 // start, and from when it runs.
 constexpr Duration kCreationAfterStart = std::chrono::seconds(5);
 constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
+// Data that is still empty after that may belong to a server with a slow entrypoint. Only a task of
+// another stack waits this much longer, because replicas often share an empty volume for uploads.
+constexpr Duration kSlowCreation = std::chrono::seconds(30);
 
 Status WaitFor(const std::string& data, const std::string& rest) {
   return {Code::kUnavailable, constraint::DataWaitText(data) + rest};
@@ -167,6 +170,7 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   if (first == end && !findings.lists.ok())
     return WaitFor(data.name, ": " + findings.lists.message());
   bool is_new = !other.expected.contains(data.name);
+  bool is_empty = true;
   for (auto at = first; at != end; ++at) {
     const FolderProbe& probe = at->second.probe();
     SWARM_RETURN_IF_ERROR(CheckAnswered(at->second));
@@ -184,7 +188,12 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
     }
     // The other task may also be about to open what has passed for a backup.
     is_new = is_new || !probe.has_files() || probe.database();
+    is_empty = is_empty && !probe.has_files();
   }
+  const bool is_stranger =
+      user.writer.stack != other.writer.stack && other.creates_until != SteadyTime();
+  if (is_empty && is_stranger && clock_.SteadyNow() < other.creates_until + kSlowCreation)
+    return wait(data.name, ": it may be creating a database, so this task waits up to 30 s");
   const bool undecided = is_new && !of_slot && clock_.SteadyNow() < other.creates_until;
   return undecided ? User().status : Status::Ok();
 }

@@ -397,6 +397,18 @@ TEST_F(LocalVolumesTest, OnlyOneStackOrALabelSharesADatabase) {
   EXPECT_EQ(WaitOf(labelled), "runs");
 }
 
+TEST_F(LocalVolumesTest, AnotherStackWaitsForADatabaseThatIsCreatedLate) {
+  SwitchDefaults();
+  FolderProbe& probe = first.AddProbed("db");
+  probe.set_has_files(false);
+  EXPECT_EQ(WaitOf(StrictWriter("shop_db")), "runs");
+  rig.sim.RunFor(10s);
+  EXPECT_EQ(WaitOf(StrictWriter("shop_backup")), "runs");
+  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("may be creating a database"));
+  rig.sim.RunFor(30s);
+  EXPECT_EQ(StatusOf("store_db").state(), pb::RUNNING);
+}
+
 TEST_F(LocalVolumesTest, WritersFromBeforeTheRuleKeepTheirPartners) {
   SwitchDefaults();
   AddDatabase("db", FolderProbe::SERVED).add_foreign_writers()->set_confirmed(true);

@@ -224,15 +224,19 @@ TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::s
   for (const auto& [name, volume] : listed) {
     if (!IsUnwritten(volume) || IsScratch(volume) || volume.slot().number() == 0) continue;
     TieCache::Unwritten& found = out[name];
+    bool has_task = false;
     for (const TaskPtr& task :
          TasksOf(before, By::Slot(volume.slot().service_id(), volume.slot().number()))) {
       if (task->node_id != node_id) continue;
       found.last_task = std::max(found.last_task, task->created_at);
       if (!IsOnNode(*task)) continue;
-      found.has_ended = false;
+      has_task = true;
       found.has_settled &=
           task->status.state == pb::RUNNING && ToWallTime(task->updated_at) + kFirstWrites <= now;
     }
+    // The leader ends a task that breaks a constraint at once, while its program still stops.
+    if (volume.in_use() && !has_task) found.has_settled = false;
+    found.has_ended = !has_task && !volume.in_use();
   }
   return out;
 }

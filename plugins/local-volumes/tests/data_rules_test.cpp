@@ -71,8 +71,9 @@ class DataRulesTest : public LocalVolumesTest {
   }
   // n1 lists the VOLUME of the service's first slot, `age` after its task has started.
   void ReportImageVolume(const std::string& id, const std::string& target, bool is_written,
-                         Duration age = std::chrono::minutes(1)) {
+                         Duration age = std::chrono::minutes(1), bool in_use = false) {
     NodeVolume volume = Probed(id + ".1.data", Probe("a", is_written));
+    volume.set_in_use(in_use);
     volume.set_kind(NodeVolume::SLOT);
     volume.mutable_slot()->set_service_id(id);
     volume.mutable_slot()->set_number(1);
@@ -567,6 +568,9 @@ TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
   SetAvailability("n2", pb::NodeSpec::ACTIVE);
   EXPECT_THAT(NextPlace("cache").reason, HasSubstr("written by task"));
   Crash("cache");
+  EXPECT_TRUE(NextPlace("cache").pending);
+  // The leader has ended the task, but its container still stops.
+  ReportImageVolume("cache", "/data", false, std::chrono::minutes(1), true);
   EXPECT_TRUE(NextPlace("cache").pending);
   ReportImageVolume("cache", "/data", false);
   EXPECT_FALSE(NextPlace("cache").required || NextPlace("cache").pending);

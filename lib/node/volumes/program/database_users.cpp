@@ -40,6 +40,12 @@ void AddId(const Path& path, std::set<FileId>* ids) {
     ids->emplace(info.stx_dev_major, info.stx_dev_minor, info.stx_ino);
 }
 
+std::uint32_t OwnerOf(const Path& path) {
+  struct statx info{};
+  statx(AT_FDCWD, path.c_str(), AT_STATX_DONT_SYNC | AT_NO_AUTOMOUNT, STATX_UID, &info);
+  return info.stx_uid;
+}
+
 std::string TextOf(const Path& path) {
   return base::ReadAll(base::Fd(open(path.c_str(), O_RDONLY)).get());
 }
@@ -80,8 +86,9 @@ std::map<std::string, Process> ReadProcesses() {
     Process& process = out[folder.filename()];
     process.name = line.substr(begin, end - begin);
     process.parent = words[1];
-    // A person's shell in the folder is no server.
-    if (words[4] == "0") AddId(folder / "cwd", &process.used);
+    // A person's shell in the folder is no server. It has a terminal, or belongs to another user.
+    if (words[4] == "0" && OwnerOf(folder) == OwnerOf(folder / "cwd"))
+      AddId(folder / "cwd", &process.used);
     for (const Path& link : EntriesOf(folder / "fd", kDescriptorsPerProcess)) {
       struct stat mode{};
       if (lstat(link.c_str(), &mode) == 0 && (mode.st_mode & S_IWUSR) != 0)
