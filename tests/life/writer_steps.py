@@ -20,7 +20,7 @@ REFUSAL = "two machines have the identity"
 
 def variables(folder: str, target: str, *task: str) -> dict[str, str]:
     """`task` has the first four fields of a `Writer`."""
-    writer = Writer._make([*task, Path(folder).name, "database", "stop-first", "folder", folder, "1"])
+    writer = Writer._make([*task, Path(folder).name, "database", "stop-first", "folder", folder, "1", "-"])
     return {"WRITER": " ".join(writer), "ROLE": "database", "FOLDER": target}
 
 
