@@ -63,8 +63,8 @@ swarm_add_library(network_overlay_switch
           src/switch_forwarding.cpp src/switch_holder.cpp
           src/switch_network.cpp src/switch_peers.cpp src/switch_plug.cpp src/switch_task.cpp
           src/switch_uplink.cpp src/requirements.cpp src/host_watch.cpp src/stale_flows.cpp
-          src/switch_mtu.cpp src/switch_other_networks.cpp
-  LINK swarm_links network_overlay_balancing network_overlay_host network_overlay_name_process
+          src/switch_mtu.cpp src/switch_other_networks.cpp src/switch_tunnels.cpp src/tunnel_guard.cpp
+  LINK swarm_attachment swarm_links network_overlay_reach network_overlay_balancing network_overlay_host network_overlay_name_process
        swarm_machine_check)
 target_include_directories(network_overlay_switch PUBLIC src)
 
@@ -91,7 +91,7 @@ swarm_add_plugin(network-overlay
           src/overlay_networks.cpp src/overlay_paths.cpp src/overlay_repair.cpp src/overlay_tasks.cpp src/overlay_unit.cpp
           src/peers.cpp src/published_ports.cpp src/records.cpp src/saved_tasks.cpp src/services.cpp
           src/task_plan.cpp src/overlay_address.cpp src/path_monitor.cpp src/subnet_overlaps.cpp
-          src/overlay_names.cpp src/overlay_snapshot.cpp src/own_names.cpp
+          src/overlay_names.cpp src/overlay_snapshot.cpp src/overlay_tunnels.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
        swarm_cluster_defaults swarm_domains swarm_volume_roles)

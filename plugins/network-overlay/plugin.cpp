@@ -36,6 +36,11 @@ constexpr SettingDescriptor kSettings[] = {
      .default_value = "true",
      .help =
          "Try forwarding and the published ports of other nodes, for `swarmctl network check`."},
+    {.key = "trusted_sources",
+     .type = SettingType::kStringList,
+     .default_value = "[]",
+     .help = "Addresses or subnets from which tunnel packets are accepted besides those of the "
+             "cluster's members, for a node that sends from another address than it announces."},
     {.key = "optional",
      .type = SettingType::kBool,
      .default_value = "false",

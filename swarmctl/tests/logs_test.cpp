@@ -41,6 +41,17 @@ TEST_F(LogsTest, ShowsTimesAndDetailsOrTheTextAlone) {
   EXPECT_EQ(Run({"service", "logs", "web", "--raw"}).out, "hi\n");
 }
 
+TEST_F(LogsTest, ATerminalGetsColoursButNoCommands) {
+  const std::string text = "\x1b]0;title\a\x1b[2J\x1b[1;31mr\u00f6d\tx\ry\u009bz\r\n";
+  pb::SubscribeLogsMessage batch;
+  batch.add_messages()->set_data(text);
+  manager_->stream = {Payload::Of(batch)};
+  EXPECT_EQ(Run({"service", "logs", "web", "--raw"}).out, text);
+  output_columns_ = 80;
+  EXPECT_EQ(Run({"service", "logs", "web", "--raw"}).out,
+            "\\x1b]0;title\\a\\x1b[2J\x1b[1;31mr\u00f6d\tx\\ry\\u009bz\r\n\x1b[m");
+}
+
 TEST_F(LogsTest, OnlyTheFirstPieceOfALineHasABeginning) {
   manager_->stream = {Payload::Of(Make<pb::SubscribeLogsMessage>(R"(
     messages { context { node_id: "n" task_id: "t" } data: "long" }

@@ -20,7 +20,7 @@ from namespace_cluster import BIN, main, shell, until  # noqa: E402
 from stand_ins import stand_in  # noqa: E402
 
 OLD_ENGINE = "unix:///run/old1.sock"
-OVER_SSH = re.compile(r"swarmctl (init ssh|node add|cluster upgrade)")
+OVER_SSH = re.compile(r"swarmctl (init .*ssh://|node add|cluster upgrade)")
 # These only read. A reader repeats them until a task has started or a certificate has arrived.
 REPEATABLE = re.compile(r'^curl |^swarmctl status|"select ')
 

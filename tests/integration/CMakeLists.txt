@@ -13,6 +13,17 @@ function(swarm_add_namespace_test name script label)
     ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
 endfunction()
 
+# The same in the virtual machine with Debian's kernel, in the stage `emulated`.
+function(swarm_add_emulated_namespace_test name script)
+  if(NOT SWARM_TESTS)
+    return()
+  endif()
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tools/virtual-machine
+    ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
+  set_tests_properties(${name} PROPERTIES LABELS emulated TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
+    ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")
+endfunction()
+
 swarm_add_folders(*)
 
 # Such suites of a single plugin lie in its folder.

@@ -61,6 +61,11 @@ life_suite(life_status_test faults PLAY open_shop lasting_fault:n3:4789 await_ca
   lasting_fault:n3:4242 lasting_fault:n3:swarmd await_calm lasting_fault:n2:one-link await_calm)
 life_suite(life_second_writers_test faults --machines mw PLAY renamed_image:n2:swarmctl renamed_image:n1:docker
   foreign_container:n1:swarmctl foreign_container:n2:docker open_shop clone_during_outage)
+set(passwords open_shop new_password:kill_swarmd:n1:during new_password:reboot:n2:during)
+foreach(fault 4242 7946 4789 stop_swarmd pause_swarmd pause_helpers power_cut cut_link stall deaf mute isolate no_space)
+  list(APPEND passwords new_password:${fault}:n4:before)
+endforeach()
+life_suite(life_passwords_test faults --machines mmmw PLAY ${passwords})
 life_suite(life_chat_test faults --machines mmm PLAY open_shop busy_minutes:30)
 life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
 function(life_sweep victim role machines)

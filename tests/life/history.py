@@ -73,6 +73,8 @@ class Period:
     # "visits" or "orders", if such a request had to wait for its answer.
     delayed: set[str] = field(default_factory=set)
     verdicts: list[Verdict] = field(default_factory=list)
+    # The pages that nodes have served without the password in passwords.py, as (node, page).
+    open_pages: set[tuple[str, str]] = field(default_factory=set)
     # The state at the end: the tasks that have a container, and the slots of `web`.
     running: list[Task] = field(default_factory=list)
     slots: set[str] = field(default_factory=set)

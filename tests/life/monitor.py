@@ -37,16 +37,28 @@ class Monitor:
         done = manager.attempt("status", "--format", "json")
         return json.loads(done.stdout), done.stderr
 
+    def still_fails(self, who: str, since: float, moment: float) -> bool:
+        """Waits for a request that was sent after `moment`. An earlier request can hang for seconds after
+        the service has recovered, so it says nothing against a status that sees no problem."""
+        visitors = self.visitors
+        while visitors.failing_since.get(who) == since:
+            if visitors.last_failed.get(who, since) >= moment:
+                return True
+            if visitors.ending.wait(0.1):
+                break
+        return False
+
     def note_verdict(self) -> None:
         period, asked, before = self.history.now, time.monotonic(), dict(self.visitors.failing_since)
         problems, unchecked = self.ask()
+        answered, is_calm = time.monotonic(), not problems and not unchecked
         still = [(asked - since, who) for who, since in before.items()
-                 if self.visitors.failing_since.get(who) == since]
+                 if self.still_fails(who, since, answered if is_calm else since)]
         outages = {name[1]: problem["text"] for problem in problems
                    if problem["severity"] == "outage"
                    and (name := re.match(r"Service shop_(\w+)", problem["text"]))}
         seconds, who = max(still, default=(0.0, ""))
-        period.verdicts.append(Verdict(seconds, who, not problems and not unchecked, outages))
+        period.verdicts.append(Verdict(seconds, who, is_calm, outages))
 
     def lasting_problems(self, excused: str) -> list[str]:
         """Waits for the problems to end, apart from those whose texts match `excused`."""

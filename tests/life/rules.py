@@ -175,6 +175,15 @@ def no_failed_request(history: History) -> Iterator[str]:
 
 
 @rule
+def password_holds(history: History) -> Iterator[str]:
+    """No node ever serves the content of a release with a password without that password. The rule does not
+    depend on timing, because the content exists only in that release."""
+    for node, page in history.now.open_pages.copy():
+        if page == "private":
+            yield f"{node} has served the private page without the password"
+
+
+@rule
 def failure_is_reported(history: History) -> Iterator[str]:
     """If a visitor has failed for half a minute, `status` does not say that all is well."""
     for verdict in history.now.verdicts:

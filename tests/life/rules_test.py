@@ -59,6 +59,10 @@ class RulesTest(unittest.TestCase):
             verdict = Verdict(seconds, "the visits at n1", is_calm, {})
             self.assertEqual(broken(([], {"verdicts": [verdict]})), rules)
 
+    def test_only_the_earlier_page_is_served_without_the_password(self) -> None:
+        self.assertEqual(broken(([], {"open_pages": {("n2", "public")}})), set())
+        self.assertEqual(broken(([], {"open_pages": {("n2", "private")}})), {"password-holds"})
+
     def test_a_service_that_serves_has_no_outage(self) -> None:
         verdicts = [Verdict(0, "", False, {"db": "Service shop_db fails"})]
         self.assertEqual(broken(([], {"verdicts": verdicts})), {"no-false-outage"})

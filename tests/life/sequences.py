@@ -8,6 +8,7 @@ import data_steps
 import drills  # noqa: F401
 import faults  # noqa: F401
 import outages  # noqa: F401
+import passwords  # noqa: F401
 import races  # noqa: F401
 import writer_steps
 from steps import NODE, STEPS, Kind, Step

@@ -55,6 +55,12 @@ case ${1:-order-${TASK%/*}} in
     as="/usr/bin/setpriv --reuid postgres --regid postgres --init-groups"
     [ -s /data/pg/PG_VERSION ] || $as initdb --no-sync -D /data/pg
     exec $as postgres -D /data/pg ;;
+  page)
+    trap 'exit 0' TERM
+    prepare
+    echo "$2" > /www/index.html || exit 1
+    listen 80
+    pause 99999 ;;
   idle)
     trap 'exit 0' TERM
     report starts

@@ -25,13 +25,13 @@ TLS = ssl.SSLContext(ssl.PROTOCOL_TLS_CLIENT)
 TLS.check_hostname, TLS.verify_mode = False, ssl.CERT_NONE
 
 
-def fetch(node: Node, path: str, by_domain: bool) -> str:
+def fetch(node: Node, path: str, by_domain: bool, host: str = DOMAIN, headers: str = "") -> str:
     with contextlib.ExitStack() as stack:
         connection = stack.enter_context(
             socket.create_connection((node.address, 443 if by_domain else 8080), PATIENCE))
         if by_domain:
-            connection = stack.enter_context(TLS.wrap_socket(connection, server_hostname=DOMAIN))
-        connection.sendall(f"GET {path} HTTP/1.0\r\nHost: {DOMAIN}\r\n\r\n".encode())
+            connection = stack.enter_context(TLS.wrap_socket(connection, server_hostname=host))
+        connection.sendall(f"GET {path} HTTP/1.0\r\nHost: {host}\r\n{headers}\r\n".encode())
         answer = stack.enter_context(connection.makefile("rb")).read().decode()
     head, _, body = answer.partition("\r\n\r\n")
     check(" 200 " in head[:13], f"{node.name} answers {answer[:40]!r}")
@@ -52,6 +52,8 @@ class Visitors:
         self.seen: set[Task] = set()
         # For each visitor whose last request has failed, when its first failure in a row was sent.
         self.failing_since: dict[str, float] = {}
+        # When each visitor sent its last request that has failed.
+        self.last_failed: dict[str, float] = {}
         self.orders, self.ending = itertools.count(1), threading.Event()
 
     def start(self) -> None:
@@ -88,6 +90,7 @@ class Visitors:
                     self.counters[name + " answered"] += 1
                 except FAILURES as error:
                     self.failing_since.setdefault(who, sent)
+                    self.last_failed[who] = sent
                     self.counters[name + " failed"] += 1
                     way = "domain" if by_domain else "port"
                     failures.append((node.name, f"{time.strftime('%T')}, by the {way}: {error}"))

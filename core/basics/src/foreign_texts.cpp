@@ -102,7 +102,8 @@ constexpr PhraseText kPhrases[] = {
     {Phrase::kPullBegins, kStart, "Pulling from"},
     {Phrase::kLayerComplete, kWhole, "Pull complete"},
     {Phrase::kLayerComplete, kWhole, "Already exists"},
-    {Phrase::kProxyWarning, kStart, "the prox"}};
+    {Phrase::kProxyWarning, kStart, "the prox"},
+    {Phrase::kCannotEncrypt, kAnywhere, " cannot encrypt its overlay traffic: "}};
 
 }  // namespace
 

@@ -85,4 +85,15 @@ bool IpPrefix::Overlaps(const IpPrefix& other) const {
   return true;
 }
 
+bool IsPublicAddress(std::string_view text) {
+  const auto address = IpAddress::Parse(text);
+  if (!address || address->unspecified() || address->loopback()) return false;
+  // Carriers and VPNs such as Tailscale use 100.64.0.0/10.
+  for (const char* subnet : {"10.0.0.0/8", "172.16.0.0/12", "192.168.0.0/16", "100.64.0.0/10",
+                             "169.254.0.0/16", "fc00::/7", "fe80::/10"}) {
+    if (IpPrefix::Parse(subnet)->Contains(*address)) return false;
+  }
+  return true;
+}
+
 }  // namespace swarm::base

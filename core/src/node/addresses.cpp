@@ -113,6 +113,16 @@ std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& ow
   return address.ToString();
 }
 
+std::vector<std::string> ReachableAddresses(const std::vector<OwnAddress>& own,
+                                            const std::string& first) {
+  std::vector<std::string> out;
+  for (const OwnAddress& address : own) {
+    if (!address.bridge && Global(address))
+      out.insert(address.text == first ? out.begin() : out.end(), address.text);
+  }
+  return out;
+}
+
 bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip) {
   return ip.starts_with("127.") || std::ranges::find(own, ip, &OwnAddress::text) != own.end();
 }

@@ -31,6 +31,10 @@ SWARM_EXPORT std::string OwnAddressTowards(const std::string& address);
 // link-local addresses are not global; with no other the answer is loopback.
 SWARM_EXPORT std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& own);
 
+// The addresses that other machines may reach, with `first` in front if it is one of them.
+std::vector<std::string> ReachableAddresses(const std::vector<OwnAddress>& own,
+                                            const std::string& first);
+
 // Whether the IP address is one of these, or a loopback address.
 bool HasAddress(const std::vector<OwnAddress>& own, const std::string& ip);
 

@@ -1,6 +1,7 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/foreign_texts.h"
 #include "base/strings.h"
 #include "config/token_file.h"
 #include "node/addresses.h"
@@ -307,6 +308,12 @@ void Node::Life::OnSessionEnd(const Status& why) noexcept {
   Then([this, why] {
     if (why.cause() == Cause::kNodeRemoved) return OnExpelled();
     if (why.cause() == Cause::kUnknownAuthority) OnUnknownAuthority(why);
+    if (foreign::Says(why.message(), foreign::Phrase::kCannotEncrypt)) {
+      const std::string hint =
+          "\nhint: this node gets no tasks until that is corrected. To take it out of the cluster, "
+          "run `swarmctl leave --force`";
+      OnMembership({MembershipEvent::kRefused, why.WithMessage(why.message() + hint)});
+    }
   })();
 }
 

@@ -3,6 +3,7 @@
 #include <optional>
 #include <utility>
 
+#include "node/addresses.h"
 #include "swarm/call_filter.h"
 #include "swarmd/v1/membership.pb.h"
 
@@ -118,7 +119,10 @@ Status MembershipService::Serve(std::string_view method, const Payload& request,
   const std::string& word = change.options.node().availability();
   if (!word.empty() && word != "active" && word != "pause" && word != "drain")
     return {Code::kInvalidArgument, "availability \"" + word + "\": write active, pause or drain"};
-  change.done = Respond(std::move(reply));
+  const bool enters =
+      change.kind == MembershipRequest::kInit || change.kind == MembershipRequest::kJoin;
+  change.done =
+      Respond(std::move(reply), false, enters ? std::optional(change.manager) : std::nullopt);
   membership_.Submit(std::move(change));
   return {};
 }
@@ -142,8 +146,10 @@ Status MembershipService::Leave(bool force, UnaryReply& reply) {
   return {};
 }
 
-Function<void(Status)> MembershipService::Respond(UnaryReply reply, bool leaves) {
-  return [this, leaves, reply = std::move(reply)](const Status& status) mutable {
+Function<void(Status)> MembershipService::Respond(UnaryReply reply, bool leaves,
+                                                  std::optional<std::string> manager) {
+  return [this, leaves, manager = std::move(manager),
+          reply = std::move(reply)](const Status& status) mutable {
     if (!status.ok()) return reply(status);
     const Membership::Now now = membership_.Look();
     swarmd::v1::MembershipResponse response;
@@ -151,6 +157,12 @@ Function<void(Status)> MembershipService::Respond(UnaryReply reply, bool leaves)
     response.set_node_id(now.node_id);
     response.set_ready(ready_ && !stopping_);
     if (leaves) response.set_kept_logs(kept_logs_);
+    if (manager) {
+      // The node has just connected there, so a name resolves at once.
+      const std::string used = manager->empty() ? "" : OwnAddressTowards(*manager);
+      for (const std::string& address : ReachableAddresses(OwnAddresses(), used))
+        response.add_addresses(address);
+    }
     reply(Payload::Of(std::move(response)));
   };
 }

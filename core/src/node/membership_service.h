@@ -4,6 +4,7 @@
 
 #include <atomic>
 #include <cstdint>
+#include <optional>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -37,8 +38,10 @@ class MembershipService final : public CallTarget {
   // Calls `reply` unless it returns an error.
   Status Serve(std::string_view method, const Payload& request, UnaryReply& reply);
   Status Leave(bool force, UnaryReply& reply);
-  // Replies with the error, or with the node's state at that time.
-  Function<void(Status)> Respond(UnaryReply reply, bool leaves = false);
+  // Replies with the error, or with the node's state at that time. With `manager`, which may be
+  // empty, the reply also has the machine's addresses.
+  Function<void(Status)> Respond(UnaryReply reply, bool leaves = false,
+                                 std::optional<std::string> manager = {});
 
   OwnMembership& membership_;
   CallTarget& table_;

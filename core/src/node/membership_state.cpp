@@ -176,6 +176,9 @@ MembershipStep NextMembership(const MembershipState& before, const MembershipEve
     case kTimeout:
       if (!state.restarting) Answer(step, state.entering);
       break;
+    case kRefused:
+      Answer(step, state.entering, event.status);
+      break;
     case kDemoted:
       Answer(step, state.stepping_down);
       break;

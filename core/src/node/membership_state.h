@@ -63,6 +63,7 @@ struct MembershipEvent {
     kSession,
     kRecorded,
     kTimeout,  // the open request waits no longer for the cluster
+    kRefused,  // the leader refuses the node's session, for the reason in `status`
     kDemoted,  // or the attempt was given up
     kStop,     // `status` is the error that ends the node, if any
     kDeparted,

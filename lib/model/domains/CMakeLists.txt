@@ -1,4 +1,5 @@
 # The label swarm.domain, and where a node's proxy reaches the services that have it.
-swarm_add_library(swarm_domains SOURCES src/label.cpp src/mesh.cpp LINK swarm::api)
+swarm_add_library(swarm_domains SOURCES src/label.cpp src/mesh.cpp src/protection.cpp LINK swarm::api)
 target_link_libraries(swarm_domains PRIVATE swarm_basics)
-swarm_add_test(domains_label_test LABEL unit SOURCES tests/label_test.cpp LINK swarm_domains)
+swarm_add_test(domains_label_test LABEL unit SOURCES tests/label_test.cpp tests/protection_test.cpp
+  LINK swarm_basics swarm_domains)

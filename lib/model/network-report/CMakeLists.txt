@@ -1,2 +1,3 @@
-# What the nodes' labels say of the paths between them.
-swarm_add_library(swarm_network_report SOURCES src/report.cpp src/sentences.cpp LINK swarm::api swarm_base)
+# What the nodes' labels say of the paths between them, and of their encryption.
+swarm_add_library(swarm_network_report SOURCES src/encryption.cpp src/report.cpp src/sentences.cpp
+  LINK swarm_cluster_defaults swarm::api swarm_base)

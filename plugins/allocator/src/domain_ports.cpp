@@ -9,6 +9,16 @@ namespace swarm::allocator {
 using domains::kFirstMeshPort;
 using domains::kLastMeshPort;
 
+namespace {
+
+Status NoMeshPortIsFree() {
+  return {Code::kResourceExhausted,
+          "no port from 30000 to 32767 is free for the service's domains; remove other domains, or "
+          "published ports in that range"};
+}
+
+}  // namespace
+
 Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   const auto targets = domains::TargetsOf(service.spec());
   if (targets.empty()) FreeService(service.id());
@@ -27,29 +37,54 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
     numbers_.Free(port.second);
     return true;
   });
+  SWARM_RETURN_IF_ERROR(FollowProtection(service, &held));
+  const bool is_open = protections_.at(service.id()).IsOpen();
   for (const std::uint16_t target : targets) {
     if (held.contains(target)) continue;
-    const std::uint16_t number = Take(service.id(), target);
-    if (number == 0) {
-      return Status(Code::kResourceExhausted,
-                    "no port from 30000 to 32767 is free for the service's domains; remove other "
-                    "domains, or published ports in that range");
-    }
+    // A proxy may know a number of the tasks from a time when the service was open.
+    std::uint16_t number = is_open ? TakeOfTasks(service.id(), target) : 0;
+    if (number == 0) number = TakeUnused(service, target);
+    if (number == 0) return NoMeshPortIsFree();
     held.emplace(target, number);
   }
   return held;
 }
 
-std::uint16_t DomainPorts::Take(const std::string& service_id, std::uint16_t target) {
-  // Tasks that have a number already need not be replaced.
+// See domains::ProtectionOfPorts. A service that is open again returns to the numbers of its older
+// tasks, so that a rollback need not replace them.
+Status DomainPorts::FollowProtection(const pb::Service& service, domains::MeshPorts* held) {
+  const domains::Protection wanted = domains::ProtectionOf(service.spec());
+  domains::Protection& known = protections_.try_emplace(service.id(), wanted).first->second;
+  const bool opens = wanted.IsOpen() && !known.IsOpen();
+  for (auto& [target, number] : *held) {
+    if (!opens && known.Covers(wanted)) break;
+    const std::uint16_t next =
+        opens ? TakeOfTasks(service.id(), target) : TakeUnused(service, target);
+    if (next == 0 && !opens) return NoMeshPortIsFree();
+    if (next != 0) numbers_.Free(std::exchange(number, next));
+  }
+  known = wanted;
+  return Status::Ok();
+}
+
+// Tasks that have a number already need not be replaced.
+std::uint16_t DomainPorts::TakeOfTasks(const std::string& service_id, std::uint16_t target) {
   for (const auto& [use, count] : uses_) {
     const auto& [number, its_service, its_target] = use;
     if (its_target == target && its_service == service_id && numbers_.Take(number)) return number;
   }
+  return 0;
+}
+
+std::uint16_t DomainPorts::TakeUnused(const pb::Service& service, std::uint16_t target) {
   // A Docker Engine that leads drops the ports from services and tasks, while nodes still announce
   // them. So the search begins at a number that every leader finds again.
   constexpr std::size_t kCount = kLastMeshPort - kFirstMeshPort + 1;
-  const std::size_t start = std::hash<std::string>()(service_id + std::to_string(target)) % kCount;
+  std::string seed = service.id() + std::to_string(target);
+  // A protected service must not find a number again that it had while it was open.
+  if (!domains::ProtectionOf(service.spec()).IsOpen())
+    seed += "/" + std::to_string(service.spec_version().index());
+  const std::size_t start = std::hash<std::string>()(seed) % kCount;
   for (std::size_t i = 0; i < kCount; ++i) {
     const auto number = static_cast<std::uint16_t>(kFirstMeshPort + (start + i) % kCount);
     const auto use = uses_.lower_bound({number, "", 0});
@@ -65,6 +100,9 @@ void DomainPorts::Restore(const pb::Service& service) {
   if (ports.empty()) return;
   held_[service.id()] = std::move(ports);
   routes_[service.id()] = domains::RoutesOf(service.spec());
+  // An upgrade restarts nothing, so the ports that an earlier release has chosen stay.
+  protections_[service.id()] = domains::ProtectionOfPorts(service.endpoint())
+                                   .value_or(domains::ProtectionOf(service.spec()));
 }
 
 void DomainPorts::Resume() {
@@ -76,6 +114,7 @@ void DomainPorts::Resume() {
 bool DomainPorts::FreeService(const std::string& id) {
   SetUses(id, {});
   routes_.erase(id);
+  protections_.erase(id);
   const auto held = held_.extract(id);
   if (!held) return false;
   for (const auto& [target, number] : held.mapped()) numbers_.Free(number);

@@ -43,12 +43,15 @@ class DomainPorts {
 
   void NoteHostPorts(const pb::Service& service);
   void SetUses(const std::string& user, std::vector<Use> uses);
-  // 0 if none is free.
-  std::uint16_t Take(const std::string& service_id, std::uint16_t target);
+  Status FollowProtection(const pb::Service& service, domains::MeshPorts* held);
+  // Both return 0 if no such number is free.
+  std::uint16_t TakeOfTasks(const std::string& service_id, std::uint16_t target);
+  std::uint16_t TakeUnused(const pb::Service& service, std::uint16_t target);
 
   Serial<std::uint32_t> numbers_;
   std::map<std::string, domains::MeshPorts> held_;             // by service
   std::map<std::string, std::vector<domains::Route>> routes_;  // for which they are held
+  std::map<std::string, domains::Protection> protections_;     // the same
   std::map<std::string, std::vector<Use>> uses_of_;            // by task or service
   std::map<Use, std::size_t> uses_;                            // how many have each
 };

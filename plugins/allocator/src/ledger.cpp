@@ -193,6 +193,10 @@ Result<std::optional<pb::Endpoint>> Ledger::Service(const pb::Service& service,
   pb::Endpoint endpoint;
   if (spec.has_endpoint()) *endpoint.mutable_spec() = spec.endpoint();
   domains::SetMeshPorts(for_domains, &endpoint);
+  // An upgrade writes no service, so the ports of an earlier release stay without this record.
+  if (!for_domains.empty() && (domains::ProtectionOfPorts(service.endpoint()) ||
+                               for_domains != domains::MeshPortsOf(service.endpoint())))
+    domains::SetProtectionOfPorts(domains::ProtectionOf(spec), &endpoint);
   SWARM_RETURN_IF_ERROR(TakeVirtualIps(service, wanted, reader, &endpoint));
   Held now;
   for (const auto& vip : endpoint.virtual_ips()) {

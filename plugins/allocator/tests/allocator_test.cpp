@@ -498,6 +498,43 @@ TEST_F(AllocatorTest, EachTargetOfADomainGetsAPortThatIsNotPublished) {
   EXPECT_TRUE(MeshPorts("web").empty());
 }
 
+TEST_F(AllocatorTest, AServiceThatProtectsMoreGetsAnotherPortForItsDomain) {
+  const auto set = [this](const std::string& rule, const std::string& value) {
+    world_.UpdateService("web", [&](pb::ServiceSpec& spec) {
+      auto& labels = *spec.mutable_annotations()->mutable_labels();
+      labels["swarm.domain." + rule] = value;
+      if (value.empty()) labels.erase("swarm.domain." + rule);
+    });
+    return MeshPorts("web").at(80);
+  };
+  AddIngress();
+  Start();
+  SetDomains("web", "a.example:80");
+  world_.AddTask("old", "web");
+  const auto open = MeshPorts("web").at(80);
+  const auto closed = set("allow", "192.0.2.0/24");
+  EXPECT_NE(closed, open);
+  EXPECT_EQ(set("allow", "192.0.2.7"), closed);
+  EXPECT_EQ(set("protect", "/admin"), closed);
+  EXPECT_NE(set("protect", "/admin,/metrics"), closed);
+  EXPECT_EQ(set("allow", ""), open) << "a rollback need not replace the old task";
+
+  world_.Stop();
+  set("allow", "192.0.2.7");
+  Start();
+  EXPECT_NE(MeshPorts("web").at(80), open) << "the next leader sees what the last one has missed";
+
+  world_.Stop();
+  world_.Write([open](Transaction& tx) {
+    auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
+    service->clear_endpoint();
+    domains::SetMeshPorts({{80, open}}, service->mutable_endpoint());
+    return tx.Update(std::move(service));
+  });
+  Start();
+  EXPECT_EQ(MeshPorts("web").at(80), open) << "an upgrade replaces no task";
+}
+
 TEST_F(AllocatorTest, APublishedPortWaitsForTheNumberOfADomain) {
   AddIngress();
   Start();

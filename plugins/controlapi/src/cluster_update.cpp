@@ -15,6 +15,7 @@
 #include "constraint/defaults.h"
 #include "constraint/silence.h"
 #include "durations.h"
+#include "network_report/encryption.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "root_rotation.h"
@@ -137,6 +138,22 @@ Status KeepDefaults(const pb::Cluster& stored, const Reader& reader, pb::Cluster
   return Status::Ok();
 }
 
+// A spec without the label keeps the setting, so that no client ends encryption by accident.
+Status CheckEncryption(const pb::Cluster& stored, const Reader& reader, pb::Cluster* cluster) {
+  using network_report::EncryptionSetting;
+  using network_report::kEncryptLabel;
+  if (!cluster->spec().annotations().labels().contains(kEncryptLabel)) {
+    KeepLabel(kEncryptLabel, stored, cluster);
+    return Status::Ok();
+  }
+  const auto wanted = EncryptionSetting(cluster->spec());
+  if (!wanted) return Invalid("the label " + std::string(kEncryptLabel) + " must be true or false");
+  if (!*wanted || EncryptionSetting(stored.spec()) == true) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
+  for (const auto& node : nodes) SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(*node));
+  return Status::Ok();
+}
+
 // One request, which may have to ask outside before it changes anything.
 struct Change {
   std::shared_ptr<const pb::UpdateClusterRequest> request;
@@ -162,6 +179,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
   }
   const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
   SWARM_RETURN_IF_ERROR(constraint::SilenceTimeoutOf(cluster->spec()).status());
+  SWARM_RETURN_IF_ERROR(CheckEncryption(*stored, tx, cluster.get()));
   const Status defaults = KeepDefaults(*stored, tx, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());
   RotateTokens(backend, request.rotation(), cluster.get());

@@ -8,7 +8,9 @@
 #include <set>
 #include <utility>
 
+#include "constraint/needs.h"
 #include "domains/mesh.h"
+#include "network_report/encryption.h"
 #include "network_report/report.h"
 #include "node_problems.h"
 #include "plugin_list/plugin_list.h"
@@ -141,6 +143,39 @@ void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, Prob
   });
 }
 
+void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View& view,
+                           ProblemList* out) {
+  int carriers = 0;
+  std::vector<std::string> exposed;
+  for (const pb::Node* node : nodes) {
+    if (!network_report::CarriesOverlays(node->description())) continue;
+    ++carriers;
+    if (network_report::HasPublicDataPath(*node)) exposed.push_back(plugin_list::NameOf(*node));
+  }
+  if (carriers < 2 || exposed.empty()) return;
+  const auto clusters = view.Find<pb::Cluster>(By::All());
+  const auto networks = view.Find<pb::Network>(By::All());
+  const auto is_clear = [](const auto& network) {
+    return constraint::DriverOf(*network) == "overlay" &&
+           !network_report::HasEncryptedOption(network->spec());
+  };
+  if (!clusters.ok() || clusters->empty() || !networks.ok() ||
+      network_report::EncryptionSetting(clusters->front()->spec()).has_value() ||
+      std::ranges::none_of(*networks, is_clear))
+    return;
+  out->problems.push_back(
+      {.key = ProblemKey("cluster", "traffic", "unencrypted"),
+       .subject = "Traffic between nodes",
+       .name = "",
+       .summary = "is not encrypted",
+       .detail = "it uses the public addresses of " + SomeNames(exposed) +
+                 ", and includes decrypted HTTPS requests. To accept that, run `swarmctl cluster "
+                 "update --encrypt=false`",
+       .recovery = "is encrypted now, or was accepted as it is",
+       .notify_after = kNetworkPatience,
+       .command = "swarmctl cluster update --encrypt"});
+}
+
 }  // namespace
 
 void FindNetworkProblems(const std::vector<const pb::Node*>& nodes, const View& view, WallTime now,
@@ -149,6 +184,7 @@ void FindNetworkProblems(const std::vector<const pb::Node*>& nodes, const View& 
   const network_report::Report report =
       network_report::ReadReport(nodes, std::ranges::any_of(nodes, is_attached), now);
   AddFaults(report, out);
+  AddUnencryptedTraffic(nodes, view, out);
   AddFailingPorts(report.failing_ports, view, out);
   if (!report.untested.empty())
     out->unchecked.push_back("the network paths from " + SomeNames(report.untested) +

@@ -5,6 +5,7 @@
 #include "access/checks.h"
 #include "answer.h"
 #include "constraint/scheduled.h"
+#include "domains/mesh.h"
 #include "messages.h"
 #include "planned_writes.h"
 #include "registry/login.h"
@@ -99,6 +100,17 @@ void DropLoginOfOtherRegistry(const pb::ServiceSpec& stored, pb::ServiceSpec* sp
   spec->mutable_task()->mutable_container()->clear_pull_options();
 }
 
+void WarnOfLostProtection(const pb::ServiceSpec& from, const pb::ServiceSpec& to,
+                          admission::Review& review) {
+  for (std::string& text : domains::ProtectionWarnings(from, to)) review.Warn(std::move(text));
+  // No client is there to be told when the orchestrator rolls back.
+  if (to.update().failure_action() != pb::UpdateConfig::ROLLBACK ||
+      domains::ProtectionOf(from).Covers(domains::ProtectionOf(to)))
+    return;
+  review.Warn("service " + to.annotations().name() +
+              ": if this update fails, its automatic rollback removes the new protection again");
+}
+
 Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
                                  const CallContext* caller, admission::Review& review,
                                  Transaction& tx) {
@@ -107,6 +119,11 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   SWARM_RETURN_IF_ERROR(CheckChange(stored->spec(), request.spec(), tx));
   auto service = std::make_shared<pb::Service>(*stored);
   *service->mutable_meta()->mutable_version() = request.service_version();
+  // If an earlier release has chosen the ports, a next leader could not tell what was open before.
+  if (!domains::MeshPortsOf(stored->endpoint()).empty() &&
+      !domains::ProtectionOfPorts(stored->endpoint()))
+    domains::SetProtectionOfPorts(domains::ProtectionOf(stored->spec()),
+                                  service->mutable_endpoint());
   if (request.rollback() == Request::PREVIOUS) {
     SWARM_RETURN_IF_ERROR(RollBack(backend, service.get()));
   } else {
@@ -123,6 +140,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
       backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
+  WarnOfLostProtection(stored->spec(), service->spec(), review);
   return Update(tx, std::move(service));
 }
 

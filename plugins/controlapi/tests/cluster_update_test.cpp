@@ -336,6 +336,18 @@ TEST_F(ClusterDefaultsTest, AnOldManagerPreventsTheSwitchByEitherLabel) {
   EXPECT_EQ(Defaults(), 2);
 }
 
+TEST_F(ClusterDefaultsTest, EncryptionNeedsAbleNodesAndEndsOnlyOnRequest) {
+  EXPECT_EQ(SetLabel("swarm.encrypt", "yes").code(), Code::kInvalidArgument);
+  PutNodeOfRelease("worker", pb::WORKER, "0.4.0");
+  EXPECT_TRUE(SetLabel("swarm.encrypt", "true").ok()) << "the worker has no overlay networks";
+  PutNodeOfRelease("old", pb::MANAGER, "0.4.0");
+  EXPECT_TRUE(SetLabel("team", "shop").ok());
+  EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.encrypt"),
+            "true");
+  EXPECT_TRUE(SetLabel("swarm.encrypt", "false").ok());
+  EXPECT_EQ(SetLabel("swarm.encrypt", "true").code(), Code::kFailedPrecondition);
+}
+
 TEST_F(ClusterDefaultsTest, ADockerEngineAsManagerPreventsTheSwitch) {
   PutNodeOfRelease("engine", pb::MANAGER, "");
   EXPECT_EQ(SetLabel("swarm.defaults", "3").code(), Code::kFailedPrecondition);

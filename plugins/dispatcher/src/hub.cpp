@@ -10,6 +10,7 @@
 #include "base/host_port.h"
 #include "constraint/defaults.h"
 #include "constraint/silence.h"
+#include "network_report/encryption.h"
 #include "service/size.h"
 #include "swarm/times.h"
 
@@ -142,6 +143,8 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   const int defaults = constraint::DefaultsOf(&cluster);
   names_.SetEnabled(constraint::FollowsCompose(defaults));
   if (std::exchange(defaults_, defaults) != defaults) WakeSessions();
+  const auto encrypts = network_report::EncryptionSetting(cluster.spec());
+  if (std::exchange(encrypts_, encrypts) != encrypts) WakeSessions();
 }
 
 std::vector<pb::WeightedPeer> Hub::Managers() const {

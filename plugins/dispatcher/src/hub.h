@@ -109,6 +109,7 @@ class Hub : public std::enable_shared_from_this<Hub> {
   void CheckForStall(SteadyTime due);
   void OnDeadline(const std::string& node_id);
   void MarkDown(const std::string& node_id);
+  Status CheckEncrypts(const std::string& node_id, const pb::SessionRequest& request);
   void ReportDown(const std::string& node_id, std::string_view message, bool is_silent = true);
   void Drop(const std::string& node_id, const Status& why);
   // The node was removed from the cluster.
@@ -192,7 +193,8 @@ class Hub : public std::enable_shared_from_this<Hub> {
   Duration period_{};
   Duration silence_timeout_{};  // the cluster's; zero if it has none
   GivenUpNodes given_up_;
-  SteadyTime none_down_before_;  // until then, silence may be this leader's fault
+  std::optional<bool> encrypts_;  // see network_report::EncryptionSetting
+  SteadyTime none_down_before_;   // until then, silence may be this leader's fault
   SteadyTime stalled_until_;
   std::unique_ptr<Timer> poll_;
   std::vector<std::shared_ptr<Assignee>> touched_;  // during one commit

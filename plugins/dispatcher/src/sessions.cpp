@@ -8,6 +8,7 @@
 #include "constraint/reasons.h"
 #include "constraint/silence.h"
 #include "hub.h"
+#include "network_report/encryption.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -119,9 +120,28 @@ NodeReport Hub::SessionReport(const std::string& node_id, const CallContext& con
   return report;
 }
 
+// Without a session, the node gets neither tasks nor the keys with which it finds other nodes.
+Status Hub::CheckEncrypts(const std::string& node_id, const pb::SessionRequest& request) {
+  const auto node = encrypts_ == true ? parts_.store.Read()->Get<pb::Node>(node_id) : nullptr;
+  if (!node) return Status::Ok();
+  const auto description = std::make_shared<const pb::NodeDescription>(
+      request.has_description() ? request.description() : node->description());
+  const Status able = network_report::CheckCanEncrypt(*description, node->role() == pb::MANAGER);
+  if (able.ok()) return able;
+  const std::string why = "the cluster encrypts all traffic between nodes, and " + able.message();
+  // A node with a record becomes down like any node that sends no heartbeats.
+  if (!Find(node_id)) {
+    const NodeReport report{
+        .state = pb::NodeStatus::DOWN, .message = why, .address = "", .description = description};
+    writes_->ReportNode(node_id, report);
+  }
+  return able.WithMessage(why);
+}
+
 void Hub::Session(ServerStreamPtr stream, const pb::SessionRequest& request) {
   auto caller = CallerOf(*stream->context());
   if (!caller.ok()) return stream->Finish(caller.status());
+  if (Status able = CheckEncrypts(*caller, request); !able.ok()) return stream->Finish(able);
   NodeRecord* record = Find(*caller);
   if (record && !request.session_id().empty() && record->session_id == request.session_id()) {
     RefuseContender(record);
@@ -215,6 +235,7 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   if (record.node) {
     *message.mutable_node() = *record.node;
     constraint::SetDefaults(defaults_, message.mutable_node());
+    network_report::TellEncryptionSetting(encrypts_, message.mutable_node());
     if (!given_up_.label().empty() && constraint::IsSilenceReversible(defaults_)) {
       auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
       (*engine.mutable_labels())[constraint::kGivenUpLabel] = given_up_.label();

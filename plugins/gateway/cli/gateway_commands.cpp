@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include "base/foreign_texts.h"
+#include "base/ip_address.h"
 #include "base/strings.h"
 #include "cli/credentials.h"
 #include "compiled_commands.h"
@@ -114,26 +115,54 @@ Status ChooseGatewayNodes(Invocation& run) {
   return Status::Ok();
 }
 
+// Tasks call their own node from an address in 169.254.63.0/24, and other nodes from its address.
+void WarnOfSharedAddresses(Invocation& run, const swarmd::v1::TrustedProxies& trusted) {
+  const auto nodes = run.client.Call<pb::ListNodesResponse>("ListNodes", pb::ListNodesRequest());
+  const auto of_tasks = base::IpPrefix::Parse("169.254.63.0/24");
+  for (const std::string& text : trusted.ranges()) {
+    const auto range = base::IpPrefix::Parse(text);
+    if (!range || !of_tasks) continue;
+    const auto is_inside = [&range](const pb::Node& node) {
+      const auto address = base::IpAddress::Parse(node.status().addr());
+      return address && range->Contains(*address);
+    };
+    if (range->bits == 0) {
+      run.Warn(
+          "every client that reaches a node can now choose its address, also for "
+          "swarm.domain.allow");
+    } else if (range->Contains(of_tasks->address) || of_tasks->Contains(range->address) ||
+               (nodes.ok() && std::ranges::any_of(nodes->nodes(), is_inside))) {
+      run.Warn(text +
+               " has an address that all tasks of a node share, so any of them can now choose its "
+               "client address, also for swarm.domain.allow. To trust only a tunnel that runs as a "
+               "task, name its service with --service instead");
+    }
+  }
+}
+
 Status TrustProxies(Invocation& run) {
   swarmd::v1::TrustedProxies request;
   for (const std::string& range : base::SplitNonEmpty(Join(run.arguments, ","), ", \t\r\n"))
     request.add_ranges(range);
+  for (const std::string& name : run.flags.Strings("service")) request.add_services(name);
   request.set_proxy_protocol(run.flags.Bool("proxy-protocol"));
-  if (request.ranges().empty() ? request.proxy_protocol() : run.flags.Bool("none"))
-    return run.Misused("give either the ranges, or only --none");
-  if (!request.ranges().empty() || run.flags.Bool("none"))
+  const bool names_any = !request.ranges().empty() || !request.services().empty();
+  if (names_any ? run.flags.Bool("none") : request.proxy_protocol())
+    return run.Misused("give either the ranges and services, or only --none");
+  if (names_any || run.flags.Bool("none"))
     SWARM_RETURN_IF_ERROR(CallGateway<GatewaySettings>(run, "SetTrustedProxies", request).status());
   SWARM_ASSIGN_OR_RETURN(const auto found, ReadDomains(run));
   const swarmd::v1::TrustedProxies& trusted = found.settings().trusted();
-  run.out += trusted.ranges().empty()
+  std::vector<std::string> senders(trusted.ranges().begin(), trusted.ranges().end());
+  for (const std::string& name : trusted.services()) senders.push_back("the tasks of " + name);
+  run.out += senders.empty()
                  ? "No proxy is trusted.\n"
-                 : "Forwarded headers count from " + Escaped(Join(trusted.ranges(), ", ")) + ".\n";
+                 : "Forwarded headers count from " + Escaped(Join(senders, ", ")) + ".\n";
   if (trusted.proxy_protocol())
     run.out += "Their connections must begin with the PROXY protocol.\n";
-  if (std::ranges::any_of(trusted.ranges(),
-                          [](const std::string& range) { return range.ends_with("/0"); }))
-    run.Warn(
-        "every client that reaches a node can now choose its address, also for swarm.domain.allow");
+  if (trusted.services_size() < request.services_size())
+    run.Warn("the leader has an earlier release, and ignores --service");
+  WarnOfSharedAddresses(run, trusted);
   return Status::Ok();
 }
 
@@ -163,6 +192,7 @@ std::vector<std::string> DomainRow(const Invocation& run, const Domain& domain) 
               (domain.secret_name().empty() ? "" : " " + domain.secret_name()),
           served ? RelativeTime(domain.certificate_ends_at(), run.now) : "",
           NextOrderText(run, domain),
+          domain.protection(),
           domain.error()};
 }
 
@@ -197,6 +227,7 @@ Status ListDomains(Invocation& run) {
               "Certificate",
               "Ends",
               "Next Order",
+              "Protection",
               {"Error", Column::Use::kField}},
              [&run](const Domain& domain) { return DomainRow(run, domain); });
     if (form == Form::kText) PrintDomainErrors(run, found);
@@ -241,7 +272,7 @@ Command GatewayCommands() {
        {"ls",
         {"list"},
         "",
-        "List domains, with their certificates and errors",
+        "List domains, with their certificates, protection and errors",
         ListFlags(""),
         {},
         ListDomains},
@@ -267,12 +298,15 @@ Command GatewayCommands() {
         "Show or set the addresses of CDNs, tunnels and load balancers",
         {{"proxy-protocol", 0, FlagKind::kBool, "",
           "Their connections begin with the PROXY protocol"},
+         {"service", 0, FlagKind::kRepeated, "",
+          "Trust the tasks of this service, such as a tunnel"},
          {"none", 0, FlagKind::kBool, "", "Trust no proxy"}},
         {},
         TrustProxies,
         Completes::kNothing,
         "For example:\n"
         "  swarmctl gateway trust 192.0.2.0/24 2001:db8::/32\n"
+        "  swarmctl gateway trust --service edge_tunnel\n"
         "Only from these do X-Forwarded-For and X-Forwarded-Proto count. They replace the earlier "
         "ones."}},
       nullptr};

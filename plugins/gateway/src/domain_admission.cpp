@@ -72,20 +72,37 @@ Status CheckNotPublished(const pb::ServiceSpec& spec) {
   return Status::Ok();
 }
 
-// Each name is a rule in every proxy.
-Status CheckHeaderNames(const RuleLabels& labels, const Reader& objects) {
+// Each name is a rule in every proxy. A team is a grant with all its stacks, or else one stack.
+Status CheckHeaderNames(const ServiceRequest& request) {
+  constexpr std::size_t kMostNames = 200;
+  constexpr std::size_t kReservedForTeam = 20;
+  const auto labels = ReadRuleLabels(request.spec, false);
+  if (request.objects == nullptr || !labels.ok() || labels->common.headers().empty())
+    return Status::Ok();
+  const access::Caller caller =
+      request.caller != nullptr ? access::CallerOf(*request.caller) : access::Caller();
   std::set<std::string> names;
-  SWARM_ASSIGN_OR_RETURN(const auto services, objects.Find<pb::Service>(By::All()));
+  std::set<std::string> of_team;
+  SWARM_ASSIGN_OR_RETURN(const auto services, request.objects->Find<pb::Service>(By::All()));
   for (const auto& service : services) {
     const auto stored = ReadRuleLabels(service->spec(), false);
     if (!stored.ok()) continue;
-    for (const auto& header : stored->common.headers()) names.insert(header.name());
+    const std::string stack = StackOf(service->spec().annotations());
+    const bool is_own =
+        caller.stacks.empty() ? stack == StackOf(request.spec.annotations()) : caller.Sees(stack);
+    for (const auto& header : stored->common.headers()) {
+      names.insert(header.name());
+      if (is_own) of_team.insert(header.name());
+    }
   }
-  for (const auto& header : labels.common.headers()) {
-    if (names.insert(header.name()).second && names.size() > 200)
-      return {Code::kInvalidArgument,
-              "the cluster's services set 200 different headers already; let the application set " +
-                  header.name()};
+  for (const auto& header : labels->common.headers()) {
+    of_team.insert(header.name());
+    if (names.insert(header.name()).second && names.size() > kMostNames &&
+        of_team.size() > kReservedForTeam)
+      return Refused(request.spec,
+                     "the cluster's services set 200 different headers already, and your services "
+                     "have used the 20 that are reserved for them; let the application set " +
+                         header.name());
   }
   return Status::Ok();
 }
@@ -94,8 +111,6 @@ Status CheckRules(const pb::ServiceSpec& spec, const Reader* objects) {
   // That of `swarmctl run` has the labels of its service's containers.
   if (spec.has_replicated_job()) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const RuleLabels labels, ReadRuleLabels(spec, true));
-  if (objects != nullptr && !labels.common.headers().empty())
-    SWARM_RETURN_IF_ERROR(CheckHeaderNames(labels, *objects));
   if (!labels.protects()) return Status::Ok();
   SWARM_RETURN_IF_ERROR(CheckNotPublished(spec));
   if (objects == nullptr) return Status::Ok();
@@ -171,6 +186,7 @@ Status DomainAdmission::Check(const ServiceRequest& request) noexcept {
     if (request.stored == nullptr || CheckRules(*request.stored, request.objects) != rules)
       return Refused(spec, rules.message());
   }
+  SWARM_RETURN_IF_ERROR(CheckHeaderNames(request));
   if (!adds || request.objects == nullptr) return Status::Ok();
   std::string conflict;
   SWARM_RETURN_IF_ERROR(

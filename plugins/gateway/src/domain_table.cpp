@@ -59,6 +59,11 @@ std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
   return changed;
 }
 
+std::vector<std::string> DomainTable::HostsOf(const std::string& service_id) const {
+  const auto found = hosts_of_services_.find(service_id);
+  return found == hosts_of_services_.end() ? std::vector<std::string>() : found->second;
+}
+
 std::vector<std::string> DomainTable::Remove(const std::string& service_id) {
   unreadable_.erase(service_id);
   auto removed = hosts_of_services_.extract(service_id);

@@ -35,6 +35,7 @@ class DomainTable {
   std::vector<std::string> Put(const ServicePtr& service);
   std::vector<std::string> Remove(const std::string& service_id);
 
+  std::vector<std::string> HostsOf(const std::string& service_id) const;
   // By host. The claims of the oldest service come first, and no host is without one.
   const std::map<std::string, std::vector<Claim>>& hosts() const { return hosts_; }
   // The services whose label cannot be read, by ID. A Docker Engine accepts any label.

@@ -7,6 +7,7 @@
 #include "base/encoding.h"
 #include "base/strings.h"
 #include "dns_records.h"
+#include "kit/text.h"
 #include "rule_labels.h"
 #include "site_keeper.h"
 
@@ -16,6 +17,7 @@ namespace {
 constexpr std::size_t kLongestSetting = 254;
 constexpr std::size_t kLargestRoots = 100'000;
 constexpr int kMostConstraints = 32;
+constexpr int kMostTrustedServices = 20;
 
 bool HasOnly(std::string_view text, std::string_view signs) {
   return text.size() <= kLongestSetting && std::ranges::all_of(text, [signs](char c) {
@@ -171,12 +173,24 @@ Status GatewayService::Trust(const CallContext& /*call*/, const api::TrustedProx
                              UnaryReply& reply) {
   SWARM_ASSIGN_OR_RETURN(const auto ranges,
                          ParseRanges({request.ranges().begin(), request.ranges().end()}));
+  if (request.services_size() > kMostTrustedServices)
+    return {Code::kInvalidArgument, "the gateway trusts up to 20 services"};
+  api::TrustedProxies trusted;
+  trusted.mutable_ranges()->Assign(ranges.begin(), ranges.end());
+  trusted.set_proxy_protocol(request.proxy_protocol());
+  for (const std::string& name : request.services()) {
+    // Otherwise whoever creates a service with a misspelt name would be trusted.
+    SWARM_ASSIGN_OR_RETURN(const auto found, context_.Read()->Find<pb::Service>(By::Name(name)));
+    if (found.empty())
+      return {Code::kNotFound, "there is no service named " + kit::PrintableLine(name, 64) +
+                                   "\nhint: `swarmctl service ls` lists the names"};
+    trusted.add_services(found.front()->spec().annotations().name());
+  }
   ChangeSettings(
-      [ranges, with_header = request.proxy_protocol()](api::StoredGatewaySettings& stored) {
-        if (ranges.empty()) return stored.mutable_settings()->clear_trusted();
-        stored.mutable_settings()->mutable_trusted()->mutable_ranges()->Assign(ranges.begin(),
-                                                                               ranges.end());
-        stored.mutable_settings()->mutable_trusted()->set_proxy_protocol(with_header);
+      [trusted](api::StoredGatewaySettings& stored) {
+        if (trusted.ranges().empty() && trusted.services().empty())
+          return stored.mutable_settings()->clear_trusted();
+        *stored.mutable_settings()->mutable_trusted() = trusted;
       },
       std::move(reply));
   return Status::Ok();

@@ -241,9 +241,11 @@ std::string HealthyUntil(bool healthy) { return healthy ? "99999999999" : "0"; }
 std::string Haproxy::Fingerprint(const WantedSites& wanted) const {
   struct stat program{};
   stat(options_.program.c_str(), &program);
+  // A new process also ends the open connections of a service that is no longer trusted.
   return pki::Sha256Digest(
       base::Join({HaproxyConfig({{0, false}, {0, true}}, UserIds(), wanted), options_.user,
-                  base::Join(options_.addresses, ","), std::to_string(program.st_mtime)},
+                  base::Join(options_.addresses, ","), std::to_string(program.st_mtime),
+                  base::Join(wanted.trusted.services(), ",")},
                  "\n"));
 }
 

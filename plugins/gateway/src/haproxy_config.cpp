@@ -4,6 +4,7 @@
 #include <absl/strings/str_replace.h>
 #include <set>
 
+#include "attachment/trusted_tasks.h"
 #include "base/ip_address.h"
 #include "domains/mesh.h"
 
@@ -69,6 +70,7 @@ frontend sites
   log-format "%[date(0,us)] %ST %ts %Ta %B %[var(txn.client)] %[var(txn.route),field(3,:)] %HM %[var(txn.host)] %HPO"
 @TRUSTED
   acl secure ssl_fc
+  acl unknown var(txn.client) -m ip 0.0.0.0
   http-request set-var(txn.client) src
 @FORWARDED
   http-request set-var(txn.host) req.hdr(host),field(1,:),rtrim(.),lower
@@ -94,9 +96,8 @@ frontend sites
   http-request redirect location https://%[var(txn.host)]%[pathq] code 308 unless secure
   http-request deny status 503 content-type text/plain string "503 Service Unavailable\n" if { var(txn.route) -m beg 0: }
 
-  # Applications trust these, so none may come from the client.
-  http-request del-header X-Forwarded- -m beg
-  http-request del-header Forwarded
+  # Applications trust these, so none may come from the client. CGI reads an underscore as a dash.
+  http-request del-header '^(x[-_]forwarded[-_]|x[-_]real[-_]ip$|forwarded$)' -m reg
   http-request set-header X-Real-IP %[var(txn.client)]
   http-request add-header X-Forwarded-For %[var(txn.client)]
   http-request add-header X-Forwarded-Host %[req.hdr(host)]
@@ -109,19 +110,25 @@ frontend sites
   http-after-response set-var(res.errors) sc0_inc_gpc0 if { status ge 500 }
 )cfg";
 
-// The client is the last address that is not trusted. It may have made up those before it,
-// and those before an entry that is no address.
 constexpr const char* kForwarded = R"(
   http-request set-var(req.scheme) req.hdr(x-forwarded-proto),lower if trusted
   acl secure var(req.scheme) -m str https wss
-  acl hop1 req.hdr_ip(x-forwarded-for,-1) -m found
-  acl hop2 req.hdr_ip(x-forwarded-for,-2) -m found
-  acl hop3 req.hdr_ip(x-forwarded-for,-3) -m found
-  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-1) if trusted
-  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-2) if trusted hop1
-  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-3) if trusted hop1 hop2
-  http-request set-var(txn.client) req.hdr_ip(x-forwarded-for,-4) if trusted hop1 hop2 hop3
+  acl readable var(req.hop) -m reg '^((25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])[.]){3}(25[0-5]|2[0-4][0-9]|1?[0-9]?[0-9])$' '^[0-9a-fA-F]*:[0-9a-fA-F:.]+$'
+)";
+
+// The client is the last address that is not trusted. It may have made up those before it. An entry
+// may have quotes, brackets, a zone and a port. Any other entry stands for the unknown client
+// 0.0.0.0, and never for the proxy that has written it.
+constexpr int kMostHops = 4;
+constexpr const char* kHop = R"cfg(
+  http-request unset-var(req.hop)
+  http-request set-var(req.hop) 'req.hdr(x-forwarded-for,-@HOP),regsub("\x22",,g),regsub("^\[(.*)\](:[0-9]+)?$",\1),regsub("^((::ffff:)?[0-9.]+):[0-9]+$",\1),regsub("%[\w.-]+$",)' if trusted !unknown
+  http-request set-var(txn.client) ipv4(0.0.0.0) if trusted { req.hdr_cnt(x-forwarded-for) ge @HOP }
+  http-request set-var(txn.client) var(req.hop),ipmask(32,128) if readable
   http-request set-var(txn.client) var(txn.client),regsub(^::ffff:,),ipmask(32) if { var(txn.client) -m reg ^::ffff:[0-9]+[.] }
+)cfg";
+constexpr const char* kBeyondLastHop = R"(
+  http-request set-var(txn.client) ipv4(0.0.0.0) if trusted { req.hdr_cnt(x-forwarded-for) gt @HOP }
 )";
 
 // Routes without rules have a backend without these lines. site_map.cpp sets the flags.
@@ -132,18 +139,18 @@ constexpr const char* kRules = R"cfg(
   # A path that any application may read as a protected one must be spelled as that.
   acl spelling var(txn.flags) -m sub x
   http-request deny status 400 if spelling { path_len gt 4096 } || spelling { path_reg -i '%[01]|%(?![0-9a-f]{2})' }
-  http-request set-var(req.plain) 'path,url_dec,lower,concat(/),regsub("[\x5c?#]",/,g),regsub(";[^/]*",,g)' if spelling
-  http-request deny status 400 if spelling !{ var(req.plain) -m found } || spelling { var(req.plain) -m reg '/[. ]+/|%[0-9a-f]{2}' }
-  http-request set-var(req.plain) 'var(req.plain),regsub("[./ ]*/",/,g)' if spelling
   http-request set-var(req.site) var(txn.route),field(2,:) if spelling
-  http-request set-var(req.meant) str(:spelling/),concat(,req.site),concat(,req.plain),@MAP if spelling
-  http-request deny status 400 if { var(req.meant) -m beg _ } !{ var(txn.route),field(7,:),strcmp(req.meant) eq 0 }
-  http-request del-header X-Original-URL if spelling
-  http-request del-header X-Rewrite-URL if spelling
+  http-request set-var(req.decoded) path,url_dec,lower if spelling
+@SPELLING
+  # Some applications decode a path twice.
+  http-request set-var(req.decoded) 'var(req.decoded),regsub("%[01][0-9a-f]",/,g),regsub("%(?![0-9a-f]{2})",%25,g),url_dec,lower' if spelling
+@SPELLING
+  http-request deny status 400 if spelling { var(req.decoded) -m reg '%[0-7][0-9a-f]' }
+  http-request del-header '^x[-_](original|rewrite)[-_]url$' -m reg if spelling
 
   acl allows var(txn.flags) -m sub a
   http-request set-var-fmt(req.key) %[var(txn.service)]/allow/%[var(txn.client),hex,length]/%[var(txn.client),hex] if allows
-  http-request deny status 403 if allows !{ var(req.key),@MAP -m found }
+  http-request deny status 403 if allows !{ var(req.key),@MAP -m found } || allows { var(txn.client) -m ip 0.0.0.0 }
 
   acl limits var(txn.flags) -m sub l m
   http-request set-var(req.limit) var(txn.route),field(6,:) if limits
@@ -163,6 +170,14 @@ constexpr const char* kRules = R"cfg(
 
   http-request set-pathq '%[var(req.rest),regsub("^/*",/)]' if strips
   http-request add-header X-Forwarded-Prefix %[var(txn.route),field(8,:),bytes(1)] if strips
+)cfg";
+
+constexpr const char* kSpelling = R"cfg(
+  http-request set-var(req.plain) 'var(req.decoded),concat(/),regsub("[\x5c?#]",/,g),regsub(";[^/]*",,g)' if spelling
+  http-request deny status 400 if spelling !{ var(req.plain) -m found } || spelling { var(req.plain) -m reg '/ *[.][.]( [. ]*)?/' }
+  http-request set-var(req.plain) 'var(req.plain),regsub("[./ ]*/",/,g)' if spelling
+  http-request set-var(req.meant) str(:spelling/),concat(,req.site),concat(,req.plain),@MAP if spelling
+  http-request deny status 400 if { var(req.meant) -m beg _ } !{ var(txn.route),field(7,:),strcmp(req.meant) eq 0 }
 )cfg";
 
 constexpr const char* kHeader = R"(
@@ -210,14 +225,16 @@ std::string RulesFor(const WantedSites& wanted) {
         names.insert(header.name());
     }
   }
-  std::string out(kRules);
+  std::string out = absl::StrReplaceAll(kRules, {{"@SPELLING", kSpelling}});
   for (const std::string& name : names) out += absl::StrReplaceAll(kHeader, {{"@NAME", name}});
   return out;
 }
 
 std::string TrustedLines(const api::TrustedProxies& trusted) {
   std::string out;
-  for (const std::string& text : trusted.ranges()) {
+  std::vector<std::string> ranges(trusted.ranges().begin(), trusted.ranges().end());
+  if (!trusted.services().empty()) ranges.emplace_back(attachment::kTrustedTaskAddress);
+  for (const std::string& text : ranges) {
     const auto range = base::IpPrefix::Parse(text);
     if (range)
       absl::StrAppend(&out, "  acl trusted var(txn.client) -m ip ", range->ToString(),
@@ -226,6 +243,13 @@ std::string TrustedLines(const api::TrustedProxies& trusted) {
   if (!out.empty() && trusted.proxy_protocol())
     out += "  tcp-request connection expect-proxy layer4 if front\n";
   return out;
+}
+
+std::string ForwardedLines() {
+  std::string out(kForwarded);
+  for (int hop = 1; hop <= kMostHops; ++hop)
+    out += absl::StrReplaceAll(kHop, {{"@HOP", std::to_string(hop)}});
+  return out + absl::StrReplaceAll(kBeyondLastHop, {{"@HOP", std::to_string(kMostHops)}});
 }
 
 }  // namespace
@@ -251,7 +275,7 @@ std::string HaproxyConfig(const std::vector<ListeningSocket>& sockets, std::opti
   }
   const std::string trusted = TrustedLines(wanted.trusted);
   return absl::StrReplaceAll(out, {{"@TRUSTED", trusted},
-                                   {"@FORWARDED", trusted.empty() ? "" : kForwarded},
+                                   {"@FORWARDED", trusted.empty() ? "" : ForwardedLines()},
                                    {"@MAP", absl::StrCat("map_beg(", kMapFile, ")")},
                                    {"@PROBE", kProbeToken}});
 }

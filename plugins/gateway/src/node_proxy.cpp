@@ -3,6 +3,7 @@
 
 #include <chrono>
 #include <utility>
+#include "base/encoding.h"
 #include "base/strings.h"
 #include "swarm/task_networks.h"
 
@@ -17,6 +18,8 @@ constexpr Duration kHangTimeout = std::chrono::seconds(15);
 constexpr Duration kInspectEvery = std::chrono::seconds(10);
 // Each has left some 34 KB behind.
 constexpr int kMostUnloaded = 500;
+// The size of the larger ring in haproxy_config.cpp.
+constexpr std::size_t kMostLogBytes = 2'000'000;
 
 // HAProxy's counters have 32 bits.
 std::uint64_t Increase(std::uint64_t before, std::uint64_t now) {
@@ -31,6 +34,7 @@ NodeProxy::NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions option
       log_(context.logger()),
       metrics_(FindMetrics(context)),
       paths_(dynamic_cast<attachment::Paths*>(context.Find<TaskNetworks>())),
+      trusted_tasks_(dynamic_cast<attachment::TrustedTasks*>(context.Find<TaskNetworks>())),
       failed_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
       watchdog_(companion::FindProgram(context.runtime().files(), "swarm-gateway", ""), options),
       haproxy_(std::move(options)) {
@@ -48,9 +52,15 @@ void NodeProxy::TellHealthWithoutSites() {
   // The watchdog may have started a new process, which takes itself for healthy.
   if ((can_serve && told_health_ == true) || !haproxy_.Runs()) return;
   SiteLoader loader([this](const std::string& command) { return haproxy_.Ask(command); });
-  if (loader.Read().ok() && !loader.Get(kFingerprintKey).empty() &&
-      loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok())
-    told_health_ = can_serve;
+  if (!loader.Read().ok() || loader.Get(kFingerprintKey).empty()) return;
+  if (loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok()) told_health_ = can_serve;
+  // A tunnel that restarts meanwhile must be trusted at its new address.
+  TrustServices(base::SplitNonEmpty(
+      base::DecodeAnyBase64(loader.Get(kTrustedServicesKey)).value_or(""), ","));
+}
+
+void NodeProxy::TrustServices(const std::vector<std::string>& names) {
+  if (trusted_tasks_ != nullptr) trusted_tasks_->TrustServices({names.begin(), names.end()});
 }
 
 void NodeProxy::NoteBrokenPaths() {
@@ -82,6 +92,7 @@ void NodeProxy::Serve(const WantedSites& wanted, Function<void(const std::string
   wanted_ = &wanted;
   report_ = std::move(report);
   changed_ = true;
+  TrustServices({wanted.trusted.services().begin(), wanted.trusted.services().end()});
   UpdateWatchdog();
   Tick();
 }
@@ -97,6 +108,7 @@ void NodeProxy::UpdateWatchdog() {
 void NodeProxy::End() {
   timer_.reset();
   loader_.reset();
+  earlier_logs_.clear();
   watchdog_.Disarm();
   haproxy_.Kill();
   SetError("");
@@ -198,15 +210,29 @@ void NodeProxy::ReplaceIfNeeded() {
   // The earlier process still answers on its open connections, so it needs new passwords too.
   for (Result<bool> done = loader_->Get(kFingerprintKey).empty(); done.ok() && !*done;)
     done = loader_->Step(*wanted_);
+  // Any team can cause a replacement, so the log of all teams has to survive it.
+  std::map<bool, std::string> logs;
+  for (const bool failed : {false, true}) {
+    const auto lines = ReadLog(failed);
+    logs[failed] = lines.ok() ? *lines : "";
+  }
   defect_ = Start();
   if (!defect_.ok()) return;
+  earlier_logs_ = std::move(logs);
   log_.Info(std::string("The proxy was replaced, because ") + why);
   defect_ = CheckAnyIsFree(lacking());
 }
 
+Result<std::string> NodeProxy::ReadLog(bool failed) const {
+  SWARM_ASSIGN_OR_RETURN(std::string lines,
+                         haproxy_.Ask(failed ? "show events failed" : "show events all"));
+  if (earlier_logs_.contains(failed)) lines.insert(0, earlier_logs_.at(failed) + "\n");
+  if (lines.size() > kMostLogBytes) lines.erase(0, lines.find('\n', lines.size() - kMostLogBytes));
+  return lines;
+}
+
 api::ListRequestsResponse NodeProxy::Answer(const api::RequestQuery& query) const {
-  const auto lines =
-      haproxy_.Ask(query.request().failed() ? "show events failed" : "show events all");
+  const auto lines = ReadLog(query.request().failed());
   api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "", broken_);
   if (!lines.ok() && wanted_ != nullptr && !wanted_->by_host.empty())
     out.add_warnings(lines.status().message());

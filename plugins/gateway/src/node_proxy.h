@@ -9,6 +9,7 @@
 #include <string>
 
 #include "attachment/paths.h"
+#include "attachment/trusted_tasks.h"
 #include "conditions/condition.h"
 #include "haproxy.h"
 #include "request_log.h"
@@ -44,13 +45,17 @@ class NodeProxy {
   bool IsHealthy(const SiteLoader& loader) const;
   void TellHealthWithoutSites();
   void NoteBrokenPaths();
+  void TrustServices(const std::vector<std::string>& names);
+  Result<std::string> ReadLog(bool failed) const;
 
   Loop& loop_;
   const Clock& clock_;
   const Logger log_;
   Metrics& metrics_;
-  attachment::Paths* const paths_;  // may be null
-  std::deque<BrokenPaths> broken_;  // the oldest first
+  attachment::Paths* const paths_;                 // may be null
+  attachment::TrustedTasks* const trusted_tasks_;  // the same
+  std::map<bool, std::string> earlier_logs_;       // of replaced processes, by ReadLog's argument
+  std::deque<BrokenPaths> broken_;                 // the oldest first
   conditions::Condition failed_;
   Watchdog watchdog_;
   Status watchdog_status_;

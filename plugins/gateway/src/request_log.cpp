@@ -87,6 +87,9 @@ api::LoggedRequest RequestOf(const std::vector<std::string>& words) {
   out.set_milliseconds(static_cast<std::uint64_t>(NumberIn(words[3])));
   out.set_response_bytes(static_cast<std::uint64_t>(NumberIn(words[4])));
   out.set_client(kit::PrintableLine(words[5], 50));
+  if (words[2] == "PR" && out.status() == 403 && out.client() == "0.0.0.0")
+    out.set_failure(
+        "X-Forwarded-For has no readable client address, so swarm.domain.allow refuses");
   out.set_service_id(words[6] == "-" ? "" : kit::PrintableLine(words[6], 64));
   out.set_method(kit::PrintableLine(words[7], 20));
   out.set_host(kit::PrintableLine(words[8], 253));

@@ -4,7 +4,7 @@
 
 #include <string>
 #include <vector>
-#include "domains/label.h"
+#include "domains/protection.h"
 #include "site_map.h"
 #include "swarm/store.h"
 

@@ -81,6 +81,11 @@ void SiteKeeper::OnCommit(const Commit& commit) {
       for (const auto& host : removed ? table_.Remove(service->id()) : table_.Put(service)) {
         reviews_.Set(host, 0);
       }
+    } else if (event.table == Table::kTask) {
+      // The proxies have to change their port before the last task at the old port is withdrawn.
+      for (const std::string& host : table_.HostsOf(event.task->service_id)) {
+        if (hosts_.contains(host) && hosts_.at(host).follows_tasks) reviews_.Set(host, 0);
+      }
     } else if (event.table == Table::kSecret) {
       const auto& secret = static_cast<const pb::Secret&>(*event.object);
       if (OwnCertificates::IsOne(secret) || own_.all().contains(secret.id())) {
@@ -155,6 +160,7 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   api::Site site;
   site.set_host(name);
   const SiteNeeds needs = AddRoutes(*context_.Read(), claims->second, &site);
+  host.follows_tasks = needs.follows_tasks;
   site.set_passes_challenges(needs.own_challenges);
   const auto serve = [&](api::Domain::Certificate kind, const std::string& pem, Millis end) {
     site.set_certificate_and_key(pem);

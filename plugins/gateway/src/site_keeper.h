@@ -41,7 +41,7 @@ class Agenda {
 class SiteKeeper final : public ComponentLogic {
  public:
   static ComponentOptions Options() {
-    return {"gateway", {Table::kNode, Table::kSecret, Table::kService}};
+    return {"gateway", {Table::kNode, Table::kSecret, Table::kService, Table::kTask}};
   }
 
   SiteKeeper(ComponentContext& context, Router& router, std::unique_ptr<AcmeClient> acme);
@@ -61,6 +61,7 @@ class SiteKeeper final : public ComponentLogic {
   struct Host {
     api::StoredHost stored;
     api::Domain shown;  // the fields that are about its certificate
+    bool follows_tasks = false;
   };
   struct Order {
     std::string key;                    // of the certificate

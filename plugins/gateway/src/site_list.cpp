@@ -5,6 +5,7 @@
 
 #include "base/strings.h"
 #include "conditions/labels.h"
+#include "constraint/needs.h"
 #include "site_keeper.h"
 #include "site_routes.h"
 
@@ -54,6 +55,39 @@ bool ReliesOnTraefik(const pb::ServiceSpec& spec) {
           std::ranges::any_of(spec.task().container().labels(), protects));
 }
 
+std::string ProtectionText(const Claim& claim) {
+  domains::Protection protection = domains::ProtectionOf(claim.service->spec());
+  if (protection.CoversPath(claim.route.path))
+    return domains::Protection{protection.password, protection.allow}.Text();
+  std::erase_if(protection.paths,
+                [&claim](const std::string& path) { return !IsWithin(path, claim.route.path); });
+  return protection.IsOpen() || protection.paths.empty() ? "none" : protection.Text();
+}
+
+// A proxy that has lost the leader cannot reach newly protected tasks, but it keeps its rules.
+void WarnOfStaleProxies(const Reader& store, const api::GatewaySettings& settings,
+                        api::ListDomainsResponse* out) {
+  const auto constraints = constraint::Parse(settings.constraints());
+  const auto nodes = store.Find<pb::Node>(By::All());
+  const auto is_protected = [](const api::Domain& row) {
+    return !row.host().empty() && row.protection() != "none";
+  };
+  if (!constraints.ok() || !nodes.ok() || std::ranges::none_of(out->domains(), is_protected))
+    return;
+  std::size_t count = 0;
+  for (const auto& node : *nodes) {
+    if (node->status().state() != pb::NodeStatus::DOWN || !constraint::Match(*constraints, *node) ||
+        !node->description().engine().labels().contains(
+            std::string(constraint::kAgentVersionLabel)) ||
+        ++count > kMostNodeWarnings)
+      continue;
+    AddWarning(out, Warning::PROXY,
+               "node " + node->description().hostname() +
+                   " is down. If its proxy still runs, it keeps its earlier passwords and allowed "
+                   "addresses, and answers 503 for sites that were protected since");
+  }
+}
+
 }  // namespace
 
 api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
@@ -83,6 +117,7 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
       api::Domain& row = *out.add_domains() = common;
       row.set_path(claim.route.path);
       row.set_port(claim.route.port);
+      row.set_protection(ProtectionText(claim));
       NameService(*claim.service, &row);
       if (ReliesOnTraefik(claim.service->spec()))
         AddWarning(&out, Warning::PROXY,
@@ -106,12 +141,16 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
                      return std::tie(a->host(), a->path()) < std::tie(b->host(), b->path());
                    });
   ListWarnings(caller, &out);
+  WarnOfStaleProxies(*context_.Read(), settings_.settings(), &out);
   *out.mutable_settings() = settings_.settings();
   if (caller.role != access::Role::kAdmin) {
     out.mutable_settings()->clear_email();
     out.mutable_settings()->clear_eab_key_id();
     out.mutable_settings()->clear_server_roots();
   }
+  // A deployer learns no names of other stacks.
+  if (!caller.stacks.empty() && out.settings().has_trusted())
+    out.mutable_settings()->mutable_trusted()->clear_services();
   return out;
 }
 

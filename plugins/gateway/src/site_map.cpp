@@ -112,16 +112,19 @@ MapEntries EntriesOf(const WantedSites& wanted) {
     const bool checks_spelling =
         site.routes_size() > 1 && std::ranges::any_of(site.routes(), IsProtected);
     for (const api::Site::Route& route : site.routes()) {
-      out[host + route.path() + "/"] = ValueOf(host, route, checks_spelling);
+      const std::string prefix = route.path() + (route.any_suffix() ? "" : "/");
+      out[host + prefix] = ValueOf(host, route, checks_spelling);
       AddRules(route, &out);
       if (!checks_spelling) continue;
-      std::string& spelling = out[":spelling/" + host + base::ToLower(route.path()) + "/"];
+      std::string& spelling = out[":spelling/" + host + base::ToLower(prefix)];
       if (spelling.empty() || IsProtected(route))
         spelling = IsProtected(route) ? "_" + route.path() : "open";
     }
   }
   if (!wanted.account_thumbprint.empty() && IsPlainWord(wanted.account_thumbprint))
     out[":account"] = wanted.account_thumbprint;
+  if (!wanted.trusted.services().empty())
+    out[kTrustedServicesKey] = base::EncodeBase64(base::Join(wanted.trusted.services(), ","));
   return out;
 }
 

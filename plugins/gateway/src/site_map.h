@@ -3,6 +3,7 @@
 //
 //   shop.test/api/                PORT:HOST:SERVICE:BACKEND:FLAGS:RATE:_PATH:_STRIPPED:REDIRECT
 //   :account                      the thumbprint
+//   :trusted                      the names of the trusted services, with commas, in base64
 //   :passes/HOST/                 the application answers challenges
 //   :spelling/HOST/path/          _PATH if that route is protected, or else "open"
 //   :SERVICE/login/DIGEST
@@ -36,6 +37,7 @@ using MapEntries = std::map<std::string, std::string>;
 inline constexpr const char* kFingerprintKey = ":process/fingerprint";
 inline constexpr const char* kLackingKey = ":process/lacking";
 inline constexpr const char* kHealthyUntilKey = ":process/healthy";
+inline constexpr const char* kTrustedServicesKey = ":trusted";
 // The host follows. The value is the digest of what the process has.
 inline constexpr std::string_view kCertificateKey = ":certificate:";
 

@@ -1,10 +1,13 @@
 #include "site_routes.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
+#include <tuple>
 #include "base/encoding.h"
 #include "base/ip_address.h"
 #include "constraint/needs.h"
+#include "domains/mesh.h"
 #include "pki/text_keys.h"
 
 namespace swarm::gateway {
@@ -27,12 +30,34 @@ std::set<std::uint32_t> ServingTasks(const Reader& store, const pb::Service& ser
   return ends;
 }
 
+// While an update replaces the tasks of a service that has got new ports of the mesh, the requests
+// go to the port with more tasks. See domains::ProtectionOfPorts.
+std::uint16_t ServingPort(const Reader& store, const Claim& claim, SiteNeeds* needs) {
+  // The tasks that serve, those that run at all, and whether the port is the newest.
+  std::map<std::uint16_t, std::tuple<int, int, bool>> ports = {{claim.mesh_port, {0, 0, true}}};
+  (void)store.FindTasks(By::Service(claim.service->id()), [&](const TaskPtr& task) {
+    if (task->status.state > pb::RUNNING || !task->endpoint) return true;
+    const domains::MeshPorts own = domains::MeshPortsOf(*task->endpoint);
+    if (!own.contains(claim.route.port)) return true;
+    auto& [serving, running, is_newest] = ports[own.at(claim.route.port)];
+    const auto node = store.Get<pb::Node>(task->node_id);
+    if (task->status.state != pb::RUNNING || !node) return true;
+    ++running;
+    if (task->desired_state == pb::RUNNING && node->status().state() != pb::NodeStatus::DOWN)
+      ++serving;
+    return true;
+  });
+  needs->follows_tasks = needs->follows_tasks || ports.size() > 1;
+  return std::ranges::max_element(ports, {}, &decltype(ports)::value_type::second)->first;
+}
+
 // For the requests at `path`, which is that of the claim or below it.
-api::RouteRules RulesAt(const RuleLabels& labels, const domains::Route& route,
-                        const std::string& path) {
+api::RouteRules RulesAt(const RuleLabels& labels, const Claim& claim, const std::string& path) {
+  const domains::Route& route = claim.route;
   api::RouteRules rules = labels.common;
   const auto covers = [&path](const std::string& prefix) { return IsWithin(path, prefix); };
-  if (!labels.protected_paths.empty() && std::ranges::none_of(labels.protected_paths, covers)) {
+  if (!labels.protected_paths.empty() &&
+      !domains::ProtectionOf(claim.service->spec()).CoversPath(path)) {
     rules.clear_logins();
     rules.clear_allowed();
   }
@@ -51,6 +76,9 @@ api::RouteRules RulesAt(const RuleLabels& labels, const domains::Route& route,
 std::set<std::string> PathsOf(const Claim& claim, const RuleLabels& labels,
                               const std::vector<Claim>& claims) {
   std::set<std::string> paths(labels.protected_paths.begin(), labels.protected_paths.end());
+  for (const std::string& path : labels.protected_paths) {
+    if (!path.empty() && domains::IsPath(path + ".")) paths.insert(path + ".");
+  }
   for (const RuleLabels::Redirect& redirect : labels.redirects) {
     if (redirect.host == claim.route.host) paths.insert(redirect.path);
   }
@@ -90,13 +118,16 @@ SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::
     const Result<RuleLabels> read = RulesOf(store, *claim.service);
     const RuleLabels labels = read.ok() ? *read : RuleLabels();
     needs = {needs.follows_tasks || labels.sticky, needs.own_challenges || labels.own_challenges};
+    const std::uint16_t port = read.ok() ? ServingPort(store, claim, &needs) : 0;
     for (const std::string& path : PathsOf(claim, labels, claims)) {
       api::Site::Route& route = *site->add_routes();
       route.set_path(path);
       route.set_service_id(claim.service->id());
-      route.set_mesh_port(read.ok() ? claim.mesh_port : 0);
-      if (const api::RouteRules rules = RulesAt(labels, claim.route, path);
-          rules.ByteSizeLong() > 0)
+      route.set_mesh_port(port);
+      route.set_any_suffix(
+          path.ends_with('.') &&
+          std::ranges::count(labels.protected_paths, path.substr(0, path.size() - 1)) > 0);
+      if (const api::RouteRules rules = RulesAt(labels, claim, path); rules.ByteSizeLong() > 0)
         *route.mutable_rules() = rules;
     }
   }

@@ -12,7 +12,7 @@ namespace swarm::gateway {
 Result<RuleLabels> RulesOf(const Reader& store, const pb::Service& service);
 
 struct SiteNeeds {
-  bool follows_tasks = false;
+  bool follows_tasks = false;  // the routes change with the tasks of their services
   bool own_challenges = false;
 };
 SiteNeeds AddRoutes(const Reader& store, const std::vector<Claim>& claims, api::Site* site);

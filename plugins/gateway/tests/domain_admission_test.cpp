@@ -76,6 +76,27 @@ TEST_F(DomainAdmissionTest, NothingLeadsAroundAProtection) {
               HasSubstr("the same path"));
 }
 
+TEST_F(DomainAdmissionTest, NoStackTakesTheHeaderNamesThatOthersNeed) {
+  const auto with_headers = [](const std::string& stack, const std::string& name, int count) {
+    pb::ServiceSpec spec = Spec(name, name + ".test:80");
+    auto& labels = *spec.mutable_annotations()->mutable_labels();
+    labels["com.docker.stack.namespace"] = stack;
+    for (int i = 0; i < count; ++i)
+      labels["swarm.domain.header." + name + "-" + std::to_string(i)] = "1";
+    return spec;
+  };
+  for (int i = 0; i < 10; ++i) {
+    const pb::ServiceSpec spec = with_headers("blog", "blog" + std::to_string(i), 20);
+    ASSERT_EQ(Check(spec), "");
+    Store(spec);
+  }
+  EXPECT_THAT(Check(with_headers("blog", "more", 1)), HasSubstr("let the application set more-0"));
+  EXPECT_EQ(Check(with_headers("blog", "blog0", 20)), "");
+  EXPECT_EQ(Check(with_headers("shop", "shop", 20)), "");
+  Store(with_headers("shop", "shop", 20));
+  EXPECT_THAT(Check(with_headers("shop", "more", 1)), HasSubstr("reserved"));
+}
+
 TEST_F(DomainAdmissionTest, AHostAndPathBelongToOneService) {
   Store(Spec("web", "a.example:80,b.example:80/api"));
   EXPECT_THAT(Check(Spec("new", "A.example.:81/")),

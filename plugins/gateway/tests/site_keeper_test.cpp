@@ -409,6 +409,47 @@ TEST_F(SiteKeeperTest, AProtectedSiteIsClosedWhereItsRulesAreUnknownOrWrong) {
   }
 }
 
+TEST_F(SiteKeeperTest, RequestsFollowTheTasksToANewPort) {
+  const auto add_task = [this](const std::string& id, std::uint16_t port, pb::TaskState state) {
+    world_.AddTask(id, "web", [&](Task& task) {
+      auto endpoint = std::make_shared<pb::Endpoint>();
+      domains::SetMeshPorts({{80, port}}, endpoint.get());
+      task.endpoint = std::move(endpoint);
+      task.node_id = "n1";
+      task.desired_state = pb::RUNNING;
+      task.status.state = state;
+    });
+  };
+  const auto port = [this] {
+    Pass(1ms);
+    return proxy_->sites.at("shop.test").routes(0).mesh_port();
+  };
+  Serve("web", "shop.test:80");
+  for (const char* id : {"old1", "old2"}) add_task(id, 31000, pb::RUNNING);
+  add_task("new1", mesh_port_, pb::STARTING);
+  Lead();
+  EXPECT_EQ(port(), 31000U);
+  world_.SetState("new1", pb::RUNNING);
+  EXPECT_EQ(port(), 31000U);
+  world_.SetState("old1", pb::SHUTDOWN);
+  EXPECT_EQ(port(), mesh_port_);
+  world_.SetState("new1", pb::FAILED);
+  EXPECT_EQ(port(), 31000U);
+}
+
+TEST_F(SiteKeeperTest, TheListSaysWhatProtectsEachRoute) {
+  Serve("web", "a.test:80,a.test:80/admin/users,a.test:80/api");
+  world_.UpdateService("web", [](pb::ServiceSpec& spec) {
+    spec.mutable_annotations()->mutable_labels()->insert(
+        {{"swarm.domain.allow", "::1"}, {"swarm.domain.protect", "/admin/"}});
+  });
+  Pass(1ms);
+  const api::ListDomainsResponse listed = keeper_->List({});
+  std::vector<std::string> texts;
+  for (const api::Domain& domain : listed.domains()) texts.push_back(domain.protection());
+  EXPECT_THAT(texts, ElementsAre("allow /admin", "allow", "none"));
+}
+
 TEST_F(SiteKeeperTest, AnOrderWaitsForTheProxies) {
   ASSERT_TRUE(Enable().ok());
   proxy_->error = "port 80 is taken";

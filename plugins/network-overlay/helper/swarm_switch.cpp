@@ -1,14 +1,18 @@
 // swarm-switch: holds the network namespace through which the tasks of a node reach each other, so
 // that it survives a restart of swarmd.
 //
-//   swarm-switch FOLDER NAME < NAMESPACE
+//   swarm-switch FOLDER NAME [ipv4|ipv6] < NAMESPACE
 //
 // Enters the namespace, goes to the background, and holds a lock on FOLDER/lock (switch_lock.h). It
 // ends when swarmd is gone and there is neither a task nor a published port, or when the folder is
 // gone, or on SIGTERM. Before it ends, it removes the switch's rules from the host. The kernel
 // removes the rest with the namespace.
+//
+// With a family, it also holds the host's socket at which the kernel receives ESP in UDP.
 #include <fcntl.h>
 #include <linux/close_range.h>
+#include <netinet/in.h>
+#include <netinet/udp.h>
 #include <sched.h>
 #include <signal.h>
 #include <stdio.h>
@@ -16,6 +20,7 @@
 #include <string.h>
 #include <sys/mman.h>
 #include <sys/prctl.h>
+#include <sys/socket.h>
 #include <sys/stat.h>
 #include <time.h>
 #include <unistd.h>
@@ -27,6 +32,7 @@
 #include "switch_lock.h"
 #include "switch_names.h"
 #include "switch_traces.h"
+#include "tunnel_removal.h"
 
 namespace {
 
@@ -48,6 +54,36 @@ int Fail(const char* what) {
 bool Lock(int file, LockPart part, short type) {
   struct flock range = LockRange(part, type);
   return fcntl(file, F_SETLK, &range) == 0;
+}
+
+// Lets the kernel choose the port, because nftables passes the packets on from the tunnel port.
+// Returns the port, or 0.
+int BindForEsp(const Fd& socket, bool ipv6) {
+  // sockaddr_in has its family and its port in the same places.
+  sockaddr_in6 address{};
+  address.sin6_family = ipv6 ? AF_INET6 : AF_INET;
+  auto* any = reinterpret_cast<sockaddr*>(&address);
+  socklen_t size = sizeof address;
+  const int encapsulation = UDP_ENCAP_ESPINUDP;
+  const int on = 1;
+  if (ipv6) setsockopt(socket.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);
+  const bool bound =
+      bind(socket.get(), any, size) == 0 && getsockname(socket.get(), any, &size) == 0 &&
+      setsockopt(socket.get(), IPPROTO_UDP, UDP_ENCAP, &encapsulation, sizeof encapsulation) == 0;
+  return bound ? ntohs(address.sin6_port) : 0;
+}
+
+bool PublishEspPort(int file, bool ipv6, int port) {
+  struct flock range = LockRange(LockPart::kHolder, F_WRLCK);
+  range.l_start = swarm::network_overlay::EspPortsAt(ipv6) + port;
+  return fcntl(file, F_SETLK, &range) == 0;
+}
+
+void RemoveOwnTunnels() {
+  const auto here = swarm::links::NetworkNamespace::At("/proc/self/ns/net");
+  if (!here.ok()) return;
+  if (auto links = swarm::links::Links::Of(*here); links.ok())
+    static_cast<void>(swarm::network_overlay::RemoveTunnels(*links));
 }
 
 // Another file there would belong to a later switch.
@@ -100,9 +136,10 @@ void swarm::CheckFailed(const char* /*condition*/, const char* /*belief*/, const
 }
 
 int main(int argc, char** argv) {
-  if (argc != 3) {
+  if (argc != 3 && argc != 4) {
     fprintf(stderr,
-            "usage: swarm-switch FOLDER NAME < NAMESPACE (started by swarmd, not by hand)\n");
+            "usage: swarm-switch FOLDER NAME [ipv4|ipv6] < NAMESPACE (started by swarmd, not by "
+            "hand)\n");
     return 2;
   }
   close_range(3, ~0U, 0);
@@ -111,6 +148,11 @@ int main(int argc, char** argv) {
   const std::string path = std::string(argv[1]) + "/lock";
   const Fd lock(open(path.c_str(), O_RDWR | O_CLOEXEC));
   if (!lock) return Fail("swarm-switch: lock");
+  const bool encrypts = argc == 4;
+  const bool ipv6 = encrypts && strcmp(argv[3], "ipv6") == 0;
+  const Fd esp(encrypts ? socket(ipv6 ? AF_INET6 : AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0) : -1);
+  const int esp_port = encrypts ? BindForEsp(esp, ipv6) : 0;
+  if (encrypts && esp_port == 0) return Fail("swarm-switch: socket for ESP in UDP");
   const auto host = swarm::links::NetworkNamespace::At("/proc/self/ns/net");
   if (!host.ok() || setns(0, CLONE_NEWNET) != 0) return Fail("swarm-switch: namespace");
   sigset_t end;
@@ -130,12 +172,16 @@ int main(int argc, char** argv) {
   close(ready[0]);
   setsid();
   if (!Lock(lock.get(), LockPart::kHolder, F_WRLCK)) return Fail("swarm-switch: lock");
+  if (encrypts && !PublishEspPort(lock.get(), ipv6, esp_port)) return Fail("swarm-switch: lock");
   const Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
   if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
   told.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
   Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile, *host);
+  // A running swarmd keeps the tunnels, so their guard and their encryption must stay too.
+  if (!Lock(lock.get(), LockPart::kOwner, F_WRLCK) && StillAt(path, lock.get())) return 0;
+  RemoveOwnTunnels();
   if (setns(host->fd(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);
   return 0;
 }

@@ -15,6 +15,8 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr int kLargestJumboFrame = 9216;
+// Nothing is sent there. At the tunnel port, the kernel would subtract the overhead of IPsec.
+constexpr std::uint16_t kDiscardPort = 9;
 
 class KernelHostRoutes final : public HostRoutes {
  public:
@@ -22,7 +24,7 @@ class KernelHostRoutes final : public HostRoutes {
 
   int Mtu(const std::string& node) override {
     const auto address = base::IpAddress::Parse(node);
-    return address ? MtuOf(Connect(*address), address->ipv6()) : 0;
+    return address ? MtuOf(Connect(*address, kDiscardPort), address->ipv6()) : 0;
   }
 
   void Probe(const std::string& node) override {
@@ -30,7 +32,7 @@ class KernelHostRoutes final : public HostRoutes {
     if (!address) return;
     const bool ipv6 = address->ipv6();
     // It stays open, because the kernel heeds a router's answer only if it finds the socket.
-    last_probe_ = Connect(*address);
+    last_probe_ = Connect(*address, tunnel_port_);
     // IPV6_PMTUDISC_DO has the same value.
     const int whole = IP_PMTUDISC_DO;
     setsockopt(last_probe_.get(), ipv6 ? IPPROTO_IPV6 : IPPROTO_IP,
@@ -44,9 +46,9 @@ class KernelHostRoutes final : public HostRoutes {
   }
 
  private:
-  base::Fd Connect(const base::IpAddress& node) const {
+  static base::Fd Connect(const base::IpAddress& node, std::uint16_t port) {
     base::Fd out(socket(node.family(), SOCK_DGRAM | SOCK_CLOEXEC, 0));
-    const SocketAddress to(node, tunnel_port_);
+    const SocketAddress to(node, port);
     if (out && connect(out.get(), to.get(), to.size()) != 0) out.Reset();
     return out;
   }

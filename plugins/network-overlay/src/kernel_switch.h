@@ -1,9 +1,11 @@
 // The switch as its parts see it. switch.cpp opens and removes it, switch_calls.cpp passes on what
-// concerns networks, peers and rules, switch_plug.cpp connects tasks.
+// concerns networks, peers and rules, switch_plug.cpp connects tasks, and switch_tunnels.cpp guards
+// and encrypts the tunnels.
 #pragma once
 
 #include <map>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <utility>
@@ -17,6 +19,7 @@
 #include "switch_network.h"
 #include "switch_task.h"
 #include "switch_uplink.h"
+#include "tunnel_guard.h"
 
 namespace swarm::network_overlay {
 
@@ -48,6 +51,9 @@ class KernelSwitch final : public Switch {
   Status SetPathMtu(int bytes) override;
   int PathMtu() const override;
 
+  void AdmitMember(const std::string& address) override;
+  Status AdmitOnly(const std::set<std::string>& addresses) override;
+  Status EncryptAll(bool all) override;
   Status SetKeys(const std::vector<TunnelKey>& keys) override;
 
   Result<std::string> Plug(const TaskPlug& plug) override;
@@ -87,7 +93,16 @@ class KernelSwitch final : public Switch {
   // Give routes the path MTU. `also_lift`: they may have one that is not needed any more.
   Status LimitIngress();
   void LimitTask(const PluggedTask& task, bool also_lift);
-  Status Encrypt(const SwitchNetwork& network);
+  int FittingMtu(const OverlayNetwork& network, int path_mtu) const;
+  Status AdoptTunnels();
+  Status GuardTunnels();
+  Status StartHelper(const links::NetworkNamespace& space);
+  bool Encrypts(const OverlayNetwork& network) const {
+    return network.encrypted || guard_.encrypts_all;
+  }
+  Status OpenEncryption();
+  Status RemoveOldEncryption();
+  Status Encrypt(const OverlayNetwork& network);
   void Forget(const std::vector<PluggedTask>& tasks);
   void Report(const Status& status, std::string_view message, std::string_view object) const;
   Status NotOpen() const;
@@ -111,7 +126,9 @@ class KernelSwitch final : public Switch {
   std::vector<TunnelKey> keys_;
   std::optional<SwitchEncryption> encryption_;  // once there is an encrypted network
   std::string advice_;                          // that the log has already
-  std::string guard_;                           // see TurnOnForwarding
+  std::string forwarding_rules_;                // see TurnOnForwarding
+  TunnelGuard guard_;
+  std::string guard_rules_;  // that the kernel has; empty: unknown
 };
 
 }  // namespace swarm::network_overlay

@@ -9,6 +9,8 @@
 #include "constraint/defaults.h"
 #include "constraint/silence.h"
 #include "icmp_echoes.h"
+#include "network_report/encryption.h"
+#include "packet_sizes.h"
 #include "records.h"
 #include "requirements.h"
 #include "swarm/bind.h"
@@ -74,6 +76,11 @@ void Overlay::Configure(const pb::Node& node) {
   const std::string& configured = parts_.options.address;
   Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);
   if (!switch_) return;
+  // A leader of an earlier release does not tell the setting, and that must not end encryption.
+  const bool encrypts = network_report::EncryptionSetting(known).value_or(encrypts_all_);
+  // The file must never say less than the kernel does, because the next run follows it.
+  if (encrypts && !encrypts_all_ && node.has_status()) saved_.SaveNode(node, true);
+  FollowEncryption(encrypts);
   if (no_overlays_.ok()) UseIngress(known);
   if (!std::exchange(restored_, true)) {
     Restore();
@@ -85,7 +92,7 @@ void Overlay::Configure(const pb::Node& node) {
   }
   if (!node.has_status()) return;
   names_.ExpireStale(kStaleAfterManager);
-  saved_.SaveNode(node);
+  saved_.SaveNode(node, encrypts_all_);
   LimitCatchingUp();
 }
 
@@ -186,13 +193,16 @@ void Overlay::Measure(const Network& ingress) {
                     {{"error", echoes.status().message()}});
     return;
   }
+  const int overhead =
+      TunnelOverhead(ingress.network.encrypted || encrypts_all_, IsIpv6(TunnelAddress())) +
+      (encrypts_all_ ? kUdpAroundEsp : 0);
   reach_ = std::make_unique<PathMonitor>(
       PathMonitor::Parts{*parts_.loop, parts_.runtime.clock(), parts_.log, *switch_,
                          [this](const char* label, std::optional<std::string> text) {
                            parts_.describe(label, std::move(text));
                          },
                          TunnelAddress(), tunnel_port_, Exchange::Options().port, MtuOf(ingress),
-                         ingress.network.encrypted, parts_.options.probe_ports},
+                         overhead, parts_.options.probe_ports},
       *std::move(echoes));
 }
 

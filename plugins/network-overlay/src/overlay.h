@@ -43,6 +43,7 @@ struct OverlayOptions {
   bool optional = false;       // offer overlay networks only if this machine can carry them
   std::string left_file = {};  // the node writes it when it leaves its cluster
   bool probe_ports = true;
+  std::vector<base::IpPrefix> trusted_sources = {};
 };
 
 // A new task does not wait longer for other nodes to take its records; they hear of them anyway.
@@ -72,6 +73,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
 
   // Offers overlay networks if other nodes can reach this one at `address`.
   void DecideOffer(const std::string& address);
+  // Tells the managers whether this node can follow the cluster's setting for encryption.
+  void CheckKernelEncrypts();
   void Configure(const pb::Node& node);
   void SetDataPathAddress(const std::string& address);
   void SetManagers(const std::vector<std::string>& addresses);
@@ -83,6 +86,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Retain(const std::set<std::string>& task_ids);
   std::vector<std::string> ListPeers(const std::string& network_id) const;
   void SetServiceNames(const std::vector<pb::Config>& lists, bool complete);
+  void TrustServices(const std::set<std::string>& names);
   // Only after a task was connected.
   std::string HostAddress() const { return switch_->host_end(); }
   // Tasks that run keep their networks, and ports answer on, unless the node has left its cluster.
@@ -154,6 +158,11 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void ReportDisputes(Network& network);
   void ReportOverlaps();
 
+  // overlay_tunnels.cpp: who may use the tunnels, and whether all are encrypted
+  void DescribeEncryption();
+  void FollowEncryption(bool all);
+  void AdmitOnlyMembers();
+
   // overlay_paths.cpp: whether visitors get through
   std::unique_ptr<SynProbe> SendProbe(bool from_switch, const std::string& address,
                                       std::uint16_t port);
@@ -202,6 +211,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RemoveTask(const std::string& task_id);
   std::vector<std::string> NetworksOfTask(const Task& task) const;
   std::string NewRecordId();
+  Status ApplyTrust();
 
   // overlay_names.cpp: names that do not wait for a ready task
   void UseNameLists(Network& network);
@@ -266,6 +276,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::vector<pb::EncryptionKey> all_keys_;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
+  Status cannot_encrypt_;
+  bool encrypts_all_ = false;       // the cluster's setting
+  bool encryption_failed_ = false;  // the kernel does not follow `encrypts_all_` yet
   std::vector<std::string> managers_;
   std::string ingress_;         // id of the ingress network
   std::string ingress_record_;  // of this node's own address on it
@@ -274,6 +287,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
+  // See attachment::TrustedTasks. The addresses are those in the rules; nothing: not known.
+  std::optional<std::set<std::string>> trusted_services_;
+  std::optional<std::set<std::string>> trusted_addresses_;
   Batch batch_;
   std::set<std::string> changed_;  // networks
   // Both wait until the rules have followed `changed_`. The records are by task.

@@ -22,6 +22,8 @@ void Overlay::SetDataPathAddress(const std::string& address) {
   if (configured.empty()) {
     // The name of an interface that has just gone stays, and the switch refuses it.
     data_path_ = base::IpAddress::Parse(address) && IsLoopback(address) ? "" : address;
+    // The node's first description must have it, or `status` would judge another address.
+    if (!data_path_.empty()) parts_.describe(network_report::kDataPathLabel, data_path_);
   } else if (configured != address) {
     parts_.log.Warn("The data path address is ignored, because this plugin has the setting address",
                     {{"ignored", address}, {"address", configured}});
@@ -36,7 +38,8 @@ void Overlay::Begin(const std::string& address) {
                           .helper = parts_.options.helper,
                           .tunnel_address = "",
                           .tunnel_port = tunnel_port_,
-                          .gateway_subnet = parts_.options.gateway_subnet},
+                          .gateway_subnet = parts_.options.gateway_subnet,
+                          .trusted_sources = parts_.options.trusted_sources},
                          parts_.log);
   UseTunnelKeys();
   address_ = address;
@@ -70,6 +73,9 @@ void Overlay::UseAddress() {
   }
   if (parts_.options.optional) DecideOffer(ListenAddress());
   parts_.describe(network_report::kMembersLabel, members_.Roll(address_));
+  const bool named = !data_path_.empty() || !parts_.options.address.empty();
+  parts_.describe(network_report::kDataPathLabel,
+                  named ? std::optional(TunnelAddress()) : std::nullopt);
   // Nodes that have only a loopback address are alone on their machine, or are tried out there.
   const bool reachable = !IsLoopback(address_);
   switch_->SetTunnelAddress(reachable ? TunnelAddress() : "", private_.tunnels);

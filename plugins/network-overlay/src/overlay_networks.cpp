@@ -105,6 +105,7 @@ void Overlay::OnNews(const RecordNews& news) {
 // preferred.
 void Overlay::OnMember(const gossip::KnownMember& member) {
   if (member.alive && !member.suspect && parts_.answers) parts_.answers(member.address);
+  if (member.alive && !stopped_) switch_->AdmitMember(member.address);
   StartResyncTimer(member);
   const bool changed = members_.Note(member);
   parts_.describe(network_report::kMembersLabel, members_.Roll(address_));

@@ -33,7 +33,9 @@ void Overlay::RepairHost() {
 void Overlay::Repair() {
   FollowAddress();
   ReportOverlaps();
+  FollowEncryption(encrypts_all_);
   RepairHost();
+  AdmitOnlyMembers();
   Reconcile();
   for (auto& [id, network] : networks_) {
     if (!network.installed || catching_up_) continue;

@@ -4,9 +4,11 @@
 #include <utility>
 
 #include "addresses.h"
+#include "attachment/trusted_tasks.h"
 #include "base/encoding.h"
 #include "overlay.h"
 #include "records.h"
+#include "rules_text.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 
@@ -256,6 +258,8 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
   gone_.erase(task.gateway_address);
+  // A trusted task may have had this address.
+  SWARM_RETURN_IF_ERROR(ApplyTrust());
   if (plan.ingress) {
     SWARM_RETURN_IF_ERROR(switch_->HoldAddress(plan.ingress->network.id, plan.ingress->address));
   }
@@ -278,6 +282,37 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   // A task that runs has its file already, and must keep its networks if the disk is full.
   if (Status saved = Save(task); !saved.ok() && starting && !task.restored) return saved;
   return out;
+}
+
+void Overlay::TrustServices(const std::set<std::string>& names) {
+  trusted_services_ = names;
+  if (const Status applied = ApplyTrust(); !applied.ok())
+    parts_.log.Warn("Cannot tell trusted tasks from others", {{"error", applied.message()}});
+}
+
+Status Overlay::ApplyTrust() {
+  if (!trusted_services_ || !switch_ || !switch_->open()) return Status::Ok();
+  std::set<std::string> addresses;
+  Elements elements;
+  for (const auto& [id, task] : tasks_) {
+    if (!trusted_services_->contains(task.plan.service)) continue;
+    if (!task.gateway_address.empty() && addresses.insert(task.gateway_address).second)
+      elements.Add("tasks", task.gateway_address);
+  }
+  if (addresses == trusted_addresses_) return Status::Ok();
+  const std::string rules = std::string(R"(
+  set tasks {
+    type ipv4_addr
+  }
+  chain leaving {
+    type nat hook postrouting priority srcnat - 2
+    oifname "uplink" ip saddr @tasks tcp dport { 80, 443 } snat to )") +
+                            attachment::kTrustedTaskAddress + "\n  }\n";
+  const Table table{"trusted"};
+  SWARM_RETURN_IF_ERROR(switch_->RulesInSwitch(
+      addresses.empty() ? RemoveTable(table) : NewTable(table, rules, elements)));
+  trusted_addresses_ = std::move(addresses);
+  return Status::Ok();
 }
 
 Status Overlay::Save(Task& task) {

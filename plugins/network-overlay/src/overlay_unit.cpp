@@ -31,7 +31,17 @@ OverlayOptions OptionsOf(InstanceContext& context) {
 }  // namespace
 
 Result<std::unique_ptr<OverlayUnit>> OverlayUnit::Create(InstanceContext& context) {
-  return std::make_unique<OverlayUnit>(context.runtime(), context.logger(), OptionsOf(context),
+  OverlayOptions options = OptionsOf(context);
+  for (const std::string& text : context.settings().GetStringList("trusted_sources")) {
+    const auto source = base::IpPrefix::Parse(text);
+    if (!source) {
+      return Status(
+          Code::kInvalidArgument,
+          "trusted_sources: " + text + " is not an IP address or a subnet, such as 10.0.0.0/24");
+    }
+    options.trusted_sources.push_back(*source);
+  }
+  return std::make_unique<OverlayUnit>(context.runtime(), context.logger(), std::move(options),
                                        context.Find<conditions::Registry>());
 }
 
@@ -83,6 +93,7 @@ Status OverlayUnit::Begin() {
                        const std::lock_guard lock(mutex_);
                        paths_ = std::move(report);
                      }});
+  overlay_->CheckKernelEncrypts();
   // The node registers before a manager tells it its address, so until then every address counts.
   if (options_.optional)
     overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);
@@ -153,6 +164,10 @@ void OverlayUnit::Connect(ConnectRequest request,
     };
     overlay.Connect(std::move(request), std::move(answer));
   });
+}
+
+void OverlayUnit::TrustServices(std::set<std::string> names) noexcept {
+  Post([names = std::move(names)](Overlay& overlay) { overlay.TrustServices(names); });
 }
 
 std::string OverlayUnit::HostAddress() noexcept {

@@ -13,6 +13,7 @@
 #include "attachment/roles.h"
 #include "attachment/service_names.h"
 #include "attachment/silent_machines.h"
+#include "attachment/trusted_tasks.h"
 #include "overlay.h"
 #include "swarm/provides.h"
 #include "swarm/task_networks.h"
@@ -24,6 +25,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::ServiceNameSink,
                           public attachment::SilentMachines,
                           public attachment::Paths,
+                          public attachment::TrustedTasks,
                           public attachment::HostGateway {
  public:
   static Result<std::unique_ptr<OverlayUnit>> Create(InstanceContext& context);
@@ -50,6 +52,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                  Function<void(std::vector<std::string>)> done) noexcept override;
   void SetServiceNames(std::vector<pb::Config> lists, bool complete) noexcept override;
   std::string HostAddress() noexcept override;
+  void TrustServices(std::set<std::string> names) noexcept override;
   void WatchMachines(std::weak_ptr<Watcher> watcher) noexcept override;
   std::shared_ptr<const attachment::PathReport> LastReport() noexcept override;
 

@@ -7,6 +7,9 @@ inline constexpr int kEthernetMtu = 1500;
 // Inside. Every host of IPv4 has to take such packets.
 inline constexpr int kSmallestMtu = 576;
 
+// With the cluster's encryption, ESP travels in UDP.
+inline constexpr int kUdpAroundEsp = 8;
+
 // What a tunnel adds to a packet. `over_ipv6`: the nodes have such addresses.
 constexpr int TunnelOverhead(bool encrypted, bool over_ipv6) {
   return (over_ipv6 ? 70 : 50) + (encrypted ? 26 : 0);

@@ -3,7 +3,6 @@
 #include <chrono>
 #include <utility>
 
-#include "addresses.h"
 #include "host_routes.h"
 #include "network_report/labels.h"
 #include "packet_sizes.h"
@@ -19,9 +18,7 @@ constexpr Duration kBetweenPortChecks = std::chrono::milliseconds(500);
 
 PathMonitor::PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes)
     : parts_(std::move(parts)),
-      reach_(parts_.loop, parts_.clock,
-             {parts_.tunnel_port, parts_.ingress_mtu,
-              TunnelOverhead(parts_.ingress_encrypted, IsIpv6(parts_.address))},
+      reach_(parts_.loop, parts_.clock, {parts_.tunnel_port, parts_.ingress_mtu, parts_.overhead},
              [this] { parts_.describe(network_report::kFaultsLabel, reach_.Text()); }),
       ports_(parts_.clock, {parts_.address, parts_.node_switch.switch_end(), parts_.gossip_port},
              [this](bool from_switch, const std::string& address, std::uint16_t port) {

@@ -37,7 +37,7 @@ class PathMonitor {
     std::uint16_t tunnel_port = 0;
     std::uint16_t gossip_port = 0;
     int ingress_mtu = 0;
-    bool ingress_encrypted = false;
+    int overhead = 0;         // of the ingress network's tunnels
     bool probe_ports = true;  // false: no PortChecks
   };
   PathMonitor(Parts parts, std::unique_ptr<Echoes> echoes);

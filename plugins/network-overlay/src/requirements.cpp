@@ -80,6 +80,13 @@ Status CheckSwitch() {
   return tried;
 }
 
+Status CheckEncryption() {
+  if (TryEncryption().ok()) return {};
+  return {Code::kUnimplemented,
+          KernelLacks("CONFIG_XFRM_USER, CONFIG_INET_ESP or CONFIG_CRYPTO_GCM",
+                      "networks cannot be encrypted")};
+}
+
 Status CheckTunnels() {
   SWARM_ASSIGN_OR_RETURN(const links::NetworkNamespace space, links::NetworkNamespace::Make());
   SWARM_ASSIGN_OR_RETURN(links::Links links, links::Links::Of(space));
@@ -124,9 +131,7 @@ void CheckMachine(const Settings& settings, machine_check::Report& report) {
   }
   if (!report.thorough) return;
   report.Require(TrySwitch());
-  if (!TryEncryption().ok())
-    report.Warn(KernelLacks("CONFIG_XFRM_USER, CONFIG_INET_ESP or CONFIG_CRYPTO_GCM",
-                            "networks cannot be encrypted"));
+  if (const Status encrypts = CheckEncryption(); !encrypts.ok()) report.Warn(encrypts.message());
 }
 
 }  // namespace swarm::network_overlay

@@ -15,6 +15,8 @@ Status CheckSwitch();
 // the port for gossip at this address.
 Status CheckTunnels();
 Status CheckPortIsFree(const std::string& address, std::uint16_t port);
+// Whether the kernel has IPsec with the cipher of encrypted networks.
+Status CheckEncryption();
 
 void CheckMachine(const Settings& settings, machine_check::Report& report);
 

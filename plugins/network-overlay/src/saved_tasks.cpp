@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "constraint/defaults.h"
+#include "network_report/encryption.h"
 #include "switch_lock.h"
 
 namespace swarm::network_overlay {
@@ -119,13 +120,14 @@ pb::Node SavedTasks::Node() {
   return out;
 }
 
-void SavedTasks::SaveNode(const pb::Node& node) {
+void SavedTasks::SaveNode(const pb::Node& node, bool encrypts_all) {
   pb::Node kept;
   kept.set_id(node.id());
   kept.set_vxlanudpport(node.vxlanudpport());
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
   constraint::SetDefaults(constraint::DefaultsOf(node), &kept);
+  if (encrypts_all) network_report::TellEncryptionSetting(true, &kept);
   (void)Write(kNodeFile, kept.SerializeAsString());
 }
 

@@ -53,7 +53,7 @@ class SavedTasks {
 
   // What managers said of this node last, for a start without them.
   pb::Node Node();
-  void SaveNode(const pb::Node& node);
+  void SaveNode(const pb::Node& node, bool encrypts_all);
   NameLists LoadNameLists();
   void SaveNameLists(const NameLists& lists);
 

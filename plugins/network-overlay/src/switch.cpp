@@ -13,6 +13,7 @@
 #include "links/nft.h"
 #include "switch_names.h"
 #include "switch_traces.h"
+#include "tunnel_removal.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -97,7 +98,7 @@ Status KernelSwitch::OpenKernel() {
     held = links::NetworkNamespace::Make();
     if (!held.ok()) return held.status();
     // Before anything is in it, so that there is always somebody to clean up.
-    SWARM_RETURN_IF_ERROR(holder_->Start(options_.helper, *held));
+    SWARM_RETURN_IF_ERROR(StartHelper(*held));
   }
   SWARM_ASSIGN_OR_RETURN(SwitchKernel kernel,
                          SwitchKernel::Open(std::move(host), std::move(*held)));
@@ -110,6 +111,7 @@ Status KernelSwitch::OpenKernel() {
   SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
   SWARM_RETURN_IF_ERROR(ReadTunnelAddress());
   SWARM_RETURN_IF_ERROR(Adopt());
+  SWARM_RETURN_IF_ERROR(AdoptTunnels());
   SWARM_RETURN_IF_ERROR(RemoveOrphans());
   return Maintain();
 }
@@ -180,15 +182,17 @@ void KernelSwitch::SetTunnelAddress(const std::string& address,
 
 Status KernelSwitch::Maintain() {
   if (!open()) return NotOpen();
-  if (!holder_->running()) {
-    SWARM_RETURN_IF_ERROR(holder_->Start(options_.helper, kernel_->inside));
-  }
+  const Status started = StartHelper(kernel_->inside);
   // A firewall that is reloaded removes all tables.
+  if (!guard_.tunnel_ids.empty() && !RulesOnHost("list chain " + guard_.Table() + " arriving").ok())
+    guard_rules_.clear();
+  SWARM_RETURN_IF_ERROR(GuardTunnels());
+  SWARM_RETURN_IF_ERROR(started);
   if (!RulesOnHost("list table ip " + name() + "_uplink").ok()) {
-    if (encryption_) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules()));
+    if (encryption_) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules(guard_.encrypts_all)));
     SWARM_RETURN_IF_ERROR(MakeUplinkRules(*kernel_, name(), ends_, gateway_));
   }
-  SWARM_RETURN_IF_ERROR(TurnOnForwarding(*kernel_, name(), uses_ipv6_, guard_, log_));
+  SWARM_RETURN_IF_ERROR(TurnOnForwarding(*kernel_, name(), uses_ipv6_, forwarding_rules_, log_));
   std::string advice;
   SWARM_RETURN_IF_ERROR(kernel_->host.Inside([&] {
     advice = firewall_.Open(name(), uses_ipv6_);
@@ -204,24 +208,19 @@ Status KernelSwitch::Maintain() {
 void KernelSwitch::Remove() {
   if (!holder_) return;
   if (kernel_) {
+    Report(RemoveTunnels(kernel_->links), "Cannot remove a tunnel", name());
     const Status status = kernel_->host.Inside([&] {
       RemoveTraces(name());
       return kernel_->host_links.Remove(name());
     });
     Report(status, "Cannot remove the uplink", name());
-    // The kernel removes tunnels later than their namespace, but others may want their ids.
-    if (const auto all = kernel_->links.List(); all.ok()) {
-      for (const links::Link& link : *all) {
-        if (link.kind == "vxlan") {
-          Report(kernel_->links.Remove(link.name), "Cannot remove a tunnel", link.name);
-        }
-      }
-    }
   }
   tasks_.clear();
   addresses_.clear();
   networks_.clear();
   encryption_.reset();
+  guard_.tunnel_ids.clear();
+  guard_rules_.clear();
   uses_ipv6_ = false;
   kernel_.reset();
   holder_->End();

@@ -17,6 +17,7 @@
 #include <cstdint>
 #include <memory>
 #include <optional>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -98,6 +99,7 @@ struct SwitchOptions {
   std::uint16_t tunnel_port = 4789;
   std::string gateway_subnet = "169.254.64.0/18";  // of the tasks' addresses at the gateway
   std::string private_address = {};  // that a NAT translates to `tunnel_address`; empty: no NAT
+  std::vector<base::IpPrefix> trusted_sources = {};  // of tunnel packets, besides the members
 };
 
 // Threading: one caller at a time. Calls reach the kernel before they return.
@@ -147,6 +149,13 @@ class Switch {
   virtual Status SetPathMtu(int bytes) = 0;
   virtual int PathMtu() const = 0;
 
+  // The tunnel port accepts packets only from these addresses and from the nodes of peers.
+  virtual void AdmitMember(const std::string& address) = 0;
+  virtual Status AdmitOnly(const std::set<std::string>& addresses) = 0;
+
+  // Whether all networks are encrypted. It may be called before Open. Afterwards each network and
+  // its peers must be set again.
+  virtual Status EncryptAll(bool all) = 0;
   // For encrypted networks, whose packets are dropped until then. Replaces earlier ones.
   virtual Status SetKeys(const std::vector<TunnelKey>& keys) = 0;
 

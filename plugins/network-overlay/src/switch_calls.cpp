@@ -40,13 +40,19 @@ Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
   if (!open()) return NotOpen();
   const bool tunnels = !options_.tunnel_address.empty();
   // Behind NAT the routes choose the source, but IPsec's policies match only one.
-  const bool any_source = local_address_ != tunnel_address_ && !network.encrypted;
+  const bool any_source = local_address_ != tunnel_address_ && !Encrypts(network);
   const auto source =
       any_source ? base::IpAddress::Unspecified(local_address_.ipv6()) : local_address_;
+  if (tunnels) {
+    for (const Subnet& subnet : network.subnets) {
+      if (subnet.tunnel_id <= kLastTunnelId) guard_.tunnel_ids.insert(subnet.tunnel_id);
+    }
+    SWARM_RETURN_IF_ERROR(GuardTunnels());
+  }
   SWARM_ASSIGN_OR_RETURN(SwitchNetwork made, SwitchNetwork::Make(*kernel_, network, tunnels, source,
                                                                  options_.tunnel_port));
-  if (network.encrypted && tunnels) {
-    if (const Status status = Encrypt(made); !status.ok()) {
+  if (Encrypts(network) && tunnels) {
+    if (const Status status = Encrypt(network); !status.ok()) {
       Report(SwitchNetwork::Remove(*kernel_, network.id), "Cannot remove a network", network.id);
       return status.WithContext("network " + network.name + " is encrypted");
     }
@@ -58,34 +64,13 @@ Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
   return RulesInSwitch("add element ip gateway routed { " + bridge + " . " + bridge + " }\n");
 }
 
-// The rules come before any peer is known, so no packet leaves the node in the clear.
-Status KernelSwitch::Encrypt(const SwitchNetwork& network) {
-  if (!encryption_) {
-    SWARM_ASSIGN_OR_RETURN(SwitchEncryption made,
-                           SwitchEncryption::Make(kernel_->host, name(), local_address_,
-                                                  tunnel_address_, options_.tunnel_port));
-    SWARM_RETURN_IF_ERROR(made.Possible(kernel_->inside));
-    SWARM_RETURN_IF_ERROR(made.SetKeys(keys_));
-    encryption_.emplace(std::move(made));
-  }
-  std::set<std::uint32_t> tunnels;
-  for (const Subnet& subnet : network.network().subnets) tunnels.insert(subnet.tunnel_id);
-  encryption_->SetNetwork(network.network().id, std::move(tunnels));
-  return RulesOnHost(encryption_->Rules());
-}
-
-Status KernelSwitch::SetKeys(const std::vector<TunnelKey>& keys) {
-  keys_ = keys;
-  return encryption_ ? encryption_->SetKeys(keys) : Status::Ok();
-}
-
 void KernelSwitch::RemoveNetwork(std::string_view id) {
   if (!open()) return;
   if (const auto found = networks_.find(id); found != networks_.end()) networks_.erase(found);
   Report(SwitchNetwork::Remove(*kernel_, id), "Cannot remove a network", id);
   if (!encryption_) return;
   Report(encryption_->RemoveNetwork(id), "Cannot remove a network", id);
-  Report(RulesOnHost(encryption_->Rules()), "Cannot remove a network", id);
+  Report(RulesOnHost(encryption_->Rules(guard_.encrypts_all)), "Cannot remove a network", id);
 }
 
 std::vector<std::string> KernelSwitch::Networks() const {
@@ -103,8 +88,9 @@ Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
+  AdmitMember(peer.node);
   if (const auto node = base::IpAddress::Parse(peer.node);
-      node && encryption_ && found->second.network().encrypted) {
+      node && encryption_ && Encrypts(found->second.network())) {
     SWARM_RETURN_IF_ERROR(encryption_->AddNode(found->first, *node));
   }
   return found->second.SetPeer(kernel_->links, peer);
@@ -120,7 +106,7 @@ Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<Rem
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
   if (found == networks_.end()) return Unknown(network);
-  if (encryption_ && found->second.network().encrypted) {
+  if (encryption_ && Encrypts(found->second.network())) {
     std::set<base::IpAddress> nodes;
     for (const RemotePeer& peer : peers) {
       if (const auto node = base::IpAddress::Parse(peer.node)) nodes.insert(*node);

@@ -4,6 +4,7 @@
 #include <array>
 #include <cerrno>
 #include <cstring>
+#include <tuple>
 #include <utility>
 
 #include "switch_traces.h"
@@ -14,6 +15,8 @@ namespace {
 // The mark that Docker Engines use too, so that firewalls need to know only one.
 constexpr std::uint32_t kMark = 0xd0c4e3;
 constexpr std::size_t kKeySize = 16;
+// The first bit of an index tells ESP from VXLAN at the tunnel port.
+constexpr std::uint32_t kIndexInUdp = 0x80000000;
 
 std::string BigEndian(std::uint32_t number) {
   std::string out;
@@ -25,12 +28,6 @@ std::string BigEndian(std::uint32_t number) {
 std::string SixteenBytes(const base::IpAddress& address) {
   const std::string bytes(address.data(), address.data() + address.size());
   return address.ipv6() ? bytes : std::string(10, '\0') + "\xff\xff" + bytes;
-}
-
-links::SecurityState StateFor(const base::IpAddress& from, const base::IpAddress& to,
-                              const TunnelKey& key) {
-  const std::uint32_t index = SecurityIndex(from, to, key.time);
-  return {from, to, index, key.key + BigEndian(index)};
 }
 
 Status Refused(int error) {
@@ -88,6 +85,13 @@ Status SwitchEncryption::SetKeys(std::vector<TunnelKey> keys) {
   return Apply(false);
 }
 
+Status SwitchEncryption::EncryptAll(bool all) {
+  all_ = all;
+  if (!all) std::erase_if(networks_, [](const auto& one) { return one.second.tunnels.empty(); });
+  // After a restart, the kernel has policies for nodes that this object does not know yet.
+  return Apply(!all);
+}
+
 void SwitchEncryption::SetNetwork(const std::string& network, std::set<std::uint32_t> tunnels) {
   networks_[network].tunnels = std::move(tunnels);
 }
@@ -100,7 +104,10 @@ Status SwitchEncryption::RemoveNetwork(std::string_view network) {
 }
 
 Status SwitchEncryption::AddNode(const std::string& network, const base::IpAddress& node) {
-  return networks_[network].nodes.insert(node).second ? Apply(false) : Status::Ok();
+  const bool known = std::ranges::any_of(
+      networks_, [&node](const auto& one) { return one.second.nodes.contains(node); });
+  networks_[network].nodes.insert(node);
+  return known ? Status::Ok() : Apply(false);
 }
 
 Status SwitchEncryption::SetNodes(const std::string& network, std::set<base::IpAddress> nodes) {
@@ -108,8 +115,7 @@ Status SwitchEncryption::SetNodes(const std::string& network, std::set<base::IpA
   return Apply(true);
 }
 
-// Makes the kernel's states and policies what they should be. It holds those of an earlier run.
-Status SwitchEncryption::Apply(bool remove_others) {
+std::set<base::IpAddress> SwitchEncryption::Nodes() const {
   std::set<base::IpAddress> nodes;
   for (const auto& [id, network] : networks_) {
     nodes.insert(network.nodes.begin(), network.nodes.end());
@@ -117,48 +123,68 @@ Status SwitchEncryption::Apply(bool remove_others) {
   std::erase_if(nodes, [this](const auto& node) {
     return node == advertised_ || node.ipv6() != local_.ipv6();
   });
+  return nodes;
+}
+
+// Indexes and keys follow from the addresses that both ends know. A state in UDP has another index
+// than a bare one, because the kernel has both while the setting changes.
+links::SecurityState SwitchEncryption::StateFor(const base::IpAddress& from,
+                                                const base::IpAddress& to,
+                                                const TunnelKey& key) const {
+  const std::uint32_t index =
+      all_ ? SecurityIndex(from, to, ~key.time) | kIndexInUdp : SecurityIndex(from, to, key.time);
+  return {from == advertised_ ? local_ : from, to == advertised_ ? local_ : to, index,
+          key.key + BigEndian(index), all_ ? port_ : std::uint16_t{0}};
+}
+
+// Makes the kernel's states and policies what they should be. It holds those of an earlier run.
+Status SwitchEncryption::Apply(bool remove_others) {
+  using Kind = links::SecurityPolicy::Kind;
   std::vector<links::SecurityState> states;
   std::vector<links::SecurityPolicy> policies;
-  for (const base::IpAddress& node : nodes) {
+  for (const base::IpAddress& node : Nodes()) {
     for (const TunnelKey& key : keys_) {
-      // Indexes and keys follow from the addresses that both ends know.
-      states.emplace_back(StateFor(advertised_, node, key)).from = local_;
-      states.emplace_back(StateFor(node, advertised_, key)).to = local_;
+      states.push_back(StateFor(advertised_, node, key));
+      states.push_back(StateFor(node, advertised_, key));
     }
+    if (all_ && keys_.empty()) continue;
     // The newest key may not have reached all nodes. Without a key, packets are dropped.
     const TunnelKey* sending = keys_.empty() ? nullptr : &keys_[keys_.size() > 1 ? 1 : 0];
-    const std::uint32_t index = sending ? SecurityIndex(advertised_, node, sending->time) : 1;
-    policies.push_back({local_, node, port_, kMark, index});
+    const std::uint32_t index = sending ? StateFor(advertised_, node, *sending).index : 1;
+    policies.push_back({local_, node, port_, all_ ? 0 : kMark, index});
   }
-  std::vector<links::SecurityState> old_states;
+  const auto any = base::IpAddress::Unspecified(local_.ipv6());
+  for (const Kind kind : {Kind::kBlockOthers, Kind::kRequireOnInput}) {
+    if (all_) policies.push_back({any, any, port_, 0, 0, kind});
+  }
+  std::vector<links::SecurityState> listed;
   std::vector<links::SecurityPolicy> old_policies;
-  if (const int error = security_->List(old_states); error != 0) return Refused(error);
+  if (const int error = security_->List(listed); error != 0) return Refused(error);
   if (const int error = security_->List(old_policies); error != 0) return Refused(error);
-  const auto same = [](const links::SecurityState& a) {
-    return [&a](const links::SecurityState& b) {
-      return a.from == b.from && a.to == b.to && a.index == b.index;
-    };
-  };
+  std::set<std::tuple<base::IpAddress, base::IpAddress, std::uint32_t>> old_states;
+  for (const links::SecurityState& old : listed) old_states.emplace(old.from, old.to, old.index);
   for (const links::SecurityState& state : states) {
-    if (std::any_of(old_states.begin(), old_states.end(), same(state))) continue;
+    if (old_states.erase({state.from, state.to, state.index}) != 0) continue;
     if (const int error = security_->Add(state); error != 0) return Refused(error);
   }
   for (const links::SecurityPolicy& policy : policies) {
-    if (std::erase(old_policies, policy) != 0) continue;
-    // It takes the place of an old one for the same node, which must not be removed then.
-    std::erase_if(old_policies,
-                  [&](const links::SecurityPolicy& old) { return old.to == policy.to; });
-    if (const int error = security_->Set(policy); error != 0) return Refused(error);
+    const bool exists = std::erase(old_policies, policy) != 0;
+    if (const int error = exists ? 0 : security_->Set(policy); error != 0) return Refused(error);
+    std::erase_if(old_policies, [&](const links::SecurityPolicy& old) {
+      if (old.to != policy.to || old.kind != policy.kind) return false;
+      // The new policy has replaced an old policy for the same packets, which must not be removed.
+      if (old.mark != policy.mark || old.from != policy.from) security_->Remove(old);
+      return true;
+    });
   }
   if (!remove_others) return Status::Ok();
   for (const links::SecurityPolicy& old : old_policies) security_->Remove(old);
-  for (const links::SecurityState& old : old_states) {
-    if (std::none_of(states.begin(), states.end(), same(old))) security_->Remove(old);
-  }
+  for (const auto& [from, to, index] : old_states)
+    security_->Remove(links::SecurityState{from, to, index});
   return Status::Ok();
 }
 
-std::string SwitchEncryption::Rules() const {
+std::string SwitchEncryption::Rules(bool all) const {
   std::string tunnels;
   for (const auto& [id, network] : networks_) {
     for (const std::uint32_t tunnel : network.tunnels) {
@@ -167,7 +193,7 @@ std::string SwitchEncryption::Rules() const {
   }
   const std::string table = (local_.ipv6() ? "table ip6 " : "table ip ") + name_ + "_ipsec";
   const std::string remove = table + " {\n}\ndelete " + table + "\n";
-  if (tunnels.empty()) return remove;
+  if (all || tunnels.empty()) return remove;
   // The id of a tunnel has 24 bits, after 12 bytes of headers.
   const std::string packets =
       "udp dport " + std::to_string(port_) + " @th,96,24 { " + tunnels + " } ";

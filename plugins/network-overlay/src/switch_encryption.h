@@ -1,5 +1,8 @@
 // Encrypted networks: their tunnels to other nodes go through IPsec, as at Docker Engines. The
 // states and policies are the host's, where the tunnels begin.
+//
+// With the cluster's setting, all tunnels go through IPsec. Then the policies need no marks from
+// nftables, and ESP travels in UDP, which every provider and NAT passes.
 #pragma once
 
 #include <cstdint>
@@ -32,7 +35,8 @@ class SwitchEncryption {
   // OK if the kernel can encrypt.
   Status Possible(const links::NetworkNamespace& inside) const;
   Status SetKeys(std::vector<TunnelKey> keys);
-  // The ids of a network's tunnels.
+  Status EncryptAll(bool all);
+  // The ids of a network's tunnels. Empty: only the cluster's setting encrypts the network.
   void SetNetwork(const std::string& network, std::set<std::uint32_t> tunnels);
   Status RemoveNetwork(std::string_view network);
   // The other nodes of a network. AddNode must come before packets can go there. Only SetNodes
@@ -42,7 +46,8 @@ class SwitchEncryption {
   Status SetNodes(const std::string& network, std::set<base::IpAddress> nodes);
 
   // Marks what is to be encrypted, and drops what comes in without; for nftables on the host.
-  std::string Rules() const;
+  // With `all`, TunnelGuard has the rules, and this only removes the table.
+  std::string Rules(bool all) const;
 
  private:
   SwitchEncryption(std::unique_ptr<links::Security> security, std::string name,
@@ -54,6 +59,9 @@ class SwitchEncryption {
         advertised_(advertised),
         port_(port) {}
 
+  std::set<base::IpAddress> Nodes() const;
+  links::SecurityState StateFor(const base::IpAddress& from, const base::IpAddress& to,
+                                const TunnelKey& key) const;
   Status Apply(bool remove_others);
 
   struct Network {
@@ -65,6 +73,7 @@ class SwitchEncryption {
   base::IpAddress local_;
   base::IpAddress advertised_;
   std::uint16_t port_;
+  bool all_ = false;
   std::vector<TunnelKey> keys_;  // by time
   std::map<std::string, Network, std::less<>> networks_;
 };

@@ -13,6 +13,7 @@
 #include <filesystem>
 #include <system_error>
 #include <utility>
+#include <vector>
 
 #include "helper_process.h"
 #include "switch_lock.h"
@@ -87,12 +88,23 @@ Result<links::NetworkNamespace> SwitchHolder::Find() const {
   return space;
 }
 
-Status SwitchHolder::Start(const std::string& program, const links::NetworkNamespace& space) const {
+Status SwitchHolder::Start(const std::string& program, const links::NetworkNamespace& space,
+                           const std::string& esp_family) const {
+  EndHelpers(lock_.get(), LockPart::kHolder);
+  std::vector<std::string> command = {program, state_dir_, name_};
+  if (!esp_family.empty()) command.push_back(esp_family);
   // It goes to the background as soon as it holds the namespace.
-  SWARM_ASSIGN_OR_RETURN(const std::string said,
-                         RunHelper({program, state_dir_, name_}, space.fd()));
+  SWARM_ASSIGN_OR_RETURN(const std::string said, RunHelper(std::move(command), space.fd()));
   if (running()) return Status::Ok();
   return {Code::kFailedPrecondition, program + " does not hold the switch: " + said};
+}
+
+std::uint16_t SwitchHolder::EspPort(bool ipv6) const {
+  struct flock range = LockRange(LockPart::kHolder, F_WRLCK);
+  range.l_start = EspPortsAt(ipv6);
+  range.l_len = kPortRange;
+  if (fcntl(lock_.get(), F_GETLK, &range) != 0 || range.l_type == F_UNLCK) return 0;
+  return static_cast<std::uint16_t>(range.l_start - EspPortsAt(ipv6));
 }
 
 bool SwitchHolder::EndIfHung() {

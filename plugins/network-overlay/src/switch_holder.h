@@ -2,6 +2,7 @@
 // for the time when there is no owner.
 #pragma once
 
+#include <cstdint>
 #include <optional>
 #include <string>
 
@@ -22,8 +23,12 @@ class SwitchHolder {
   bool running() const;
   // The namespace that a running helper holds. kNotFound: there is none.
   Result<links::NetworkNamespace> Find() const;
-  // Starts the helper program, which holds the namespace from then on.
-  Status Start(const std::string& program, const links::NetworkNamespace& space) const;
+  // Starts the helper program, which holds the namespace from then on. It replaces a helper that
+  // runs. `esp_family`: "ipv4" or "ipv6" if it is to hold a socket for ESP in UDP, else empty.
+  Status Start(const std::string& program, const links::NetworkNamespace& space,
+               const std::string& esp_family) const;
+  // The port of that socket; 0: the helper has none of this family.
+  std::uint16_t EspPort(bool ipv6) const;
   // Ends it at once, and the name server too; it removes nothing.
   void End() const;
   // See Switch::EndHungHelper.

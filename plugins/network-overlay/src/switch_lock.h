@@ -19,6 +19,10 @@ inline constexpr int kSnapshotDescriptor = 20;
 // Each has a byte of the file: swarmd, swarm-switch, and all processes of swarm-names together.
 enum class LockPart : unsigned char { kOwner = 0, kHolder = 1, kNames = 2 };
 
+// swarm-switch locks the byte at this offset plus the port of its socket for ESP in UDP.
+inline constexpr off_t kPortRange = 65536;
+constexpr off_t EspPortsAt(bool ipv6) { return (ipv6 ? 2 : 1) * kPortRange; }
+
 inline struct flock LockRange(LockPart part, short type) {
   struct flock range{};
   range.l_type = type;

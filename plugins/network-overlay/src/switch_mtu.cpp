@@ -18,16 +18,17 @@ namespace {
 // The alias of this interface is the path MTU, so that the next run of swarmd knows it at once.
 constexpr const char* kHasPathMtu = "lo";
 
-// The largest packet on the network that reaches all nodes.
-int FittingMtu(const OverlayNetwork& network, int path_mtu, bool over_ipv6) {
-  const int fits = std::max(MtuInTunnel(path_mtu, network.encrypted, over_ipv6), kSmallestMtu);
-  return std::min(fits, network.mtu);
-}
-
 // A route needs no MTU if that of its interface fits.
 int RouteMtu(int fitting, int of_interface) { return fitting < of_interface ? fitting : 0; }
 
 }  // namespace
+
+// The largest packet on the network that reaches all nodes.
+int KernelSwitch::FittingMtu(const OverlayNetwork& network, int path_mtu) const {
+  const int fits = MtuInTunnel(path_mtu - (guard_.encrypts_all ? kUdpAroundEsp : 0),
+                               Encrypts(network), tunnel_address_.ipv6());
+  return std::min(std::max(fits, kSmallestMtu), network.mtu);
+}
 
 int KernelSwitch::PathMtu() const {
   if (!open()) return 0;
@@ -52,7 +53,7 @@ Status KernelSwitch::LimitIngress() {
   for (const auto& [id, known] : networks_) {
     const OverlayNetwork& network = known.network();
     if (path_mtu == 0 || !network.ingress) continue;
-    const int mtu = RouteMtu(FittingMtu(network, path_mtu, tunnel_address_.ipv6()), network.mtu);
+    const int mtu = RouteMtu(FittingMtu(network, path_mtu), network.mtu);
     SWARM_RETURN_IF_ERROR(
         kernel_->inside.Inside([&] { return links::SetRouteMtu(BridgeName(network.id), mtu); }));
   }
@@ -71,14 +72,13 @@ void KernelSwitch::LimitTask(const PluggedTask& task, bool also_lift) {
   int at_gateway = std::max(path_mtu, kSmallestMtu);
   for (const auto& [id, known] : networks_) {
     // Answers at published ports leave through the gateway, and may then take a tunnel.
-    if (known.network().ingress && task.ingress)
-      at_gateway = FittingMtu(known.network(), path_mtu, tunnel_address_.ipv6());
+    if (known.network().ingress && task.ingress) at_gateway = FittingMtu(known.network(), path_mtu);
   }
   for (std::size_t i = 0; i < task.networks.size(); ++i) {
     const auto known = networks_.find(task.networks[i]);
     if (known == networks_.end()) continue;
     const OverlayNetwork& network = known->second.network();
-    const int fitting = FittingMtu(network, path_mtu, tunnel_address_.ipv6());
+    const int fitting = FittingMtu(network, path_mtu);
     limit(i, RouteMtu(i == task.way_out ? std::min(fitting, at_gateway) : fitting, network.mtu));
   }
   if (task.way_out == task.networks.size()) limit(task.way_out, RouteMtu(at_gateway, kEthernetMtu));

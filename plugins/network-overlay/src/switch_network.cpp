@@ -15,7 +15,6 @@ namespace {
 using links::ParsePrefix;
 using links::Prefix;
 
-constexpr std::uint32_t kLastTunnelId = (1U << 24) - 1;
 constexpr int kSmallestIpv6Mtu = 1280;
 constexpr int kLargestMtu = 65485;
 

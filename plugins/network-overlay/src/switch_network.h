@@ -12,6 +12,8 @@
 
 namespace swarm::network_overlay {
 
+inline constexpr std::uint32_t kLastTunnelId = (1U << 24) - 1;
+
 class SwitchNetwork {
  public:
   // Makes what is missing of the network and replaces what differs. `local`: this node's address

@@ -4,6 +4,7 @@
 #include <sstream>
 
 #include "addresses.h"
+#include "attachment/trusted_tasks.h"
 #include "balancing.h"
 #include "links/nft.h"
 #include "rules_text.h"
@@ -97,9 +98,9 @@ std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
          "  }\n"
          "  chain postrouting {\n"
          "    type nat hook postrouting priority srcnat; policy accept;\n"
-         "    ip saddr " +
-         links::AddressText(ends.inside) +
-         " masquerade\n"
+         "    ip saddr { " +
+         links::AddressText(ends.inside) + ", " + attachment::kTrustedTaskAddress +
+         " } masquerade\n"
          "  }\n"
          "}\n";
 }
@@ -258,6 +259,10 @@ Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkE
   SWARM_RETURN_IF_ERROR(host.AddAddress(outer.index, {ends.host}));
   const Status routed = host.AddRoute({{ends.inside}, 0, outer.index});
   if (routed.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(routed);
+  // Answers to this address never leave the machine, so no other machine can connect from it.
+  const auto trusted = ParsePrefix(std::string(attachment::kTrustedTaskAddress) + "/32");
+  const Status led = trusted ? host.AddRoute({*trusted, ends.inside, outer.index}) : Status::Ok();
+  if (led.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(led);
   return ipv6 ? host.AddAddress(outer.index, OwnTwin({ends.host, 30})) : Status::Ok();
 }
 

@@ -304,6 +304,7 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   const pb::Task& task = request.task;
   TaskPlan out;
   out.task_id = task.id();
+  out.service = task.service_annotations().name();
   for (const pb::NetworkAttachment& attachment : task.networks()) {
     if (!IsOverlay(attachment.network())) continue;
     SWARM_ASSIGN_OR_RETURN(OverlayNetwork network, NetworkOf(attachment.network()));

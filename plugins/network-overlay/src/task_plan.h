@@ -26,7 +26,8 @@ struct TaskPlan {
   std::vector<pb::PortConfig> host_ports;
   // One for each of host_ports, as PublishedService has it.
   std::vector<std::string> host_addresses;
-  std::string stack;  // empty: of none
+  std::string stack;    // empty: of none
+  std::string service;  // its name
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   std::string health_command;  // its beginning, in lower case

@@ -36,7 +36,7 @@ class NamePublisherTest : public testing::Test {
     auto interfaces = links::Links::Of(*space);
     ASSERT_EQ(interfaces->Change(interfaces->Find("lo")->index, {.up = true}), Status::Ok());
     holder_.emplace(*SwitchHolder::Own(folder_.path()));
-    ASSERT_EQ(holder_->Start(bin_ + "swarm-switch", *space), Status::Ok());
+    ASSERT_EQ(holder_->Start(bin_ + "swarm-switch", *space, ""), Status::Ok());
     lock_.Reset(open((folder_ / "lock").c_str(), O_RDWR | O_CLOEXEC));
     client_.emplace("127.0.0.2", Loopback("127.0.0.1", 53), Loopback("127.0.0.1", 53));
     Restart(bin_ + "swarm-names");

@@ -2,8 +2,11 @@
 
 #include <algorithm>
 #include <chrono>
+#include <map>
+#include <set>
 #include <utility>
 
+#include "fields/secret_fields.h"
 #include "kit/caller.h"
 #include "records.h"
 #include "service/image_pins.h"
@@ -25,6 +28,25 @@ Status CheckBegin(const api::BeginReleaseRequest& request) {
   }
   if (request.ByteSizeLong() <= kMostRequestBytes) return Status::Ok();
   return {Code::kInvalidArgument, "the names of a release's services exceed 256 KiB"};
+}
+
+// Without the numbers, releases that differ only in a variable would look the same to a viewer.
+void NumberHiddenValues(api::ListReleasesResponse* response) {
+  using Values = std::multiset<std::string>;
+  // By the names of the service and of the variable, so that no two variables can be compared.
+  std::map<std::pair<std::string, std::string>, std::map<Values, std::uint32_t>> numbers;
+  for (api::Release& release : *response->mutable_releases()) {
+    for (auto& [service_name, service] : *release.mutable_services()) {
+      std::map<std::string, Values> by_name;
+      for (auto& [name, value] : fields::NamedSecretValues(service.spec()))
+        by_name[name].insert(std::move(value));
+      for (auto& [name, values] : by_name) {
+        auto& known = numbers[{service_name, name}];
+        (*service.mutable_value_numbers())[name] =
+            known.try_emplace(std::move(values), known.size()).first->second;
+      }
+    }
+  }
 }
 
 }  // namespace
@@ -232,13 +254,15 @@ void ReleaseService::AnswerWhenSaved(const std::string& stack, UnaryReply reply,
   Look(stack);
 }
 
-void ReleaseService::List(const CallContext&, const api::ListReleasesRequest& request,
+void ReleaseService::List(const CallContext& call, const api::ListReleasesRequest& request,
                           UnaryReply reply) {
-  AnswerWhenSaved(request.stack(), std::move(reply), [this, stack = request.stack()] {
+  const bool is_viewer = access::CallerOf(call).role == access::Role::kViewer;
+  AnswerWhenSaved(request.stack(), std::move(reply), [this, is_viewer, stack = request.stack()] {
     api::ListReleasesResponse response;
     for (api::Release& release : ReadReleases(*context_.Read(), stack)) {
       *response.add_releases() = std::move(release);
     }
+    if (is_viewer) NumberHiddenValues(&response);
     return Payload::Of(std::move(response));
   });
 }

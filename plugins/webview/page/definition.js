@@ -79,6 +79,9 @@ export function definitionPanel(path) {
   };
 }
 
+// Says which protection of domains a rollback would end.
+export const rollbackWarnings = (warnings) => warnings.map((text) => make('p', {class: 'note bad'}, 'After the rollback, ' + text));
+
 // Shows what a rollback would take away and bring back.
 export function rollbackChanges({spec, previous, networks}) {
   const restored = rows(previous, networks);

@@ -16,6 +16,7 @@ export function domainsView() {
     columns: [
       ['Domain', ({name, error}) => withNote(name, error, 'bad')],
       ['Service', ({service, serviceName}) => link('services', service, serviceName), 'name'],
+      ['Protection', ({protection}) => protection],
       ['Certificate', ({certificate, secret}) => withNote(kKinds[certificate], secret)],
       ['Ends', ({ends}) => ends ? timestamp(ends) : '', 'tight'],
       ['Next order', ({ordering, nextOrder}) => ordering ? 'under way' : nextOrder ? timestamp(nextOrder) : '', 'tight'],

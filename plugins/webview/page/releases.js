@@ -1,5 +1,6 @@
 // The releases of a stack, as `swarmctl stack history` has them.
 
+import {rollbackWarnings} from './definition.js';
 import {confirmAndRun} from './dialog.js';
 import {ago, badge, button, make, quiet, replace, withNote} from './elements.js';
 import {get, post} from './server.js';
@@ -20,11 +21,11 @@ function outcomeOf({outcome, reason, toWrite}) {
 export function releasesPanel(stack, mayChange) {
   const note = make('p', {class: 'note quiet'});
 
-  function rollBack(target) {
+  function rollBack(target, warnings) {
     const later = table.items.filter((release) => release.number > target);
     return confirmAndRun({
       text: 'Roll ' + stack + ' back to release ' + target + '? No volume is changed, and no migration is undone.',
-      details: make('div', {}, ...later.flatMap(
+      details: make('div', {}, ...rollbackWarnings(warnings), ...later.flatMap(
           (release) => [make('p', {}, 'Release ' + release.number + ' has changed:'), changesOf(release, 100)])),
       confirm: 'Roll back', done: stack + ' is being rolled back.',
       run: () => post('/stacks/' + encodeURIComponent(stack) + '/rollback', {release: target, newest: later[0].number}),
@@ -39,8 +40,8 @@ export function releasesPanel(stack, mayChange) {
       ['Outcome', outcomeOf],
       ['When', (release) => withNote(ago(release.at), [release.user, release.client].filter(Boolean).join(', '))],
       ['Changes', (release) => changesOf(release, 8), 'wide'],
-      ['Action', ({number, outcome, kept}) => mayChange() && kept && outcome === 'converged' &&
-          number !== table.items[0].number && button('Roll back to ' + number, () => rollBack(number)), 'tight'],
+      ['Action', ({number, outcome, kept, warnings}) => mayChange() && kept && outcome === 'converged' &&
+          number !== table.items[0].number && button('Roll back to ' + number, () => rollBack(number, warnings)), 'tight'],
     ],
     load: () => get('/releases', {stack}),
   });

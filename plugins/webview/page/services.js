@@ -1,7 +1,7 @@
 // The views of services and stacks.
 
 import {Cause} from './cause.js';
-import {definitionPanel, rollbackChanges} from './definition.js';
+import {definitionPanel, rollbackChanges, rollbackWarnings} from './definition.js';
 import {confirmAndRun, say} from './dialog.js';
 import {ago, badge, button, link, make, number, quiet, replace, timestamp, withNote}
   from './elements.js';
@@ -119,7 +119,8 @@ function historyPanel(path, service) {
 async function rollBack(name, path) {
   const definitions = await get(path + '/definition');
   await confirmAndRun({
-    text: 'Roll ' + name + ' back to its previous definition?', details: rollbackChanges(definitions),
+    text: 'Roll ' + name + ' back to its previous definition?',
+    details: make('div', {}, ...rollbackWarnings(definitions.warnings), rollbackChanges(definitions)),
     confirm: 'Roll back', done: name + ' is being rolled back.',
     run: () => post(path + '/rollback', {specVersion: definitions.specVersion}),
   });

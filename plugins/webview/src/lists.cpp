@@ -16,7 +16,7 @@
 #include "conditions/labels.h"
 #include "constraint/needs.h"
 #include "cron/next_run.h"
-#include "domains/label.h"
+#include "domains/protection.h"
 #include "plugin_list/plugin_list.h"
 
 namespace swarm::webview {
@@ -474,6 +474,7 @@ Json Definition(const Snapshot& cluster, const pb::Service& service) {
   Json out = {{"spec", SpecToJson(cluster, service.spec(), &networks)},
               {"previous", SpecToJson(cluster, previous, &networks)},
               {"specVersion", service.spec_version().index()},
+              {"warnings", domains::ProtectionWarnings(service.spec(), previous)},
               {"redacted", cluster.caller.role == access::Role::kViewer}};
   out["networks"] = std::move(networks);
   return out;

@@ -5,6 +5,7 @@
 
 #include "base/status_text.h"
 #include "base/strings.h"
+#include "domains/protection.h"
 #include "rollout/history.h"
 #include "swarm/rpc_typed.h"
 #include "swarmd/v1/audit.pb.h"
@@ -108,6 +109,7 @@ Json DomainsToJson(const api::ListDomainsResponse& response) {
                      {"service", domain.service_id()},
                      {"serviceName", domain.service_name()},
                      {"certificate", api::Domain::Certificate_Name(domain.certificate())},
+                     {"protection", domain.protection()},
                      {"secret", domain.secret_name()},
                      {"ends", domain.certificate_ends_at().seconds()},
                      {"ordering", domain.ordering()},
@@ -133,6 +135,18 @@ Json ProblemsToJson(const api::ListProblemsResponse& response) {
   return {{"items", items}, {"total", response.problems_size()}};
 }
 
+// What a rollback from `newest` to `target` would open.
+std::vector<std::string> RollbackWarnings(const api::Release& newest, const api::Release& target) {
+  std::vector<std::string> out;
+  for (const auto& [name, service] : target.services()) {
+    if (!newest.services().contains(name)) continue;
+    for (std::string& text :
+         domains::ProtectionWarnings(newest.services().at(name).spec(), service.spec()))
+      out.push_back(std::move(text));
+  }
+  return out;
+}
+
 Json ReleasesToJson(const api::ListReleasesResponse& response) {
   constexpr std::size_t kMostDetails = 100;
   Json items = Json::array();
@@ -147,6 +161,7 @@ Json ReleasesToJson(const api::ListReleasesResponse& response) {
                      {"at", release.created_at().seconds()},
                      {"user", release.user()},
                      {"client", release.client()},
+                     {"warnings", RollbackWarnings(*response.releases().rbegin(), release)},
                      {"origin", rollout::OriginText(release)},
                      {"outcome", rollout::OutcomeText(release)},
                      {"reason", release.reason()},

@@ -16,6 +16,7 @@
 #include "constraint/silence.h"
 #include "gotext/gotext.h"
 #include "manager/resolve.h"
+#include "network_report/encryption.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
@@ -88,6 +89,9 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("  Task history entries: " +
              std::to_string(spec.orchestration().task_history_retention_limit()));
   table.Line("  Defaults: version " + std::to_string(constraint::DefaultsOf(&cluster)));
+  if (const auto encrypts = network_report::EncryptionSetting(spec))
+    table.Line(std::string("  Traffic between nodes: ") +
+               (*encrypts ? "encrypted" : "not encrypted"));
   table.Line("Dispatcher settings:");
   table.Line("  Dispatcher heartbeat period: " +
              DurationText(spec.dispatcher().heartbeat_period()));
@@ -208,6 +212,12 @@ Status UpdateCluster(Invocation& run) {
   pb::ClusterSpec* spec = request.mutable_spec();
   *spec = cluster.spec();
   SWARM_RETURN_IF_ERROR(SetClusterSettings(run, spec));
+  if (const Status able = CheckNodesCanEncrypt(run); !able.ok()) {
+    return able.WithMessage(
+        able.message() +
+        "\nhint: nothing was changed. Correct that node or remove it, or accept unencrypted "
+        "traffic with `swarmctl cluster update --encrypt=false`");
+  }
   if (run.flags.Given("autolock")) {
     spec->mutable_encryption_config()->set_auto_lock_managers(run.flags.Bool("autolock"));
   }
@@ -234,6 +244,11 @@ Status UpdateCluster(Invocation& run) {
              ") end when the rotation is complete. Then run `swarmctl access ls` on a manager, "
              "revoke each, grant it again, and give its holder the new folder");
   }
+  if (network_report::EncryptionSetting(cluster.spec()) == true &&
+      network_report::EncryptionSetting(*spec) == false)
+    run.Warn(
+        "traffic between nodes is no longer encrypted, except on networks with the option "
+        "`encrypted`");
   run.err += changes;
   run.out += response.cluster().id() + "\n";
   return run.flags.Bool("rotate-unlock-key") ? PrintUnlockKey(run) : Status::Ok();
@@ -277,6 +292,9 @@ std::vector<FlagSpec> ClusterSettingFlags() {
       {"silence-timeout", 0, FlagKind::kDuration, "",
        "How long a machine may be silent before its tasks get successors; 0s: one heartbeat "
        "period"},
+      {"encrypt", 0, FlagKind::kBool, "",
+       "Encrypt all overlay traffic between nodes, including domains and published ports; "
+       "--encrypt=false accepts unencrypted traffic"},
       {"log-driver", 0, FlagKind::kString, "", "Set default log driver for cluster"},
       {"log-opt", 0, FlagKind::kPairs, "", "Set options for default log driver"},
       {"ca-cert", 0, FlagKind::kString, "",
@@ -309,6 +327,10 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
                gotext::FormatDuration(period) + ": lower that too, with --heartbeatperiod");
     }
   }
+  if (run.flags.Given("encrypt")) {
+    (*spec->mutable_annotations()->mutable_labels())[network_report::kEncryptLabel] =
+        run.flags.Bool("encrypt") ? "true" : "false";
+  }
   if (run.flags.Given("certexpiry")) {
     SetDuration(run.flags.Time("certexpiry"),
                 spec->mutable_ca_config()->mutable_node_cert_expiry());
@@ -318,6 +340,15 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
   if (!run.flags.Given("log-driver") && !run.flags.Given("log-opt")) return Status::Ok();
   const Status status = SetLogDriver(run.flags, spec->mutable_task_defaults());
   return status.ok() ? status : run.Misused(status.message());
+}
+
+Status CheckNodesCanEncrypt(Invocation& run) {
+  if (!run.flags.Bool("encrypt")) return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
+                                               "ListNodes", pb::ListNodesRequest()));
+  for (const pb::Node& node : found.nodes())
+    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node));
+  return Status::Ok();
 }
 
 Command ClusterCommands() {

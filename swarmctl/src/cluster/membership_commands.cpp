@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "base/host_port.h"
+#include "base/ip_address.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
 #include "cluster/cluster_settings.h"
@@ -148,6 +149,7 @@ Status ApplyClusterSettings(Invocation& run, const pb::ClusterSpec& settings) {
     if (run.flags.Given("certexpiry")) spec.mutable_ca_config()->clear_node_cert_expiry();
     if (run.flags.Given("external-ca")) spec.mutable_ca_config()->clear_external_cas();
     spec.MergeFrom(settings);
+    SWARM_RETURN_IF_ERROR(CheckNodesCanEncrypt(run));
     status = run.client.Call<pb::UpdateClusterResponse>("UpdateCluster", update).status();
     if (status.cause() != Cause::kSequenceConflict) break;
   }
@@ -173,6 +175,27 @@ Status PrintUnlockKey(Invocation& run) {
       "\nAfter a restart, a manager needs `swarmctl unlock` and this key. Keep it safe:\n\n    " +
       pki::FormatUnlockKey(lock.unlock_key()) + "\n";
   return Status::Ok();
+}
+
+// On a machine with a public and a private address, says which of them the node has taken.
+// `flag` moves the node to the other address.
+void NoteAddressChoice(Invocation& run, const State& state, const std::string& taken,
+                       const std::string& flag) {
+  for (const char* chosen : {"advertise-addr", "listen-addr", "data-path-addr"}) {
+    if (run.flags.Given(chosen)) return;
+  }
+  const bool is_public = base::IsPublicAddress(taken);
+  const auto other = std::ranges::find_if(state.addresses(), [&](const std::string& address) {
+    return base::IsPublicAddress(address) != is_public &&
+           (address.find(':') == std::string::npos) == (taken.find(':') == std::string::npos);
+  });
+  if (other == state.addresses().end() || std::ranges::count(state.addresses(), taken) == 0) return;
+  run.err += std::string("Note: this node uses its ") + (is_public ? "public" : "private") +
+             " address " + taken + " for traffic between nodes. To use its " +
+             (is_public ? "private" : "public") +
+             " address instead, run `swarmctl leave --force` on the machine, and repeat this "
+             "command with `--" +
+             flag + " " + *other + "`\n";
 }
 
 std::vector<FlagSpec> InitFlags();
@@ -223,6 +246,8 @@ Status Init(Invocation& run, bool after_installation) {
     const Status applied = ApplyClusterSettings(run, settings);
     if (!applied.ok()) return RefuseSettings(run, applied, is_new);
   }
+  if (const auto address = AddressToJoin(run.client); address.ok() && is_new)
+    NoteAddressChoice(run, state, base::HostOf(*address), "advertise-addr");
   if (after_installation) return PrintUnlockKey(run);
   run.out += "This node (" + state.node_id() + ") is now the " +
              (is_new ? "manager of a new cluster.\n\n" : "only manager of its cluster.\n\n");
@@ -271,6 +296,8 @@ Status JoinCluster(Invocation& run) {
   const bool manager = state.state() == State::MANAGER;
   run.out += "This node (" + state.node_id() + ") has joined the cluster as a " +
              (manager ? "manager" : "worker") + ".\n";
+  if (!state.addresses().empty())
+    NoteAddressChoice(run, state, state.addresses(0), "data-path-addr");
   if (!manager && !advertise.empty()) {
     run.err += "Note: the cluster knows a worker by the address from which it connects; " +
                advertise + " counts once this node is promoted\n";

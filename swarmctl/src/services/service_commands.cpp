@@ -8,7 +8,7 @@
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
-#include "domains/label.h"
+#include "domains/protection.h"
 #include "manager/cluster_facts.h"
 #include "manager/label_check.h"
 #include "manager/releases.h"
@@ -139,9 +139,14 @@ Status Written(Invocation& run, const pb::Service& service, Aim aim, const pb::S
                domains::UrlOf(route) + "\n";
   }
   const bool has_domain = domains::LabelOf(service.spec()) != nullptr;
+  const bool protects_more =
+      before != nullptr &&
+      !domains::ProtectionOf(before->spec()).Covers(domains::ProtectionOf(service.spec()));
+  if (protects_more)
+    run.err += "Note: the tasks are replaced, so that no proxy with older rules reaches them\n";
   if (has_domain && before != nullptr &&
-      !google::protobuf::util::MessageDifferencer::Equivalent(before->spec().task(),
-                                                              service.spec().task())) {
+      (protects_more || !google::protobuf::util::MessageDifferencer::Equivalent(
+                            before->spec().task(), service.spec().task()))) {
     const std::string note =
         DowntimeNote(before->spec(), service.spec(), "--update-order start-first");
     if (!note.empty()) run.err += "Note: " + Escaped(note) + "\n";

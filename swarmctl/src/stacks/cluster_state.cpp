@@ -1,5 +1,6 @@
 #include "stacks/cluster_state.h"
 
+#include <algorithm>
 #include <map>
 #include <utility>
 
@@ -8,6 +9,7 @@
 #include "kit/caller.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
+#include "network_report/encryption.h"
 #include "service/payload_version.h"
 #include "validation/writes.h"
 #include "wait/observer.h"
@@ -91,6 +93,25 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
   return Status::Ok();
 }
 
+bool HasClearIngress(Client& client, const convert::Stack& stack, const ClusterState& state) {
+  using network_report::HasEncryptedOption;
+  std::set<std::string> encrypted;
+  for (const pb::Network& network : state.networks.networks()) {
+    if (!HasEncryptedOption(network.spec())) continue;
+    if (network.spec().ingress()) return false;
+    encrypted.insert(NameOf(network));
+  }
+  if (std::ranges::none_of(stack.networks, [&encrypted](const auto& one) {
+        const pb::NetworkSpec& spec = one.second.spec;
+        return HasEncryptedOption(spec) || encrypted.contains(spec.annotations().name());
+      }))
+    return false;
+  const auto found =
+      client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
+  return !found.ok() || found->clusters().empty() ||
+         network_report::EncryptionSetting(found->clusters(0).spec()) != true;
+}
+
 }  // namespace
 
 Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stack,
@@ -108,6 +129,7 @@ Result<ClusterState> ReadClusterState(Client& client, const convert::Stack& stac
   }
   SWARM_RETURN_IF_ERROR(CompareSecrets(client, stack, &out));
   SWARM_RETURN_IF_ERROR(FindEndedServices(client, stack.name, keeps_data, &out));
+  out.has_clear_ingress = HasClearIngress(client, stack, out);
   out.facts = ReadClusterFacts(client, false);
   return out;
 }

@@ -36,6 +36,8 @@ struct ClusterState {
   // By the IDs of its services: the digests that the last release has noted.
   std::map<std::string, std::string> digests;
   bool pins_tags = false;  // so a service gets a moved tag only on request
+  // The stack has encrypted networks, but the network ingress is not encrypted.
+  bool has_clear_ingress = false;
   services::ClusterFacts facts;
 };
 

@@ -404,6 +404,12 @@ class Planner {
     if (const std::string text = services::WarningAbout(step.spec); !text.empty()) {
       Warn(step.where, text);
     }
+    if (state_.has_clear_ingress && constraint::UsesIngress(step.spec)) {
+      Warn("service " + step.name(),
+           "requests to its domains and published ports cross between nodes on the network "
+           "ingress, which is not encrypted; to encrypt it, run `swarmctl cluster update "
+           "--encrypt`");
+    }
   }
 
   std::set<std::string> PayloadsUsedAfterwards() const {

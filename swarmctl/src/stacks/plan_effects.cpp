@@ -7,7 +7,7 @@
 
 #include "constraint/readiness.h"
 #include "constraint/scheduled.h"
-#include "domains/label.h"
+#include "domains/protection.h"
 #include "stacks/plan.h"
 
 namespace swarm::ctl {
@@ -55,6 +55,27 @@ void WarnOfEndingAddresses(Plan* plan) {
   }
 }
 
+// The leader warns when an update weakens protection, but it cannot see that a domain passes from
+// one service to another.
+void WarnOfOpenedDomains(Plan* plan) {
+  std::vector<const pb::Service*> before = plan->orphans;
+  for (const ServiceStep& step : plan->services) before.push_back(step.stored);
+  for (const pb::Service* service : before) {
+    if (service == nullptr || domains::ProtectionOf(service->spec()).IsOpen()) continue;
+    const std::vector<domains::Route> routes = domains::RoutesOf(service->spec());
+    const auto was_served = [&routes](const domains::Route& route) {
+      return std::ranges::count(routes, domains::UrlOf(route), domains::UrlOf) > 0;
+    };
+    for (const ServiceStep& step : plan->services) {
+      if ((step.stored == service && step.action != Action::kReplace) ||
+          std::ranges::none_of(domains::RoutesOf(step.spec), was_served))
+        continue;
+      for (std::string& text : domains::ProtectionWarnings(service->spec(), step.spec))
+        plan->warnings.push_back(std::move(text));
+    }
+  }
+}
+
 bool CanRunBesideItself(const pb::ServiceSpec& spec) {
   const auto is_data = [](const pb::Mount& mount) {
     return !mount.readonly() && mount.type() != pb::Mount::TMPFS;
@@ -91,6 +112,7 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
 
 void DescribeEffects(Plan* plan) {
   WarnOfEndingAddresses(plan);
+  WarnOfOpenedDomains(plan);
   for (const ServiceStep& step : plan->services) {
     const std::string downtime = step.replaces_tasks
                                      ? DowntimeNote(step.stored->spec(), step.spec,

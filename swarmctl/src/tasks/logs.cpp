@@ -47,6 +47,19 @@ std::string Beginning(Client& client, const pb::LogMessage& message, const Style
   return out;
 }
 
+// Keeps colours, tabs and line ends. Other sequences could set the title or the clipboard, type
+// input, or overwrite the lines of other tasks.
+std::string ForTerminal(const std::string& text) {
+  static const RE2 kHarmless(R"((?s)(.*?)(\x1b\[[0-9;:]*m|\r\n))", RE2::Latin1);
+  re2::StringPiece rest(text);
+  std::string out;
+  for (std::string plain, kept; RE2::Consume(&rest, kHarmless, &plain, &kept);)
+    out += Escaped(plain, "\n\t") + kept;
+  // A colour such as "invisible" must not outlast its line.
+  const bool has_colour = out.find('\x1b') != std::string::npos;
+  return out + Escaped({rest.data(), rest.size()}, "\n\t") + (has_colour ? "\x1b[m" : "");
+}
+
 // Long lines come in pieces, each a message; only the first has a beginning.
 class LogPrinter {
  public:
@@ -65,7 +78,8 @@ class LogPrinter {
         if (!unfinished.empty() && !beginning.empty()) into += "\n";
         into += Escaped(beginning);
       }
-      into.AppendRaw(message.data());
+      const auto& columns = error ? run_.environment.columns : run_.environment.output_columns;
+      into.AppendRaw(columns && columns() > 0 ? ForTerminal(message.data()) : message.data());
       unfinished = message.data().ends_with('\n') ? "" : source;
       // The two streams keep their order.
       run_.Flush();

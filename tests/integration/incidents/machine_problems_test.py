@@ -59,6 +59,26 @@ class NetworkTest(ProblemRig):
             self.await_no_problems()
 
 
+class TrafficTest(ProblemRig):
+    def test(self):
+        self.make_cluster(1)
+        self.add_host(2)
+        shell("ip -n h2 addr add 203.0.113.2/32 dev eth0; ip -n h1 route add 203.0.113.2 dev eth0")
+        join = "join", "10.77.0.1", self.ctl("node", "join-command", "worker", "--quiet").strip()
+        note = self.attempt(*join, at=2).stderr.decode()
+        self.assertIn("uses its private address 10.77.0.2", note)
+        self.await_no_problems()
+        self.ctl(*re.search(r"`swarmctl (leave.*?)`", note)[1].split(), at=2)
+        self.ctl("node", "remove", "--force", "n2")
+        self.ctl(*join, *re.search(r"`(--data-path-addr .*?)`", note)[1].split(), at=2)
+        problem = self.await_problem("cluster/unencrypted", "public addresses of n2")
+        accept = re.search(r"To accept that, run `(.*?)`", problem["text"])[1]
+        # The command prints the cluster's ID, or says that this kernel has no ESP.
+        self.cure("cluster/unencrypted", "is not encrypted", r"^\w{25}\n|the kernel lacks",
+                  fix=lambda: self.type_on(1, accept))
+        self.await_no_problems()
+
+
 class WorkerTest(ProblemRig):
     def stop_swarmd(self):
         self.kill_node(2)

@@ -48,7 +48,7 @@ COMMANDS = {
     "gateway": ["domain/errors", "domain/order", "gateway/wait", "gateway/rules", "node/gateway-failed"],
     "image": ["node/logged-"],
     "info": NODES,
-    "network": ["node/network", "service/unreachable"],
+    "network": ["node/network", "service/unreachable", "cluster/unencrypted"],
     "node": NODES,
     "notify": ["receiver/failing"],
     "plugin": ["cluster/differ"],

@@ -31,7 +31,8 @@ enum class Phrase : std::uint8_t {
   kEngineNamesNetwork,
   kPullBegins,
   kLayerComplete,
-  kProxyWarning,  // of the gateway of an older release
+  kProxyWarning,   // of the gateway of an older release
+  kCannotEncrypt,  // a leader refuses the session of this node
 };
 
 bool Says(std::string_view text, Phrase phrase);

@@ -61,4 +61,7 @@ struct IpPrefix {
   int bits;
 };
 
+// Whether the text is an IP address outside of the ranges for private and local use.
+bool IsPublicAddress(std::string_view text);
+
 }  // namespace swarm::base

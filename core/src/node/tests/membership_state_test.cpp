@@ -96,6 +96,7 @@ TEST(MembershipStateTest, Table) {
       {in_session, {Event::kSession}, "manager"},
       {in_session, {Event::kRecorded}, "manager, answer init"},
       {in_session, {Event::kTimeout}, "manager, answer init"},
+      {in_session, {Event::kRefused, Broken()}, "manager, answer init (broken)"},
       {locked, Ask(Request::kInit), "locked, answer init (this manager is locked)"},
       {locked, Ask(Request::kUnlock), "entering, identify unlock"},
       {locked, Ask(Request::kLeave), "locked departs, shut down"},

@@ -119,9 +119,13 @@ Result<std::vector<Route>> Parse(std::string_view value) {
 }
 
 const std::string* LabelOf(const pb::ServiceSpec& spec) {
+  return RuleLabelOf(spec, std::string(kLabel));
+}
+
+const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key) {
   for (const auto* labels : {&spec.annotations().labels(), &spec.task().container().labels()}) {
     if (labels->empty()) continue;
-    const auto found = labels->find(std::string(kLabel));
+    const auto found = labels->find(key);
     if (found != labels->end()) return &found->second;
   }
   return nullptr;

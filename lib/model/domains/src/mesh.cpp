@@ -10,6 +10,7 @@ namespace {
 // Far from SwarmKit's own numbers. It is repeated, and each value has the target in its upper half.
 constexpr int kField = 1000;
 constexpr int kPortBits = 16;
+constexpr int kProtectionField = 1001;
 
 }  // namespace
 
@@ -40,6 +41,23 @@ void SetMeshPorts(const MeshPorts& ports, pb::Endpoint* endpoint) {
   for (const auto& [target, port] : ports) {
     fields.AddFixed32(kField, (std::uint32_t{target} << kPortBits) | port);
   }
+}
+
+std::optional<Protection> ProtectionOfPorts(const pb::Endpoint& endpoint) {
+  const auto& fields = pb::Endpoint::GetReflection()->GetUnknownFields(endpoint);
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const google::protobuf::UnknownField& field = fields.field(i);
+    if (field.number() == kProtectionField &&
+        field.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
+      return Protection::FromText(std::string(field.length_delimited()));
+  }
+  return std::nullopt;
+}
+
+void SetProtectionOfPorts(const Protection& protection, pb::Endpoint* endpoint) {
+  auto& fields = *pb::Endpoint::GetReflection()->MutableUnknownFields(endpoint);
+  fields.DeleteByNumber(kProtectionField);
+  fields.AddLengthDelimited(kProtectionField, protection.Text());
 }
 
 std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec) {

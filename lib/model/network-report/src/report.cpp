@@ -8,6 +8,7 @@
 
 #include "base/host_port.h"
 #include "base/strings.h"
+#include "network_report/encryption.h"
 #include "network_report/labels.h"
 #include "swarm/placement.h"
 #include "swarm/times.h"
@@ -32,12 +33,7 @@ std::string NodeAddress(const Node& node) {
   return IsOwnMachine(seen) && !as_manager.empty() ? as_manager : seen;
 }
 
-bool CarriesNetworks(const Node& node) {
-  const auto& plugins = node.description().engine().plugins();
-  return std::any_of(plugins.begin(), plugins.end(), [](const auto& plugin) {
-    return plugin.type() == "Network" && plugin.name() == "overlay";
-  });
-}
+bool CarriesNetworks(const Node& node) { return CarriesOverlays(node.description()); }
 
 bool IsReady(const Node& node) { return node.status().state() == pb::NodeStatus::READY; }
 

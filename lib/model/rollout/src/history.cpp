@@ -50,6 +50,8 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
          DiffServices(ComparedPart(earlier.spec()), ComparedPart(spec), network_names)) {
       out.push_back(absl::StrCat(name, ": ", change.Text()));
     }
+    for (const FieldChange& change : HiddenChanges(earlier, after.services().at(name)))
+      out.push_back(absl::StrCat(name, ": ", change.Text()));
   }
   return out;
 }
@@ -99,6 +101,18 @@ bool IsMaintenanceStop(const Releases& releases, int index) {
 }
 
 }  // namespace
+
+std::vector<FieldChange> HiddenChanges(const swarmd::v1::ReleasedService& before,
+                                       const swarmd::v1::ReleasedService& after) {
+  std::vector<FieldChange> out;
+  for (const auto& [name, number] : after.value_numbers()) {
+    const auto known = before.value_numbers().find(name);
+    if (known != before.value_numbers().end() && known->second != number)
+      out.push_back({name.empty() ? "a hidden field" : name, "(hidden)", "(another value)"});
+  }
+  std::ranges::sort(out, {}, &FieldChange::field);
+  return out;
+}
 
 std::string OriginText(const Release& release) {
   if (release.origin() == Release::ROLLBACK) return absl::StrCat("rollback to ", release.target());

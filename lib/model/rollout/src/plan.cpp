@@ -72,7 +72,8 @@ void ChooseAction(const std::string& stack, const std::map<std::string, std::str
     *forced = {"task.container.image", image, image + " with other content"};
   }
   step->replaces_tasks = std::ranges::any_of(step->changes, ConcernsTasks) ||
-                         domains::TargetsOf(stored) != domains::TargetsOf(step->spec);
+                         domains::TargetsOf(stored) != domains::TargetsOf(step->spec) ||
+                         !domains::ProtectionOf(stored).Covers(domains::ProtectionOf(step->spec));
 }
 
 std::vector<const ServiceStep*> InOrderOfNeeds(const std::vector<ServiceStep>& steps) {

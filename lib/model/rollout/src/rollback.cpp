@@ -83,6 +83,18 @@ void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
   }
 }
 
+// Otherwise a viewer's dry run would call a service unchanged whose variables differ.
+void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, ServiceStep* step) {
+  if (newest == nullptr || !newest->services().contains(step->name()) ||
+      (step->action != Action::kNone && step->action != Action::kUpdate))
+    return;
+  for (FieldChange& change : HiddenChanges(newest->services().at(step->name()), then)) {
+    step->changes.push_back(std::move(change));
+    step->action = Action::kUpdate;
+    step->replaces_tasks = true;
+  }
+}
+
 void PlanLaterService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // If it were removed, the next deployment would repeat it.
   if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
@@ -191,6 +203,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
       plan.warnings.push_back(
           absl::StrCat("service ", name, " stops, because it has 0 replicas in ", title));
     ChooseAction(target.stack(), facts.networks, &step, &plan);
+    AddHiddenChanges(*service, facts.newest, &step);
   }
   for (const auto& [name, service] : stored) {
     if (IsServiceOf(target.stack(), *service)) PlanLaterService(*service, facts, &plan);

@@ -58,6 +58,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.drain", kNode, kValue},
     {"swarm.replace-machine", kNode, kValue},
     {"swarm.silence-timeout", kElsewhere, kValue},
+    {"swarm.encrypt", kElsewhere, kValue},
     {"swarm.certificate", kElsewhere, kValue},
 
     {"swarm.image-updates.tried", kService},
@@ -92,6 +93,8 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.allow."},
     {"swarm.network.members"},
     {"swarm.network.alone"},
+    {"swarm.network.data-path"},
+    {"swarm.network.encryption"},
     {"swarm.network.failing-ports"},
     {"swarm.network.given-up"},
     {"swarm.network.faults"},

@@ -76,6 +76,12 @@ bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
 bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
   const domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
   if (ports.empty() || !IsAllocated(task)) return true;
+  // In these two cases the allocator is about to change the ports.
+  if (const auto known = domains::ProtectionOfPorts(service.endpoint())) {
+    const domains::Protection wanted = domains::ProtectionOf(service.spec());
+    if (!known->Covers(wanted)) return false;
+    if (wanted.IsOpen() && !known->IsOpen()) return true;
+  }
   const domains::MeshPorts own = domains::MeshPortsOf(*task.endpoint);
   if (std::ranges::includes(own, ports)) return true;
   // The allocator may not have seen the newest specification yet.

@@ -158,6 +158,13 @@ TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
   }
 
   label = "a.example:80";
+  (*annotations.mutable_labels())["swarm.domain.allow"] = "::1";
+  EXPECT_FALSE(p.Dirty()) << "an earlier release has chosen the port";
+  domains::SetProtectionOfPorts({}, p.service.mutable_endpoint());
+  EXPECT_TRUE(p.Dirty()) << "the allocator is about to choose another port";
+  domains::SetProtectionOfPorts({.allow = true}, p.service.mutable_endpoint());
+  EXPECT_FALSE(p.Dirty());
+
   p.service.mutable_spec_version();
   p.task.has_spec_version = true;
   domains::SetMeshPorts({}, endpoint.get());

@@ -47,11 +47,22 @@ class LabelsTest(GatewayRig):
         self.assertIn("www-authenticate: Basic", fetch("shop.test/admin"))
         for path in ("Admin", "/admin", "%61dmin", "a/../admin", "./admin", "a/%2e%2e/admin", "admin;a",
                      "admin%2fa", "admin\\a", "%2561dmin", "admin.", "admin%20", "admin%00", "a/..;/admin",
-                     "admin#a", "admin?a", "api/../admin", ";a/admin", "%u0061dmin"):
+                     "admin#a", "admin?a", "api/../admin", ";a/admin", "%u0061dmin", "Admin.json",
+                     "admin%2ejson", ".../admin", "a/%252e%252e/admin", "%252561dmin", "admin%2500",
+                     ";%252fa/admin"):
             self.assertIn(status(f"shop.test/{path}", "--http1.1"), ("400", "401"), path)
         self.assertEqual(status("shop.test/admin", "--http1.1", "-H", "Host: shop.test/a"), "400")
-        for path in ("administrator", "a%20b/C.txt", "a//b", "a/admin", "?a=/../%00", "100%25"):
+        for path in ("administrator", "a%20b/C.txt", "a//b", "a/admin", "?a=/../%00", "100%25",
+                     "search/50%25de", "wiki/...", "go/http%253A%252F%252Fa", "a/100%2510",
+                     "admin-guide.pdf"):
             self.assertEqual(status(f"shop.test/{path}"), "200", path)
+        for path in "admin.json", "admin.php/users":
+            self.assertEqual([status(f"shop.test/{path}", *flags) for flags in ([], ["-u", LOGIN])],
+                             ["401", "200"])
+        self.assertRegex(self.listed(), r"shop.test +shop_web .* password /admin")
+        forged = dict.fromkeys(("X_Forwarded_For", "X-Forwarded_Host", "x_real-IP", "X_Original_URL"), "evil")
+        answer = get(1, "shop.test", ROOTS, headers={**forged, "X_Own": "evil"})
+        self.assertEqual([name for name, value in answer["headers"] if value == "evil"], ["x_own"])
 
     def try_rewrites(self):
         self.assertIn("location: https://shop.test/a?b=c\n", fetch("www.shop.test/a?b=c"))
@@ -79,19 +90,48 @@ class LabelsTest(GatewayRig):
     def try_addresses(self):
         def through_proxy(clients, *flags):
             return status("shop.test/api", "-H", f"X-Forwarded-For: {clients}", *flags)
-        self.label("api", "allow=192.0.2.64/27, 2001:db8::/32")
-        until(lambda: through_proxy("192.0.2.64") == "403")
+        # No proxy that has missed the new rule may reach the service, so the task is replaced.
+        task = get(1, "shop.test", ROOTS, "/api")["task"]
+        self.ctl("service", "update", "shop_api", "--wait",
+                 f"--label-add=swarm.domain.allow=192.0.2.64/27, 2001:db8::/32, {HUB}/31, 0.0.0.0/8")
+        self.await_name("api", "shop.test", ROOTS, "/api")
+        self.assertNotEqual(get(1, "shop.test", ROOTS, "/api")["task"], task)
         self.ctl("gateway", "trust", HUB, "203.0.113.0/24")
-        until(lambda: through_proxy("192.0.2.64") == "200")
+        until(lambda: through_proxy("192.0.2.96") == "403")
         for clients, expected in {"192.0.2.95": "200", "192.0.2.96": "403", "2001:db8::1": "200",
                                   "::ffff:192.0.2.66": "200",
                                   "32.1.13.184": "403", "192.0.2.64, 203.0.113.1": "200",
-                                  "192.0.2.64, 198.51.100.1": "403", "192.0.2.64, unknown": "403"}.items():
+                                  "192.0.2.64, 198.51.100.1": "403", "192.0.2.64, unknown": "403",
+                                  "192.0.2.64:80": "200", "[2001:db8::1]:4711": "200",
+                                  "[2001:db9::1]:1": "403",
+                                  '"[2001:db8::1%eth0]"': "200", "[::ffff:192.0.2.66]:1": "200",
+                                  "192.0.2.64x": "403", "192.0.2.320": "403", "2001:db8::1::": "403",
+                                  "_hidden, 203.0.113.1": "403", ",".join([HUB] * 5): "403"}.items():
             self.assertEqual(through_proxy(clients), expected, clients)
         self.assertIn('"web"', curl(1, "shop.test", "-H", "X-Forwarded-Proto: https", "shop.test").stdout)
         self.label("api", "rate-limit=3/m")
         until(lambda: through_proxy("192.0.2.64") == "429")
         self.assertEqual([through_proxy("192.0.2.65") for _ in range(4)], ["200"] * 3 + ["429"])
+
+    def try_tunnel(self):
+        """Two tasks on one node name the same client, but only one of them is trusted."""
+        def admitted(name):
+            request = ("GET /api HTTP/1.0\r\nHost: shop.test\r\nX-Forwarded-Proto: https\r\n"
+                       "X-Forwarded-For: 192.0.2.70\r\n\r\n")
+            script = ("import socket; s = socket.create_connection(('10.77.0.1', 80), 60); "
+                      f"s.sendall({request.encode()}); print(s.recv(12))")
+            return " 200" in self.ctl("exec", name, "--", "/usr/bin/python3", "-S", "-c", script)
+        task = {"image": "box:1", "command": "/busybox sleep 9999", "volumes": ["/usr:/usr:ro"],
+                "stop_grace_period": "0s", "deploy": {"placement": {"constraints": ["node.hostname==n1"]}}}
+        self.deploy("edge", {"tunnel": task, "other": task})
+        self.assertIn("no service named tunel", self.ctl("gateway", "trust", "--service", "tunel", code=255))
+        self.assertIn(b"--service", self.attempt("gateway", "trust", "10.77.0.0/24").stderr)
+        self.ctl("gateway", "trust", "--service", "edge_tunnel")
+        until(lambda: admitted("edge_tunnel") and not admitted("edge_other"))
+
+    def try_end_of_protection(self):
+        done = self.attempt("service", "update", "shop_api", "--label-rm", "swarm.domain.allow")
+        self.assertIn("no longer checks client addresses, and is open to everybody", done.stderr.decode())
 
     def try_log(self):
         with subprocess.Popen(self.words("gateway", "logs", "-f", "--failed", "shop.test"), text=True,
@@ -124,6 +164,7 @@ class LabelsTest(GatewayRig):
             self.label("web", f"header.x-{name}=1")
             until(lambda: f"x-{name}: 1" in fetch("shop.test"))
         self.assertNotEqual(self.proxy_of(1), before)
+        self.assertIn("swarm.domain.rate-limit", self.ctl("gateway", "logs", "--failed", "--tail", "1000"))
         for client in (stream, *clients):
             self.assertIsNone(client.poll(), client.args)
             client.kill()
@@ -141,6 +182,8 @@ class LabelsTest(GatewayRig):
         self.try_sticky()
         self.try_addresses()
         self.try_log()
+        self.try_tunnel()
+        self.try_end_of_protection()
         self.try_replacement()
         self.try_balancer()
 

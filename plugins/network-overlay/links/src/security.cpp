@@ -1,6 +1,7 @@
 #include "links/security.h"
 
 #include <arpa/inet.h>
+#include <linux/udp.h>
 #include <linux/xfrm.h>
 #include <netlink/attr.h>
 
@@ -51,12 +52,23 @@ xfrm_selector PacketsOf(const SecurityPolicy& policy) {
   packets.dport = htons(policy.port);
   packets.dport_mask = 0xffff;
   packets.family = policy.to.family();
-  packets.prefixlen_d = packets.prefixlen_s = policy.to.bits();
+  packets.prefixlen_d = packets.prefixlen_s = policy.to.unspecified() ? 0 : policy.to.bits();
   packets.proto = IPPROTO_UDP;
   return packets;
 }
 
+std::uint8_t DirectionOf(const SecurityPolicy& policy) {
+  return policy.kind == SecurityPolicy::Kind::kRequireOnInput ? XFRM_POLICY_IN : XFRM_POLICY_OUT;
+}
+
+SecurityPolicy::Kind KindOf(const xfrm_userpolicy_info& info) {
+  if (info.dir == XFRM_POLICY_IN) return SecurityPolicy::Kind::kRequireOnInput;
+  return info.action == XFRM_POLICY_BLOCK ? SecurityPolicy::Kind::kBlockOthers
+                                          : SecurityPolicy::Kind::kEncrypt;
+}
+
 void PutMark(NetlinkMessage& message, std::uint32_t mark) {
+  if (mark == 0) return;
   const xfrm_mark whole{mark, 0xffffffff};
   message.Put(XFRMA_MARK, &whole, sizeof whole);
 }
@@ -90,6 +102,12 @@ int Security::Add(const SecurityState& state) {
   std::string value(reinterpret_cast<const char*>(&algorithm), sizeof algorithm);
   value += state.key;
   message.Put(XFRMA_ALG_AEAD, value.data(), value.size());
+  if (state.udp_port != 0) {
+    xfrm_encap_tmpl udp{};
+    udp.encap_type = UDP_ENCAP_ESPINUDP;
+    udp.encap_sport = udp.encap_dport = htons(state.udp_port);
+    message.Put(XFRMA_ENCAP, &udp, sizeof udp);
+  }
   return socket_->Ask(message);
 }
 
@@ -117,8 +135,11 @@ int Security::Set(const SecurityPolicy& policy) {
   xfrm_userpolicy_info info{};
   info.sel = PacketsOf(policy);
   info.lft = Forever();
-  info.dir = XFRM_POLICY_OUT;
-  info.action = XFRM_POLICY_ALLOW;
+  info.dir = DirectionOf(policy);
+  const bool blocks = policy.kind == SecurityPolicy::Kind::kBlockOthers;
+  info.action = blocks ? XFRM_POLICY_BLOCK : XFRM_POLICY_ALLOW;
+  // The lowest number wins.
+  info.priority = blocks ? 1 : 0;
   // Replaces, unlike XFRM_MSG_NEWPOLICY.
   NetlinkMessage message(XFRM_MSG_UPDPOLICY, 0, info);
   xfrm_user_tmpl how{};
@@ -136,7 +157,7 @@ int Security::Set(const SecurityPolicy& policy) {
 int Security::Remove(const SecurityPolicy& policy) {
   xfrm_userpolicy_id id{};
   id.sel = PacketsOf(policy);
-  id.dir = XFRM_POLICY_OUT;
+  id.dir = DirectionOf(policy);
   NetlinkMessage message(XFRM_MSG_DELPOLICY, 0, id);
   PutMark(message, policy.mark);
   return socket_->Ask(message);
@@ -147,16 +168,17 @@ int Security::List(std::vector<SecurityPolicy>& out) const {
   return socket_->Ask(message, [&](nlmsghdr* answer) {
     std::array<nlattr*, XFRMA_MAX + 1> fields{};
     if (nlmsg_parse(answer, sizeof(xfrm_userpolicy_info), fields.data(), XFRMA_MAX, nullptr) < 0 ||
-        !fields[XFRMA_TMPL] || !fields[XFRMA_MARK]) {
+        !fields[XFRMA_TMPL]) {
       return;
     }
     const auto* info = static_cast<const xfrm_userpolicy_info*>(nlmsg_data(answer));
     const auto* how = static_cast<const xfrm_user_tmpl*>(nla_data(fields[XFRMA_TMPL]));
-    const auto* mark = static_cast<const xfrm_mark*>(nla_data(fields[XFRMA_MARK]));
+    const std::uint32_t mark =
+        fields[XFRMA_MARK] ? static_cast<const xfrm_mark*>(nla_data(fields[XFRMA_MARK]))->v : 0;
     if (how->reqid != group_) return;
     out.push_back({Address(info->sel.saddr, info->sel.family),
-                   Address(info->sel.daddr, info->sel.family), ntohs(info->sel.dport), mark->v,
-                   ntohl(how->id.spi)});
+                   Address(info->sel.daddr, info->sel.family), ntohs(info->sel.dport), mark,
+                   ntohl(how->id.spi), KindOf(*info)});
   });
 }
 

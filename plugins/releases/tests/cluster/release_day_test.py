@@ -75,6 +75,8 @@ services:
         self.assertEqual(len(json.loads(seen)), 8)
         self.assertIn("VERSION", seen)
         self.assertNotIn("hush", seen)
+        self.assertIn("VERSION: (hidden) -> (another value)",
+                      self.ctl("--credentials", "eye", "stack", "history", "shop"))
         self.assertIn("role viewer",
                       self.ctl("--credentials", "eye", "stack", "rollback", "shop", "2", code=255))
         self.assertIn("no stack named shop",

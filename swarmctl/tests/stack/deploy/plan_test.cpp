@@ -336,6 +336,18 @@ TEST_F(PlanTest, ADomainGoesToAnotherServiceOnlyAfterItIsFree) {
       ElementsAre(HasSubstr("deploy once without that domain")));
 }
 
+TEST_F(PlanTest, ItSaysWhenADomainMovesToAServiceWithLessProtection) {
+  const auto file = [](const std::string& name, const std::string& rule) {
+    return "services: {" + name + ": {image: i, deploy: {labels: {swarm.domain: 'a.example:80', " +
+           rule + "}}}}";
+  };
+  const std::string allow = "swarm.domain.allow: 192.0.2.7";
+  const auto warns = testing::Contains(HasSubstr("s_b: https://a.example no longer checks"));
+  Store(file("a", allow));
+  EXPECT_THAT(PlanFor(file("b", ""), true).warnings, warns);
+  EXPECT_THAT(PlanFor(file("b", allow), true).warnings, Not(warns));
+}
+
 TEST_F(PlanTest, OnlyJobsAreReplacedForAnotherMode) {
   Store(Web(""));
   EXPECT_THAT(PlanFor(Web("deploy: {mode: global}")).errors,

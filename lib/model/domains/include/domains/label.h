@@ -38,6 +38,8 @@ bool IsPath(std::string_view path);
 Result<std::vector<Route>> Parse(std::string_view value);
 // Null if the service has no such label.
 const std::string* LabelOf(const pb::ServiceSpec& spec);
+// The same for a label such as swarm.domain.allow.
+const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key);
 // None if the label is absent or wrong, as it can be if a Docker Engine has accepted it. None also
 // for a job, and for a service with swarm.network-mode=none.
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);

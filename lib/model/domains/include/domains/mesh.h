@@ -5,9 +5,11 @@
 
 #include <cstdint>
 #include <map>
+#include <optional>
 #include <set>
 #include <string_view>
 
+#include "domains/protection.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::domains {
@@ -31,6 +33,13 @@ std::uint16_t MeshPortOf(const docker::swarmkit::v1::Service& service, std::uint
 using MeshPorts = std::map<std::uint16_t, std::uint16_t>;
 MeshPorts MeshPortsOf(const docker::swarmkit::v1::Endpoint& endpoint);
 void SetMeshPorts(const MeshPorts& ports, docker::swarmkit::v1::Endpoint* endpoint);
+
+// A service gets new ports of the mesh whenever it protects something that was open. A proxy that
+// has missed the change does not know them, so it reaches no task that has started since.
+// The endpoint records the protection for which its ports were chosen. Nothing: a leader of an
+// earlier release has chosen them.
+std::optional<Protection> ProtectionOfPorts(const docker::swarmkit::v1::Endpoint& endpoint);
+void SetProtectionOfPorts(const Protection& protection, docker::swarmkit::v1::Endpoint* endpoint);
 
 // The ports of its tasks to which the service's domains lead.
 std::set<std::uint16_t> TargetsOf(const docker::swarmkit::v1::ServiceSpec& spec);

@@ -10,6 +10,8 @@ namespace swarm::network_report {
 inline constexpr const char* kFaultsLabel = "swarm.network.faults";
 // The addresses of nodes that hear each other's gossip: "10.0.0.1 10.0.0.2". One of them has it.
 inline constexpr const char* kMembersLabel = "swarm.network.members";
+// The address of the node's tunnels, if an operator has named it.
+inline constexpr const char* kDataPathLabel = "swarm.network.data-path";
 // The node knows of other nodes, and has heard the gossip of none of them for a while.
 inline constexpr const char* kAloneLabel = "swarm.network.alone";
 // What a node has tried: "tunnels mtu/1500 forwarding ports". It is empty during the first round,

@@ -6,6 +6,7 @@
 #include <string>
 #include <vector>
 
+#include "rollout/diff.h"
 #include "swarm/status.h"
 #include "swarmd/v1/releases.pb.h"
 
@@ -20,6 +21,9 @@ std::string OutcomeText(const Release& release);
 // Its reason and its changes, a line for each. `before` is null for the oldest that is kept.
 std::vector<std::string> DetailsOfRelease(const Release* before, const Release& release,
                                           const NetworkNames& networks);
+// The changes of values that a viewer does not see. Empty for other callers.
+std::vector<FieldChange> HiddenChanges(const swarmd::v1::ReleasedService& before,
+                                       const swarmd::v1::ReleasedService& after);
 
 // Whether it is like a migration. A Compose file need not mark one as a job.
 bool RanOnce(const swarmd::v1::ReleasedService& service);

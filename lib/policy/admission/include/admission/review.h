@@ -32,6 +32,8 @@ class Review : public std::enable_shared_from_this<Review> {
   // Asks the servers, all at once. Needs `open`, and a review that a shared_ptr owns. `done` runs
   // on any thread.
   void Ask(Function<void()> done);
+  // Adds a warning of the writer itself, after Check.
+  void Warn(std::string text) { warnings_.push_back(std::move(text)); }
   // Those of the last Check.
   std::vector<std::string> TakeWarnings() { return std::exchange(warnings_, {}); }
 

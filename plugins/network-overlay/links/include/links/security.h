@@ -17,19 +17,24 @@ class NetlinkSocket;
 struct SecurityState {
   base::IpAddress from;
   base::IpAddress to;
-  std::uint32_t index = 0;  // SPI, by which the receiver finds the key
-  std::string key = {};     // of AES-GCM: 16 bytes and 4 of salt; not told by States
+  std::uint32_t index = 0;     // SPI, by which the receiver finds the key
+  std::string key = {};        // of AES-GCM: 16 bytes and 4 of salt; not told by States
+  std::uint16_t udp_port = 0;  // ESP travels in UDP from and to this port (RFC 3948); 0: bare ESP
 
   friend bool operator==(const SecurityState&, const SecurityState&) = default;
 };
 
 // Which packets are encrypted: UDP with this mark. Without a state for `index` they are dropped.
 struct SecurityPolicy {
+  // The last two kinds apply to all addresses of the family, so theirs are unspecified.
+  enum class Kind : unsigned char { kEncrypt, kBlockOthers, kRequireOnInput };
+
   base::IpAddress from;
   base::IpAddress to;
   std::uint16_t port = 0;  // of the receiver
-  std::uint32_t mark = 0;
+  std::uint32_t mark = 0;  // 0: any
   std::uint32_t index = 0;
+  Kind kind = Kind::kEncrypt;
 
   friend bool operator==(const SecurityPolicy&, const SecurityPolicy&) = default;
 };

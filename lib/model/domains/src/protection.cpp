@@ -1,0 +1,101 @@
+#include "domains/protection.h"
+
+#include <algorithm>
+
+#include "base/ip_address.h"
+#include "base/strings.h"
+
+namespace swarm::domains {
+namespace {
+
+std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const std::string& rule) {
+  const std::string* label = RuleLabelOf(spec, std::string(kLabel) + "." + rule);
+  return base::SplitNonEmpty(label != nullptr ? *label : "", ", \t\r\n");
+}
+
+// The ranges that `after` allows, and that no range of `before` includes.
+std::vector<std::string> AddedRanges(const pb::ServiceSpec& before, const pb::ServiceSpec& after) {
+  std::vector<std::string> added = ItemsOf(after, "allow");
+  for (const std::string& text : ItemsOf(before, "allow")) {
+    const auto known = base::IpPrefix::Parse(text);
+    std::erase_if(added, [&known](const std::string& other) {
+      const auto range = base::IpPrefix::Parse(other);
+      return known && range && known->bits <= range->bits && known->Contains(range->address);
+    });
+  }
+  return added;
+}
+
+}  // namespace
+
+bool Protection::CoversPath(const std::string& path) const {
+  const auto covers = [&path](const std::string& prefix) {
+    return (path + "/").starts_with(prefix + "/") || path.starts_with(prefix + ".");
+  };
+  return !IsOpen() && (paths.empty() || std::ranges::any_of(paths, covers));
+}
+
+bool Protection::Covers(const Protection& other) const {
+  if (other.IsOpen()) return true;
+  if ((other.password && !password) || (other.allow && !allow)) return false;
+  const auto covers = [this](const std::string& path) { return CoversPath(path); };
+  return other.paths.empty() ? paths.empty() : std::ranges::all_of(other.paths, covers);
+}
+
+std::string Protection::Text() const {
+  if (IsOpen()) return "";
+  std::string out = password ? "password" : "allow";
+  if (password && allow) out += "+allow";
+  return paths.empty() ? out : out + " " + base::Join(paths, ",");
+}
+
+Protection Protection::FromText(const std::string& text) {
+  Protection out;
+  const std::size_t space = std::min(text.find(' '), text.size());
+  for (const std::string& check : base::Split(text.substr(0, space), '+')) {
+    out.password = out.password || check == "password";
+    out.allow = out.allow || check == "allow";
+  }
+  out.paths = base::SplitNonEmpty(text.substr(space), " ,");
+  return out;
+}
+
+Protection ProtectionOf(const pb::ServiceSpec& spec) {
+  Protection out{!ItemsOf(spec, "password").empty(), !ItemsOf(spec, "allow").empty(),
+                 ItemsOf(spec, "protect")};
+  for (std::string& path : out.paths) {
+    if (path.ends_with('/')) path.pop_back();
+  }
+  if (std::ranges::any_of(out.paths, &std::string::empty)) out.paths.clear();
+  return out;
+}
+
+std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,
+                                            const pb::ServiceSpec& after) {
+  const Protection old = ProtectionOf(before);
+  const Protection now = ProtectionOf(after);
+  const std::vector<Route> routes = RoutesOf(after);
+  if (old.IsOpen() || RoutesOf(before).empty()) return {};
+  const std::string subject = "service " + after.annotations().name() + ": ";
+  if (routes.empty()) {
+    if (after.endpoint().ports().empty()) return {};
+    return {subject + "it loses its protected domain, and its published ports are open to all"};
+  }
+  const std::string site =
+      subject + UrlOf(routes.front()) + (routes.size() > 1 ? " (and its other domains)" : "");
+  std::vector<std::string> out;
+  const std::string rest = now.IsOpen() ? ", and is open to everybody" : "";
+  if (old.password && !now.password) out.push_back(site + " no longer asks for a password" + rest);
+  if (old.allow && !now.allow) out.push_back(site + " no longer checks client addresses" + rest);
+  if (const auto added = AddedRanges(before, after); old.allow && !added.empty())
+    out.push_back(site + " now also admits clients from " + base::Join(added, ", "));
+  if (now.IsOpen() || now.paths.empty()) return out;
+  std::vector<std::string> opened = old.paths;
+  std::erase_if(opened, [&now](const std::string& path) { return now.CoversPath(path); });
+  if (old.paths.empty())
+    out.push_back(site + " is now open to everybody, except for " + base::Join(now.paths, ", "));
+  if (!opened.empty()) out.push_back(site + " no longer protects " + base::Join(opened, ", "));
+  return out;
+}
+
+}  // namespace swarm::domains

@@ -1,0 +1,40 @@
+// The cluster's setting that encrypts all overlay traffic, and the nodes that can follow it.
+// Threading: [any]; pure functions.
+#pragma once
+
+#include <optional>
+#include <string_view>
+
+#include "swarm/status.h"
+#include "swarmkit/v1/objects.pb.h"
+
+namespace swarm::network_report {
+
+namespace pb = ::docker::swarmkit::v1;
+
+// A label of the cluster: "true", or "false" if an operator has accepted unencrypted traffic. The
+// copy of a node that its agent gets has it as an engine label.
+inline constexpr const char* kEncryptLabel = "swarm.encrypt";
+// An engine label: kEncryptionOff, kEncryptionOn, or the reason why the node cannot encrypt.
+inline constexpr const char* kEncryptionLabel = "swarm.network.encryption";
+inline constexpr std::string_view kEncryptionOff = "off";
+inline constexpr std::string_view kEncryptionOn = "on";
+
+// Nothing: nobody has decided, so traffic is not encrypted.
+std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec);
+// On a node. Nothing: the leader has not said, so the node continues as before.
+std::optional<bool> EncryptionSetting(const pb::Node& node);
+// Writes the cluster's setting into the copy of a node that its agent gets.
+void TellEncryptionSetting(std::optional<bool> setting, pb::Node* node);
+
+// Fails with the reason if the node must not be part of a cluster that encrypts.
+Status CheckCanEncrypt(const pb::NodeDescription& description, bool is_manager);
+Status CheckCanEncrypt(const pb::Node& node);
+
+// Whether this network has the option `encrypted`, which works without the cluster's setting.
+bool HasEncryptedOption(const pb::NetworkSpec& spec);
+// Whether the node sends overlay traffic from an address that is routed on the internet.
+bool HasPublicDataPath(const pb::Node& node);
+bool CarriesOverlays(const pb::NodeDescription& description);
+
+}  // namespace swarm::network_report

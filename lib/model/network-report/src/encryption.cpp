@@ -1,0 +1,88 @@
+#include "network_report/encryption.h"
+
+#include <algorithm>
+#include <string>
+
+#include "base/ip_address.h"
+#include "constraint/needs.h"
+#include "network_report/labels.h"
+
+namespace swarm::network_report {
+namespace {
+
+std::string ValueIn(const google::protobuf::Map<std::string, std::string>& labels,
+                    std::string_view key) {
+  const auto found = labels.find(std::string(key));
+  return found == labels.end() ? "" : found->second;
+}
+
+std::optional<bool> SettingIn(const google::protobuf::Map<std::string, std::string>& labels) {
+  const std::string value = ValueIn(labels, kEncryptLabel);
+  if (value != "true" && value != "false") return std::nullopt;
+  return value == "true";
+}
+
+// Empty if the node can encrypt, or has no overlay traffic.
+std::string ObstacleToEncryption(const pb::NodeDescription& description, bool is_manager) {
+  const auto& labels = description.engine().labels();
+  const std::string state = ValueIn(labels, kEncryptionLabel);
+  if (state == kEncryptionOff || state == kEncryptionOn) return "";
+  if (!state.empty()) return state;
+  const std::string release = ValueIn(labels, constraint::kAgentVersionLabel);
+  // While such a manager leads, it does not tell new nodes to encrypt.
+  const bool is_old =
+      release.starts_with("0.2.") || release.starts_with("0.3.") || release.starts_with("0.4.");
+  if (is_old && (is_manager || CarriesOverlays(description)))
+    return "it runs swarmd " + release + "; upgrade it to 0.5.0 or later";
+  if (!CarriesOverlays(description)) return "";
+  return release.empty() ? "it is a Docker Engine, which encrypts only single networks"
+                         : "its network plugin is not network-overlay";
+}
+
+}  // namespace
+
+std::optional<bool> EncryptionSetting(const pb::ClusterSpec& spec) {
+  return SettingIn(spec.annotations().labels());
+}
+
+std::optional<bool> EncryptionSetting(const pb::Node& node) {
+  return SettingIn(node.description().engine().labels());
+}
+
+void TellEncryptionSetting(std::optional<bool> setting, pb::Node* node) {
+  // A backup from before the setting may have been restored.
+  if (!setting && ValueIn(node->description().engine().labels(), kEncryptionLabel) != kEncryptionOn)
+    return;
+  (*node->mutable_description()->mutable_engine()->mutable_labels())[kEncryptLabel] =
+      setting.value_or(false) ? "true" : "false";
+}
+
+Status CheckCanEncrypt(const pb::NodeDescription& description, bool is_manager) {
+  const std::string obstacle = ObstacleToEncryption(description, is_manager);
+  if (obstacle.empty()) return Status::Ok();
+  // Nodes recognise the refusal by these words: see foreign::Phrase::kCannotEncrypt.
+  return {Code::kFailedPrecondition,
+          "node " + description.hostname() + " cannot encrypt its overlay traffic: " + obstacle};
+}
+
+Status CheckCanEncrypt(const pb::Node& node) {
+  return CheckCanEncrypt(node.description(),
+                         node.role() == pb::MANAGER || node.spec().desired_role() == pb::MANAGER);
+}
+
+bool HasEncryptedOption(const pb::NetworkSpec& spec) {
+  return spec.driver_config().options().contains("encrypted");
+}
+
+bool HasPublicDataPath(const pb::Node& node) {
+  const std::string named = ValueIn(node.description().engine().labels(), kDataPathLabel);
+  return base::IsPublicAddress(named.empty() ? node.status().addr() : named);
+}
+
+bool CarriesOverlays(const pb::NodeDescription& description) {
+  return std::ranges::any_of(description.engine().plugins(), [](const auto& plugin) {
+    return plugin.type() == "Network" && plugin.name() == "overlay";
+  });
+}
+
+}  // namespace swarm::network_report

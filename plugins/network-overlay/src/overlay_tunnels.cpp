@@ -1,0 +1,63 @@
+// The cluster's setting for encryption, and the nodes whose tunnel packets this node accepts.
+#include <utility>
+
+#include "network_report/encryption.h"
+#include "overlay.h"
+#include "requirements.h"
+
+namespace swarm::network_overlay {
+
+void Overlay::DescribeEncryption() {
+  const std::string_view state =
+      encrypts_all_ ? network_report::kEncryptionOn : network_report::kEncryptionOff;
+  parts_.describe(network_report::kEncryptionLabel,
+                  cannot_encrypt_.ok() ? std::string(state) : cannot_encrypt_.message());
+}
+
+void Overlay::CheckKernelEncrypts() {
+  cannot_encrypt_ = CheckEncryption();
+  DescribeEncryption();
+}
+
+void Overlay::FollowEncryption(bool all) {
+  if (std::exchange(encrypts_all_, all) == all && !encryption_failed_) return;
+  DescribeEncryption();
+  Status set = switch_->EncryptAll(all);
+  // Behind NAT, the tunnels need another source address.
+  for (auto& [id, network] : networks_) {
+    if (!set.ok() || !std::exchange(network.installed, false)) continue;
+    set = Install(network);
+    // It is still in the kernel, and the next attempt must find it.
+    network.installed = true;
+  }
+  encryption_failed_ = !set.ok();
+  if (encryption_failed_) {
+    return parts_.log.Error("Overlay traffic is blocked, because its encryption cannot be changed",
+                            {{"error", set.message()}});
+  }
+  parts_.log.Info(all ? "All overlay traffic is encrypted now"
+                      : "Only networks with the option `encrypted` are encrypted now");
+  // Packets have another size now, and a new helper has no snapshot.
+  reach_.reset();
+  if (const auto ingress = networks_.find(ingress_); ingress != networks_.end())
+    Changed(ingress->second);
+  SaveSnapshotSoon();
+}
+
+// A Docker Engine with a separate data path may also send from the address of its gossip.
+void Overlay::AdmitOnlyMembers() {
+  if (catching_up_) return;
+  std::set<std::string> addresses;
+  for (const auto& [name, member] : members_.all()) {
+    if (member.alive) addresses.insert(member.address);
+  }
+  for (const auto& [id, network] : networks_) {
+    for (const RemotePeer& peer : network.peers.Owners(members_)) addresses.insert(peer.node);
+  }
+  if (const Status set = switch_->AdmitOnly(addresses); !set.ok()) {
+    parts_.log.Warn("The tunnel port may accept packets from former nodes",
+                    {{"error", set.message()}});
+  }
+}
+
+}  // namespace swarm::network_overlay

@@ -1,0 +1,18 @@
+// Ends the tunnels of a switch, for swarmd and for swarm-switch.
+#pragma once
+
+#include "links/links.h"
+
+namespace swarm::network_overlay {
+
+// The kernel removes tunnels later than their namespace. Meanwhile they would work without their
+// guard and their encryption, and others may want their ids.
+inline Status RemoveTunnels(links::Links& in_switch) {
+  SWARM_ASSIGN_OR_RETURN(const auto all, in_switch.List());
+  for (const links::Link& link : all) {
+    if (link.kind == "vxlan") SWARM_RETURN_IF_ERROR(in_switch.Remove(link.name));
+  }
+  return Status::Ok();
+}
+
+}  // namespace swarm::network_overlay
