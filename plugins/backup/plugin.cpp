@@ -18,7 +18,7 @@ Result<std::unique_ptr<Instance>> CreateService(InstanceContext& host) {
   Gateway* gateway = FindGateway(host);
   auto own = gateway != nullptr ? gateway->OpenChannel() : nullptr;
   if (!own) return Status(Code::kFailedPrecondition, "there is no node around this plugin");
-  return MakeComponent(host, {"backup", {Table::kSecret}},
+  return MakeComponent(host, {"backup", {Table::kSecret, Table::kService}},
                        [own, images = host.Find<images::LocalImages>()](ComponentContext& context) {
                          return std::make_unique<RepositoryService>(context, own, images);
                        });
@@ -32,14 +32,14 @@ Result<std::unique_ptr<Instance>> CreateAdmission(InstanceContext& /*host*/) {
 Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext& /*host*/) {
   std::vector<KnownLabel> labels;
   for (const char* name :
-       {"", ".schedule", ".keep", ".max-pause", ".dump", ".check", ".check-timeout"})
+       {"", ".schedule", ".keep", ".max-pause", ".dump", ".dump-path", ".check", ".check-timeout"})
     labels.push_back({kPrefix + std::string(name)});
   return DeclareLabels(std::move(labels));
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
   return DeclareProblems(FindProblems, kSettings.Unreadable(), kStatuses.Unreadable(),
-                         kRecovery.Unreadable());
+                         kRecovery.Unreadable(), kLastPolicies.Unreadable());
 }
 
 void CheckMachine(const Settings& /*settings*/, machine_check::Report& report) {

@@ -204,6 +204,7 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
       // These belong to helper programs, which have no runtime.
       if (file == "lib/node/volumes/program/freezer.cpp" ||
           file == "lib/node/volumes/program/probe.cpp" ||
+          file == "plugins/backup/program/view.cpp" ||
           file == "plugins/gateway/src/start_files.cpp")
         continue;
       // These wait for restic or an authority, on a blocking loop of the runtime. No simulation has

@@ -66,6 +66,9 @@ foreach(fault 4242 7946 4789 stop_swarmd pause_swarmd pause_helpers power_cut cu
   list(APPEND passwords new_password:${fault}:n4:before)
 endforeach()
 life_suite(life_passwords_test faults --machines mmmw PLAY ${passwords})
+life_suite(life_backups_test faults --machines mmm PLAY open_shop keep_backups:shorten:kill_swarmd:n1
+  keep_backups:remove:power_cut:n2 keep_backups:leave_out:no_space:n3 keep_backups:foreign_reader:reboot:n1
+  keep_backups:remove_with_volumes:cut_link:n2)
 life_suite(life_chat_test faults --machines mmm PLAY open_shop busy_minutes:30)
 life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
 function(life_sweep victim role machines)

@@ -124,7 +124,7 @@ def prepare(folder: str, file: str) -> None:
     order = json.loads(Path(file).read_text())
     need_loop_device()
     needed = ["docker", *["dockerd"] * (order["executor"] == "docker"),
-              *["docker-registry", "/usr/sbin/haproxy"] * ("open_shop" in order["steps"])]
+              *["docker-registry", "/usr/sbin/haproxy", "restic"] * ("open_shop" in order["steps"])]
     for program in needed:
         if not shutil.which(program):
             machines.skip(program + " is missing")

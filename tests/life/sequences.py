@@ -2,6 +2,7 @@
 import random
 from collections.abc import Collection
 
+import backups  # noqa: F401
 import changes  # noqa: F401
 import chat  # noqa: F401
 import data_steps

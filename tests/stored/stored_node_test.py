@@ -202,6 +202,9 @@ def restic_repository():
     unpack("repository.tar.xz")
     Path("n1.yaml").write_text("version: 3\nnode: {on_stop: leave}\n", encoding="utf-8")
     run("install", "--mode", "600", STORED / "repository.key", ".")
+    by_hand = ("restic --no-cache -r repository -p repository.key dump --path /shop_data.tar latest "
+               "/shop_data.tar | tar -xO ./row")
+    expect("the volume with restic alone", run("sh", "-c", by_hand), "kept\n")
     with swarmd():
         eventually("the node waits for a cluster",
                    lambda: "swarmctl init" in output("sh", "-c", "swarmctl node ls 2>&1"))
@@ -236,7 +239,9 @@ def state_folder():
             expect_domain_and_rollback()
         if FORMAT >= "5":
             expect_redirect_and_kept_logs()
-            expect("backups", shown("backup", "ls"), only(stored("backup"), "name", "stack", "node_id"))
+            # That release has left out the mounts of which no node had a copy.
+            copies = [one for one in shown("backup", "ls") if one["node_id"] or not one["not_covered"]]
+            expect("backups", copies, only(stored("backup"), "name", "stack", "node_id"))
         expect_writes()
 
 

@@ -3,7 +3,7 @@ add_library(swarm_volume_roles INTERFACE)
 target_include_directories(swarm_volume_roles INTERFACE include)
 target_link_libraries(swarm_volume_roles INTERFACE swarm::core swarm::api)
 
-# pause_record.h and image_files.h alone, for programs without the core.
+# pause_record.h, image_files.h and file_list.h alone, for programs without the core.
 add_library(swarm_pause_record INTERFACE)
 target_include_directories(swarm_pause_record INTERFACE include)
 
@@ -18,7 +18,7 @@ swarm_add_library(swarm_disk_volumes SOURCES src/disk_volumes.cpp src/helper.cpp
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
 add_executable(swarm-volume
   program/checksum.cpp program/database_users.cpp
-  program/exchange.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
+  program/exchange.cpp program/file_index.cpp program/freezer.cpp program/import.cpp program/measure.cpp program/probe.cpp
   program/snapshot.cpp program/swarm_volume.cpp program/tree_copy.cpp program/tree_writer.cpp program/unpack.cpp)
 target_include_directories(swarm-volume PRIVATE include ${PROJECT_SOURCE_DIR}/core/include)
 target_link_libraries(swarm-volume PRIVATE swarm_basics PkgConfig::archive swarm_warnings)

@@ -49,6 +49,7 @@ constexpr std::string_view kServiceLabels =
     "swarm.autoscale.target swarm.autoscale.cooldown swarm.image-updates "
     "swarm.image-updates.tried swarm.machine swarm.mount: swarm.run-of swarm.pre-start "
     "swarm.backup.schedule swarm.backup.keep swarm.backup.max-pause swarm.backup.check-timeout "
+    "swarm.backup.dump-path "
     "swarm.project-node swarm.domain. swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
     // CheckReach, CheckNearLabel and Domains decide about these.
@@ -121,6 +122,9 @@ void Labels(const google::protobuf::Map<std::string, std::string>& labels, std::
 void ObjectLabels(const pb::Annotations& object, Survey& out) {
   const auto* kind = out.root.GetDescriptor();
   if (kind == pb::NetworkSpec::descriptor()) return Labels(object.labels(), "", out);
+  // A dump runs in the live task.
+  if (const auto dump = object.labels().find("swarm.backup.dump"); dump != object.labels().end())
+    out.Need({privileges::Kind::kExec, ""}, dump->second, dump->first);
   Labels(object.labels(), kind == pb::ServiceSpec::descriptor() ? kServiceLabels : kPayloadLabels,
          out);
 }

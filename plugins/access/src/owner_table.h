@@ -15,8 +15,6 @@ namespace swarm::access {
 
 // Of a volume, and of the fixed part of a pattern.
 inline constexpr std::size_t kLongestName = 255;
-// The label of the records that this plugin writes. All others are an administrator's.
-inline constexpr char kAutomaticLabel[] = "automatic";
 
 struct OwnerEntry {
   std::string stack;  // empty: none

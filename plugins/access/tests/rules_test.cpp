@@ -32,7 +32,7 @@ bool IsForNodes(const rpc::Method& method) {
 bool IsForViewers(const rpc::Method& method) {
   const std::string& name = method.short_name;
   for (const char* hidden : {"Resource", "Extension", "UnlockKey", "Grants", "Plugins", "Receivers",
-                             "Admission", "DataPlan"}) {
+                             "Admission", "DataPlan", "BackupKey"}) {
     if (name.find(hidden) != std::string::npos) return false;
   }
   return !IsForNodes(method) && (name.starts_with("Get") || name.starts_with("List") ||
@@ -44,9 +44,10 @@ bool IsForDeployers(const rpc::Method& method) {
       method.service == "swarmd.v1.Deployments")
     return true;
   if (IsForNodes(method)) return false;
-  for (const char* kind : {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages",
-                           "LocalVolume", "Release", "DataPlan", "RestoreLocalVolumes", "RunBackup",
-                           "VerifyBackup", "RestoreFromBackup", "ExportBackup"}) {
+  for (const char* kind :
+       {"Service", "Task", "Secret", "Config", "Network", "Image", "LoadImages", "LocalVolume",
+        "Release", "DataPlan", "RestoreLocalVolumes", "RunBackup", "VerifyBackup",
+        "RestoreFromBackup", "ExportBackup", "CancelBackupJobs"}) {
     if (method.short_name.ends_with(kind)) return true;
   }
   return false;

@@ -22,9 +22,18 @@ bool ChangesVolume(const NodeVolumeRequest& request) {
          request.action() == NodeVolumeRequest::IMPORT;
 }
 
+bool Exchanges(const NodeVolumeRequest& request) {
+  return request.action() == NodeVolumeRequest::EXCHANGE ||
+         request.action() == NodeVolumeRequest::EXCHANGE_PART;
+}
+
 bool ChangesFiles(const NodeVolumeRequest& request) {
-  return request.action() == NodeVolumeRequest::PATCH ||
-         request.action() == NodeVolumeRequest::EXCHANGE;
+  return request.action() == NodeVolumeRequest::PATCH || Exchanges(request);
+}
+
+bool TakesSnapshot(const NodeVolumeRequest& request) {
+  return request.action() == NodeVolumeRequest::SNAPSHOT ||
+         request.action() == NodeVolumeRequest::INDEX;
 }
 
 // The operation of swarm-volume has the name of the action.
@@ -102,7 +111,7 @@ class VolumeCalls::Transfer final : public TaskStream {
                             [calls = &calls_, own = call.get(),
                              done = std::move(done)](Result<StreamChunk> chunk) mutable {
                               own->reading = false;
-                              if (own->request.action() == NodeVolumeRequest::SNAPSHOT)
+                              if (TakesSnapshot(own->request))
                                 calls->AfterPause(*own, chunk.status());
                               if (!chunk.ok() || chunk->end) calls->End(*own);
                               done(std::move(chunk));
@@ -301,8 +310,7 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
     users_->Lock(&call, volume,
                  constraint::DataWaitText(volume.name()) + ", which is being copied");
   }
-  if (request.action() != NodeVolumeRequest::SNAPSHOT && !request.snapshot_id().empty())
-    return ReadSnapshot(call);
+  if (!TakesSnapshot(request) && !request.snapshot_id().empty()) return ReadSnapshot(call);
   call.found.push_back(std::move(volume));
   if (std::ssize(call.found) <= request.others_size()) {
     call.store = call.compared = 0;
@@ -310,14 +318,18 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
   }
   volumes::FileOperation operation{
       OperationOf(request), {}, request.action() == NodeVolumeRequest::PATCH};
-  if (request.action() == NodeVolumeRequest::SNAPSHOT) {
+  if (TakesSnapshot(request)) {
     if (const Status bad = volumes::CheckVolumeName(request.snapshot_id()); !bad.ok())
       return Finish(call, bad);
     operation.arguments = {request.snapshot_id(), std::to_string(request.max_pause_ms())};
     operation.on_staged = Then(call, &VolumeCalls::AnswerWithWriters);
   }
+  for (const std::int64_t since : request.changed_since())
+    operation.arguments.push_back(std::to_string(since));
+  if (request.action() >= NodeVolumeRequest::EXCHANGE_PART)
+    operation.arguments.push_back(request.part());
   for (const NodeVolume& found : call.found) operation.arguments.push_back(found.path());
-  call.committing = request.action() == NodeVolumeRequest::EXCHANGE;
+  call.committing = Exchanges(request);
   stores_[call.store].store->OpenFileOperation(std::move(operation),
                                                Then(call, &VolumeCalls::OnOpened));
 }
@@ -353,8 +365,9 @@ void VolumeCalls::ReadSnapshot(Call& call) {
     const auto volume = std::ranges::find(snapshot->found, call.wanted(), &NodeVolume::name);
     if (snapshot->request.snapshot_id() != id || volume == snapshot->found.end()) continue;
     return stores_[snapshot->store].store->OpenFileOperation(
-        {"snapshot-" + OperationOf(call.request),
-         {id, std::to_string(volume - snapshot->found.begin()), volume->path()}},
+        {.name = "snapshot-" + OperationOf(call.request),
+         .arguments = {id, std::to_string(volume - snapshot->found.begin()), volume->path()},
+         .whole_input = call.request.blocks()},
         Then(call, &VolumeCalls::OnOpened));
   }
   Finish(call, Status(Code::kAborted, "the snapshot has ended"));

@@ -22,6 +22,8 @@ std::string BackupResultText(const BackupProgress& progress) {
   if (backup.kind() == swarmd::v1::Backup::VOLUME || backup.file_bytes() > 0)
     figures.push_back(IecBytes(backup.file_bytes()));
   if (backup.added_bytes() > 0) figures.push_back(IecBytes(backup.added_bytes()) + " added");
+  if (backup.sent_bytes() > 0) figures.push_back(IecBytes(backup.sent_bytes()) + " sent");
+  if (backup.staged_bytes() > 0) figures.push_back(IecBytes(backup.staged_bytes()) + " staged");
   if (backup.added_bytes() > 0 && backup.pause_ms() > 0)
     figures.push_back("paused for " + std::to_string(backup.pause_ms()) + " ms");
   return Escaped(progress.result()) + (figures.empty() ? "" : " (" + Join(figures, ", ") + ")") +
@@ -63,6 +65,12 @@ Result<BackupCoverage> GetBackupCoverage(Invocation& run) {
       kBackupService + std::string("GetCoverage"), swarmd::v1::GetCoverageRequest());
   if (!coverage.ok()) return ExplainedBackupError(coverage.status());
   return coverage;
+}
+
+Status RequireCurrentLeader(Invocation& run, const std::string& what) {
+  const auto coverage = GetBackupCoverage(run);
+  if (!coverage.ok() || coverage->knows_parts()) return Status::Ok();
+  return {Code::kFailedPrecondition, what + " needs swarmd 0.5.0 or later on all managers"};
 }
 
 Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,

@@ -31,6 +31,8 @@ class BackupDisplay {
 };
 
 Result<BackupCoverage> GetBackupCoverage(Invocation& run);
+// An earlier leader would ignore the flag, or not know the command.
+Status RequireCurrentLeader(Invocation& run, const std::string& what);
 // Calls a method of BackupRepository, and prints what it reports. With `each`, which gets every
 // response, standard output is left to that.
 Status FollowBackupCall(Invocation& run, const std::string& method, Payload request,
@@ -39,5 +41,6 @@ Status FollowBackupCall(Invocation& run, const std::string& method, Payload requ
 FlagSpec BackupTimeFlag();
 Result<google::protobuf::Timestamp> BackupTimeOf(Invocation& run);
 Command EnableBackupsCommand();
+Command BackupKeyCommand();
 
 }  // namespace swarm::ctl

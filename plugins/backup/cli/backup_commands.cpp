@@ -34,32 +34,62 @@ Result<std::vector<Backup>> BackupsNamed(Invocation& run, const std::string& nam
   return all;
 }
 
-Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t most_arguments = 1) {
-  if (run.arguments.size() > most_arguments)
+// `files`: so many of the last arguments are no volumes.
+Result<BackupRequest> BackupRequestOf(Invocation& run, std::size_t files = 0) {
+  if (run.arguments.size() > files + 1)
     return run.Misused("name one volume, or a stack with --stack");
   BackupRequest request;
-  request.set_name(BackupNameIn(run));
+  if (run.arguments.size() > files) request.set_name(BackupNameIn(run));
   request.set_stack(run.flags.String("stack"));
   request.set_node(run.flags.String("node"));
   if (run.flags.Given("at")) {
     SWARM_ASSIGN_OR_RETURN(*request.mutable_at(), BackupTimeOf(run));
+  }
+  request.set_id(run.flags.String("id"));
+  request.set_part(run.flags.String("path"));
+  if (request.has_at() && !request.id().empty()) return run.Misused("use either --at or --id");
+  if (run.flags.Given("id") || run.flags.Given("path")) {
+    if ((run.flags.Given("id") && request.id().empty()) ||
+        (run.flags.Given("path") && request.part().empty()))
+      return run.Misused("--id and --path need a value");
+    SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--id or --path"));
   }
   if (!request.stack().empty()) return request;
   // A deployer's request must name its stack, and the audit log goes by that.
   SWARM_ASSIGN_OR_RETURN(const BackupCoverage coverage, GetBackupCoverage(run));
   const bool is_admin = !coverage.repository().empty();
   std::set<std::string> stacks;
+  const bool names_backup = request.name().empty() && !request.id().empty();
   for (const BackupCoverage::Item& item : coverage.items()) {
-    if (request.name().empty() ? !is_admin : item.name() == request.name())
+    if (request.name().empty() ? !is_admin && !names_backup : item.name() == request.name())
       stacks.insert(item.stack());
   }
   if (stacks.empty() && !is_admin) {
     SWARM_ASSIGN_OR_RETURN(const auto backups, BackupsNamed(run, request.name()));
-    for (const Backup& backup : backups) stacks.insert(backup.stack());
+    for (const Backup& backup : backups) {
+      if (!names_backup || backup.id() == request.id()) stacks.insert(backup.stack());
+    }
   }
   if (stacks.size() == 1) request.set_stack(*stacks.begin());
   if (stacks.size() == 1 || is_admin) return request;
   return run.Misused("name one of your volumes, or one of your stacks with --stack");
+}
+
+void ShowBackups(Invocation& run, Form form, const std::vector<Backup>& all) {
+  ShowObjects(
+      run, form, all, ListTable(),
+      {"ID", "Time", "Name", "Kind", "Node", "Size", {"Stack", Column::Use::kExpendable}},
+      [](const Backup& backup) {
+        google::protobuf::Timestamp second = backup.time();
+        second.clear_nanos();
+        const bool has_size = backup.kind() == Backup::VOLUME || backup.kind() == Backup::IMAGE;
+        const std::string kind = ToLower(Backup::Kind_Name(backup.kind())) +
+                                 (backup.of_other_cluster() ? " (other cluster)" : "");
+        return std::vector<std::string>{
+            backup.id(),   AbsoluteTime(second), backup.name(),
+            kind,          backup.hostname(),    has_size ? IecBytes(backup.file_bytes()) : "-",
+            backup.stack()};
+      });
 }
 
 Status ListBackupHistory(Invocation& run, Form form) {
@@ -68,19 +98,7 @@ Status ListBackupHistory(Invocation& run, Form form) {
     return run.flags.Given("stack") && backup.stack() != run.flags.String("stack");
   });
   if (all.empty() && form == Form::kText) run.err += "There is no such backup.\n";
-  ShowObjects(run, form, all, ListTable(),
-              {"ID", "Time", "Name", "Kind", "Node", "Size", {"Stack", Column::Use::kExpendable}},
-              [](const Backup& backup) {
-                google::protobuf::Timestamp second = backup.time();
-                second.clear_nanos();
-                const bool has_size =
-                    backup.kind() == Backup::VOLUME || backup.kind() == Backup::IMAGE;
-                return std::vector<std::string>{
-                    backup.id(),       AbsoluteTime(second),
-                    backup.name(),     ToLower(Backup::Kind_Name(backup.kind())),
-                    backup.hostname(), has_size ? IecBytes(backup.file_bytes()) : "-",
-                    backup.stack()};
-              });
+  ShowBackups(run, form, all);
   return Status::Ok();
 }
 
@@ -89,9 +107,12 @@ std::string BackupProblemOf(const BackupCoverage::Item& item) {
   std::string lines = item.overdue() ? "overdue\n" : "";
   for (const auto& [title, attempts] : {std::pair{"not saved: ", item.status().saved()},
                                         std::pair{"not verified: ", item.status().verified()},
+                                        std::pair{"not restored: ", item.status().restored()},
                                         std::pair{"old backups stay: ", item.status().pruned()}}) {
     if (attempts.has_failed_at()) lines += title + attempts.error() + "\n";
   }
+  if (item.status().has_last_full())
+    lines += "empty; its last backup with files is " + item.status().last_full().id();
   return Join(base::SplitNonEmpty(lines, "\n"), "; ");
 }
 
@@ -123,13 +144,14 @@ Status ListBackupCoverage(Invocation& run) {
               {"Next", Column::Use::kExpendable},
               "Problem"},
              [&](const BackupCoverage::Item& item) {
-               return std::vector<std::string>{item.name(),
-                                               item.hostname(),
-                                               item.stack(),
-                                               relative(item.status().saved().good_at()),
-                                               relative(item.status().verified().good_at()),
-                                               relative(item.next_at()),
-                                               BackupProblemOf(item)};
+               return std::vector<std::string>{
+                   item.name() + (item.dump_of().empty() ? "" : " (dump)"),
+                   item.hostname(),
+                   item.stack(),
+                   relative(item.status().saved().good_at()),
+                   relative(item.status().verified().good_at()),
+                   relative(item.next_at()),
+                   BackupProblemOf(item)};
              });
   }
   for (const BackupProgress& running : coverage.running()) {
@@ -138,6 +160,10 @@ Status ListBackupCoverage(Invocation& run) {
   }
   for (const std::string& missing : coverage.recovery().missing())
     run.Warn("not recovered: " + Join(Split(missing, '\n'), "; "));
+  if (coverage.superseded())
+    run.Warn(
+        "another cluster writes to the repository now, so this one makes no backups; see `swarmctl "
+        "status`");
   if (coverage.has_recovery())
     run.Warn(
         "this cluster makes no backups and runs no scheduled jobs until `swarmctl backup resume`");
@@ -145,20 +171,67 @@ Status ListBackupCoverage(Invocation& run) {
 }
 
 Status RestoreFromBackup(Invocation& run) {
-  if (run.arguments.empty() && (run.flags.Given("as") || !run.flags.Given("stack")))
-    return run.Misused(run.flags.Given("as") ? "--as needs the name of one volume"
-                                             : "name a volume, or a stack with --stack");
+  const bool names_one = !run.arguments.empty() || run.flags.Given("id");
+  const bool needs_one = run.flags.Given("as") || run.flags.Given("path");
+  const bool with_services = run.flags.Bool("services");
+  if (with_services && (names_one || needs_one || !run.flags.Given("stack")))
+    return run.Misused("--services needs --stack, and takes no volume");
+  if (!names_one && (needs_one || !run.flags.Given("stack")))
+    return run.Misused(needs_one ? "--as and --path need the name of one volume"
+                                 : "name a volume, or a stack with --stack");
+  if (with_services) SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--services"));
   SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
   request.set_new_name(run.flags.String("as"));
-  return FollowBackupCall(run, "RestoreFromBackup", Payload::Of(std::move(request)));
+  const Status status = FollowBackupCall(run, with_services ? "RestoreStack" : "RestoreFromBackup",
+                                         Payload::Of(std::move(request)));
+  if (status.code() == Code::kCancelled)
+    run.Warn(
+        "the restore may go on; `swarmctl backup ls` shows it, and `swarmctl backup cancel` ends "
+        "it");
+  return status;
+}
+
+Status ForgetBackups(Invocation& run) {
+  if (run.flags.Bool("all") && (run.flags.Given("keep") || run.flags.Given("id")))
+    return run.Misused("use only one of --all, --keep and --id");
+  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup forget`"));
+  swarmd::v1::ForgetBackupsRequest request;
+  SWARM_ASSIGN_OR_RETURN(*request.mutable_backups(), BackupRequestOf(run));
+  // A volume's backups may be of its earlier owners.
+  request.mutable_backups()->set_stack(run.flags.String("stack"));
+  request.set_all(run.flags.Bool("all"));
+  request.set_keep(run.flags.String("keep"));
+  request.set_dry_run(!run.flags.Bool("yes"));
+  std::vector<Backup> gone;
+  SWARM_RETURN_IF_ERROR(FollowBackupCall(run, "ForgetBackups", Payload::Of(request),
+                                         [&gone](const BackupProgress& progress) {
+                                           if (progress.has_backup())
+                                             gone.push_back(progress.backup());
+                                           return Status::Ok();
+                                         }));
+  if (gone.empty()) {
+    run.out += "No backup is to be removed.\n";
+    return Status::Ok();
+  }
+  ShowBackups(run, Form::kText, gone);
+  run.out += request.dry_run() ? "\nNothing was removed. To remove these backups, add --yes.\n"
+                               : "\nThese backups were removed.\n";
+  return Status::Ok();
+}
+
+Status CancelBackupJobs(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(run.NoArguments("cancel"));
+  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup cancel`"));
+  SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run));
+  return FollowBackupCall(run, "CancelBackupJobs", Payload::Of(std::move(request)));
 }
 
 Status ExportFromBackup(Invocation& run) {
-  if (run.arguments.size() != 2)
+  if (run.arguments.size() != 2 && !(run.arguments.size() == 1 && run.flags.Given("id")))
     return run.Misused("name the volume, then the file to write, or - for standard output");
-  SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run, 2));
+  SWARM_ASSIGN_OR_RETURN(BackupRequest request, BackupRequestOf(run, 1));
   ArchiveOutput output;
-  SWARM_RETURN_IF_ERROR(output.Open(run.arguments[1]));
+  SWARM_RETURN_IF_ERROR(output.Open(run.arguments.back()));
   SWARM_RETURN_IF_ERROR(FollowBackupCall(
       run, "ExportBackup", Payload::Of(std::move(request)),
       [&output](const BackupProgress& progress) { return output.Write(progress.data()); }));
@@ -186,12 +259,25 @@ Command PlainBackupCommand(const char* name, const char* method, const char* sum
 void backup_cli::AddCommands(Command& root) {
   const FlagSpec stack{"stack", 0, FlagKind::kString, "", "The volumes of this stack"};
   const FlagSpec node = VolumeNodeFlag("Node of the copy, if several have one");
+  const FlagSpec id{"id", 0, FlagKind::kString, "", "The backup with this ID from `backup ls`"};
+  const FlagSpec path{"path", 0, FlagKind::kString, "",
+                      "Only this file or folder within the volume"};
   std::vector<FlagSpec> list_flags = ListFlags("");
   list_flags.insert(
       list_flags.end(),
       {stack, {"all", 'a', FlagKind::kBool, "", "List every backup in the repository"}});
   Command group{"backup", {}, "", "Save and restore the cluster with its volumes", {}, {}, nullptr};
   group.children = {
+      {"cancel",
+       {},
+       "",
+       "End the running backups, verifications and restores",
+       {{"stack", 0, FlagKind::kString, "", "Only the jobs that were requested for this stack"}},
+       {},
+       CancelBackupJobs,
+       Completes::kNothing,
+       "A cancelled restore changes nothing, unless it already replaces the files. A scheduled\n"
+       "backup starts again after five minutes."},
       PlainBackupCommand("disable", "DisableBackups", "Stop making backups",
                          "The cluster forgets the repository and its key. The backups stay there."),
       EnableBackupsCommand(),
@@ -199,13 +285,31 @@ void backup_cli::AddCommands(Command& root) {
        {},
        "<volume name> <file>",
        "Write a volume's backup to a tar archive, or its dump to a file",
-       {BackupTimeFlag(), node, stack},
+       {BackupTimeFlag(), id, node, path, stack},
        {},
        ExportFromBackup,
        Completes::kLocalVolumes,
-       "With - as the file, it goes to standard output.",
+       "With - as the file, it goes to standard output. If --path names a file, you get that file\n"
+       "and no archive.",
        kAnyNumber,
        Completes::kFiles},
+      {"forget",
+       {},
+       "[volume name]",
+       "Remove backups before their time",
+       {{"all", 0, FlagKind::kBool, "", "All backups of the volume or the stack"},
+        id,
+        {"keep", 0, FlagKind::kString, "", "Those that this rule does not keep, such as last=3"},
+        node,
+        stack,
+        {"yes", 'y', FlagKind::kBool, "", "Remove them, and do not only list them"}},
+       {},
+       ForgetBackups,
+       Completes::kLocalVolumes,
+       "Without --all, --id and --keep, it takes the backups that the present policy of each "
+       "volume\n"
+       "does not keep."},
+      BackupKeyCommand(),
       {"ls",
        {"list"},
        "[volume name]",
@@ -220,7 +324,11 @@ void backup_cli::AddCommands(Command& root) {
        "Bring back the files of a volume or a stack",
        {BackupTimeFlag(),
         {"as", 0, FlagKind::kString, "", "Make a new volume of this name, and stop no task"},
+        id,
         node,
+        path,
+        {"services", 0, FlagKind::kBool, "",
+         "Bring back a removed stack, with its services and secrets"},
         stack},
        {},
        RestoreFromBackup,

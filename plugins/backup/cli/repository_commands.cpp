@@ -104,6 +104,10 @@ Status EnableBackups(Invocation& run) {
   settings.set_schedule(run.flags.String("schedule"));
   settings.set_keep(run.flags.String("keep"));
   settings.set_zone(run.flags.String("zone"));
+  if (run.flags.Given("no-prune")) settings.set_no_prune(run.flags.Bool("no-prune"));
+  if (run.flags.Given("no-verify")) settings.set_no_verify(run.flags.Bool("no-verify"));
+  if (settings.has_no_prune() || settings.has_no_verify())
+    SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "--no-prune or --no-verify"));
   const bool has_key = run.flags.Given("key-file") || !before.ok();
   const std::string key_file =
       run.flags.Given("key-file") ? run.flags.String("key-file") : "swarm-backup.key";
@@ -120,7 +124,8 @@ Status EnableBackups(Invocation& run) {
       std::filesystem::remove(key_file, unknown))
     run.err += "Removed the new key, because the repository has one already.\n";
   SWARM_RETURN_IF_ERROR(enabled);
-  if (!has_key && !address.empty()) run.out += "The key stays the same.\n";
+  if (!has_key && !address.empty())
+    run.out += "The key stays the same; `swarmctl backup key FILE` writes it to a file.\n";
   if (!has_key) return Status::Ok();
   run.out +=
       "\nKeep these outside of the cluster, for example in a password manager:\n  - the key in " +
@@ -131,7 +136,38 @@ Status EnableBackups(Invocation& run) {
   return Status::Ok();
 }
 
+Status WriteBackupKey(Invocation& run) {
+  if (run.arguments.size() != 1)
+    return run.Misused("name the file to write, or - for standard output");
+  const std::string& path = run.arguments.front();
+  if (std::error_code unknown; path != "-" && std::filesystem::exists(path, unknown))
+    return Bad(path + " exists, and may have another key\nhint: name a new file");
+  SWARM_RETURN_IF_ERROR(RequireCurrentLeader(run, "`backup key`"));
+  ArchiveOutput file;
+  SWARM_RETURN_IF_ERROR(file.Open(path));
+  SWARM_RETURN_IF_ERROR(FollowBackupCall(
+      run, "GetBackupKey", Payload::Of(swarmd::v1::BackupRequest()),
+      [&file](const BackupProgress& progress) { return file.Write(progress.data()); }));
+  SWARM_RETURN_IF_ERROR(file.Write("\n"));
+  SWARM_RETURN_IF_ERROR(file.Commit());
+  if (path != "-")
+    run.err += "Wrote the key to " + Escaped(path) + ". Keep it outside of the cluster.\n";
+  return Status::Ok();
+}
+
 }  // namespace
+
+Command BackupKeyCommand() {
+  return {"key",
+          {},
+          "<file>",
+          "Write the repository's key to a new file",
+          {},
+          {},
+          WriteBackupKey,
+          Completes::kFiles,
+          "Use it if the key file is lost. With - as the file, the key goes to standard output."};
+}
 
 Command EnableBackupsCommand() {
   std::vector<FlagSpec> flags = RepositoryFlags(
@@ -141,7 +177,10 @@ Command EnableBackupsCommand() {
       {{"schedule", 0, FlagKind::kString, "", "When to save, as for cron (at first: 0 3 * * *)"},
        {"zone", 0, FlagKind::kString, "", "Time zone of the schedules (at first: UTC)"},
        {"keep", 0, FlagKind::kString, "",
-        "Which backups stay (at first: last=3,daily=7,weekly=4,monthly=6)"}});
+        "Which backups stay (at first: last=3,daily=7,weekly=4,monthly=6)"},
+       {"no-prune", 0, FlagKind::kBool, "",
+        "Delete nothing, as append-only storage requires; =false undoes it"},
+       {"no-verify", 0, FlagKind::kBool, "", "Verify backups only on request; =false undoes it"}});
   return {"enable",
           {},
           "<repository>",
@@ -193,9 +232,14 @@ Status AwaitRecovery(Invocation& run) {
   }
   display.Erase();
   run.out += "It has the state of " + kit::DateText(ToWallTime(recovery.state().time())) +
-             (recovery.missing().empty() ? ", with all images and volumes" : "") +
-             ".\n\nIt makes no backups and runs no scheduled jobs yet. Once the former cluster is "
-             "gone, run\n\n    swarmctl backup resume\n";
+             (recovery.missing().empty() ? ", with all images and volumes" : "") + ".\n";
+  if (!recovery.restored().empty()) run.out += "Restored:\n";
+  for (const std::string& restored : recovery.restored())
+    run.out += "  - " + Escaped(restored) + "\n";
+  run.out +=
+      "\nIt makes no backups, runs no scheduled jobs and sends no notifications yet. Once the "
+      "former "
+      "cluster is gone, run\n\n    swarmctl backup resume\n";
   for (const std::string& missing : recovery.missing()) run.Warn(Join(Split(missing, '\n'), "; "));
   if (recovery.missing().empty()) return Status::Ok();
   return {Code::kFailedPrecondition,

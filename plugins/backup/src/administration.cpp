@@ -1,7 +1,9 @@
 #include "administration.h"
 
 #include <algorithm>
+#include "backup/storage_variables.h"
 #include "constraint/defaults.h"
+#include "generations.h"
 #include "recovery.h"
 #include "swarm/times.h"
 
@@ -15,13 +17,19 @@ Status CheckCluster(const Reader& store) {
           "--defaults 3 --dry-run`"};
 }
 
+std::int64_t NowMs(const Job& job) {
+  return job.Now().time_since_epoch() / std::chrono::milliseconds(1);
+}
+
 // Returns whether it is new. An empty `keep` becomes that of its backups.
-Result<bool> TryRepository(Job& job, const Repository& repository, bool may_create,
-                           std::string* keep) {
+Result<bool> TryRepository(Job& job, bool may_create, bool moves, api::BackupSettings* settings) {
+  const Repository repository = job.Open(*settings);
   job.Begin("trying the repository");
   const Status opened = repository.Open();
   if (opened.code() == Code::kNotFound && may_create) {
     SWARM_RETURN_IF_ERROR(repository.Create());
+    settings->clear_generation();
+    settings->clear_superseded_at();
     return true;
   }
   SWARM_RETURN_IF_ERROR(opened);
@@ -33,8 +41,16 @@ Result<bool> TryRepository(Job& job, const Repository& repository, bool may_crea
                   "`swarmctl init --from` on a machine that is in no cluster");
   }
   const auto state = std::ranges::find(all.rbegin(), all.rend(), Backup::CLUSTER, &Backup::kind);
-  if (keep->empty() && state != all.rend()) *keep = state->keep();
-  if (!IsOnStandby(*job.Read())) SWARM_RETURN_IF_ERROR(repository.TryToWrite());
+  if (settings->keep().empty() && state != all.rend()) settings->set_keep(state->keep());
+  if (moves) {
+    settings->set_generation(NewestGeneration(all));
+    settings->clear_superseded_at();
+  }
+  if (IsOnStandby(*job.Read())) return false;
+  SWARM_RETURN_IF_ERROR(repository.TryToWrite());
+  // The cluster of that generation may still run.
+  if (moves && settings->generation() > 0)
+    SWARM_RETURN_IF_ERROR(BeginGeneration(job, NowMs(job), settings));
   return false;
 }
 
@@ -45,14 +61,42 @@ Status RemoveStatuses(Job& job) {
   return Status::Ok();
 }
 
+// What is turned off has no failures.
+Status ClearFailures(Job& job, const api::BackupSettings& request) {
+  if (!request.no_prune() && !request.no_verify()) return Status::Ok();
+  for (const std::string& key : kStatuses.Keys(*job.Read())) {
+    SWARM_RETURN_IF_ERROR(job.Write([key, request](Transaction& tx) {
+      auto status = kStatuses.Get(tx, key);
+      if (status && request.no_prune()) status->clear_pruned();
+      if (status && request.no_verify() && status->verified().has_failed_at())
+        status->clear_verified();
+      return status ? kStatuses.Put(tx, key, *status) : Status::Ok();
+    }));
+  }
+  return Status::Ok();
+}
+
+bool HasTemporaryCredentials(const api::BackupSettings& settings) {
+  return settings.repository().environment().contains(kSessionToken);
+}
+
+constexpr const char* kLastingCredentialsHint =
+    "export the access key of a user, unset AWS_SESSION_TOKEN, and run `swarmctl backup enable` "
+    "with the repository's address";
+
 }  // namespace
 
 Status EnableBackups(Job& job, const api::BackupSettings& request) {
+  if (HasTemporaryCredentials(request)) {
+    return {Code::kInvalidArgument,
+            std::string(
+                "credentials with AWS_SESSION_TOKEN expire, and the backups would stop\nhint: ") +
+                kLastingCredentialsHint};
+  }
   const ViewPtr view = job.Read();
   SWARM_RETURN_IF_ERROR(CheckCluster(*view));
   api::BackupSettings settings;
-  settings.set_schedule("0 3 * * *");
-
+  settings.set_schedule(kUsualSchedule);
   settings.set_zone("UTC");
   settings = kSettings.Get(*view, kOnlyKey).value_or(settings);
   const std::string& address = request.repository().address();
@@ -64,16 +108,20 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
     settings.clear_repository();
     settings.mutable_repository()->set_key(key);
   }
-  settings.MergeFrom(request);
+  const std::string keep_before = settings.keep();
+  api::BackupSettings changes = request;
+  changes.clear_generation();
+  changes.clear_superseded_at();
+  if (changes.repository().environment().contains("AWS_ACCESS_KEY_ID"))
+    settings.mutable_repository()->mutable_environment()->erase(kSessionToken);
+  settings.MergeFrom(changes);
   SWARM_RETURN_IF_ERROR(CheckAccess(settings.repository()));
   SWARM_RETURN_IF_ERROR(
       cron::Expression::Parse(settings.schedule()).status().WithContext("--schedule"));
   if (!settings.keep().empty())
     SWARM_RETURN_IF_ERROR(Retention::Parse(settings.keep()).status().WithContext("--keep"));
   SWARM_RETURN_IF_ERROR(cron::Zone::Find(settings.zone()).status().WithContext("--zone"));
-  SWARM_ASSIGN_OR_RETURN(const bool is_new,
-                         TryRepository(job, job.Open(settings.repository()), !address.empty(),
-                                       settings.mutable_keep()));
+  SWARM_ASSIGN_OR_RETURN(const bool is_new, TryRepository(job, !address.empty(), moves, &settings));
   if (settings.keep().empty()) settings.set_keep("last=3 daily=7 weekly=4 monthly=6");
   if (moves || is_new) {
     SetTimestamp(job.Now(), settings.mutable_enabled_at());
@@ -81,13 +129,20 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
   }
   SWARM_RETURN_IF_ERROR(
       job.Write([settings](Transaction& tx) { return kSettings.Put(tx, kOnlyKey, settings); }));
+  SWARM_RETURN_IF_ERROR(ClearFailures(job, request));
+  if (!keep_before.empty() && keep_before != settings.keep() && !is_new)
+    job.Report(
+        "Existing backups stay at least as long as was promised; `swarmctl backup forget` lists "
+        "those that the new rule would not keep");
   if (address.starts_with('/'))
     job.Warn(
         "this is a folder of whichever manager leads: put it on another disk or machine, and mount "
         "it on all managers");
   job.Report(std::string("Backups go to the ") + (is_new ? "new " : "") + "repository " +
              WithoutPassword(settings.repository().address()) + ", at \"" + settings.schedule() +
-             "\" in " + settings.zone() + ", and keep " + settings.keep());
+             "\" in " + settings.zone() +
+             (settings.no_prune() ? ", and are never removed" : ", and keep " + settings.keep()) +
+             (settings.no_verify() ? ". They are verified only on request" : ""));
   return Status::Ok();
 }
 
@@ -102,27 +157,44 @@ Status DisableBackups(Job& job, const api::BackupRequest& /*request*/) {
 
 Status ResumeBackups(Job& job, const api::BackupRequest& /*request*/) {
   const auto recovery = kRecovery.Get(*job.Read(), kOnlyKey);
-  if (!recovery)
+  auto settings = kSettings.Get(*job.Read(), kOnlyKey);
+  if (!recovery && !(settings && settings->has_superseded_at()))
     return {
         Code::kFailedPrecondition,
         "there is nothing to resume: only a cluster from `swarmctl init --from` waits for this"};
-  if (!recovery->tried())
+  if (recovery && !recovery->tried())
     return {Code::kFailedPrecondition,
             "the cluster's data is not back yet\nhint: `swarmctl backup ls` shows the progress"};
-  SWARM_RETURN_IF_ERROR(job.Write([id = recovery->paused_node()](Transaction& tx) {
+  const api::Recovery ended = recovery.value_or(api::Recovery());
+  if (settings) {
+    SWARM_RETURN_IF_ERROR(
+        BeginGeneration(job, ended.until_ms() != 0 ? ended.until_ms() : NowMs(job), &*settings));
+  }
+  SWARM_RETURN_IF_ERROR(job.Write([settings, id = ended.paused_node()](Transaction& tx) {
     SWARM_RETURN_IF_ERROR(ActivatePausedNode(tx, id));
+    if (settings) SWARM_RETURN_IF_ERROR(kSettings.Put(tx, kOnlyKey, *settings));
     return kRecovery.Remove(tx, kOnlyKey);
   }));
-  for (const std::string& missing : recovery->missing())
+  for (const std::string& missing : ended.missing())
     job.Warn("this is no longer tried again: " + missing);
-  job.Report("Backups and scheduled jobs run again");
+  if (settings && HasTemporaryCredentials(*settings))
+    job.Warn(std::string("the storage's credentials will expire; ") + kLastingCredentialsHint);
+  job.Report(
+      "Backups and scheduled jobs run again. Any other cluster stops writing to the repository");
   return Status::Ok();
+}
+
+Status GetBackupKey(Job& job, const api::BackupRequest& /*request*/) {
+  SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
+  api::BackupProgress message;
+  message.set_data(settings.repository().key());
+  return job.Tell(std::move(message));
 }
 
 Status UnlockRepository(Job& job, const api::BackupRequest& /*request*/) {
   SWARM_RETURN_IF_ERROR(CheckNotOnStandby(*job.Read()));
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_RETURN_IF_ERROR(job.Open(settings.repository()).RemoveAllLocks());
+  SWARM_RETURN_IF_ERROR(job.Open(settings).RemoveAllLocks());
   job.Report("The repository has no locks now");
   return Status::Ok();
 }

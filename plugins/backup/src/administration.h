@@ -8,6 +8,7 @@ namespace swarm::backup {
 Status EnableBackups(Job& job, const api::BackupSettings& request);
 Status DisableBackups(Job& job, const api::BackupRequest& request);
 Status ResumeBackups(Job& job, const api::BackupRequest& request);
+Status GetBackupKey(Job& job, const api::BackupRequest& request);
 Status UnlockRepository(Job& job, const api::BackupRequest& request);
 
 }  // namespace swarm::backup

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <numeric>
 #include "access/volume_owner.h"
+#include "last_policy.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
@@ -19,10 +20,9 @@ constexpr Duration kFirstRetry = std::chrono::minutes(5);
 // For how long a backup may be late: as long as its schedule's period, but no longer than this.
 constexpr Duration kLongestDelay = std::chrono::hours(3);
 
-std::string StackOf(const pb::Service& service) {
-  const auto& labels = service.spec().annotations().labels();
-  return labels.contains(access::kStackLabel) ? labels.at(access::kStackLabel) : "";
-}
+constexpr const char* kOnlyRead =
+    "it is a read-only folder or a single file of the machine; save it by other means";
+constexpr const char* kOnlyTasksSee = "only tasks see its files; add the label swarm.backup.dump";
 
 bool HasBind(const pb::Service& service, const std::string& path) {
   return std::ranges::any_of(
@@ -67,6 +67,33 @@ void AddUser(const ServicePtr& service, bool writes, Item* item) {
   if (writes) item->writers[name] = service;
 }
 
+std::string NameOf(const pb::Mount& mount) {
+  return mount.type() == pb::Mount::BIND ? volumes::CleanPath(mount.source()) : mount.source();
+}
+
+// For a mount of which no node has a copy.
+Item UnreportedItem(const pb::Service& service, const pb::Mount& mount) {
+  Item item;
+  item.copy.mutable_volume()->set_name(NameOf(mount));
+  item.copy.set_stack(StackOf(service));
+  const pb::Driver& driver = mount.volume_options().driver_config();
+  const bool is_bind = mount.type() == pb::Mount::BIND;
+  if (mount.type() == pb::Mount::CLUSTER) {
+    item.not_covered = "it is a cluster volume; use its storage's snapshots";
+  } else if (is_bind && !volumes::MayHoldData(item.name())) {
+    item.not_covered = "it is a part of the system, and holds no data";
+    item.has_data = false;
+  } else if (is_bind && mount.readonly()) {
+    item.not_covered = kOnlyRead;
+  } else if (!volumes::IsOnLocalDisk(driver.name(), driver.options())) {
+    item.not_covered = kOnlyTasksSee;
+  } else {
+    item.not_covered = "no node has reported it yet";
+    item.has_data = is_bind;
+  }
+  return item;
+}
+
 ItemsByName StoredItems(const Reader& store) {
   ItemsByName items;
   const auto records = store.Find<pb::Resource>(By::OfKind(volumes::kCopyKind));
@@ -75,7 +102,8 @@ ItemsByName StoredItems(const Reader& store) {
     if (!record->payload().UnpackTo(&item.copy) || item.copy.state() == LocalVolume::SET_ASIDE ||
         IsScratch(item.name()))
       continue;
-    item.copy.set_stack(access::OwningStack(store, item.name(), item.copy.stack()));
+    item.copy.set_stack(access::StackWithRights(
+        store, item.name(), access::OwningStack(store, item.name(), item.copy.stack())));
     item.created_at = ToWallTime(record->meta().created_at());
     items[item.name()][item.copy.node_id()] = item;
   }
@@ -85,23 +113,21 @@ ItemsByName StoredItems(const Reader& store) {
            service->spec().annotations().labels().contains("swarm.run-of");
   });
   for (const ServicePtr& service : services) AddProjectPaths(store, service, &items);
+  const auto has_template = [](const pb::Mount& mount) {
+    return mount.source().find("{{") != std::string::npos;
+  };
   std::map<std::string, ServicePtr> by_name;
   for (const ServicePtr& service : services) {
     by_name[service->spec().annotations().name()] = service;
     for (const pb::Mount& mount : service->spec().task().container().mounts()) {
-      auto& copies = items[mount.type() == pb::Mount::BIND ? volumes::CleanPath(mount.source())
-                                                           : mount.source()];
-      if (mount.type() == pb::Mount::CLUSTER) {
-        copies[""].copy.mutable_volume()->set_name(mount.source());
-        copies[""].copy.set_stack(StackOf(*service));
-      }
+      // The copies of anonymous volumes and of templates have other names.
+      if (mount.source().empty() || has_template(mount)) continue;
+      auto& copies = items[NameOf(mount)];
+      if (copies.empty()) copies[""] = UnreportedItem(*service, mount);
       for (auto& [node, item] : copies) AddUser(service, !mount.readonly(), &item);
     }
   }
   // Only claims tell of the VOLUMEs of images, and of names with templates.
-  const auto has_template = [](const pb::Mount& mount) {
-    return mount.source().find("{{") != std::string::npos;
-  };
   for (auto& [name, copies] : items) {
     for (auto& [node, item] : copies) {
       for (const LocalVolume::Claim& claim : item.copy.claims()) {
@@ -119,17 +145,15 @@ ItemsByName StoredItems(const Reader& store) {
 std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for) {
   const api::NodeVolume& volume = item.copy.volume();
   const auto node = store.Get<pb::Node>(item.copy.node_id());
-  if (item.copy.node_id().empty()) return "it is a cluster volume; use its storage's snapshots";
   if (item.dumper) return "";
   if (node && !node->description().engine().labels().contains(std::string(volumes::kServedLabel)))
     return "its node gives no access to its volumes";
   if (item.status.is_file()) return "it is a single file; mount its folder";
   if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
-    return "only tasks see its files; add the label swarm.backup.dump";
+    return kOnlyTasksSee;
   // A restore must not replace such a folder as /etc/ssl/certs.
-  if (IsOnlyRead(item.copy))
-    return "it is a read-only folder or a single file of the machine; save it by other means";
+  if (IsOnlyRead(item.copy)) return kOnlyRead;
   if (volume.preexisting() && !asked_for)
     return "it is a folder of the machine; add the label swarm.backup=true";
   if (volume.executor() == "docker" && item.users.empty() && item.copy.stack().empty() &&
@@ -138,8 +162,12 @@ std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for
   return "";
 }
 
-void SetTimes(const std::vector<cron::Expression>& schedules, const api::BackupSettings& settings,
-              WallTime now, Item* item) {
+void SetTimes(const api::BackupSettings& settings, WallTime now, Item* item) {
+  std::vector<cron::Expression> schedules;
+  for (const std::string& text : item->schedules) {
+    if (const auto schedule = cron::Expression::Parse(text); schedule.ok())
+      schedules.push_back(*schedule);
+  }
   const auto next = [&, zone = ZoneOf(settings)](WallTime after) {
     WallTime first = after + std::chrono::years(10);
     for (const cron::Expression& schedule : schedules) {
@@ -162,41 +190,95 @@ void SetTimes(const std::vector<cron::Expression>& schedules, const api::BackupS
     item->next_at = std::min(next(failed), failed + std::max(kFirstRetry, failed - due));
 }
 
+// The only writer of a volume may have a dump, which has the data of one task.
+bool MayBeDumped(const Item& item) {
+  if (item.writers.size() != 1 || item.copy.node_id().empty()) return false;
+  const pb::Service& service = *item.writers.begin()->second;
+  const Policy policy = PolicyOf(service.spec());
+  return !policy.dump.empty() && policy.enabled.value_or(!volumes::IsDisposable(service.spec())) &&
+         service.spec().replicated().replicas() <= 1 && StackOf(service) == item.copy.stack();
+}
+
+// A dump stands for the volume that its label names, for the service's only one, or for those with
+// a database. Otherwise nobody knows what it contains, so it is saved beside the files.
+void ChooseDumps(Items* all) {
+  std::map<std::pair<ServicePtr, std::string>, std::vector<Item*>> written;
+  std::map<std::pair<ServicePtr, std::string>, int>
+      counts;  // also of the volumes with other writers
+  for (Item& item : *all) {
+    for (const auto& [name, service] : item.writers) ++counts[{service, item.copy.node_id()}];
+    if (MayBeDumped(item))
+      written[{item.writers.begin()->second, item.copy.node_id()}].push_back(&item);
+  }
+  Items extra;
+  for (const auto& [place, items] : written) {
+    const ServicePtr& service = place.first;
+    const std::string path = PolicyOf(service->spec()).dump_path;
+    for (Item* item : items) {
+      const auto is_named = [&](const pb::Mount& mount) {
+        return volumes::CleanPath(mount.target()) == path && Mounts(mount, *item);
+      };
+      if (path.empty() ? counts[place] == 1 || item->copy.volume().probe().database()
+                       : std::ranges::any_of(service->spec().task().container().mounts(), is_named))
+        item->dumper = service;
+    }
+    if (std::ranges::any_of(items, [](const Item* item) { return item->dumper != nullptr; }))
+      continue;
+    Item& dump = extra.emplace_back(*items.front());
+    dump.copy.clear_volume();
+    dump.copy.clear_origins();
+    dump.copy.mutable_volume()->set_name(service->spec().annotations().name() + ".dump");
+    dump.dumper = service;
+    dump.is_extra_dump = true;
+  }
+  all->insert(all->end(), extra.begin(), extra.end());
+}
+
+// The writers decide, or else the readers. The volume's own stack always has a say, so that another
+// stack can only ask for more.
+std::vector<pb::ServiceSpec> DecidersOf(const Reader& store, const Item& item) {
+  const auto is_own = [&item](const auto& user) {
+    return StackOf(*user.second) == item.copy.stack();
+  };
+  const bool has_own_writer = std::ranges::any_of(item.writers, is_own);
+  std::vector<pb::ServiceSpec> specs;
+  for (const auto& user : item.users) {
+    if (item.writers.empty() || item.writers.contains(user.first) ||
+        (is_own(user) && !has_own_writer))
+      specs.push_back(user.second->spec());
+  }
+  const bool has_owner = item.users.empty() || !item.copy.stack().empty();
+  if (has_owner && std::ranges::none_of(item.users, is_own))
+    specs.push_back(LastPolicyOf(store, item.name()));
+  return specs;
+}
+
 // Where services differ, the item gets all that any of them asks for.
 void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, WallTime now,
                    Item* item) {
   item->status = StatusOf(store, item->name(), item->copy.node_id());
-  std::vector<Policy> policies(item->users.empty() ? 1 : 0);
-  item->disposable = !item->users.empty();
-  for (const auto& [name, service] : item->writers.empty() ? item->users : item->writers) {
-    const bool disposable = volumes::IsDisposable(service->spec());
+  std::vector<Policy> policies;
+  item->disposable = true;
+  for (const pb::ServiceSpec& spec : DecidersOf(store, *item)) {
+    const bool disposable = volumes::IsDisposable(spec);
     item->disposable = item->disposable && disposable;
-    Policy policy = PolicyOf(service->spec());
-    if (!policy.enabled.value_or(!disposable)) continue;
-    // A dump has only the data of one task.
-    const bool is_its_own = item->writers.size() == 1 &&
-                            service->spec().replicated().replicas() <= 1 &&
-                            StackOf(*service) == item->copy.stack();
-    if (!policy.dump.empty() && is_its_own) item->dumper = service;
-    policies.push_back(std::move(policy));
+    Policy policy = PolicyOf(spec);
+    if (policy.enabled.value_or(!disposable)) policies.push_back(std::move(policy));
   }
   if (policies.empty()) {
     item->not_covered =
         item->disposable ? "it is disposable" : "the label swarm.backup=false leaves it out";
-  } else if (!item->is_state()) {
+  } else if (!item->copy.node_id().empty()) {
     item->not_covered = WhyUnreachable(
         store, *item, std::ranges::count(policies, std::optional(true), &Policy::enabled) > 0);
   }
   if (!item->not_covered.empty()) return;
-  const auto usual_schedule = cron::Expression::Parse(settings.schedule());
   const auto usual_keep = Retention::Parse(settings.keep());
-  std::vector<cron::Expression> schedules;
   for (const Policy& policy : policies) {
-    if (policy.schedule || usual_schedule.ok())
-      schedules.push_back(policy.schedule ? *policy.schedule : *usual_schedule);
+    item->schedules.insert(policy.schedule.empty() ? settings.schedule() : policy.schedule);
     if (policy.keep || usual_keep.ok()) item->keep.Add(policy.keep ? *policy.keep : *usual_keep);
   }
-  SetTimes(schedules, settings, now, item);
+  SetTimes(settings, now, item);
 }
 
 // Items with an equal key are in one group.
@@ -210,6 +292,11 @@ std::vector<std::string> GroupKeysOf(const Item& item) {
 
 }  // namespace
 
+std::string StackOf(const pb::Service& service) {
+  const auto& labels = service.spec().annotations().labels();
+  return labels.contains(access::kStackLabel) ? labels.at(access::kStackLabel) : "";
+}
+
 bool IsScratch(const std::string& name) {
   constexpr std::size_t kIdLength = 25;
   return name.starts_with(kScratchPrefix) &&
@@ -218,8 +305,9 @@ bool IsScratch(const std::string& name) {
 }
 
 std::string Item::Describe() const {
-  return is_state() ? "the cluster's state"
-                    : volumes::DescribeData(name()) + " on node " + copy.hostname();
+  if (is_state()) return "the cluster's state";
+  return (is_extra_dump ? name() : volumes::DescribeData(name())) +
+         (copy.node_id().empty() ? "" : " on node " + copy.hostname());
 }
 
 cron::Zone ZoneOf(const api::BackupSettings& settings) {
@@ -238,6 +326,7 @@ Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallT
     for (auto& [node, item] : copies)
       all.emplace_back(std::move(item)).only_copy = copies.size() == 1;
   }
+  ChooseDumps(&all);
   all.emplace_back().copy.mutable_volume()->set_name(kStateName);
   for (Item& item : all) ApplyPolicies(store, settings, now, &item);
   return all;
@@ -262,6 +351,16 @@ std::vector<Items> GroupsOf(const Items& items) {
   }
   std::erase_if(groups, [](const Items& group) { return group.empty(); });
   return groups;
+}
+
+bool Mounts(const pb::Mount& mount, const Item& item) {
+  if (item.copy.volume().has_slot())
+    return volumes::CleanPath(mount.target()) == item.copy.volume().slot().target();
+  const std::string source = NameOf(mount);
+  const std::size_t placeholder = source.find("{{");
+  if (placeholder == std::string::npos) return source == item.name();
+  return item.name().starts_with(source.substr(0, placeholder)) &&
+         item.name().ends_with(source.substr(source.rfind('}') + 1));
 }
 
 bool IsMeant(const Item& item, const api::BackupRequest& request) {

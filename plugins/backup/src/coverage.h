@@ -4,6 +4,7 @@
 
 #include <map>
 #include <memory>
+#include <set>
 #include <string>
 #include <vector>
 #include "policy.h"
@@ -18,7 +19,8 @@ inline constexpr const char* kStateName = "(cluster)";
 inline constexpr std::string_view kScratchPrefix = "swarm-verify-";
 bool IsScratch(const std::string& name);
 
-// One copy of a volume, a folder, or the cluster's state.
+// One copy of a volume, a folder, a dump that stands for no volume, or the cluster's state. A mount
+// that no node has reported is an item without a node.
 struct Item {
   const std::string& name() const { return copy.volume().name(); }
   bool is_state() const { return name() == kStateName; }
@@ -29,11 +31,14 @@ struct Item {
   api::LocalVolume copy;
   bool only_copy = true;
   bool disposable = false;
+  bool has_data = true;  // false: nothing is lost although it is not covered
+  bool is_extra_dump = false;
   std::string not_covered;                  // why
   std::map<std::string, ServicePtr> users;  // by name
   std::map<std::string, ServicePtr> writers;
   ServicePtr dumper;  // its label stands for the files
   Retention keep;
+  std::set<std::string> schedules;
   api::BackupStatus status;
   WallTime created_at;
   WallTime next_at = WallTime::max();
@@ -45,8 +50,10 @@ using Items = std::vector<Item>;
 Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallTime now);
 // The covered items, in groups that are saved at one instant.
 std::vector<Items> GroupsOf(const Items& items);
+bool Mounts(const pb::Mount& mount, const Item& item);
 bool IsMeant(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);
+std::string StackOf(const pb::Service& service);
 bool IsReady(const Reader& store, const std::string& node_id);
 
 }  // namespace swarm::backup

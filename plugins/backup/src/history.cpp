@@ -6,6 +6,7 @@
 #include <set>
 #include <tuple>
 #include "base/strings.h"
+#include "cron/expression.h"
 
 namespace swarm::backup {
 namespace {
@@ -17,12 +18,11 @@ SetKey SetOf(const Backup& backup) {
   return {backup.instant_ms(), backup.node_id(), backup.kind()};
 }
 
-// Numbers for the periods in which the backup was made.
-std::array<std::int64_t, 6> PeriodsOf(const Backup& backup, const cron::Zone& zone) {
-  const absl::CivilHour hour =
-      absl::ToCivilHour(absl::FromUnixMillis(backup.instant_ms()), zone.rules());
+// Numbers for the periods in which an instant lies.
+std::array<std::int64_t, 6> PeriodsOf(std::int64_t instant_ms, const cron::Zone& zone) {
+  const absl::CivilHour hour = absl::ToCivilHour(absl::FromUnixMillis(instant_ms), zone.rules());
   const std::int64_t day = absl::CivilDay(hour) - absl::CivilDay(1969, 12, 29);  // a Monday
-  return {backup.instant_ms(),
+  return {instant_ms,
           hour - absl::CivilHour(),
           day,
           day / 7,
@@ -30,19 +30,82 @@ std::array<std::int64_t, 6> PeriodsOf(const Backup& backup, const cron::Zone& zo
           hour.year()};
 }
 
-// Periods without a backup do not count, so no backup expires unless a newer one is made.
-void AddKept(const std::vector<const Backup*>& series, const cron::Zone& zone,
+using Series = std::vector<const Backup*>;
+
+// `later` has the instants of backups that count as newer than the series. Periods without a backup
+// do not count, so no backup expires unless a newer one is made.
+void AddKept(const Series& series, const std::vector<std::int64_t>& later, const cron::Zone& zone,
              std::set<SetKey>* kept) {
   auto left = Retention::Parse(series.back()->keep());
   std::array<std::int64_t, 6> newer{};
-  for (auto backup = series.rbegin(); backup != series.rend(); ++backup) {
-    const auto periods = PeriodsOf(**backup, zone);
-    for (std::size_t i = 0; i < periods.size(); ++i) {
-      if (!left.ok() || (periods[i] != newer[i] && left->counts[i]-- > 0))
-        kept->insert(SetOf(**backup));
-    }
+  const auto keeps = [&](std::int64_t instant_ms) {
+    const auto periods = PeriodsOf(instant_ms, zone);
+    bool is_kept = !left.ok();
+    for (std::size_t i = 0; left.ok() && i < periods.size(); ++i)
+      is_kept = (periods[i] != newer[i] && left->counts[i]-- > 0) || is_kept;
     newer = periods;
+    return is_kept;
+  };
+  std::for_each(later.rbegin(), later.rend(), keeps);
+  for (auto backup = series.rbegin(); backup != series.rend(); ++backup) {
+    if (keeps((*backup)->instant_ms())) kept->insert(SetOf(**backup));
   }
+}
+
+// The instants at which the schedules of `last` would have made backups, while `successors` were
+// made in their place. Fewer instants only keep more.
+std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& successors,
+                                         const cron::Zone& zone) {
+  if (successors.empty()) return {};
+  constexpr std::size_t kAllUpTo = 1000;  // the largest count of a Retention
+  constexpr std::size_t kMost = 100'000;
+  std::set<std::int64_t> instants;
+  for (const std::string& text : last.schedules()) {
+    const auto schedule = cron::Expression::Parse(text);
+    cron::Time after = std::chrono::floor<std::chrono::seconds>(InstantOf(*successors.front()));
+    for (std::size_t count = 1; schedule.ok() && count < kMost; ++count) {
+      const auto next = schedule->Next(after, zone);
+      const std::int64_t next_ms =
+          next ? next->time_since_epoch() / std::chrono::milliseconds(1) : INT64_MAX;
+      if (next_ms > successors.back()->instant_ms()) break;
+      instants.insert(next_ms);
+      after = *next + std::chrono::minutes(count < kAllUpTo ? 0 : 59);
+    }
+  }
+  return {instants.begin(), instants.end()};
+}
+
+// Backups with different promises do not push each other out, and a deployer's requests push out no
+// others. A longer retention also covers the backups that exist.
+void AddKeptOfVolume(const Series& all, const cron::Zone& zone, std::set<SetKey>* kept) {
+  std::map<std::tuple<std::string, std::string, bool>, Series> by_promise;
+  std::map<std::string, std::string> schedules_by_keep;
+  for (auto backup = all.rbegin(); backup != all.rend(); ++backup) {
+    // Release 0.4.0 has noted no schedules.
+    std::string& schedules = schedules_by_keep[(*backup)->keep()];
+    if (!(*backup)->schedules().empty()) schedules = base::Join((*backup)->schedules(), "\n");
+    Series& series = by_promise[{(*backup)->keep(), schedules, (*backup)->by_deployer()}];
+    series.insert(series.begin(), *backup);
+  }
+  for (const auto& [promise, series] : by_promise) {
+    Backup last = *series.back();
+    if (last.schedules().empty()) last.add_schedules(kUsualSchedule);
+    Series successors(std::ranges::find(all, series.back()) + 1, all.end());
+    std::erase_if(successors, [](const Backup* backup) { return backup->by_deployer(); });
+    AddKept(series, ContinuationOf(last, successors, zone), zone, kept);
+  }
+  AddKept(all, {}, zone, kept);
+}
+
+// Release 0.4.0 has not noted it, but a later dump of the same volume tells.
+std::int64_t VolumeCreationOf(const Backup& dump, const History& good) {
+  if (dump.changed_since() != 0) return dump.changed_since();
+  const auto later = std::ranges::find_if(good, [&dump](const Backup& other) {
+    return other.kind() == Backup::DUMP && other.name() == dump.name() &&
+           other.node_id() == dump.node_id() && other.changed_since() != 0 &&
+           other.changed_since() <= dump.instant_ms() / 1000;
+  });
+  return later == good.end() ? 0 : later->changed_since();
 }
 
 }  // namespace
@@ -78,14 +141,55 @@ void Retention::Add(const Retention& other) {
   for (std::size_t i = 0; i < counts.size(); ++i) counts[i] = std::max(counts[i], other.counts[i]);
 }
 
-History GoodBackups(History all, const google::protobuf::Timestamp& until) {
+const Backup* FindById(const History& all, const std::string& id) {
+  const auto found = std::ranges::find_if(all, [&id](const Backup& backup) {
+    return !id.empty() && (backup.id() == id || backup.original_id() == id);
+  });
+  return found == all.end() ? nullptr : &*found;
+}
+
+std::uint32_t NewestGeneration(const History& all) {
+  return all.empty() ? 0 : std::ranges::max(all, {}, &Backup::generation).generation();
+}
+
+void MarkOtherClusters(std::uint32_t generation, History* all) {
+  std::map<std::uint32_t, std::int64_t> own_until = {{generation, INT64_MAX}};
+  for (bool goes_on = true; goes_on;) {
+    const auto start = std::ranges::find_if(*all, [generation](const Backup& backup) {
+      return backup.kind() == Backup::GENERATION && backup.generation() == generation;
+    });
+    // Somebody may have removed the start with restic.
+    const std::uint32_t earlier =
+        start != all->end() ? start->continues_generation() : generation - 1;
+    const std::int64_t until = start != all->end() ? start->continues_until_ms() : INT64_MAX;
+    goes_on = earlier < generation && own_until.size() < all->size();
+    if (goes_on) own_until[earlier] = std::min(own_until[generation], until);
+    generation = earlier;
+  }
+  for (Backup& backup : *all) {
+    const auto own = own_until.find(backup.generation());
+    // An image is the same for all clusters.
+    backup.set_of_other_cluster(backup.kind() != Backup::IMAGE &&
+                                (own == own_until.end() || backup.instant_ms() > own->second));
+  }
+}
+
+History CompleteBackups(History all) {
   std::map<SetKey, std::set<std::string>> parts;
   for (const Backup& backup : all) parts[SetOf(backup)].insert(backup.name());
   std::erase_if(all, [&](const Backup& backup) {
-    return parts[SetOf(backup)].size() < backup.parts() ||
-           (until.seconds() != 0 && backup.instant_ms() / 1000 > until.seconds());
+    return backup.kind() > Backup::CLUSTER || parts[SetOf(backup)].size() < backup.parts();
   });
   return all;
+}
+
+History GoodBackups(History all, const google::protobuf::Timestamp& until) {
+  History good = CompleteBackups(std::move(all));
+  std::erase_if(good, [&](const Backup& backup) {
+    return backup.of_other_cluster() ||
+           (until.seconds() != 0 && backup.instant_ms() / 1000 > until.seconds());
+  });
+  return good;
 }
 
 bool HasDataOf(const Backup& backup, const std::string& name) {
@@ -105,37 +209,51 @@ const Backup* NewestOf(const History& good, const std::string& name, const std::
 std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
   const History good = GoodBackups(all);
   // Backups without data are a series of their own, so they push out no others.
-  std::map<std::tuple<int, std::string, std::string, std::string, bool>, std::vector<const Backup*>>
+  std::map<std::tuple<int, std::string, std::string, std::string, bool, std::int64_t>, Series>
       series;
   for (const Backup& backup : good) {
     if (backup.kind() == Backup::IMAGE) continue;
-    // The dump of an empty database is not empty, so those of a lost node are a series too.
+    // The dump of an empty database is not empty, so those of a lost node or volume are a series
+    // too.
     const bool of_any_node = backup.only_copy() && backup.kind() != Backup::DUMP;
     series[{backup.kind(), backup.name(), backup.stack(), of_any_node ? "" : backup.node_id(),
-            backup.file_bytes() == 0}]
+            backup.file_bytes() == 0,
+            backup.kind() == Backup::DUMP ? VolumeCreationOf(backup, good) : 0}]
         .push_back(&backup);
   }
   std::set<SetKey> kept;
-  for (const auto& [key, backups] : series) AddKept(backups, zone, &kept);
+  for (const auto& [key, backups] : series) AddKeptOfVolume(backups, zone, &kept);
   std::set<std::string> images;
   std::int64_t last_state = 0;
-  for (const Backup& backup : good) {
-    if (backup.kind() != Backup::CLUSTER || !kept.contains(SetOf(backup))) continue;
-    images.insert(backup.images().begin(), backup.images().end());
-    last_state = backup.instant_ms();
-  }
-  std::vector<std::string> expired;
   for (const Backup& backup : all) {
-    const bool is_needed = backup.kind() == Backup::IMAGE
-                               ? images.contains(backup.id()) || backup.instant_ms() > last_state
-                               : kept.contains(SetOf(backup));
-    // What is left of an incomplete set may be all that there is of a volume.
-    const Backup* newest =
-        is_needed ? nullptr : NewestOf(good, backup.name(), backup.node_id(), backup.only_copy());
-    const bool is_superseded = backup.kind() == Backup::IMAGE ||
-                               (newest != nullptr && newest->instant_ms() > backup.instant_ms());
-    if (!is_needed && is_superseded) expired.push_back(backup.id());
+    if (backup.kind() != Backup::CLUSTER) continue;
+    if (kept.contains(SetOf(backup))) last_state = backup.instant_ms();
+    if (kept.contains(SetOf(backup)) || backup.of_other_cluster())
+      images.insert(backup.images().begin(), backup.images().end());
   }
+  const auto is_needed = [&](const Backup& backup) {
+    if (backup.kind() == Backup::IMAGE) {
+      return images.contains(backup.id()) || images.contains(backup.original_id()) ||
+             backup.instant_ms() > last_state;
+    }
+    const bool is_draft = backup.kind() == Backup::DRAFT;
+    if (backup.kind() == Backup::GENERATION || (backup.of_other_cluster() && !is_draft) ||
+        kept.contains(SetOf(backup)))
+      return true;
+    // What is left of an incomplete set may be all that there is of a volume.
+    const Backup* newest = NewestOf(good, is_draft ? backup.draft_of() : backup.name(),
+                                    backup.node_id(), backup.only_copy());
+    return newest == nullptr || newest->instant_ms() <= backup.instant_ms();
+  };
+  std::vector<std::string> expired;
+  bool has_backup = false;
+  for (const Backup& backup : all) {
+    if (is_needed(backup)) continue;
+    expired.push_back(backup.id());
+    has_backup = has_backup || backup.kind() != Backup::DRAFT;
+  }
+  // A draft takes next to no room, and the storage may refuse deletions.
+  if (!has_backup) expired.clear();
   return expired;
 }
 

@@ -131,7 +131,7 @@ Result<std::vector<std::string>> SaveImages(Job& job, const Repository& reposito
       return one.name() == backup.name() && one.checksum() == backup.checksum();
     });
     if (old != history.end()) {
-      ids.push_back(old->id());
+      ids.push_back(LastingIdOf(*old));
       continue;
     }
     job.Begin("saving image " + name, image.size());

@@ -17,9 +17,11 @@ Job::Job(JobContext& shared, ServerStreamPtr client)
       caller_(client_ ? access::CallerOf(*client_->context()) : access::Caller()),
       random_(shared.component.host().runtime().NewRandom()) {}
 
-Repository Job::Open(const api::RepositoryAccess& access) const {
-  return Repository({access, shared_.cache_folder, [this] { return CheckWanted(); }},
-                    shared_.component.host().runtime().clock());
+Repository Job::Open(const api::BackupSettings& settings) const {
+  return {{settings.repository(), shared_.cache_folder, [this] { return CheckWanted(); },
+           shared_.program},
+          shared_.component.host().runtime().clock(),
+          settings.generation()};
 }
 
 Backup Job::NewBackup(Backup::Kind kind, const std::string& name) const {
@@ -31,11 +33,24 @@ Backup Job::NewBackup(Backup::Kind kind, const std::string& name) const {
   return backup;
 }
 
+Backup Job::NewBackup(Backup::Kind kind, const Item& item) const {
+  Backup backup = NewBackup(kind, item.name());
+  backup.set_stack(item.copy.stack());
+  backup.set_node_id(item.copy.node_id());
+  backup.set_hostname(item.copy.hostname());
+  backup.set_only_copy(item.only_copy);
+  backup.set_keep(item.keep.Text());
+  backup.mutable_schedules()->Assign(item.schedules.begin(), item.schedules.end());
+  backup.set_by_deployer(!is_admin());
+  backup.set_of_machine(item.is_of_machine());
+  return backup;
+}
+
 Status Job::CheckWanted() const {
   if (shared_.stopping) return {Code::kAborted, "the leader has changed\nhint: repeat the command"};
-  return client_ && client_->context()->cancelled()
-             ? Status(Code::kCancelled, "the client has gone")
-             : Status();
+  if (cancelled_) return {Code::kCancelled, "the job was ended by `swarmctl backup cancel`"};
+  return has_lost_client() && !outlives_client_ ? Status(Code::kCancelled, "the client has gone")
+                                                : Status();
 }
 
 Status Job::Sleep(Duration time) const {
@@ -70,28 +85,33 @@ Status Job::Write(TransactionFn transaction) const {
 }
 
 Status Job::Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const {
-  for (const Item& item : items) {
-    SWARM_RETURN_IF_ERROR(Write([item, attempts, outcome, now = Now()](Transaction& tx) {
-      const std::string& node = item.copy.node_id();
-      api::BackupStatus status = StatusOf(tx, item.name(), node);
-      api::BackupStatus::Attempts& changed = *(status.*attempts)();
-      changed.clear_failed_at();
-      changed.set_error(outcome.status().message());
-      outcome.ok() ? SetTimestamp(*outcome, changed.mutable_good_at())
-                   : SetTimestamp(now, changed.mutable_failed_at());
-      if (!node.empty())
-        SWARM_RETURN_IF_ERROR(
-            kStatuses.Remove(tx, StatusKey(item.name(), item.only_copy ? node : "")));
-      return kStatuses.Put(tx, StatusKey(item.name(), item.only_copy ? "" : node), status);
-    }));
-  }
+  const auto note = [attempts, outcome, now = Now()](api::BackupStatus& status) {
+    api::BackupStatus::Attempts& changed = *(status.*attempts)();
+    changed.clear_failed_at();
+    changed.set_error(outcome.status().message());
+    outcome.ok() ? SetTimestamp(*outcome, changed.mutable_good_at())
+                 : SetTimestamp(now, changed.mutable_failed_at());
+  };
+  for (const Item& item : items) SWARM_RETURN_IF_ERROR(ChangeStatus(item, note));
   return Status::Ok();
 }
 
-Result<Payload> Job::CallWith(const std::string& method, Payload request) const {
+Status Job::ChangeStatus(const Item& item, std::function<void(api::BackupStatus&)> change) const {
+  return Write([item, change = std::move(change)](Transaction& tx) {
+    const std::string& node = item.copy.node_id();
+    api::BackupStatus status = StatusOf(tx, item.name(), node);
+    change(status);
+    if (!node.empty())
+      SWARM_RETURN_IF_ERROR(
+          kStatuses.Remove(tx, StatusKey(item.name(), item.only_copy ? node : "")));
+    return kStatuses.Put(tx, StatusKey(item.name(), item.only_copy ? "" : node), status);
+  });
+}
+
+Result<Payload> Job::CallWith(const std::string& method, Payload request, Channel* channel) const {
+  Channel& used = channel != nullptr ? *channel : *shared_.own;
   return Await<Result<Payload>>(
-      [&](const auto& done) { shared_.own->Call(method, {}, std::move(request), done); },
-      kLongestStep);
+      [&](const auto& done) { used.Call(method, {}, std::move(request), done); }, kLongestStep);
 }
 
 std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload first,
@@ -157,7 +177,7 @@ void Job::Report(const std::string& result, const Backup* backup) const {
 }
 
 void Job::Warn(const std::string& warning) const {
-  if (!client_) return shared_.component.logger().Warn(warning);
+  if (!client_ || has_lost_client()) return shared_.component.logger().Warn(warning);
   api::BackupProgress message;
   message.set_warning(warning);
   client_->Send(Payload::Of(std::move(message)), [](bool) {});

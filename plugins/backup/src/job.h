@@ -1,5 +1,5 @@
 // What one piece of work on the repository has around it. It runs on a thread of its own, so its
-// steps simply follow each other. Every wait ends when the client or the leadership goes.
+// steps simply follow each other. Every wait ends when the job is cancelled or the leadership goes.
 // Threading: [blocking] unless tagged.
 #pragma once
 
@@ -24,6 +24,7 @@ struct JobContext {
   images::LocalImages* images;  // may be null
   std::string cluster_id;
   std::string cache_folder;
+  std::string program;  // the path of swarm-backup, or empty
   std::atomic<bool> stopping = false;
   // Held by a job that writes to the repository, or has scratch volumes.
   std::mutex writing{};
@@ -36,15 +37,23 @@ class Job {
   // `client` is null if the leader acts by itself.
   Job(JobContext& shared, ServerStreamPtr client);
 
+  // From now on, the job goes on if its client disconnects.
+  void OutliveClient() { outlives_client_ = true; }
+  bool has_lost_client() const { return client_ && client_->context()->cancelled(); }
+  bool is_scheduled() const { return !client_; }
+  // [any]
+  void Cancel() { cancelled_ = true; }
+
   JobContext& shared() const { return shared_; }
   const access::Caller& caller() const { return caller_; }
   bool is_admin() const { return !caller_.restricted() || caller_.role == access::Role::kAdmin; }
   ViewPtr Read() const { return shared_.component.Read(); }
   WallTime Now() const { return shared_.component.Now(); }
   std::string NewId() { return swarm::NewId(*random_); }
-  Repository Open(const api::RepositoryAccess& access) const;
+  Repository Open(const api::BackupSettings& settings) const;
   // Of this instant.
   Backup NewBackup(Backup::Kind kind, const std::string& name) const;
+  Backup NewBackup(Backup::Kind kind, const Item& item) const;
 
   Status CheckWanted() const;
   Status Sleep(Duration time) const;
@@ -52,10 +61,13 @@ class Job {
   // Stores how an attempt at these items has ended, unless it was given up.
   using AttemptsOf = api::BackupStatus::Attempts* (api::BackupStatus::*)();
   Status Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const;
+  Status ChangeStatus(const Item& item, std::function<void(api::BackupStatus&)> change) const;
 
   template <class Response, class Request>
-  Result<Response> Call(const std::string& method, Request request) const {
-    SWARM_ASSIGN_OR_RETURN(const Payload answer, CallWith(method, Payload::Of(std::move(request))));
+  Result<Response> Call(const std::string& method, Request request,
+                        Channel* channel = nullptr) const {
+    SWARM_ASSIGN_OR_RETURN(const Payload answer,
+                           CallWith(method, Payload::Of(std::move(request)), channel));
     SWARM_ASSIGN_OR_RETURN(const auto response, answer.As<Response>());
     return *response;
   }
@@ -91,13 +103,15 @@ class Job {
 
   template <class T, class Start>
   T Await(Start start, Duration timeout) const;
-  Result<Payload> CallWith(const std::string& method, Payload request) const;
+  Result<Payload> CallWith(const std::string& method, Payload request, Channel* channel) const;
   Result<std::optional<Payload>> NextPayload(ClientStream& stream, Duration timeout) const;
 
   JobContext& shared_;
   const ServerStreamPtr client_;
   const access::Caller caller_;
   const std::unique_ptr<Random> random_;
+  bool outlives_client_ = false;
+  std::atomic<bool> cancelled_ = false;
   SteadyTime next_report_;
   mutable std::mutex mutex_;  // guards progress_
   api::BackupProgress progress_;

@@ -1,6 +1,7 @@
 #include "node_calls.h"
 
 #include <sstream>
+#include "access/task_error.h"
 #include "base/crc32c.h"
 #include "base/strings.h"
 #include "kit/text.h"
@@ -23,8 +24,11 @@ std::shared_ptr<ClientStream> OpenAtNode(Job& job, const NodeRequest& request) {
   return job.OpenStream("/swarmd.v1.NodeVolumes/Open", Payload::Of(std::move(first)));
 }
 
-Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink, Duration timeout) {
-  constexpr std::size_t kKeptErrorBytes = 300;
+Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink, Duration timeout,
+                  const Task* task) {
+  // Values are hidden before the text is cut, because a part of one would not be recognised.
+  constexpr std::size_t kKeptErrorBytes = 65'536;
+  constexpr std::size_t kShownErrorBytes = 300;
   std::uint32_t checksum = 0;
   for (std::string errors;;) {
     SWARM_ASSIGN_OR_RETURN(const auto response, job.Next<api::TaskStreamResponse>(stream, timeout));
@@ -39,11 +43,22 @@ Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink, Duration tim
     if (!response->end_of_output()) continue;
     if (response->has_volume() && response->volume().checksum() != checksum) break;
     if (response->exit_code() == 0) return job.Finish(stream);
+    if (task != nullptr) errors = access::ErrorWithoutValues(errors, *task);
+    errors.erase(0, errors.size() - std::min(errors.size(), kShownErrorBytes));
     return {Code::kUnknown, "it has ended with exit code " + std::to_string(response->exit_code()) +
                                 (errors.empty() ? "" : ": ") +
-                                kit::PrintableLine(base::Trim(errors), kKeptErrorBytes)};
+                                kit::PrintableLine(base::Trim(errors), kShownErrorBytes)};
   }
   return {Code::kDataLoss, "the node's output is incomplete"};
+}
+
+std::optional<api::FolderProbe> ProbeFolder(Job& job, const api::LocalVolume& folder) {
+  NodeRequest request = RequestAbout(folder, NodeRequest::PROBE);
+  request.add_folders(folder.volume().name());
+  const auto answer =
+      job.Next<api::TaskStreamResponse>(*OpenAtNode(job, request), std::chrono::seconds(5));
+  if (!answer.ok() || !*answer || (*answer)->volume().volumes().empty()) return std::nullopt;
+  return (*answer)->volume().volumes(0).probe();
 }
 
 Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snapshot_id,
@@ -66,14 +81,17 @@ Status Checksum(Job& job, const api::LocalVolume& copy, const std::string& snaps
 Status RunInTask(Job& job, const pb::Service& service, const std::string& node_id,
                  const std::string& command, const Sink& sink, Duration timeout) {
   api::TaskStreamRequest first;
+  TaskPtr running;
   std::string error;
   SWARM_RETURN_IF_ERROR(job.Read()->FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
-    if (task->node_id == node_id && task->status.state == pb::RUNNING) first.set_task_id(task->id);
-    if (!task->status.err.empty()) error = ": " + task->status.err;
-    return first.task_id().empty();
+    if (task->node_id == node_id && task->status.state == pb::RUNNING) running = task;
+    if (!task->status.err.empty())
+      error = ": " + access::ErrorWithoutValues(task->status.err, *task);
+    return !running;
   }));
-  if (first.task_id().empty())
+  if (!running)
     return {Code::kFailedPrecondition, "no task of the service runs on the node" + error};
+  first.set_task_id(running->id);
   // Without pipefail, `pg_dump | gzip` succeeds whatever pg_dump does. Not every shell has it.
   for (const std::string& word : {std::string("sh"), std::string("-c"),
                                   "(set -o pipefail) 2>/dev/null && set -o pipefail; " + command})
@@ -85,7 +103,7 @@ Status RunInTask(Job& job, const pb::Service& service, const std::string& node_i
                ? sink(data)
                : Status(Code::kDeadlineExceeded, "it has not ended in time");
   };
-  return ReadOutput(job, *stream, until_end, timeout);
+  return ReadOutput(job, *stream, until_end, timeout, running.get());
 }
 
 }  // namespace swarm::backup

@@ -1,7 +1,9 @@
 #include "policy.h"
 
+#include <algorithm>
 #include "automation/labels.h"
 #include "volumes/max_pause.h"
+#include "volumes/task_mounts.h"
 
 namespace swarm::backup {
 namespace {
@@ -22,9 +24,23 @@ Policy PolicyOf(const pb::ServiceSpec& spec) {
   automation::Labels labels(spec, kPrefix);
   Policy policy;
   policy.enabled = labels.Flag("");
-  policy.schedule = ParsedLabel<cron::Expression>(labels, "schedule");
+  if (ParsedLabel<cron::Expression>(labels, "schedule"))
+    policy.schedule = labels.Text("schedule").value_or("");
   policy.keep = ParsedLabel<Retention>(labels, "keep");
   policy.dump = labels.Text("dump").value_or("");
+  if (const auto path = labels.Text("dump-path")) {
+    const auto is_there = [&path](const pb::Mount& mount) {
+      return volumes::CleanPath(mount.target()) == volumes::CleanPath(*path);
+    };
+    if (policy.dump.empty()) {
+      labels.Refuse("dump-path", "it has no effect without swarm.backup.dump");
+    } else if (std::ranges::none_of(spec.task().container().mounts(), is_there)) {
+      labels.Refuse("dump-path",
+                    "name the path in the container at which the service mounts the dumped volume");
+    } else {
+      policy.dump_path = volumes::CleanPath(*path);
+    }
+  }
   policy.check = labels.Text("check").value_or("");
   policy.check_timeout =
       labels.Time("check-timeout", std::chrono::hours(1)).value_or(std::chrono::minutes(2));

@@ -12,9 +12,10 @@ inline constexpr const char* kPrefix = "swarm.backup";
 
 struct Policy {
   std::optional<bool> enabled;
-  std::optional<cron::Expression> schedule;
+  std::string schedule;
   std::optional<Retention> keep;
   std::string dump;
+  std::string dump_path;  // in the container, of the volume that the dump stands for
   std::string check;
   Duration check_timeout{};
   // About the first wrong label. Such a label counts as absent, so the data is still saved.

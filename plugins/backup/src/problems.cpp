@@ -2,8 +2,10 @@
 
 #include <utility>
 
+#include "base/shell_word.h"
 #include "base/strings.h"
 #include "coverage.h"
+#include "generations.h"
 #include "kit/text.h"
 #include "swarm/times.h"
 
@@ -61,6 +63,13 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
   }
   const auto settings = kSettings.Get(view, kOnlyKey);
   if (!settings) return;
+  if (settings->has_superseded_at()) {
+    return add("", ProblemKey("backup", "", "superseded"), "makes no backups",
+               "makes backups again",
+               {{std::string(kSupersededText) + "; " + kSupersededHint},
+                ToWallTime(settings->superseded_at())},
+               "disable   # if the other cluster has replaced this one");
+  }
   std::map<std::string, BackupFaults> overdue;
   std::map<std::string, BackupFaults> failed;
   std::map<std::string, BackupFaults> unverified;
@@ -74,10 +83,33 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
     if (item.status.verified().has_failed_at())
       unverified[item.copy.stack()].Add(item.Describe() + ": " + item.status.verified().error(),
                                         ToWallTime(item.status.verified().failed_at()));
+    const std::string which = kit::DerivedId(item.name()) + item.copy.node_id();
+    const std::string named =
+        base::ShellWord(item.name()) + (item.only_copy ? "" : " --node " + item.copy.node_id());
+    if (item.status.has_last_full()) {
+      add(item.copy.stack(), ProblemKey("backup", which, "emptied"),
+          "has a volume that has become empty", "no longer has a volume that has become empty",
+          {{item.Describe() + " had files at " +
+            kit::DateText(ToWallTime(item.status.last_full().time())) +
+            "; `swarmctl backup restore " + named + " --id " + item.status.last_full().id() +
+            "` brings them back"},
+           ToWallTime(item.status.saved().good_at())},
+          "run " + named + "   # if it is meant to be empty");
+    }
+    if (item.status.restored().has_failed_at()) {
+      add(item.copy.stack(), ProblemKey("backup", which, "restore"), "has a failed restore",
+          "no longer has a failed restore",
+          {{item.Describe() + ": " + item.status.restored().error() + "; repeat the restore"},
+           ToWallTime(item.status.restored().failed_at())},
+          "run " + named + "   # to keep its present files instead");
+    }
     if (item.status.pruned().has_failed_at())
       add("", ProblemKey("backup", "", "prune"), "cannot remove old backups",
           "removes old backups again",
-          {{item.status.pruned().error()}, ToWallTime(item.status.pruned().failed_at())}, "ls");
+          {{item.status.pruned().error() +
+            "; if the storage is append-only, run `swarmctl backup enable --no-prune`"},
+           ToWallTime(item.status.pruned().failed_at())},
+          "run");
   }
   for (const auto& [stack, faults] : overdue)
     add(stack, ProblemKey("backup", stack, "overdue"), "lacks a recent backup",

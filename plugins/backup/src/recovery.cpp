@@ -3,8 +3,16 @@
 #include <google/protobuf/io/coded_stream.h>
 #include <google/protobuf/util/delimited_message_util.h>
 #include <algorithm>
+#include <set>
+#include "base/shell_word.h"
+#include "base/strings.h"
+#include "constraint/eligibility.h"
 #include "images.h"
+#include "kit/text.h"
+#include "node_calls.h"
 #include "restore_volumes.h"
+#include "volumes/stored_copies.h"
+#include "volumes/writers.h"
 
 namespace swarm::backup {
 namespace {
@@ -13,16 +21,26 @@ Status StoreRecovery(Job& job, const api::Recovery& recovery) {
   return job.Write([recovery](Transaction& tx) { return kRecovery.Put(tx, kOnlyKey, recovery); });
 }
 
+// The record of a recovery has at most so many sentences of each kind.
+constexpr int kMaxSentences = 500;
+
+void NoteRestored(const std::string& what, api::Recovery* recovery) {
+  if (recovery->restored_size() < kMaxSentences &&
+      std::ranges::count(recovery->restored(), what) == 0)
+    recovery->add_restored(what);
+}
+
 // Each is loaded once, because its tag may get a newer image afterwards.
 Status RecoverImages(Job& job, const Repository& repository, const History& all,
                      api::Recovery* recovery, std::vector<std::string>* missing) {
   auto& left = *recovery->mutable_state()->mutable_images();
   for (int i = left.size() - 1; i >= 0; --i) {
-    const auto image = std::ranges::find(all, left[i], &Backup::id);
+    const Backup* image = FindById(all, left[i]);
     const Status status =
-        image == all.end()
+        image == nullptr
             ? Status(Code::kNotFound, "the repository lacks the image " + left[i])
             : RestoreImage(job, repository, *image).WithContext("image " + image->name());
+    if (status.ok()) NoteRestored("image " + image->name(), recovery);
     status.ok() ? left.DeleteSubrange(i, 1) : missing->push_back(status.message());
     SWARM_RETURN_IF_ERROR(StoreRecovery(job, *recovery));
   }
@@ -35,15 +53,49 @@ bool HasGlobalUser(const Item& item) {
                              [](const auto& user) { return user.second->spec().has_global(); });
 }
 
+// The nodes that are left have a copy each, and the service has no use for that of a lost node.
+bool IsSpareCopy(const Reader& store, const Item& item) {
+  const auto nodes = store.Find<pb::Node>(By::All()).value();
+  return HasGlobalUser(item) && std::ranges::all_of(nodes, [&](const auto& node) {
+           return !IsReady(store, node->id()) ||
+                  std::ranges::count(volumes::StoredCopies(store, item.name()), node->id(),
+                                     &api::LocalVolume::node_id) > 0;
+         });
+}
+
+// Whether a node has something at this path, as each machine has its own /etc/ssl/certs.
+bool HasOwnContent(Job& job, const Item& item) {
+  const auto nodes = job.Read()->Find<pb::Node>(By::All()).value();
+  return item.name().starts_with('/') && std::ranges::any_of(nodes, [&](const auto& node) {
+           api::LocalVolume there = item.copy;
+           there.set_node_id(node->id());
+           const auto probe =
+               IsReady(*job.Read(), node->id()) ? ProbeFolder(job, there) : std::nullopt;
+           return probe && (probe->has_files() || probe->state() == api::FolderProbe::NO_FOLDER);
+         });
+}
+
 // Returns whether tasks may start.
 bool RecoverVolumes(Job& job, const Repository& repository, const History& good, const Items& lost,
-                    std::vector<std::string>* missing) {
+                    api::Recovery* recovery, std::vector<std::string>* missing) {
   for (const Item& item : lost) {
-    if (!item.not_covered.empty() && !item.disposable && !item.users.empty())
+    if (item.not_covered.empty() || !item.has_data || item.disposable || item.users.empty())
+      continue;
+    if (item.writers.empty() && HasOwnContent(job, item)) {
+      NoteRestored("not " + item.name() + ", which tasks only read; they get that of their machine",
+                   recovery);
+    } else {
       missing->push_back(item.Describe() + " was not covered: " + item.not_covered);
+    }
   }
   bool may_start = true;
   for (const Items& group : GroupsOf(lost)) {
+    if (IsSpareCopy(*job.Read(), group.front())) {
+      NoteRestored("not " + group.front().Describe() +
+                       ", because each node already has a copy for its global service",
+                   recovery);
+      continue;
+    }
     std::vector<Restoration> all;
     for (const Item& item : group) {
       const auto found = RestorationOf(good, item);
@@ -52,10 +104,57 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
     }
     const Status status = all.empty() ? Status() : RestoreVolumes(job, repository, all, false);
     if (!status.ok()) missing->push_back(group.front().Describe() + ": " + status.message());
+    for (const Restoration& one : status.ok() ? all : std::vector<Restoration>()) {
+      const std::string warning = EmptinessWarning(good, one);
+      NoteRestored(volumes::DescribeData(one.target.volume().name()) + " of " +
+                       kit::DateText(InstantOf(one.backup)) +
+                       (warning.empty() ? "" : ", but " + warning),
+                   recovery);
+    }
     const bool may_pass = !status.ok() && status.code() != Code::kFailedPrecondition;
     if (may_pass && std::ranges::any_of(group, HasGlobalUser)) may_start = false;
   }
   return may_start;
+}
+
+// Volumes that were first saved after the cluster's state, which therefore knows nothing of them.
+void FindLaterVolumes(const Reader& store, const History& good, const Backup& state,
+                      std::vector<std::string>* missing) {
+  std::set<std::string> named;
+  for (const Backup& backup : good) {
+    if (backup.kind() > Backup::DUMP || backup.instant_ms() <= state.instant_ms() ||
+        !volumes::StoredCopies(store, backup.name()).empty() ||
+        (backup.kind() == Backup::DUMP && backup.name().ends_with(".dump")) ||
+        !named.insert(backup.name()).second)
+      continue;
+    missing->push_back(volumes::DescribeData(backup.name()) +
+                       (backup.stack().empty() ? "" : " of stack " + backup.stack()) +
+                       " is newer than the saved state of the cluster; run `swarmctl backup " +
+                       (backup.kind() == Backup::DUMP
+                            ? "export " + base::ShellWord(backup.name()) + " FILE"
+                            : "restore " + base::ShellWord(backup.name())) +
+                       "`, and deploy its services again");
+  }
+}
+
+void FindUnplacedServices(const Reader& store, std::vector<std::string>* missing) {
+  const auto nodes = store.Find<pb::Node>(By::All()).value();
+  const auto services = store.Find<pb::Service>(By::All()).value();
+  for (const ServicePtr& service : services) {
+    const constraint::Eligibility eligible(*service, store);
+    const auto suits = [&](const auto& node) {
+      return IsReady(store, node->id()) && eligible.Allows(*node);
+    };
+    const pb::ServiceSpec& spec = service->spec();
+    const bool wants_tasks = spec.has_global() || spec.replicated().replicas() > 0;
+    if (!wants_tasks || spec.task().placement().constraints().empty() ||
+        std::ranges::any_of(nodes, suits))
+      continue;
+    missing->push_back("service " + spec.annotations().name() +
+                       " does not run, because no node meets its constraints (" +
+                       base::Join(spec.task().placement().constraints(), ", ") +
+                       "); add or label a node, or deploy its stack again");
+  }
 }
 
 }  // namespace
@@ -80,13 +179,15 @@ Result<FetchedState> FetchState(const Repository& repository, const api::Recover
   SWARM_RETURN_IF_ERROR(CheckAccess(source.repository()));
   SWARM_RETURN_IF_ERROR(repository.Open());
   SWARM_ASSIGN_OR_RETURN(History good, repository.List());
+  const std::uint32_t generation = NewestGeneration(good);
   good = GoodBackups(std::move(good), source.at());
   const Backup* state = NewestOf(good, kStateName, "", true);
   if (state == nullptr)
     return Status(Code::kNotFound,
                   std::string("the repository has no backup of a cluster's state") +
                       (source.has_at() ? " until that time" : ""));
-  FetchedState out{{}, source.repository(), {}};
+  FetchedState out{{}, source.repository(), {}, generation};
+  out.recovery.set_until_ms(good.back().instant_ms());
   *out.recovery.mutable_state() = *state;
   *out.recovery.mutable_at() = source.at();
   SWARM_ASSIGN_OR_RETURN(out.contents, ReadState(repository, *state));
@@ -97,7 +198,7 @@ Status ContinueRecovery(Job& job) {
   auto recovery = kRecovery.Get(*job.Read(), kOnlyKey);
   if (!recovery) return Status::Ok();
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  const Repository repository = job.Open(settings.repository());
+  const Repository repository = job.Open(settings);
   job.Begin("opening the repository");
   const Result<History> all = repository.List();
   std::vector<std::string> missing;
@@ -107,20 +208,29 @@ Status ContinueRecovery(Job& job) {
     Items lost = CoverageOf(*view, settings, job.Now());
     std::erase_if(lost, [&](const Item& item) {
       const auto node = view->Get<pb::Node>(item.copy.node_id());
-      return std::ranges::count(recovery->former_nodes(), item.copy.node_id()) == 0 ||
+      if (item.copy.node_id().empty()) return item.is_state();
+      return item.is_extra_dump ||
+             std::ranges::count(recovery->former_nodes(), item.copy.node_id()) == 0 ||
              (node && node->status().state() != pb::NodeStatus::DOWN);
     });
-    if (RecoverVolumes(job, repository, GoodBackups(*all, recovery->at()), lost, &missing)) {
+    // The former cluster may still make backups.
+    History good = GoodBackups(*all, recovery->at());
+    std::erase_if(good, [until = recovery->until_ms()](const Backup& backup) {
+      return until != 0 && backup.instant_ms() > until;
+    });
+    if (RecoverVolumes(job, repository, good, lost, &*recovery, &missing)) {
       SWARM_RETURN_IF_ERROR(job.Write(
           [id = recovery->paused_node()](Transaction& tx) { return ActivatePausedNode(tx, id); }));
       recovery->clear_paused_node();
     }
+    FindLaterVolumes(*job.Read(), good, recovery->state(), &missing);
+    FindUnplacedServices(*job.Read(), &missing);
   } else {
     missing.push_back(all.status().message());
   }
   if (!recovery->paused_node().empty())
     missing.emplace_back("no task starts until that is mended, or until `swarmctl node activate`");
-  missing.resize(std::min<std::size_t>(missing.size(), 500));
+  missing.resize(std::min<std::size_t>(missing.size(), kMaxSentences));
   recovery->mutable_missing()->Assign(missing.begin(), missing.end());
   recovery->set_tried(true);
   return StoreRecovery(job, *recovery);

@@ -12,6 +12,7 @@ struct FetchedState {
   Contents contents;
   api::RepositoryAccess access;
   api::Recovery recovery;
+  std::uint32_t generation = 0;  // the repository's newest
 };
 
 // First, on the empty node.

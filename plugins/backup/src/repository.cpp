@@ -1,7 +1,11 @@
 #include "repository.h"
 
+#include <absl/time/time.h>
+#include <fcntl.h>
 #include <google/protobuf/text_format.h>
 #include <algorithm>
+#include <climits>
+#include "base/fd.h"
 #include "base/json.h"
 #include "base/strings.h"
 #include "swarm/times.h"
@@ -12,6 +16,10 @@ namespace {
 constexpr const char* kOwnTag = "swarmd";
 // These commands print nothing while they work.
 constexpr Duration kMaintenanceTimeout = std::chrono::hours(6);
+// A restic that runs renews its lock every five minutes.
+constexpr Duration kLockLifetime = std::chrono::minutes(30);
+constexpr const char* kLacksProgram =
+    "the program swarm-backup is not installed beside swarmd on the leader";
 
 Sink AppendTo(std::string* text) {
   return [text](std::string_view data) {
@@ -24,11 +32,30 @@ std::string TextIn(const nlohmann::json& value) {
   return value.is_string() ? value.get<std::string>() : "";
 }
 
+std::string StemOf(const Backup& backup) {
+  return base::Join(base::SplitNonEmpty(backup.name(), "/"), "-").substr(0, 230);
+}
+
 // restic before release 0.17 cannot read back a name with folders.
 std::string FileNameOf(const Backup& backup) {
   if (backup.kind() == Backup::CLUSTER) return "cluster.state";
-  const std::string name = base::Join(base::SplitNonEmpty(backup.name(), "/"), "-").substr(0, 230);
-  return name + (backup.kind() == Backup::DUMP ? ".dump" : ".tar");
+  if (backup.kind() == Backup::GENERATION) return "generation";
+  return StemOf(backup) + (backup.kind() == Backup::DUMP ? ".dump" : ".tar");
+}
+
+bool IsStaleLock(nlohmann::json lock, WallTime now) {
+  absl::Time renewed;
+  if (!lock.is_object() || !lock["pid"].is_number_unsigned() ||
+      !absl::ParseTime(absl::RFC3339_full, TextIn(lock["time"]), &renewed, nullptr))
+    return false;
+  if (now - absl::ToChronoTime(renewed) > kLockLifetime) return true;
+  char hostname[HOST_NAME_MAX + 1] = {};
+  if (gethostname(hostname, HOST_NAME_MAX) != 0 || TextIn(lock["hostname"]) != hostname)
+    return false;
+  // The number of a process that has ended may belong to another program now.
+  const std::string path = "/proc/" + std::to_string(lock["pid"].get<std::uint64_t>()) + "/comm";
+  return !base::ReadAll(base::Fd(open(path.c_str(), O_RDONLY | O_CLOEXEC)).get())
+              .starts_with("restic");
 }
 
 }  // namespace
@@ -54,6 +81,7 @@ Result<History> ParseSnapshots(const std::string& json) {
       google::protobuf::TextFormat::MergeFromString(TextIn(tag), &backup);
     for (const nlohmann::json& path : snapshot["paths"]) backup.set_path(TextIn(path));
     backup.set_id(TextIn(snapshot["short_id"]));
+    backup.set_original_id(TextIn(snapshot["original"]).substr(0, 8));
     const bool has_instant = backup.instant_ms() > 0 &&
                              backup.instant_ms() < Duration::max() / std::chrono::milliseconds(1);
     if (backup.kind() == Backup::UNKNOWN || !has_instant) continue;
@@ -86,39 +114,99 @@ Result<History> Repository::List() const {
       all, [late = clock_.Now() + std::chrono::hours(1)](const Backup& backup) {
         return InstantOf(backup) > late;
       });
+  MarkOtherClusters(generation_.value_or(NewestGeneration(all)), &all);
   return all;
 }
 
 Result<Backup> Repository::Save(Backup backup, const Source& content) const {
-  std::string output;
+  const std::string name = FileNameOf(backup);
+  SWARM_ASSIGN_OR_RETURN(
+      Backup saved,
+      RunBackup(std::move(backup), {{"--stdin", "--stdin-filename=" + name}, content}));
+  saved.set_path("/" + name);
+  return saved;
+}
+
+Result<Backup> Repository::SaveFiles(Backup backup, const Backup* parent,
+                                     const RemoteFiles& files) const {
+  if (restic_.program.empty()) return Status(Code::kUnimplemented, kLacksProgram);
+  backup.set_by_file(true);
+  const bool is_draft = backup.kind() == Backup::DRAFT;
+  // restic leaves out whatever lies in its cache.
+  const std::string mount_point =
+      restic_.cache_folder.substr(0, restic_.cache_folder.rfind('/')) + "/backup-view";
+  const std::string name = is_draft ? "draft" : StemOf(backup);
   ResticCommand command{
-      {"backup", "--json", "--stdin", "--stdin-filename=" + FileNameOf(backup), "--host=swarmd"},
-      content,
-      AppendTo(&output)};
+      .arguments = {parent != nullptr ? "--parent=" + parent->id() : "--force", "."},
+      .input = files.list,
+      .through_program = {is_draft ? "draft" : "save", mount_point, name},
+      .answer = files.blocks};
+  // The view's device number varies, and restic would store each folder anew. Another release of
+  // restic may refuse the name of this feature.
+  std::string version;
+  SWARM_RETURN_IF_ERROR(restic_.Run({{"version"}, nullptr, AppendTo(&version)}));
+  if (version.starts_with("restic 0.17.") || version.starts_with("restic 0.18."))
+    command.variables = {"RESTIC_FEATURES=device-id-for-hardlinks"};
+  SWARM_ASSIGN_OR_RETURN(Backup saved, RunBackup(std::move(backup), std::move(command)));
+  saved.set_path(mount_point + "/" + name);
+  return saved;
+}
+
+Result<Backup> Repository::RunBackup(Backup backup, ResticCommand command) const {
+  std::string output;
+  backup.set_generation(std::max(backup.generation(), generation_.value_or(0)));
+  command.output = AppendTo(&output);
+  command.arguments.insert(command.arguments.begin(), {"backup", "--json", "--host=swarmd"});
   for (const std::string& tag : TagsOf(backup)) command.arguments.push_back("--tag=" + tag);
-  SWARM_RETURN_IF_ERROR(RunLocked(command));
+  const Status status = RunLocked(command);
   for (const std::string& line : base::SplitNonEmpty(output, "\r\n")) {
     nlohmann::json summary = base::ParseJson(line);
     if (!summary.is_object() || !summary["data_added"].is_number()) continue;
     backup.set_id(TextIn(summary["snapshot_id"]).substr(0, 8));
     backup.set_added_bytes(summary["data_added"].get<std::uint64_t>());
   }
+  // restic also stores a snapshot if it could not read some files.
+  if (!status.ok() && !backup.id().empty()) (void)Forget({backup.id()});
+  SWARM_RETURN_IF_ERROR(status);
   if (backup.id().empty()) return Status(Code::kUnknown, "restic has reported no snapshot");
-  backup.set_path("/" + FileNameOf(backup));
   SetTimestamp(InstantOf(backup), backup.mutable_time());
   return backup;
 }
 
-Status Repository::Read(const Backup& backup, const Sink& sink) const {
-  return restic_.Run({{"dump", "--no-lock", "--", backup.id(), backup.path()}, nullptr, sink});
+Status Repository::Read(const Backup& backup, const Sink& sink, const Part& part) const {
+  if (!backup.by_file() && !part.path.empty()) {
+    return {Code::kFailedPrecondition,
+            "backup " + backup.id() +
+                " is one archive or dump, so --path cannot choose a part of "
+                "it\nhint: leave out --path"};
+  }
+  if (!backup.by_file())
+    return restic_.Run({{"dump", "--no-lock", "--", backup.id(), backup.path()}, nullptr, sink});
+  if (restic_.program.empty()) return {Code::kFailedPrecondition, kLacksProgram};
+  return restic_.Run(
+      {.arguments = {},
+       .output = sink,
+       .through_program = {part.unwraps_file ? "extract" : "archive", backup.id(), part.path}});
 }
 
 Status Repository::Forget(const std::vector<std::string>& ids) const {
-  ResticCommand command{{"forget", "--"}};
-  // The rest goes the next time.
-  command.arguments.insert(command.arguments.end(), ids.begin(),
-                           ids.begin() + std::min<std::ptrdiff_t>(std::ssize(ids), 1000));
-  return ids.empty() ? Status::Ok() : RunLocked(command);
+  return RunForEach({{"forget", "--"}}, ids);
+}
+
+Status Repository::RemoveTag(const std::string& tag, const std::vector<std::string>& ids) const {
+  return RunForEach({{"tag", "--remove=" + tag, "--"}}, ids);
+}
+
+Status Repository::RunForEach(const ResticCommand& start,
+                              const std::vector<std::string>& ids) const {
+  constexpr std::ptrdiff_t kAtOnce = 1000;
+  for (auto next = ids.begin(); next != ids.end();) {
+    const auto first = std::exchange(next, next + std::min(ids.end() - next, kAtOnce));
+    ResticCommand command = start;
+    command.arguments.insert(command.arguments.end(), first, next);
+    SWARM_RETURN_IF_ERROR(RunLocked(command));
+  }
+  return Status::Ok();
 }
 
 Status Repository::Prune() const {
@@ -135,9 +223,23 @@ Status Repository::RemoveAllLocks() const { return restic_.Run({{"unlock", "--re
 Status Repository::RunLocked(const ResticCommand& command) const {
   Status status = restic_.Run(command);
   if (status.cause() != Cause::kLocked) return status;
-  // This removes only locks that have expired, or whose process on this machine has ended.
-  SWARM_RETURN_IF_ERROR(restic_.Run({{"unlock"}}));
+  // A plain `restic unlock` would test a lock's process by sending it SIGHUP.
+  const Result<bool> are_stale = AreAllLocksStale();
+  if (!are_stale.ok() || !*are_stale) return status;
+  SWARM_RETURN_IF_ERROR(RemoveAllLocks());
   return restic_.Run(command);
+}
+
+Result<bool> Repository::AreAllLocksStale() const {
+  std::string ids;
+  SWARM_RETURN_IF_ERROR(restic_.Run({{"list", "locks", "--no-lock"}, nullptr, AppendTo(&ids)}));
+  for (const std::string& id : base::SplitNonEmpty(ids, "\r\n")) {
+    std::string lock;
+    SWARM_RETURN_IF_ERROR(
+        restic_.Run({{"cat", "lock", id, "--no-lock"}, nullptr, AppendTo(&lock)}));
+    if (!IsStaleLock(base::ParseJson(lock), clock_.Now())) return false;
+  }
+  return true;
 }
 
 }  // namespace swarm::backup

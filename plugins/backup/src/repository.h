@@ -1,6 +1,7 @@
 // The backups in a restic repository. Threading: [blocking].
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 #include "history.h"
@@ -8,31 +9,55 @@
 
 namespace swarm::backup {
 
+// The files of a volume, as a node provides them.
+struct RemoteFiles {
+  Source list;
+  std::function<Status(const std::string& request, const Sink& sink)> blocks;
+};
+
+// What to read of a backup that has the files of a volume.
+struct Part {
+  std::string path{};         // within the volume. Empty: all
+  bool unwraps_file = false;  // a regular file comes as its content, and not as an archive
+};
+
 class Repository {
  public:
-  Repository(Restic restic, const Clock& clock) : restic_(std::move(restic)), clock_(clock) {}
+  // Without a generation, the reader counts as the repository's present writer.
+  Repository(Restic restic, const Clock& clock, std::optional<std::uint32_t> generation = {})
+      : restic_(std::move(restic)), clock_(clock), generation_(generation) {}
 
   // Fails soon if it cannot be read.
   Status Open() const;
   Status Create() const;
   Status TryToWrite() const;
-  // Also those of incomplete sets. It leaves out the snapshots that others have made.
+  // Also drafts, and backups of incomplete sets or of other generations. It leaves out the
+  // snapshots that other programs have made.
   Result<History> List() const;
   // `content` may be asked twice. Returns the backup with its ID.
   Result<Backup> Save(Backup backup, const Source& content) const;
-  // It takes no lock, so it works with a repository that is full, locked or read-only.
-  Status Read(const Backup& backup, const Sink& sink) const;
+  // restic reads only the files that differ from those of `parent`, which may be null.
+  Result<Backup> SaveFiles(Backup backup, const Backup* parent, const RemoteFiles& files) const;
+  // A volume comes as a tar archive. It takes no lock, so it works with a repository that is full,
+  // locked or read-only.
+  Status Read(const Backup& backup, const Sink& sink, const Part& part = {}) const;
   Status Forget(const std::vector<std::string>& ids) const;
+  // The backups get new IDs.
+  Status RemoveTag(const std::string& tag, const std::vector<std::string>& ids) const;
   Status Prune() const;
   // Whether all that the backups refer to exists.
   Status Check() const;
   Status RemoveAllLocks() const;
 
  private:
+  Result<Backup> RunBackup(Backup backup, ResticCommand command) const;
   Status RunLocked(const ResticCommand& command) const;
+  Status RunForEach(const ResticCommand& start, const std::vector<std::string>& ids) const;
+  Result<bool> AreAllLocksStale() const;
 
   Restic restic_;
   const Clock& clock_;
+  std::optional<std::uint32_t> generation_;
 };
 
 std::vector<std::string> TagsOf(const Backup& backup);

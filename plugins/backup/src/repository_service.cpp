@@ -3,7 +3,12 @@
 #include <algorithm>
 #include "administration.h"
 #include "base/canonical_bytes.h"
+#include "companion/program.h"
+#include "expiry.h"
+#include "generations.h"
+#include "last_policy.h"
 #include "recovery.h"
+#include "restore_stack.h"
 #include "restore_volumes.h"
 #include "save.h"
 #include "swarm/times.h"
@@ -13,16 +18,24 @@ namespace swarm::backup {
 namespace {
 
 constexpr Duration kSchedulePoll = std::chrono::seconds(10);
+constexpr Duration kRestAfterCancel = std::chrono::minutes(5);
 constexpr Duration kRecoveryRetry = std::chrono::minutes(5);
 // Each job has a thread and a restic. Admins have as many places besides.
 constexpr std::ptrdiff_t kMaxJobs = 4;
 
-// To a client, these codes would speak of the managers or of its own rights.
+// To a client, these codes would speak of the managers, of its own rights or of its own
+// interruption.
 Status ForClient(const Status& status) {
   const Code code = status.code();
   const bool misleads = code == Code::kUnavailable || code == Code::kUnimplemented ||
-                        code == Code::kUnauthenticated || code == Code::kDeadlineExceeded;
+                        code == Code::kUnauthenticated || code == Code::kDeadlineExceeded ||
+                        code == Code::kCancelled;
   return misleads ? Status(Code::kFailedPrecondition, status.message(), status.cause()) : status;
+}
+
+std::string ProgramPath(InstanceContext& host) {
+  const auto path = companion::FindProgram(host.runtime().files(), "swarm-backup", "");
+  return path.ok() ? *path : "";
 }
 
 }  // namespace
@@ -30,8 +43,12 @@ Status ForClient(const Status& status) {
 RepositoryService::RepositoryService(ComponentContext& context, std::shared_ptr<Channel> own,
                                      images::LocalImages* images)
     : context_(context),
-      shared_{context, std::move(own), images, context.host().node().cluster_id,
-              context.host().node().state_dir + kCacheFolder},
+      shared_{context,
+              std::move(own),
+              images,
+              context.host().node().cluster_id,
+              context.host().node().state_dir + kCacheFolder,
+              ProgramPath(context.host())},
       schedule_(context, {.name = "backup"},
                 [this](const std::string&, auto done) { done(StartWhatIsDue()); }),
       methods_(context, context.host().router(), "swarmd.v1.BackupRepository") {}
@@ -46,7 +63,9 @@ void RepositoryService::Serve(const std::string& method, Needs needs,
                               Status (*work)(Job&, const Request&)) {
   const auto serve = [this, needs, work](const ServerStreamPtr& client,
                                          const std::shared_ptr<const Request>& request) {
-    StartJob(client, needs, [work, request](Job& job) { return work(job, *request); });
+    std::string stack;
+    if constexpr (std::is_same_v<Request, api::BackupRequest>) stack = request->stack();
+    StartJob(client, needs, [work, request](Job& job) { return work(job, *request); }, stack);
   };
   methods_.Add(method, MakeServerStreamHandler<Request>(context_.Bind(serve)));
 }
@@ -60,29 +79,63 @@ void RepositoryService::Begin(const ViewPtr& /*view*/) {
   Serve("VerifyBackup", Needs::kWriting, VerifyBackup);
   Serve("RestoreFromBackup", Needs::kReading, RestoreFromBackup);
   Serve("ExportBackup", Needs::kReading, ExportBackup);
+  Serve("RestoreStack", Needs::kReading, RestoreStack);
+  Serve("ForgetBackups", Needs::kWriting, ForgetBackups);
   Serve("ListBackups", Needs::kNoLock, ListBackups);
+  Serve("GetBackupKey", Needs::kNoLock, GetBackupKey);
+  methods_.Add("CancelBackupJobs",
+               MakeServerStreamHandler<api::BackupRequest>(
+                   context_.Bind([this](const ServerStreamPtr& client,
+                                        const std::shared_ptr<const api::BackupRequest>& request) {
+                     CancelJobs(client, request->stack());
+                   })));
   methods_.Add("GetCoverage", this, &RepositoryService::GetCoverage);
   schedule_.Enqueue(kOnlyKey);
 }
 
 void RepositoryService::OnCommit(const Commit& commit) {
   schedule_.EnqueueAll(kSettings.Changed(commit));
+  for (const Event& event : commit.events) {
+    const ServicePtr removed = event.table == Table::kService ? FormerUserIn(event) : nullptr;
+    if (!removed || !ChangesLastPolicies(*context_.Read(), *removed)) continue;
+    context_.Update([removed](Transaction& tx) { return KeepLastPolicy(tx, *removed); },
+                    [](const Status& /*the cluster's policy applies after a failure*/) {});
+  }
+}
+
+// A deployer ends only the jobs that deployers have requested for its stack.
+void RepositoryService::CancelJobs(const ServerStreamPtr& client, const std::string& stack) {
+  const bool is_admin = Job(shared_, client).is_admin();
+  int count = 0;
+  for (const Running& running : running_) {
+    if ((!stack.empty() && running.stack != stack) || (running.job->is_admin() && !is_admin))
+      continue;
+    running.job->Cancel();
+    ++count;
+    if (running.job->is_scheduled()) rests_until_ = context_.SteadyNow() + kRestAfterCancel;
+  }
+  api::BackupProgress message;
+  message.set_result(count == 0
+                         ? "No job was running"
+                         : "Cancelled " + std::to_string(count) + (count == 1 ? " job" : " jobs"));
+  client->Send(Payload::Of(std::move(message)), [client](bool) { client->Finish(Status::Ok()); });
 }
 
 void RepositoryService::StartJob(const ServerStreamPtr& client, Needs needs,
-                                 std::function<Status(Job&)> work) {
+                                 std::function<Status(Job&)> work, const std::string& stack) {
   auto job = std::make_unique<Job>(shared_, client);
   if (client && std::ranges::count(running_, job->is_admin(), [](const Running& one) {
                   return one.job->is_admin();
                 }) >= kMaxJobs) {
-    return client->Finish({Code::kResourceExhausted,
-                           "the leader works on 4 commands about backups, which is its "
-                           "limit\nhint: try again when one has ended"});
+    return client->Finish(
+        {Code::kResourceExhausted,
+         "the leader works on 4 commands about backups, which is its "
+         "limit\nhint: try again when one has ended, or run `swarmctl backup cancel`"});
   }
   has_own_job_ = has_own_job_ || !client;
   const auto running = running_.insert(
       running_.end(),
-      {std::move(job), context_.host().runtime().NewLoop("backup-job", LoopKind::kThread)});
+      {std::move(job), context_.host().runtime().NewLoop("backup-job", LoopKind::kThread), stack});
   auto ended = context_.Bind([this, running, is_own = !client] {
     running->thread->Stop();
     running_.erase(running);
@@ -94,7 +147,7 @@ void RepositoryService::StartJob(const ServerStreamPtr& client, Needs needs,
     std::shared_lock reading(shared_.reading, std::defer_lock);
     while (needs != Needs::kNoLock &&
            !(needs == Needs::kWriting ? writing.try_lock() : reading.try_lock())) {
-      own.Begin("waiting for other work on the repository");
+      own.Begin("waiting for other work on the repository, which `swarmctl backup cancel` ends");
       SWARM_RETURN_IF_ERROR(own.Sleep(std::chrono::milliseconds(100)));
     }
     return work(own);
@@ -102,7 +155,8 @@ void RepositoryService::StartJob(const ServerStreamPtr& client, Needs needs,
   running->thread->Post([&own = *running->job, client, run, ended]() mutable {
     const Status status = run(own);
     if (client) client->Finish(ForClient(status));
-    if (!client && !status.ok()) own.Warn(status.message());
+    if ((!client || own.has_lost_client()) && !status.ok() && status.code() != Code::kCancelled)
+      own.Warn(status.message());
     ended();
   });
 }
@@ -114,6 +168,8 @@ Status RepositoryService::GetCoverage(const CallContext& /*call*/,
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*view));
   api::BackupCoverage out;
   out.set_repository(WithoutPassword(settings.repository().address()));
+  out.set_knows_parts(true);
+  out.set_superseded(settings.has_superseded_at());
   if (auto recovery = kRecovery.Get(*view, kOnlyKey))
     *out.mutable_recovery() = *std::move(recovery);
   for (const Running& running : running_) *out.add_running() = running.job->progress();
@@ -125,7 +181,8 @@ Status RepositoryService::GetCoverage(const CallContext& /*call*/,
     row.set_hostname(item.copy.hostname());
     row.set_not_covered(item.not_covered);
     *row.mutable_status() = item.status;
-    if (!item.not_covered.empty() || out.has_recovery()) continue;
+    if (item.dumper) row.set_dump_of(item.dumper->spec().annotations().name());
+    if (!item.not_covered.empty() || out.has_recovery() || out.superseded()) continue;
     SetTimestamp(item.next_at, row.mutable_next_at());
     row.set_overdue(item.overdue_at <= context_.Now());
   }
@@ -138,7 +195,10 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
   const auto settings = kSettings.Get(*view, kOnlyKey);
   const Items items = settings ? CoverageOf(*view, *settings, context_.Now()) : Items();
   SetMetrics(items);
-  if (!settings) return {};
+  if (!settings) {
+    knows_generation_ = true;
+    return {};
+  }
   const auto recovery = kRecovery.Get(*view, kOnlyKey);
   // A new leader first hears from the nodes.
   const auto is_due = [&](const Item& item) {
@@ -147,12 +207,15 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
            (!node || node->status().state() != pb::NodeStatus::UNKNOWN) &&
            context_.SteadyNow() >= settled_at_;
   };
-  if (has_own_job_) {
+  const bool may_write = !IsOnStandby(*view) && !settings->has_superseded_at();
+  if (has_own_job_ || context_.SteadyNow() < rests_until_) {
     // The next poll looks again.
   } else if (recovery && IsRecoveryDue(*view, *recovery)) {
     StartJob(nullptr, Needs::kWriting, ContinueRecovery);
-  } else if (!IsOnStandby(*view) && std::ranges::any_of(items, is_due)) {
+  } else if (may_write && std::ranges::any_of(items, is_due)) {
     StartJob(nullptr, Needs::kWriting, RunSchedule);
+  } else if (!IsOnStandby(*view) && !std::exchange(knows_generation_, true)) {
+    StartJob(nullptr, Needs::kNoLock, CheckGeneration);
   } else if (running_.empty() && HasScratch(*view)) {
     StartJob(nullptr, Needs::kWriting, RemoveScratch);
   }

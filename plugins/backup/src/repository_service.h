@@ -24,11 +24,14 @@ class RepositoryService final : public ComponentLogic {
   struct Running {
     std::unique_ptr<Job> job;
     std::unique_ptr<Loop> thread;
+    std::string stack;  // that its request names
   };
 
   template <class Request>
   void Serve(const std::string& method, Needs needs, Status (*work)(Job&, const Request&));
-  void StartJob(const ServerStreamPtr& client, Needs needs, std::function<Status(Job&)> work);
+  void StartJob(const ServerStreamPtr& client, Needs needs, std::function<Status(Job&)> work,
+                const std::string& stack = "");
+  void CancelJobs(const ServerStreamPtr& client, const std::string& stack);
   Status GetCoverage(const CallContext& call, const api::GetCoverageRequest& request,
                      UnaryReply& reply);
   kit::Reconciled StartWhatIsDue();
@@ -39,7 +42,9 @@ class RepositoryService final : public ComponentLogic {
   JobContext shared_;
   std::list<Running> running_;
   bool has_own_job_ = false;
-  std::string recovery_nodes_;  // those with which the recovery was last tried
+  bool knows_generation_ = false;  // this leader has looked for a later cluster in the repository
+  SteadyTime rests_until_;         // a cancelled job is still due
+  std::string recovery_nodes_;     // those with which the recovery was last tried
   SteadyTime next_recovery_;
   const SteadyTime settled_at_ = context_.SteadyNow() + std::chrono::seconds(5);
   std::vector<std::shared_ptr<Gauge>> gauges_;

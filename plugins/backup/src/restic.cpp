@@ -11,8 +11,11 @@
 #include "backup/storage_variables.h"
 #include "base/bundled.h"
 #include "base/child_process.h"
+#include "base/encoding.h"
+#include "base/json.h"
 #include "base/strings.h"
 #include "kit/text.h"
+#include "program_protocol.h"
 
 namespace swarm::backup {
 namespace {
@@ -43,6 +46,23 @@ void ReplaceAll(std::string& text, const std::string& old, const std::string& by
     text.replace(at, old.size(), by);
 }
 
+// restic 0.17 and later retry for 15 minutes, also after a wrong credential or host name. Its first
+// request is for the repository's configuration.
+bool CannotOpenRepository(const std::string& said) {
+  return std::ranges::count_if(base::Split(said, '\n'), [](const std::string& line) {
+           return line.find("<config/") != std::string::npos &&
+                  line.find("retrying after") != std::string::npos;
+         }) >= 3;
+}
+
+Status ProgramError(const std::string& said) {
+  const std::size_t start = std::min(said.rfind(kProgramError), said.size());
+  const std::string line = base::Split(said.substr(start), '\n').front();
+  const std::string text = line.substr(std::min(line.size(), kProgramError.size()));
+  if (text == kNoView) return {Code::kUnimplemented, text + " on the leader"};
+  return {text == kFileIsGone ? Code::kAborted : Code::kUnknown, kit::PrintableLine(text, 600)};
+}
+
 class ResticProcess {
  public:
   ResticProcess(const Restic& restic, const ResticCommand& command)
@@ -56,9 +76,12 @@ class ResticProcess {
 
   Status Run() {
     SWARM_RETURN_IF_ERROR(Start());
-    const Status given =
-        command_.input ? command_.input([this](std::string_view data) { return Pump(data, false); })
-                       : Status();
+    const Sink write = [this](std::string_view data) { return Pump(data, false); };
+    Status given = command_.input ? command_.input(write) : Status();
+    while (command_.answer && given.ok() && output_) {
+      given = Pump({}, true);
+      if (given.ok() && output_) given = command_.answer(std::exchange(request_, ""), write);
+    }
     // Once restic has ended, its own error says more.
     if (output_) SWARM_RETURN_IF_ERROR(given);
     if (given.ok()) (void)base::WriteAll(control_.get(), "\n");
@@ -73,11 +96,20 @@ class ResticProcess {
     }
     if (WIFSIGNALED(status))
       return {Code::kUnknown, "restic was killed, perhaps for lack of memory"};
-    lseek(errors_.get(), std::max<off_t>(lseek(errors_.get(), 0, SEEK_END) - 65'536, 0), SEEK_SET);
-    return ResticError(restic_.access, base::ReadAll(errors_.get()));
+    if (WEXITSTATUS(status) == kProgramHasFailed) return ProgramError(LastErrors());
+    return ResticError(restic_.access, LastErrors());
   }
 
  private:
+  std::string LastErrors() const {
+    struct stat info{};
+    fstat(errors_.get(), &info);
+    std::string text(std::min<std::size_t>(static_cast<std::size_t>(info.st_size), 65'536), '\0');
+    return pread(errors_.get(), text.data(), text.size(), info.st_size - std::ssize(text)) > 0
+               ? text
+               : "";
+  }
+
   // The content reaches no disk. ssh closes the descriptors that it inherits.
   std::string AsFile(const std::string& content) {
     const base::Fd& file = files_.emplace_back(base::MemoryFile(content));
@@ -87,13 +119,11 @@ class ResticProcess {
 
   std::vector<std::string> CommandLine() {
     const RepositoryAccess& access = restic_.access;
-    std::vector<std::string> words = {"/bin/sh",
-                                      "-c",
-                                      kResticScript,
-                                      base::BundledProgram("nice"),
-                                      base::BundledProgram("restic"),
-                                      "--quiet",
-                                      "--cache-dir=" + restic_.cache_folder};
+    std::vector<std::string> words = {"/bin/sh", "-c", kResticScript, base::BundledProgram("nice")};
+    if (!command_.through_program.empty()) words.push_back(restic_.program);
+    words.insert(words.end(), command_.through_program.begin(), command_.through_program.end());
+    words.insert(words.end(), {base::BundledProgram("restic"), "--quiet",
+                               "--cache-dir=" + restic_.cache_folder});
     if (!access.ca_certificate().empty())
       words.push_back("--cacert=" + AsFile(access.ca_certificate()));
     if (access.address().starts_with("sftp:")) {
@@ -112,6 +142,7 @@ class ResticProcess {
     std::vector<std::string> all = {
         "RESTIC_REPOSITORY=" + restic_.access.address(), "RESTIC_PASSWORD=" + restic_.access.key(),
         "TMPDIR=" + restic_.cache_folder, "GOGC=20", "SSL_CERT_FILE=" + base::AuthoritiesFile()};
+    all.insert(all.end(), command_.variables.begin(), command_.variables.end());
     for (const auto& [name, value] : restic_.access.environment())
       all.push_back(base::Join({name, value}, "="));
     for (const char* name : {"PATH", "HTTP_PROXY", "HTTPS_PROXY", "NO_PROXY", "http_proxy",
@@ -149,17 +180,39 @@ class ResticProcess {
                              std::string("cannot run restic: ") + std::strerror(errno));
   }
 
-  // Passes restic's output on until it has taken `data`, or until its end.
+  Status TakeOutput(std::string_view data) {
+    if (!command_.answer) return command_.output ? command_.output(data) : Status();
+    line_ += data;
+    for (std::size_t end = 0; (end = line_.find('\n')) != std::string::npos;
+         line_.erase(0, end + 1)) {
+      if (line_.front() == kBlockRequest) {
+        request_ = base::DecodeBase64(std::string_view(line_).substr(1, end)).value_or("");
+      } else if (end > 0) {
+        SWARM_RETURN_IF_ERROR(command_.output(std::string_view(line_).substr(0, end + 1)));
+      }
+    }
+    return Status::Ok();
+  }
+
+  Status CheckProgress(Duration idle) const {
+    const std::string said = LastErrors();
+    if (CannotOpenRepository(said)) return ResticError(restic_.access, said);
+    if (idle <= command_.idle_timeout) return Status::Ok();
+    return {Code::kUnknown,
+            "the repository has not answered for " +
+                std::to_string(idle / std::chrono::seconds(1)) + " s" +
+                (said.empty() ? "" : ": " + ResticError(restic_.access, said).message())};
+  }
+
+  // Passes restic's output on until restic has taken `data`, or until its end or a request.
   Status Pump(std::string_view data, bool to_end) {
     constexpr std::chrono::milliseconds kTick(100);
-    for (Duration idle{}; output_ && (to_end || !data.empty());) {
+    for (Duration idle{}; output_ && ((to_end && request_.empty()) || !data.empty());) {
       SWARM_RETURN_IF_ERROR(restic_.check_wanted());
-      pollfd events[] = {{output_.get(), POLLIN, 0}, {input_.get(), POLLOUT, 0}};
+      pollfd events[] = {{output_.get(), POLLIN, 0},
+                         {data.empty() ? -1 : input_.get(), POLLOUT, 0}};
       idle = poll(events, 2, static_cast<int>(kTick.count())) > 0 ? Duration() : idle + kTick;
-      if (idle > command_.idle_timeout) {
-        return {Code::kUnknown, "the repository has not answered for " +
-                                    std::to_string(idle / std::chrono::seconds(1)) + " s"};
-      }
+      if (idle > Duration()) SWARM_RETURN_IF_ERROR(CheckProgress(idle));
       if (events[1].revents != 0) {
         const ssize_t size = write(input_.get(), data.data(), data.size());
         if (size > 0) data.remove_prefix(static_cast<std::size_t>(size));
@@ -168,8 +221,8 @@ class ResticProcess {
       if (events[0].revents == 0) continue;
       const ssize_t size = read(output_.get(), buffer_.data(), buffer_.size());
       if (size <= 0) output_.Reset();
-      if (size > 0 && command_.output)
-        SWARM_RETURN_IF_ERROR(command_.output({buffer_.data(), static_cast<std::size_t>(size)}));
+      if (size > 0)
+        SWARM_RETURN_IF_ERROR(TakeOutput({buffer_.data(), static_cast<std::size_t>(size)}));
     }
     return data.empty() ? Status() : Status(Code::kUnknown, "restic has not read all of its input");
   }
@@ -188,6 +241,8 @@ class ResticProcess {
   base::Fd control_;
   const base::Fd errors_ = base::MemoryFile();
   std::vector<base::Fd> files_;
+  std::string line_;     // the unfinished line of swarm-backup
+  std::string request_;  // empty: swarm-backup waits for no answer
   std::string buffer_ = std::string(std::size_t{128} * 1024, '\0');
 };
 
@@ -227,7 +282,8 @@ Status CheckAccess(const RepositoryAccess& access) {
   if (address.starts_with("s3:") && !(has("AWS_ACCESS_KEY_ID") && has("AWS_SECRET_ACCESS_KEY")))
     return bad(
         "S3 needs credentials\nhint: export AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY for this "
-        "command; sudo passes them on with -E");
+        "command; sudo passes them on with "
+        "--preserve-env=AWS_ACCESS_KEY_ID,AWS_SECRET_ACCESS_KEY");
   return Status::Ok();
 }
 
@@ -244,8 +300,13 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
             "the key does not open the repository\nhint: name the file with its key by --key-file",
             Cause::kWrongKey};
   const bool locked = has("is already locked");
-  const bool absent =
-      has("Is there a repository") && (has("not exist") || has("no such file") || has("404"));
+  // AWS says of a wrong key ID that it "does not exist in our records".
+  const bool refused = has("Access Key") || has("access key") || has("signature") ||
+                       has("Access Denied") || has("401 Unauthorized") || has("(401)") ||
+                       has("token has expired");
+  const bool absent = has("Is there a repository") && !has("Access Key") && !has("access key") &&
+                      (has("not exist") || has("no such file") || has("404"));
+  const bool untrusted = has("unknown authority");
   const bool full =
       has("no space left") || has("Insufficient Storage") || has("quota") || has("SSH_FX_FAILURE");
   // If ssh ends at once, restic may lose its message.
@@ -257,10 +318,21 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
   }
   std::vector<std::string> lines =
       base::SplitNonEmpty(said.substr(0, said.find("Is there a repository")), "\r\n");
+  // With --json, restic 0.18 wraps its errors.
+  for (std::string& line : lines) {
+    if (!line.starts_with("{\"message_type\"")) continue;
+    nlohmann::json wrapped = base::ParseJson(line.ends_with('}') ? line : line + "\"}");
+    if (wrapped.is_object() && wrapped["error"].is_object())
+      wrapped = nlohmann::json(wrapped["error"]);
+    if (wrapped.is_object() && wrapped["message"].is_string())
+      line = wrapped["message"].get<std::string>();
+  }
   // What is left are the cause, which comes first, and the outcome.
   std::erase_if(lines, [](const std::string& line) {
     return line.starts_with('\t') || line.find(' ') == std::string::npos;
   });
+  if (lines.size() > 1 && lines.back().find("retrying after") != std::string::npos)
+    lines = {lines.back().substr(lines.back().find(": ", lines.back().find("retrying after")) + 2)};
   if (lines.size() > 2) lines = {lines.front(), locked ? lines[1] : lines.back()};
   const std::string text = "restic: " + kit::PrintableLine(base::Join(lines, "; "), 600);
   if (locked)
@@ -270,6 +342,9 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
                 "the repository, run `swarmctl backup unlock`",
             Cause::kLocked};
   if (absent) return {Code::kNotFound, "there is no repository at its address: " + text};
+  if (untrusted)
+    return {Code::kUnknown, text + "\nhint: name the certificate of the server's CA with --cacert"};
+  if (refused) return {Code::kUnknown, text + "\nhint: check the storage's credentials"};
   if (ssh)
     return {Code::kUnknown, text +
                                 "\nhint: give a private key with --ssh-key, and the server's key "

@@ -24,6 +24,11 @@ struct ResticCommand {
   Sink output = nullptr;
   // For how long it may neither read nor write.
   Duration idle_timeout = std::chrono::minutes(10);
+  // If these are set, the program swarm-backup gets them, and runs restic.
+  std::vector<std::string> through_program{};
+  // Answers a request of that program, after `input` has returned.
+  std::function<Status(const std::string& request, const Sink& sink)> answer = nullptr;
+  std::vector<std::string> variables{};  // "NAME=value"
 };
 
 struct Restic {
@@ -31,8 +36,10 @@ struct Restic {
   std::string cache_folder;
   // Asked often. An error ends restic.
   std::function<Status()> check_wanted;
+  std::string program{};  // the path of swarm-backup
 
-  // NotFound: there is no repository. Unauthenticated: it has another key. Aborted: it is locked.
+  // NotFound: there is no repository. Unauthenticated: it has another key. Aborted: it is locked,
+  // or a file of the view is gone. Unimplemented: this machine cannot mount a view.
   Status Run(const ResticCommand& command) const;
 };
 

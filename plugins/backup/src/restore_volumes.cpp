@@ -1,7 +1,7 @@
 #include "restore_volumes.h"
 
 #include <algorithm>
-#include <set>
+
 #include "base/strings.h"
 #include "kit/text.h"
 #include "volumes/stored_copies.h"
@@ -11,104 +11,71 @@
 namespace swarm::backup {
 namespace {
 
-// A volume that is gone, as its backup knows it.
-Item ItemOf(const Backup& backup) {
-  Item item;
-  item.copy.mutable_volume()->set_name(backup.name());
-  item.copy.set_node_id(backup.node_id());
-  item.copy.set_hostname(backup.hostname());
-  item.copy.set_stack(backup.stack());
-  item.only_copy = backup.only_copy();
-  return item;
+// The path within the volume. That of a folder's file may begin with the folder.
+Result<std::string> PartOf(const api::BackupRequest& request, const Restoration& chosen) {
+  std::string path = request.part();
+  const std::string& folder = chosen.backup.name();
+  if (folder.starts_with('/') && path.starts_with(folder + "/")) path.erase(0, folder.size());
+  std::vector<std::string> names = base::SplitNonEmpty(path, "/");
+  std::erase(names, ".");
+  if (std::ranges::count(names, "..") > 0 || path.find('\0') != std::string::npos)
+    return Status(Code::kInvalidArgument, "--path must be a path within the volume, without ..");
+  return base::Join(names, "/");
 }
 
-// The copies that the request means, and for names without one, those that there were.
-Items MeantItems(Items items, const History& good, const api::BackupRequest& request) {
-  std::set<std::string> present;
-  // A name that has passed to another stack is not this stack's any more.
-  for (const Item& item : items) {
-    if (request.name().empty() || IsMeant(item, request)) present.insert(item.name());
-  }
-  std::erase_if(items,
-                [&](const Item& item) { return item.is_state() || !IsMeant(item, request); });
-  std::set<std::pair<std::string, std::string>> gone;
-  for (auto backup = good.rbegin(); backup != good.rend(); ++backup) {
-    const Item item = ItemOf(*backup);
-    if (backup->kind() > Backup::DUMP || present.contains(item.name()) || !IsMeant(item, request))
-      continue;
-    if (gone.emplace(item.name(), backup->node_id()).second) items.push_back(item);
-    if (item.only_copy) present.insert(item.name());
-  }
-  return items;
+// Such as "photos/1.jpg of volume shop_data as it was at 2031-05-17 08:30 UTC".
+std::string DescribeRestored(const Backup& backup, const std::string& name,
+                             const std::string& part) {
+  return (part.empty() ? "" : kit::PrintableLine(part, 200) + " of ") +
+         volumes::DescribeData(name) + (name == backup.name() ? " as it" : " as " + backup.name()) +
+         " was at " + kit::DateText(InstantOf(backup));
 }
 
-// `leaves_volume`: the files go elsewhere, so the guard of the volume is not asked.
-Result<std::vector<Restoration>> Choose(Job& job, const api::BackupSettings& settings,
-                                        const api::BackupRequest& request, bool leaves_volume) {
-  if (request.name().empty() && (leaves_volume || request.stack().empty()))
-    return Status(Code::kInvalidArgument, "name the volume");
-  job.Begin("opening the repository");
-  SWARM_ASSIGN_OR_RETURN(History good, job.Open(settings.repository()).List());
-  good = GoodBackups(std::move(good), request.at());
-  std::erase_if(good, [&job](const Backup& backup) { return !job.caller().Sees(backup.stack()); });
-  std::vector<Restoration> chosen;
-  std::vector<std::string> nodes;
-  for (const Item& item : MeantItems(CoverageOf(*job.Read(), settings, job.Now()), good, request)) {
-    const auto found = RestorationOf(good, item);
-    const Status usable =
-        found.ok() && request.name().empty() ? CheckHasFiles(*found) : found.status();
-    if (!usable.ok() && request.name().empty())
-      job.Warn(item.Describe() + " stays as it is: " + usable.message());
-    if (!usable.ok()) continue;
-    const bool leaves_slot = volumes::MayNameSlotVolume(item.name()) &&
-                             (leaves_volume || !item.copy.volume().has_slot());
-    if (!job.is_admin() && (found->backup.of_machine() || leaves_slot))
-      return Status(
-          Code::kPermissionDenied,
-          "only an admin can read the backup of a folder or of an image's VOLUME, such as " +
-              item.name() + "\nhint: name each of the other volumes");
-    chosen.push_back(*found);
-    nodes.push_back(item.copy.hostname());
+// A restore that has failed leaves a record without a volume, for a moment.
+bool Exists(const Reader& store, const std::string& name) {
+  return std::ranges::any_of(volumes::StoredCopies(store, name), [](const api::LocalVolume& copy) {
+    return copy.state() != api::LocalVolume::SET_ASIDE || copy.volume().has_created_at();
+  });
+}
+
+Status RestoreTogether(Job& job, const Repository& repository, const std::vector<Restoration>& all,
+                       const std::string& part) {
+  const Status status = RestoreVolumes(job, repository, all, true, part);
+  for (const auto& [backup, target] : all) {
+    const std::string& name = target.volume().name();
+    Item item;
+    item.copy = target;
+    item.only_copy = volumes::StoredCopies(*job.Read(), name).size() <= 1;
+    if (status.ok())
+      job.Report("Restored " + DescribeRestored(backup, name, part),
+                 part.empty() ? &backup : nullptr);
+    if (status.ok() ? StatusOf(*job.Read(), name, target.node_id()).restored().has_failed_at()
+                    : job.has_lost_client() && job.CheckWanted().ok()) {
+      SWARM_RETURN_IF_ERROR(job.Record({item}, &api::BackupStatus::mutable_restored,
+                                       status.ok() ? Result<WallTime>(job.Now()) : status));
+    }
+    if (status.ok() && part.empty() && backup.file_bytes() > 0 &&
+        StatusOf(*job.Read(), name, target.node_id()).has_last_full()) {
+      SWARM_RETURN_IF_ERROR(
+          job.ChangeStatus(item, [](api::BackupStatus& now) { now.clear_last_full(); }));
+    }
   }
-  if (chosen.empty()) {
-    return Status(Code::kNotFound, "there is no such backup" +
-                                       std::string(request.has_at() ? " until that time" : "") +
-                                       "\nhint: `swarmctl backup ls --all` lists the backups. Name "
-                                       "a folder by its whole path, and a stack with --stack");
-  }
-  if (request.name().empty() || chosen.size() == 1) return chosen;
-  return Status(Code::kFailedPrecondition,
-                "there are backups of " + request.name() +
-                    " from several nodes: " + kit::PrintableLine(base::Join(nodes, ", "), 200) +
-                    "\nhint: choose one with --node NODE");
+  return status;
 }
 
 }  // namespace
 
-Result<Restoration> RestorationOf(const History& good, const Item& item) {
-  const Backup* newest = NewestOf(good, item.name(), item.copy.node_id(), item.only_copy);
-  if (newest == nullptr) return Status(Code::kNotFound, "it has no backup");
-  return Restoration{*newest, item.copy};
-}
-
-Status CheckHasFiles(const Restoration& restoration) {
-  if (restoration.backup.kind() == Backup::VOLUME) return Status::Ok();
-  const std::string& name = restoration.backup.name();
-  return {Code::kFailedPrecondition,
-          "the backup of " + name +
-              " is a dump, which only its program can load\nhint: `swarmctl backup export " + name +
-              " FILE` gets it. If a task waits for the lost volume, `swarmctl volume forget " +
-              name + "` lets it start empty"};
-}
-
 Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<Restoration>& all,
-                      bool as_caller) {
+                      bool as_caller, const std::string& part) {
   api::ImportLocalVolumeRequest first;
+  if (!part.empty() && Exists(*job.Read(), all.front().target.volume().name()))
+    first.set_part(part);
   for (const Restoration& one : all) {
     SWARM_RETURN_IF_ERROR(CheckHasFiles(one));
     api::LocalVolume& target = *first.add_restored();
     target.mutable_volume()->set_name(one.target.volume().name());
-    target.mutable_volume()->mutable_size()->set_disk_bytes(one.backup.disk_bytes());
+    if (part.empty())
+      target.mutable_volume()->mutable_size()->set_disk_bytes(one.backup.disk_bytes());
     target.set_node_id(one.target.node_id());
     target.set_hostname(one.target.hostname());
     target.set_stack(one.target.stack());
@@ -126,9 +93,9 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
     return job.Send(*stream, Payload::Of(std::move(piece)));
   };
   for (const Restoration& one : all) {
-    job.Begin("reading the backup of " + one.backup.name(), one.backup.file_bytes(),
-              &one.backup.stack());
-    SWARM_RETURN_IF_ERROR(repository.Read(one.backup, send));
+    job.Begin("reading the backup of " + one.backup.name(),
+              part.empty() ? one.backup.file_bytes() : 0, &one.backup.stack());
+    SWARM_RETURN_IF_ERROR(repository.Read(one.backup, send, {.path = part}));
     SWARM_RETURN_IF_ERROR(send({}));
   }
   for (;;) {
@@ -139,12 +106,39 @@ Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<
   }
 }
 
+Status RestoreAndReport(Job& job, const Repository& repository, std::vector<Restoration> all,
+                        const std::string& part) {
+  // The backup of a folder has the folders within it. Those with a newer backup follow afterwards.
+  while (!all.empty()) {
+    std::vector<Restoration> outermost;
+    std::vector<Restoration> later;
+    for (const Restoration& one : all) {
+      const auto contains = [&one](const Restoration& other) {
+        return other.target.node_id() == one.target.node_id() &&
+               one.target.volume().name().starts_with(other.target.volume().name() + "/");
+      };
+      const auto replaces = [&](const Restoration& other) {
+        return contains(other) && other.backup.instant_ms() >= one.backup.instant_ms();
+      };
+      if (std::ranges::none_of(all, replaces))
+        (std::ranges::any_of(all, contains) ? later : outermost).push_back(one);
+    }
+    SWARM_RETURN_IF_ERROR(RestoreTogether(job, repository, outermost, part));
+    all = std::move(later);
+  }
+  return Status::Ok();
+}
+
 Status ListBackups(Job& job, const api::ListBackupsRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_ASSIGN_OR_RETURN(History all, job.Open(settings.repository()).List());
-  for (Backup& backup : GoodBackups(std::move(all))) {
-    if (!job.caller().Sees(backup.stack()) ||
-        (!request.name().empty() && !HasDataOf(backup, request.name())))
+  SWARM_ASSIGN_OR_RETURN(History all, VisibleBackups(job, job.Open(settings)));
+  const auto copies = volumes::StoredCopies(*job.Read(), request.name());
+  for (Backup& backup : all) {
+    const auto is_history = [&](const api::LocalVolume& copy) {
+      return job.caller().Sees(copy.stack()) && IsOfOrigin(backup, copy);
+    };
+    if (!request.name().empty() && !HasDataOf(backup, request.name()) &&
+        std::ranges::none_of(copies, is_history))
       continue;
     api::BackupProgress message;
     *message.mutable_backup() = std::move(backup);
@@ -156,41 +150,42 @@ Status ListBackups(Job& job, const api::ListBackupsRequest& request) {
 Status RestoreFromBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   const std::string& new_name = request.new_name();
-  SWARM_ASSIGN_OR_RETURN(auto chosen, Choose(job, settings, request, !new_name.empty()));
+  SWARM_ASSIGN_OR_RETURN(auto chosen, ChooseBackups(job, settings, request, !new_name.empty()));
+  SWARM_ASSIGN_OR_RETURN(const std::string part, PartOf(request, chosen.front()));
+  api::LocalVolume& target = chosen.front().target;
   if (!new_name.empty()) {
     SWARM_RETURN_IF_ERROR(volumes::CheckVolumeName(new_name));
-    for (const api::LocalVolume& copy : volumes::StoredCopies(*job.Read(), new_name)) {
-      // A restore that has failed leaves a record without a volume, for a moment.
-      if (copy.state() == api::LocalVolume::SET_ASIDE && !copy.volume().has_created_at()) continue;
+    if (Exists(*job.Read(), new_name)) {
       return {Code::kAlreadyExists,
               "volume " + new_name + " exists already\nhint: give --as a new name"};
     }
-    api::LocalVolume& target = chosen.front().target;
     target.mutable_volume()->set_name(new_name);
     if (job.is_admin() && !new_name.starts_with(target.stack() + "_")) target.clear_stack();
+  } else if (!part.empty() && !Exists(*job.Read(), target.volume().name())) {
+    return {Code::kFailedPrecondition,
+            volumes::DescribeData(target.volume().name()) +
+                " no longer exists\nhint: leave out --path, or make a new volume with --as"};
   }
-  SWARM_RETURN_IF_ERROR(RestoreVolumes(job, job.Open(settings.repository()), chosen, true));
-  for (const auto& [backup, target] : chosen)
-    job.Report("Restored " + volumes::DescribeData(target.volume().name()) + " as it was at " +
-                   kit::DateText(InstantOf(backup)),
-               &backup);
-  return Status::Ok();
+  job.OutliveClient();
+  return RestoreAndReport(job, job.Open(settings), chosen, part);
 }
 
 Status ExportBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_ASSIGN_OR_RETURN(const auto chosen, Choose(job, settings, request, true));
+  SWARM_ASSIGN_OR_RETURN(const auto chosen, ChooseBackups(job, settings, request, true));
+  SWARM_ASSIGN_OR_RETURN(const std::string part, PartOf(request, chosen.front()));
   const Backup& backup = chosen.front().backup;
-  job.Begin("reading the backup of " + backup.name(), backup.file_bytes());
-  SWARM_RETURN_IF_ERROR(job.Open(settings.repository()).Read(backup, [&job](std::string_view data) {
+  job.Begin("reading the backup of " + backup.name(), part.empty() ? backup.file_bytes() : 0);
+  const Sink send = [&job](std::string_view data) {
     api::BackupProgress message;
     message.set_data(std::string(data));
     job.Advance(data.size());
     return job.Tell(std::move(message));
-  }));
-  job.Report("Exported " + volumes::DescribeData(backup.name()) + " as it was at " +
-                 kit::DateText(InstantOf(backup)),
-             &backup);
+  };
+  SWARM_RETURN_IF_ERROR(
+      job.Open(settings).Read(backup, send, {.path = part, .unwraps_file = true}));
+  job.Report("Exported " + DescribeRestored(backup, backup.name(), part),
+             part.empty() ? &backup : nullptr);
   return Status::Ok();
 }
 

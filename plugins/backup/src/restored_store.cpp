@@ -116,6 +116,8 @@ void RecordRecovery(const FetchedState& fetched, const std::string& own,
     auto settings = kSettings.In(secret);
     if (!settings) continue;
     *settings->mutable_repository() = fetched.access;
+    settings->set_generation(fetched.generation);
+    settings->clear_superseded_at();
     secret.mutable_spec()->set_data(settings->SerializeAsString());
   }
   PutObject(kRecoveryId, header, now, objects->mutable_extensions())

@@ -1,4 +1,4 @@
-// Makes backups, and removes those that have expired. Threading: [blocking].
+// Makes backups. Threading: [blocking].
 #pragma once
 
 #include "job.h"

@@ -24,6 +24,13 @@ inline constexpr kit::RecordKind kRecoveryKind = {
     .id_of_kind = [](const std::string&) { return std::string(kRecoveryId); }};
 inline constexpr kit::Records<api::Recovery> kRecovery(kRecoveryKind);
 
+// By the DerivedId of the volume's name.
+inline constexpr kit::Records<api::LastBackupPolicy> kLastPolicies(
+    {.kind = "swarmd.backup-policy",
+     .prefix = "swarm-last-backup-policy-",
+     .description = "The backup labels of removed services.",
+     .max_count = kit::kNoLimit});
+
 inline Result<api::BackupSettings> SettingsOf(const Reader& store) {
   if (auto settings = kSettings.Get(store, kOnlyKey)) return *std::move(settings);
   return Status(Code::kFailedPrecondition,

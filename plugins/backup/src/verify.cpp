@@ -5,6 +5,7 @@
 #include "node_calls.h"
 #include "recovery.h"
 #include "save.h"
+#include "save_volumes.h"
 #include "swarmkit/v1/control.pb.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
@@ -35,17 +36,6 @@ std::vector<api::LocalVolume> ScratchVolumes(const Reader& store) {
 }
 
 Status Discard(std::string_view /*data*/) { return Status::Ok(); }
-
-bool Mounts(const pb::Mount& mount, const Item& item) {
-  if (item.copy.volume().has_slot())
-    return volumes::CleanPath(mount.target()) == item.copy.volume().slot().target();
-  const std::string source =
-      mount.type() == pb::Mount::BIND ? volumes::CleanPath(mount.source()) : mount.source();
-  const std::size_t placeholder = source.find("{{");
-  if (placeholder == std::string::npos) return source == item.name();
-  return item.name().starts_with(source.substr(0, placeholder)) &&
-         item.name().ends_with(source.substr(source.rfind('}') + 1));
-}
 
 Status RemoveScratchServices(Job& job) {
   for (const ServicePtr& service : ScratchServices(*job.Read())) {
@@ -89,16 +79,25 @@ Result<std::string> VerifyVolumes(Job& job, const Repository& repository, const 
         scratch.emplace_back(std::string(kScratchPrefix) + job.NewId()));
     one.target.clear_stack();
   }
-  SWARM_RETURN_IF_ERROR(RestoreVolumes(job, repository, all, false));
+  std::map<std::string, ServicePtr> users;
+  for (const Item& item : group) users.insert(item.writers.begin(), item.writers.end());
+  const Status restored = RestoreVolumes(job, repository, all, false);
+  const auto has_check = [](const auto& user) {
+    return !PolicyOf(user.second->spec()).check.empty();
+  };
+  if (restored.code() == Code::kResourceExhausted && std::ranges::none_of(users, has_check)) {
+    for (const Restoration& one : all) SWARM_RETURN_IF_ERROR(repository.Read(one.backup, Discard));
+    return std::string("it can be read whole, but its node has no room to restore it");
+  }
+  SWARM_RETURN_IF_ERROR(restored);
   for (const auto& [backup, target] : all) {
     Backup found;
-    SWARM_RETURN_IF_ERROR(Checksum(job, target, "", &found));
+    SWARM_RETURN_IF_ERROR(backup.by_file() ? ChecksumByFile(job, target, &found)
+                                           : Checksum(job, target, "", &found));
     if (found.checksum() != backup.checksum() || found.file_bytes() != backup.file_bytes())
       return Status(Code::kDataLoss, "the restored files of " + backup.name() +
                                          " differ from those that were saved");
   }
-  std::map<std::string, ServicePtr> users;
-  for (const Item& item : group) users.insert(item.writers.begin(), item.writers.end());
   std::string result = "its checksum is right";
   for (const auto& [name, service] : users) {
     const Policy policy = PolicyOf(service->spec());
@@ -116,8 +115,8 @@ Result<std::string> VerifyState(Job& job, const Repository& repository, const Hi
                                 const Backup& state) {
   SWARM_RETURN_IF_ERROR(ReadState(repository, state).status());
   for (const std::string& id : state.images()) {
-    const auto image = std::ranges::find(good, id, &Backup::id);
-    if (image == good.end()) return Status(Code::kDataLoss, "the repository lacks the image " + id);
+    const Backup* image = FindById(good, id);
+    if (image == nullptr) return Status(Code::kDataLoss, "the repository lacks the image " + id);
     SWARM_RETURN_IF_ERROR(repository.Read(*image, Discard).WithContext("image " + image->name()));
   }
   job.Begin("checking the repository");
@@ -215,7 +214,7 @@ Status RemoveScratch(Job& job) {
 
 Status VerifyGroups(Job& job, const api::BackupSettings& settings,
                     const std::vector<Items>& groups) {
-  const Repository repository = job.Open(settings.repository());
+  const Repository repository = job.Open(settings);
   job.Begin("opening the repository");
   SWARM_ASSIGN_OR_RETURN(History good, repository.List());
   good = GoodBackups(std::move(good));
@@ -227,7 +226,10 @@ Status VerifyGroups(Job& job, const api::BackupSettings& settings,
         SWARM_ASSIGN_OR_RETURN(all.emplace_back(), RestorationOf(good, item));
         // A check could read what another volume of this name has had.
         const Backup& backup = all.back().backup;
-        if (backup.stack() != item.copy.stack() || backup.of_machine() != item.is_of_machine())
+        if (backup.name() != item.name() && backup.kind() != Backup::DUMP)
+          return Status(Code::kNotFound, "it has no backup");
+        if (StackWithRights(*job.Read(), backup) != item.copy.stack() ||
+            backup.of_machine() != item.is_of_machine())
           return Status(Code::kNotFound, "it has no backup");
       }
       SWARM_ASSIGN_OR_RETURN(const std::string result,

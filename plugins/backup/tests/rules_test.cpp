@@ -4,12 +4,14 @@
 
 #include <random>
 
+#include "base/encoding.h"
 #include "base/json.h"
 #include "fakes/world.h"
 #include "problems.h"
 #include "stored.h"
 #include "swarm/times.h"
 #include "verify.h"
+#include "volumes/file_list.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::backup {
@@ -49,6 +51,15 @@ TEST(BackupRetention, TheDumpOfALostNodeStays) {
               ElementsAre("a2"));
 }
 
+TEST(BackupRetention, TheDumpOfADeletedVolumeStays) {
+  const std::string of_new_volume =
+      "kind: DUMP changed_since: " + std::to_string(Made("a", 3).instant_ms() / 1000);
+  EXPECT_THAT(Expired({Made("a", 1, "kind: DUMP"), Made("a", 2, "kind: DUMP changed_since: 1"),
+                       Made("a", 4, of_new_volume), Made("a", 5, of_new_volume)},
+                      {}),
+              ElementsAre("a1", "a4"));
+}
+
 TEST(BackupRetention, AnImageStaysWithTheStatesThatNeedIt) {
   EXPECT_THAT(Expired({Made("i", 1, "kind: IMAGE"), Made("i", 2, "kind: IMAGE"),
                        Made("s", 3, "kind: CLUSTER images: ['i1', 'i2']"),
@@ -81,6 +92,55 @@ TEST(BackupRetention, NeverTakesTheLastGoodOrTheLastFullBackup) {
     }
   }
   EXPECT_GT(removed, 500U);
+}
+
+TEST(BackupRetention, AShorterRuleDoesNotEndWhatWasPromised) {
+  History all;
+  for (const int hour : {3, 27, 51}) all.push_back(Made("a", hour, "keep: 'daily=5'"));
+  for (int hour = 52; hour < 60; ++hour) all.push_back(Made("a", hour));
+  EXPECT_THAT(Expired(all, {}), ElementsAre("a52", "a53", "a54", "a55", "a56", "a57", "a58"));
+  // The schedule of the promise would have made three more backups by now.
+  all = {all[0], all[1], all[2], Made("a", 52), Made("a", 124)};
+  EXPECT_THAT(Expired(all, {}), ElementsAre("a3", "a52"));
+}
+
+TEST(BackupRetention, ADeployersRequestsPushOutNoOtherBackup) {
+  History all = {Made("a", 1, "keep: 'last=2'"), Made("a", 2, "keep: 'last=2'")};
+  for (const int hour : {3, 4, 5})
+    all.push_back(Made("a", hour, "keep: 'last=2' by_deployer: true"));
+  EXPECT_THAT(Expired(all, {}), ElementsAre("a3"));
+}
+
+TEST(BackupHistory, ARecoveredClusterContinuesOnlyWhatItHasRestored) {
+  History all = {Made("a", 1), Made("a", 2), Made("g", 3, "kind: GENERATION generation: 1"),
+                 Made("a", 4)};
+  all[2].set_continues_until_ms(all[0].instant_ms());
+  MarkOtherClusters(1, &all);
+  EXPECT_EQ(NewestOf(GoodBackups(all), "a", "", true)->id(), "a1");
+  all.push_back(Made("a", 5, "generation: 1"));
+  EXPECT_THAT(Expired(all, {}), ElementsAre("a1"));
+  MarkOtherClusters(0, &all);
+  EXPECT_EQ(NewestOf(GoodBackups(all), "a", "", true)->id(), "a4");
+}
+
+// Backups contain this encoding.
+TEST(BackupFileList, KeepsItsEncodingAndSurvivesDamage) {
+  std::string bytes;
+  Encode(volumes::ListedFile{.depth = 2, .name = "a", .mode = 0100644, .size = 300, .links = 1},
+         &bytes);
+  EXPECT_EQ(base::EncodeHex(bytes), "020161a483020000ac0200000000000100000000");
+  for (unsigned seed = 0; seed < 2000; ++seed) {
+    std::mt19937 random(seed);
+    std::string damaged = bytes;
+    damaged.replace(random() % bytes.size(), random() % 4, random() % 12,
+                    static_cast<char>(random()));
+    std::string_view rest = damaged;
+    volumes::ListedFile file;
+    if (!Decode(&rest, &file)) continue;
+    std::string again;
+    Encode(file, &again);
+    EXPECT_LE(again.size(), damaged.size() - rest.size()) << seed;
+  }
 }
 
 TEST(BackupRetention, RefusesWhatWouldKeepNothing) {
@@ -131,6 +191,12 @@ TEST(BackupAccess, RunsNoOtherProgramAndShowsNoCredential) {
               Not(HasSubstr("hidden")));
 }
 
+TEST(BackupAccess, AnErrorInJsonIsUnwrapped) {
+  EXPECT_EQ(ResticError({}, R"({"message_type":"exit_error","code":1,"message":"Fatal: no luck"})")
+                .message(),
+            "restic: Fatal: no luck");
+}
+
 TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
   const auto service = FromText<pb::ServiceSpec>(R"(
     annotations { name: 'db' labels { key: 'swarm.domain' value: 'a.test' } }
@@ -174,6 +240,31 @@ TEST(BackupCoverage, AReadOnlyFolderIsSavedOnlyIfItIsAProjects) {
     not_covered[item.name()] = item.not_covered;
   EXPECT_EQ(not_covered.at("/shop/site"), "");
   EXPECT_THAT(not_covered.at("/etc/ssl"), HasSubstr("read-only folder"));
+}
+
+TEST(BackupCoverage, ADumpDoesNotStandForTheOnlyVolumeThatNobodyElseWrites) {
+  fakes::World world;
+  const auto add = [&world](const std::string& name, const std::string& spec) {
+    world.AddService(name, 1, [&spec](pb::Service& service) {
+      service.mutable_spec()->MergeFrom(FromText<pb::ServiceSpec>(spec));
+    });
+  };
+  add("app", R"(annotations { labels { key: 'swarm.backup.dump' value: 'dump' } }
+                task { container { mounts { type: VOLUME source: 'db' target: '/db' }
+                                   mounts { type: VOLUME source: 'uploads' target: '/up' } } })");
+  add("worker", "task { container { mounts { type: VOLUME source: 'db' target: '/db' } } }");
+  constexpr kit::Records<api::LocalVolume> kCopies(
+      {.kind = volumes::kCopyKind, .prefix = "copy-", .description = "copies"});
+  for (const std::string name : {"db", "uploads"}) {
+    const auto copy =
+        FromText<api::LocalVolume>("node_id: 'n1' volume { path: '/v' name: '" + name + "' }");
+    world.Write([&](Transaction& tx) { return kCopies.Put(tx, name, copy); });
+  }
+  std::vector<std::string> dumps;
+  for (const Item& item : CoverageOf(*world.view(), {}, {})) {
+    if (item.dumper) dumps.push_back(item.name());
+  }
+  EXPECT_THAT(dumps, ElementsAre("app.dump"));
 }
 
 TEST(BackupProblems, AgeAloneIsOneAlthoughNothingHasFailed) {

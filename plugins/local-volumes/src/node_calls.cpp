@@ -61,7 +61,7 @@ void NodeCalls::Ask(const NodeRequest& request, Function<void(Result<Listing>)> 
     return AskInHalves(request, std::move(done));
   CallOptions options;
   // These can take as long as the volume is large.
-  if (request.action() != NodeRequest::MEASURE && request.action() != NodeRequest::EXCHANGE)
+  if (request.action() != NodeRequest::MEASURE && request.action() < NodeRequest::EXCHANGE)
     options.timeout = kNodeTimeout;
   if (request.action() == NodeRequest::PROBE) options.timeout = kProbeTimeout;
   calls_.emplace(++next_id_, Call{Open(request, std::move(options)), std::move(done)});

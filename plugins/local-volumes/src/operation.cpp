@@ -93,12 +93,15 @@ void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
       nodes.insert(staged.node_id());
     }
     unfinished_ = plan_.staged;
+    for (const std::string& node : nodes) Add([this, node] { CheckExchange(node); });
     for (const Copy& target : plan_.targets) Add([this, &target] { StopUsersOf(target); });
     for (const Copy& target : plan_.targets) {
       Add([this, &target] { WaitForUsers(target); });
       if (!target.volume().preexisting()) Add([this, &target] { Provide(target); });
     }
-    if (plan_.targets.size() > 1) Add([this] { MarkTargets(); });
+    if (const Copy& first = plan_.targets.front();
+        plan_.targets.size() > 1 || IsFolder(first) || !first.volume().options().empty())
+      Add([this] { MarkTargets(); });
     for (const std::string& node : nodes) Add([this, node] { Exchange(node, false); });
     for (Copy& target : plan_.targets) Add([this, &target] { Measure(target); });
     Add([this, request] {
@@ -224,13 +227,17 @@ void Operation::Report(Step step, const std::string& warning) {
 
 void Operation::StopUsersOf(const Copy& copy) {
   context_.Update(
-      [copy, now = context_.Now()](Transaction& tx) { return StopUsers(tx, copy, now); },
+      [copy, now = context_.Now()](Transaction& tx) {
+        return StopTasks(tx, NodeUsers(tx, copy.node_id()).Within(copy.volume()), now);
+      },
       InStep([this](const Status& status) { Next(status); }));
 }
 
 void Operation::WaitForUsers(const Copy& copy) {
   const ViewPtr view = context_.Read();
-  if (NodeUsers(*view, copy.node_id()).Of(copy.volume()).empty()) return Next();
+  const NodeUsers users(*view, copy.node_id());
+  const bool restores = !plan_.staged.empty();
+  if ((restores ? users.Within(copy.volume()) : users.Of(copy.volume())).empty()) return Next();
   if (const Copy::NodeState state = StateOfNode(*view, copy.node_id()); state >= Copy::DOWN) {
     return Next({Code::kFailedPrecondition, "the tasks of " + Describe(copy) +
                                                 " have not ended: the node " + StateText(state)});
@@ -298,7 +305,8 @@ void Operation::Provide(const Copy& target) {
              }));
 }
 
-// No switch of several folders is atomic, so the store says that one is under way.
+// The switch of several volumes, or of a folder with a mount point, is not atomic. So the store
+// says that one is under way.
 void Operation::MarkTargets() {
   for (const Copy& target : plan_.targets) {
     const auto stored = GetCopy(*context_.Read(), NameOf(target), target.node_id());
@@ -309,19 +317,37 @@ void Operation::MarkTargets() {
       InStep([this](const Status& status) { Next(status); }));
 }
 
-void Operation::Exchange(const std::string& node_id, bool undoes) {
-  // From here on, a staged copy may have the only files of its target.
-  cancellable_ = false;
-  if (!undoes) unfinished_.clear();
+NodeRequest Operation::ExchangeRequest(const std::string& node_id) const {
   NodeRequest request;
   request.set_node_id(node_id);
-  request.set_action(NodeRequest::EXCHANGE);
+  request.set_action(plan_.part.empty() ? NodeRequest::EXCHANGE : NodeRequest::EXCHANGE_PART);
+  request.set_part(plan_.part);
   for (std::size_t i = 0; i < plan_.targets.size(); ++i) {
     if (plan_.targets[i].node_id() != node_id) continue;
     (request.has_volume() ? request.add_others() : request.mutable_volume())
         ->set_name(NameOf(plan_.staged[i]));
     request.add_others()->set_name(NameOf(plan_.targets[i]));
   }
+  return request;
+}
+
+// The check also fails for a target that does not exist yet, and on a node of release 0.4.0. That
+// node can still exchange whole volumes.
+void Operation::CheckExchange(const std::string& node_id) {
+  NodeRequest request = ExchangeRequest(node_id);
+  request.set_action(NodeRequest::EXCHANGE_CHECK);
+  calls_.Ask(request, InStep([this](const Result<Listing>& checked) {
+               const bool counts =
+                   !plan_.part.empty() || checked.status().code() == Code::kResourceExhausted;
+               Next(counts ? checked.status().WithContext("no task was stopped") : Status::Ok());
+             }));
+}
+
+void Operation::Exchange(const std::string& node_id, bool undoes) {
+  // From here on, a staged copy may have the only files of its target.
+  cancellable_ = false;
+  if (!undoes) unfinished_.clear();
+  const NodeRequest request = ExchangeRequest(node_id);
   calls_.Ask(request, InStep([this, node_id, undoes](const Result<Listing>& done) {
                if (done.ok() && !undoes) exchanged_.push_back(node_id);
                const Code code = done.status().code();
@@ -351,7 +377,8 @@ void Operation::KeepReplaced(const Copy& staged, const Copy& target) {
                    found->front().size().entries() == 0)
                  return Delete(staged, true);
                Report(progress_.step(),
-                      "the former files of " + NameOf(target) +
+                      "the former files of " + (plan_.part.empty() ? "" : plan_.part + " in ") +
+                          NameOf(target) +
                           (staged.has_expires_at() ? " are set aside for seven days, as "
                                                    : " are set aside as ") +
                           Describe(staged));

@@ -63,6 +63,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void SendChanges(const Copy& source, const Copy& target);
   void Provide(const Copy& target);
   void MarkTargets();
+  void CheckExchange(const std::string& node_id);
   void Exchange(const std::string& node_id, bool undoes);
   void KeepReplaced(const Copy& staged, const Copy& target);
   void Stream(const Copy* source, const Copy* target, bool replace,
@@ -72,6 +73,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void Delete(const Copy& copy, bool may_fail);
   void End();
 
+  NodeRequest ExchangeRequest(const std::string& node_id) const;
   void Answer();
   void Finish(const Status& status);
 

@@ -340,6 +340,14 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
                                const std::vector<VolumeMount>& mounts) {
   Copies candidates = own;
   for (const VolumeMount& mount : mounts) {
+    // The restore of a folder replaces all paths within it.
+    for (std::size_t end = mount.name.find('/', 1); end != std::string::npos;
+         end = mount.name.find('/', end + 1)) {
+      for (Copy& copy : FindCopies(store, Locked(mount.name.substr(0, end)))) {
+        if (copy.partly_restored() || copy.operation() == "restored")
+          candidates.push_back(std::move(copy));
+      }
+    }
     if (std::ranges::find(own, mount.name, &NameOf) != own.end()) continue;
     for (Copy& copy : FindCopies(store, Locked(mount.name))) candidates.push_back(std::move(copy));
   }

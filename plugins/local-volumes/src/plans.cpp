@@ -199,6 +199,16 @@ Result<Copy> SourceOfCopying(const Reader& store, const api::CopyLocalVolumeRequ
   return ChooseCopy(store, name, request.node_id(), false, "--from");
 }
 
+void InheritOrigins(const Copy& source, WallTime now, Copy* target) {
+  constexpr int kMaxOrigins = 8;
+  const auto& earlier = source.origins();
+  target->mutable_origins()->Assign(earlier.begin() + std::max(0, earlier.size() + 1 - kMaxOrigins),
+                                    earlier.end());
+  Copy::Origin& origin = *target->add_origins();
+  origin.set_name(NameOf(source));
+  SetTimestamp(now, origin.mutable_copied_at());
+}
+
 Result<Plan> TakeBack(Transaction& tx, Copy copy) {
   if (Counts(copy) || copy.has_expires_at())
     return Cannot("copy", copy, "the new volume needs another name");
@@ -456,6 +466,13 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
   SWARM_RETURN_IF_ERROR(CheckName(name));
   SWARM_ASSIGN_OR_RETURN(const Copy source, SourceOfCopying(tx, request));
   SWARM_RETURN_IF_ERROR(Cannot("copy", source, WhyUnreadable(tx, source)));
+  if (request.replace() && !Counts(source) &&
+      NameOf(source).find(kReplacedPart) != std::string::npos) {
+    return Cannot("copy", source,
+                  "it has only one path of its volume, so the other files would be lost\nhint: "
+                  "`swarmctl volume export " +
+                      NameOf(source) + " FILE` gets its files");
+  }
   Copies existing = RankedCopies(tx, name);
   const auto is_beside = [&source](const Copy& copy) { return copy.node_id() == source.node_id(); };
   if (name == NameOf(source)) std::erase_if(existing, is_beside);
@@ -476,6 +493,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
     target.mutable_volume()->set_executor(source.volume().executor());
   if (!request.replace())
     SWARM_RETURN_IF_ERROR(CheckAbsent(tx, target, "add --replace to overwrite it"));
+  if (name != NameOf(source)) InheritOrigins(source, now, &target);
   Plan plan{.sources = {source}, .targets = {target}, .keeps_sources = true};
   if (std::ranges::any_of(UsersOf(tx, source),
                           [](const TaskPtr& task) { return IsWanted(*task); })) {
@@ -502,6 +520,7 @@ Status Switch(Transaction& tx, const Plan& plan, WallTime now) {
     target.clear_expires_at();
     target.clear_partly_restored();
     SetTimestamp(now, target.mutable_refilled_at());
+    if (!written.origins().empty()) *target.mutable_origins() = written.origins();
     SetReported(written.volume(), &target);
     target.set_state(Copy::PRESENT);
     auto source = i < plan.sources.size() && !plan.keeps_sources
@@ -509,6 +528,7 @@ Status Switch(Transaction& tx, const Plan& plan, WallTime now) {
                       : std::nullopt;
     if (source) {
       SWARM_RETURN_IF_ERROR(GiveUpKeptUsers(tx, *source));
+      *target.mutable_origins() = source->origins();
       if (source->operation() == "moved") {
         target.set_partly_restored(source->partly_restored());
         target.clear_refilled_at();

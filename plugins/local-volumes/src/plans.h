@@ -11,6 +11,9 @@
 
 namespace swarm::local_volumes {
 
+// In the name of a copy that has only the path that a restore has replaced.
+inline constexpr const char* kReplacedPart = ".replaced-part-";
+
 struct Plan {
   // What is read, removed or superseded.
   Copies sources{};
@@ -21,6 +24,7 @@ struct Plan {
   bool keeps_sources = false;  // they are not superseded
   // Of a restore: each gets the archive for the target at its index, and later that target's files.
   Copies staged{};
+  std::string part{};    // of a restore: the only path that is replaced within the target
   std::string in_use{};  // of an export that stops nothing: who uses the source
 };
 

@@ -51,14 +51,14 @@ bool IsReady(const Reader& store, const pb::Node& node) {
 }
 
 // Whether the service would not do the same on another machine.
-bool UsesMachine(const Reader& store, const ServicePtr& service) {
+bool UsesMachine(const Reader& store, const ServicePtr& service, bool counts_volumes) {
   const pb::ServiceSpec& spec = service->spec();
   const pb::ContainerSpec& container = spec.task().container();
-  const auto is_local = [&service](const pb::Mount& mount) {
+  const auto is_local = [&](const pb::Mount& mount) {
     if (mount.type() == pb::Mount::BIND)
       return !IsDisposable(*service) || !volumes::MayHoldData(mount.source());
     const pb::Driver& driver = mount.volume_options().driver_config();
-    return mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
+    return counts_volumes && mount.type() == pb::Mount::VOLUME && !mount.source().empty() &&
            !IsDisposable(*service) && volumes::IsOnLocalDisk(driver.name(), driver.options());
   };
   const auto is_host_network = [&store](const pb::NetworkAttachmentConfig& use) {
@@ -333,9 +333,11 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
     if (allowed && is_ready && fits) by_data.nodes = {node->id()};
     return by_data;
   }
-  const bool uses_machine = by_rule
-                                ? (is_named || IsInProject(*service)) && UsesMachine(store, service)
-                                : has_port && is_named;
+  // A volume that a lost node still has holds the task by itself, and a forgotten one must not.
+  const bool counts_volumes = is_named || !last || StateOfNode(store, node->id()) < Copy::DOWN;
+  const bool uses_machine =
+      by_rule ? (is_named || IsInProject(*service)) && UsesMachine(store, service, counts_volumes)
+              : has_port && is_named;
   // A first task may go elsewhere if the scheduler finds a lack that the plan has not foreseen.
   const bool belongs = last ? last->node_id == node->id() : !is_ready;
   const bool waits = uses_machine && ((is_named && (has_port || allowed || !is_ready)) ||

@@ -72,7 +72,8 @@ Result<NodePtr> NewHomeOf(const Reader& store, const Copies& lost, const Copies&
 }
 
 // "shop_db.replaced-1", which belongs to the same stack by its name.
-Copy StagingFor(const Reader& store, const Copy& target, const Copies& planned, WallTime now) {
+Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallTime now) {
+  const Copies& planned = plan.staged;
   std::string stem = NameOf(target);
   // The guard asks more of a deployer for these than for a plain volume.
   const bool is_for_admins =
@@ -83,7 +84,9 @@ Copy StagingFor(const Reader& store, const Copy& target, const Copies& planned, 
   }
   Copy staged = NewCopy("", *NodeOf(store, target), Copy::SET_ASIDE);
   for (int number = 1; NameOf(staged).empty(); ++number) {
-    const std::string name = stem.substr(0, 180) + ".replaced-" + std::to_string(number);
+    const std::string name = stem.substr(0, 180) +
+                             (plan.part.empty() ? ".replaced-" : kReplacedPart) +
+                             std::to_string(number);
     if (FindCopies(store, Named(name), 1).empty() && std::ranges::count(planned, name, NameOf) == 0)
       staged.mutable_volume()->set_name(name);
   }
@@ -121,9 +124,15 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
   }
   const ServiceUsers users(tx);
   std::map<std::string, NodePtr> homes;
-  Plan plan;
+  Plan plan{.part = request.part()};
   for (const Copy& model : models) {
     const bool moves = StateOfNode(tx, model.node_id()) >= Copy::DOWN;
+    if (!plan.part.empty() &&
+        (moves || model.state() != Copy::PRESENT || model.partly_restored())) {
+      return Status(Code::kFailedPrecondition,
+                    "the other files of " + Describe(model) +
+                        " are not there\nhint: leave out --path to restore all of them");
+    }
     NodePtr& home = homes[model.node_id()];
     if (!moves) home = NodeOf(tx, model);
     if (!home) {
@@ -134,7 +143,7 @@ Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& 
     *target.mutable_volume()->mutable_options() = model.volume().options();
     if (!moves && WasReported(model))
       target.mutable_volume()->set_executor(model.volume().executor());
-    Copy staged = StagingFor(tx, target, plan.staged, now);
+    Copy staged = StagingFor(tx, target, plan, now);
     // What lies at that path on another machine is no earlier state of this folder.
     if (moves && IsFolder(target)) staged.clear_expires_at();
     *staged.mutable_volume()->mutable_size() =

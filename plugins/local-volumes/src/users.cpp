@@ -283,6 +283,18 @@ std::vector<TaskPtr> NodeUsers::Of(const NodeVolume& volume) const {
   return out;
 }
 
+std::vector<TaskPtr> NodeUsers::Within(const NodeVolume& volume) const {
+  std::vector<TaskPtr> out = Of(volume);
+  const std::string folder = volume.name() + "/";
+  for (auto at = by_name_.lower_bound(folder);
+       at != by_name_.end() && at->first.starts_with(folder); ++at) {
+    for (const TaskPtr& task : at->second) {
+      if (std::ranges::count(out, task) == 0) out.push_back(task);
+    }
+  }
+  return out;
+}
+
 std::vector<TaskPtr> WaitingUsers(const Reader& store, const Copy& copy) {
   std::vector<TaskPtr> out;
   for (const Copy::Claim& claim : copy.claims()) {
@@ -368,7 +380,10 @@ std::map<std::string, ServicePtr> ServiceUsers::Of(const Copy& copy) const {
 }
 
 Status StopUsers(Transaction& tx, const Copy& copy, WallTime now, pb::TaskState latest) {
-  auto users = NodeUsers(tx, copy.node_id()).Of(copy.volume());
+  return StopTasks(tx, NodeUsers(tx, copy.node_id()).Of(copy.volume()), now, latest);
+}
+
+Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::TaskState latest) {
   // Successors come first, while their predecessors are still wanted.
   std::ranges::stable_sort(users, {}, [](const TaskPtr& task) { return task->desired_state; });
   for (const TaskPtr& task : users) {

@@ -92,6 +92,8 @@ class NodeUsers {
  public:
   NodeUsers(const Reader& store, const std::string& node_id);
   std::vector<TaskPtr> Of(const NodeVolume& volume) const;
+  // Also the tasks that mount a path within a folder.
+  std::vector<TaskPtr> Within(const NodeVolume& volume) const;
   // The folders in which they have data.
   const std::set<std::string>& folders() const { return folders_; }
   // The paths whose content they need. The value is true if a node would create the path.
@@ -129,6 +131,9 @@ class ServiceUsers {
 // Shuts down the copy's tasks that have come no further than `latest`. Each gets a successor,
 // whatever its restart policy says.
 Status StopUsers(Transaction& tx, const Copy& copy, WallTime now,
+                 pb::TaskState latest = pb::RUNNING);
+// The same for these tasks.
+Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now,
                  pb::TaskState latest = pb::RUNNING);
 // Whether the task is such a successor. It waits for its data in every cluster.
 bool WasStopped(const Task& task);

@@ -189,6 +189,15 @@ TEST_F(ProjectNodeTest, WhateverNamesTheMachineWaitsForIt) {
   EXPECT_EQ(Place("shop_db"), "") << "a new volume would take the project away";
 }
 
+TEST_F(ProjectNodeTest, StartsElsewhereOnceItsLostVolumeIsForgotten) {
+  Deploy("shop_db", "n1", {}, {"rows"});
+  Report("n1", {Listed("rows")});
+  SetState("n1", pb::NodeStatus::DOWN);
+  EXPECT_EQ(Place("shop_db"), "");
+  ASSERT_EQ(Call(ForgetNow, "rows"), "");
+  EXPECT_NE(Place("shop_db"), "");
+}
+
 TEST_F(ProjectNodeTest, FollowsItsData) {
   Deploy("shop_db", "n1", {}, {"rows"});
   Deploy("shop_web", "n1");

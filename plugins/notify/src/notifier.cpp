@@ -5,6 +5,7 @@
 #include <utility>
 
 #include "kit/caller.h"
+#include "kit/standby.h"
 #include "kit/text.h"
 #include "message.h"
 #include "swarm/times.h"
@@ -186,6 +187,8 @@ void Notifier::Tick() {
 void Notifier::OnProblems(ProblemList list) {
   watching_->timer = context_.loop().After(kLookEvery, [this] { Tick(); });
   const ViewPtr view = context_.Read();
+  // The chat belongs to the live cluster.
+  if (kit::IsOnStandby(*view)) return;
   Findings findings{{}, std::move(list.undecided), list.may_lack_checks};
   for (const Problem& problem : list.problems) findings.alerts.push_back(AlertOf(problem));
   const SteadyTime now = context_.SteadyNow();

@@ -2,6 +2,7 @@
 
 #include <string_view>
 
+#include "base/shell_word.h"
 #include "base/status_text.h"
 #include "base/strings.h"
 #include "constraint/needs.h"
@@ -11,12 +12,7 @@
 namespace swarm::task_streams {
 namespace {
 
-std::string ShellWord(const std::string& word) {
-  constexpr std::string_view kPlain =
-      "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=,@%+";
-  if (!word.empty() && word.find_first_not_of(kPlain) == std::string::npos) return word;
-  return "'" + base::Join(base::Split(word, '\''), "'\\''") + "'";
-}
+using base::ShellWord;
 
 // What to do on the engine's machine instead.
 std::string DockerAdvice(const Task& task, const Request& first) {

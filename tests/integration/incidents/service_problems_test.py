@@ -164,18 +164,39 @@ class BackupsTest(ProblemRig):
         self.cure("backup/prune", "not now", ".",
                   fix=lambda: (Path("no-pruning").unlink(), self.ctl("backup", "run")))
 
+    def empty_a_volume(self):
+        self.ctl("exec", "db_db", "--", "sh", "-c", "rm -r /data/*")
+        self.ctl("backup", "run")
+        self.cure("backup/emptied", "db_data")
+
+    def fail_a_restore(self):
+        os.mkfifo("no-dump")
+        client = subprocess.Popen(self.words("backup", "restore", "db_data", at=1))
+        with open("no-dump", "w"):
+            client.kill()
+            client.wait()
+            # The leader learns of the closed connection before it answers on a later one.
+            self.ctl("backup", "ls")
+        os.unlink("no-dump")
+        self.cure("backup/restore", "db_data")
+
     def recover(self):
-        self.cut_power(1)
         self.add_host(2)
         self.manager = 2
         self.ctl("init", "--from", self.home / "repo", "--key-file", "swarm-backup.key")
         self.cure("backup/standby", "recovered")
+        self.manager = 1
+        self.ctl("backup", "run", code=255)
+        self.cure("backup/superseded", "another cluster")
+        self.manager = 2
 
     def test(self):
         Path("bin").mkdir()
         Path("bin/restic").write_text(f"""#!/bin/sh
 case " $* " in *" prune "* | *" forget "*)
   [ ! -e {Path.cwd()}/no-pruning ] || {{ echo not now >&2; exit 1; }} ;;
+*" dump "*" /attributes "*)
+  [ ! -e {Path.cwd()}/no-dump ] || {{ cat {Path.cwd()}/no-dump; exit 1; }} ;;
 esac
 exec {shutil.which("restic")} "$@"
 """)
@@ -184,9 +205,10 @@ exec {shutil.which("restic")} "$@"
         self.make_cluster(1)
         self.deploy("db", {"db": service("echo row > /data/rows; " + SERVE, volumes=["data:/data"])},
                     "--wait")
-        self.ctl("backup", "enable", self.home / "repo", "--schedule", "0 0 29 2 *")
+        self.ctl("backup", "enable", self.home / "repo", "--schedule", "0 0 29 2 *", "--keep", "last=1")
         self.ctl("backup", "run")
-        for step in self.fail_a_backup, self.fail_a_verification, self.fail_to_prune, self.recover:
+        for step in (self.fail_a_backup, self.fail_a_verification, self.fail_to_prune, self.fail_a_restore,
+                     self.empty_a_volume, self.recover):
             step()
 
 

@@ -38,6 +38,7 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.backup.keep", kService, kValue, "backup"},
     {"swarm.backup.max-pause", kService, kValue, "backup"},
     {"swarm.backup.dump", kService, kValue, "backup"},
+    {"swarm.backup.dump-path", kService, kValue, "backup"},
     {"swarm.backup.check", kService, kValue, "backup"},
     {"swarm.backup.check-timeout", kService, kValue, "backup"},
     {"swarm.schedule", kService, kValue, "schedules"},

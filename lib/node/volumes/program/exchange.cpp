@@ -1,20 +1,35 @@
-// Lets pairs of folders change places. All copying comes first, so that only renames decide.
+// Lets pairs of folders, or one entry of each, change places. All copying comes first, so that only
+// renames decide. A folder with a mount point cannot be renamed, so its files are overwritten.
 #include <algorithm>
 #include <cstdio>
+#include <deque>
 #include <filesystem>
 
+#include "base/strings.h"
 #include "operations.h"
 #include "tree_copy.h"
+#include "tree_writer.h"
 #include "volumes/temporary_folder.h"
 
 namespace swarm::volumes::program {
 namespace {
 
-using Rename = std::pair<std::string, std::string>;
+// An entry of a folder. The descriptor keeps a task's links out of its path.
+struct Place {
+  std::string Folder() const { return "/proc/self/fd/" + std::to_string(folder.get()); }
+  std::string Path() const { return Folder() + "/" + name; }
 
-bool Swap(const Rename& pair) {
-  return renameat2(AT_FDCWD, pair.first.c_str(), AT_FDCWD, pair.second.c_str(), RENAME_EXCHANGE) ==
-         0;
+  base::Fd folder;
+  std::string name;
+};
+
+// It has the same effect in both directions, also if one of the entries does not exist.
+bool SwapEntries(const std::string& a, const std::string& b) {
+  const auto move = [](const std::string& from, const std::string& to, unsigned flags) {
+    return renameat2(AT_FDCWD, from.c_str(), AT_FDCWD, to.c_str(), flags) == 0;
+  };
+  return move(a, b, RENAME_EXCHANGE) ||
+         (errno == ENOENT && (move(a, b, RENAME_NOREPLACE) || move(b, a, RENAME_NOREPLACE)));
 }
 
 std::pair<std::uint64_t, std::uint32_t> MountOf(const std::string& path) {
@@ -23,74 +38,150 @@ std::pair<std::uint64_t, std::uint32_t> MountOf(const std::string& path) {
   return {info.stx_mnt_id, info.stx_dev_minor};
 }
 
+bool IsRealFolder(const std::string& path) {
+  std::error_code absent;
+  return std::filesystem::is_directory(std::filesystem::symlink_status(path, absent));
+}
+
+Place PlaceOf(const std::filesystem::path& path) {
+  return {base::Fd(open(path.parent_path().c_str(), O_RDONLY | O_DIRECTORY)), path.filename()};
+}
+
 // The functions return outcomes.
 class FolderExchange {
  public:
-  explicit FolderExchange(std::string parent) : parent_(std::move(parent)) {}
+  FolderExchange(std::string parent, const std::string& part, bool only_checks)
+      : parent_(std::move(parent)),
+        part_(base::SplitNonEmpty(part, "/")),
+        only_checks_(only_checks) {}
 
   std::string Prepare(const std::string& volume, const std::string& other) {
+    if (std::ranges::count(part_, "..") > 0)
+      return OutcomePacket(Code::kInvalidArgument, "the path leads out of the volume");
     std::error_code error;
+    if (only_checks_ && !std::filesystem::exists(other, error)) return OutcomePacket(Code::kOk);
     std::filesystem::create_directories(other, error);
     const std::filesystem::path real = error ? "" : std::filesystem::canonical(other, error);
     if (error) return ErrorPacket(error.value(), "create " + other);
-    if (MountOf(real) != MountOf(real.parent_path()) || HasMountBelow(real)) {
-      return OutcomePacket(Code::kFailedPrecondition,
-                           other +
-                               " is or has a mount point; unpack the archive of `swarmctl backup "
-                               "export` there with tar");
+    Place& fresh = places_.emplace_back(PlaceOf(volume));
+    Place& old = places_.emplace_back(PlaceOf(real));
+    // A folder that the path needs and one side lacks changes places as a whole.
+    for (const std::string& name : part_) {
+      if (!IsRealFolder(fresh.Path()) || !IsRealFolder(old.Path())) break;
+      for (Place* place : {&fresh, &old})
+        *place = {base::Fd(open(place->Path().c_str(), kOpenSubfolder)), name};
     }
-    if (MountOf(real) == MountOf(volume)) {
-      renames_.emplace_back(volume, real);
+    if (!fresh.folder || !old.folder) return ErrorPacket(errno, "read " + other);
+    const bool has_mount =
+        IsRealFolder(old.Path()) &&
+        (MountOf(old.Path()) != MountOf(old.Folder()) || HasMountBelow(old.Path()));
+    // An overwrite would follow a link.
+    if (has_mount && !IsRealFolder(fresh.Path())) {
+      return OutcomePacket(
+          Code::kFailedPrecondition,
+          "a folder with a mount point can only be replaced by a folder, in " + other);
+    }
+    if (!has_mount && MountOf(old.Folder()) == MountOf(fresh.Folder())) {
+      steps_.push_back({fresh.Path(), old.Path(), other});
       return OutcomePacket(Code::kOk);
     }
     // In this order, the former files are never only in a temporary folder.
-    const std::string outcome = CopyBeside(real, volume, parent_);
-    return IsOk(outcome) ? CopyBeside(volume, real, real.parent_path()) : outcome;
+    std::string kept;
+    std::string outcome = CopyBeside(old, parent_, &kept);
+    steps_.push_back({kept, fresh.Path(), volume});
+    if (has_mount) {
+      steps_.push_back({kept, old.Path(), other, fresh.Path()});
+    } else if (IsOk(outcome)) {
+      outcome = CopyBeside(fresh, old.Folder(), &kept);
+      steps_.push_back({kept, old.Path(), other});
+    }
+    return outcome;
   }
 
   std::string Commit() {
-    for (std::size_t done = 0; done < renames_.size(); ++done) {
-      if (Swap(renames_[done])) continue;
-      std::string outcome = ErrorPacket(errno, "replace " + renames_[done].second);
-      while (done > 0) Swap(renames_[--done]);
+    for (std::size_t done = 0; done < steps_.size(); ++done) {
+      std::string outcome = Apply(steps_[done], false);
+      if (IsOk(outcome)) continue;
+      // An overwrite may have begun.
+      if (!steps_[done].former.empty()) ++done;
+      while (done > 0) {
+        if (!IsOk(Apply(steps_[--done], true)))
+          return OutcomePacket(Code::kDataLoss, outcome.substr(1));
+      }
       return outcome;
     }
-    for (const auto& [from, to] : renames_)
-      fsync(base::Fd(open((to + "/..").c_str(), O_RDONLY)).get());
+    for (const Place& place : places_) fsync(place.folder.get());
     return OutcomePacket(Code::kOk);
   }
 
   void CleanUp() const { std::ranges::for_each(temporary_, DeleteTree); }
 
  private:
-  std::string CopyBeside(const std::string& source, const std::string& replaced,
-                         const std::string& parent) {
+  struct Step {
+    std::string from;
+    std::string to;
+    std::string shown;     // for errors
+    std::string former{};  // if it is set, `to` is overwritten, and this has its former files
+  };
+
+  std::string Apply(const Step& step, bool undoes) {
+    if (step.former.empty()) {
+      return SwapEntries(step.from, step.to) ? OutcomePacket(Code::kOk)
+                                             : ErrorPacket(errno, "replace " + step.shown);
+    }
+    // The end of swarmd must not stop this halfway.
+    const std::string work = temporary_.front() + "/overwrite-" + std::to_string(++overwrites_);
+    return RunInChild(
+        [&] {
+          CopyTreeOver(undoes ? step.former : step.from, step.to, work, "");
+          sync();
+        },
+        Deadline::max(), false);
+  }
+
+  // Sets `copy` to the path of a copy on the disk of `parent`.
+  std::string CopyBeside(const Place& source, const std::string& parent, std::string* copy) {
+    if (only_checks_) {
+      return RunInChild([&] {
+        if (IsRealFolder(source.Path()))
+          RequireRoom(base::Fd(open(parent.c_str(), O_RDONLY)).get(),
+                      DiskBytesOf(std::vector{source.Path()}));
+      });
+    }
     std::string path;
     const base::Fd& lock = locks_.emplace_back(CreateTemporaryFolder(parent, &path));
-    if (!lock) return ErrorPacket(errno, "write to " + parent);
-    temporary_.push_back(path);
-    renames_.emplace_back(path + "/copy/data", replaced);
+    if (!lock) return ErrorPacket(errno, "write a temporary copy");
+    // The program rm has none of this process's descriptors.
+    std::error_code keeps_the_path;
+    temporary_.push_back(std::filesystem::canonical(path, keeps_the_path));
+    const std::string own = "/proc/self/fd/" + std::to_string(lock.get());
+    *copy = own + "/data/" + source.name;
     return RunInChild([&] {
-      CopyTree(source, path + "/copy", Pass::kLast);
+      CopyTreeOver(source.Folder(), own + "/data", own + "/work", source.name);
       if (syncfs(lock.get()) != 0) Fail(errno, "write the files to the disk");
     });
   }
 
   const std::string parent_;
-  std::vector<Rename> renames_;
+  const std::vector<std::string> part_;
+  const bool only_checks_;
+  std::deque<Place> places_;
+  std::vector<Step> steps_;
   std::vector<std::string> temporary_;
   std::vector<base::Fd> locks_;
+  int overwrites_ = 0;
 };
 
 }  // namespace
 
-void Exchange(const std::string& parent, std::span<const std::string> pairs) {
+void Exchange(const std::string& parent, const std::string& part,
+              std::span<const std::string> pairs, bool only_checks) {
   umask(022);
-  FolderExchange exchange(parent);
+  FolderExchange exchange(parent, part, only_checks);
   std::string outcome = OutcomePacket(Code::kOk);
   for (; pairs.size() >= 2 && IsOk(outcome); pairs = pairs.subspan(2))
     outcome = exchange.Prepare(pairs[0], pairs[1]);
-  if (IsOk(outcome)) outcome = exchange.Commit();
+  if (IsOk(outcome) && !only_checks) outcome = exchange.Commit();
   exchange.CleanUp();
   ExitWith(outcome);
 }

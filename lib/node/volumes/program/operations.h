@@ -32,20 +32,25 @@ using Deadline = std::chrono::steady_clock::time_point;
 // For poll.
 int MillisecondsUntil(Deadline deadline);
 // Returns the outcome with which `work` ends its process. It is killed at the deadline, or when
-// swarmd gives up.
-std::string RunInChild(const std::function<void()>& work, Deadline deadline = Deadline::max());
+// swarmd gives up unless `may_abort` is false.
+std::string RunInChild(const std::function<void()>& work, Deadline deadline = Deadline::max(),
+                       bool may_abort = true);
 // Exits unless the disk has room for so many bytes, besides what its tasks need.
 void RequireRoom(int folder, std::uint64_t bytes);
 std::uint64_t DiskBytesOf(std::span<const std::string> folders);
 bool HasMountBelow(const std::filesystem::path& path);
 void DeleteTree(const std::string& path);
 
+// With `changed_since`, which has a number for each source, it makes a FileIndex and no whole copy.
 void HoldSnapshot(const std::string& parent, const std::string& id,
-                  std::chrono::milliseconds max_pause, std::span<const std::string> sources);
+                  std::chrono::milliseconds max_pause, std::span<const std::string> sources,
+                  std::span<const std::string> changed_since = {});
 // Returns its folder, which stays for as long as this process.
 std::string OpenSnapshot(const std::string& parent, const std::string& id);
 void PrintChecksum(const std::string& folder);
-void Exchange(const std::string& parent, std::span<const std::string> pairs);
+// If `part` is not empty, only that path within the folders changes places.
+void Exchange(const std::string& parent, const std::string& part,
+              std::span<const std::string> pairs, bool only_checks);
 void MeasureFolders();
 void ProbeFolders();
 void Import(const std::string& parent, const std::string& target);

@@ -1,13 +1,15 @@
-// A snapshot is a temporary folder with a copy of each volume. This process owns it and the pause,
-// and leaves all reading to children, which it can kill.
+// A snapshot is a temporary folder with a copy or an index of each volume. This process owns it and
+// the pause, and leaves all reading to children, which it can kill.
 #include <linux/fs.h>
 #include <sys/ioctl.h>
 #include <sys/stat.h>
 
 #include <algorithm>
 #include <csignal>
+#include <deque>
 
 #include "base/strings.h"
+#include "file_index.h"
 #include "freezer.h"
 #include "operations.h"
 #include "tree_copy.h"
@@ -30,20 +32,24 @@ bool HasReflinks(const std::string& folder) {
 
 class Snapshot {
  public:
-  Snapshot(std::string path, std::span<const std::string> sources)
-      : path_(std::move(path)), sources_(sources) {}
+  Snapshot(std::string path, std::span<const std::string> sources,
+           std::span<const std::string> changed_since, bool stages)
+      : path_(std::move(path)), sources_(sources) {
+    for (std::size_t i = 0; i < changed_since.size(); ++i)
+      indexes_.emplace_back(sources[i], WorkOf(i),
+                            std::strtoll(changed_since[i].c_str(), nullptr, 10), stages);
+  }
 
   // Returns an outcome.
   std::string Take(int folder, milliseconds max_pause) {
     const PauseTime began = PauseTime::clock::now();
     std::string outcome = RunInChild([&] {
-      if (!HasReflinks(path_)) RequireRoom(folder, DiskBytesOf(sources_));
-      Copy(Pass::kLive);
+      if (indexes_.empty() && !HasReflinks(path_)) RequireRoom(folder, DiskBytesOf(sources_));
     });
+    if (IsOk(outcome)) outcome = CopyLive();
     if (!IsOk(outcome) || max_pause == milliseconds(0)) return outcome;
     // What has changed during a long pass need not wait for the pause.
-    if (PauseTime::clock::now() - began > milliseconds(1000))
-      outcome = RunInChild([this] { Copy(Pass::kLive); });
+    if (PauseTime::clock::now() - began > milliseconds(1000)) outcome = CopyLive();
     if (!IsOk(outcome)) return outcome;
     const std::string answer =
         SendPacket(kControlSocket, kStaged) ? ReceivePacket(kControlSocket) : "";
@@ -51,12 +57,28 @@ class Snapshot {
     return CopyWhilePaused(base::SplitNonEmpty(answer.substr(1), " "), max_pause);
   }
 
-  milliseconds paused() const { return paused_; }
+  // The line that node_volumes.proto describes.
+  std::string Report() const {
+    std::string line = std::to_string(paused_.count());
+    if (!indexes_.empty()) line += " " + std::to_string(indexes_.front().next_since());
+    for (const FileIndex& index : indexes_) line += " " + index.Summary();
+    return line + "\n";
+  }
 
  private:
+  std::string WorkOf(std::size_t source) const { return path_ + "/" + std::to_string(source); }
+
   void Copy(Pass pass) const {
-    for (std::size_t i = 0; i < sources_.size(); ++i)
-      CopyTree(sources_[i], path_ + "/" + std::to_string(i), pass);
+    for (std::size_t i = 0; i < sources_.size(); ++i) {
+      indexes_.empty() ? CopyTree(sources_[i], WorkOf(i), pass)
+                       : indexes_[i].RunPass(pass == Pass::kLast);
+    }
+  }
+
+  std::string CopyLive() {
+    std::string outcome = RunInChild([this] { Copy(Pass::kLive); });
+    if (IsOk(outcome)) std::ranges::for_each(indexes_, &FileIndex::LoadPass);
+    return outcome;
   }
 
   std::string CopyWhilePaused(const std::vector<std::string>& writers, milliseconds max_pause) {
@@ -89,13 +111,15 @@ class Snapshot {
 
   const std::string path_;
   const std::span<const std::string> sources_;
+  std::deque<FileIndex> indexes_;  // empty: the sources are copied whole
   milliseconds paused_{0};
 };
 
 }  // namespace
 
 void HoldSnapshot(const std::string& parent, const std::string& id, milliseconds max_pause,
-                  std::span<const std::string> sources) {
+                  std::span<const std::string> sources,
+                  std::span<const std::string> changed_since) {
   (void)signal(SIGPIPE, SIG_IGN);
   // A snapshot that was killed has left its copies.
   Sweep(parent);
@@ -105,12 +129,11 @@ void HoldSnapshot(const std::string& parent, const std::string& id, milliseconds
                                                        : -1);
   if (!folder || flock(folder.get(), LOCK_SH) != 0) Fail(errno, "write to " + parent);
   creating.Reset();
-  Snapshot snapshot(path, sources);
+  Snapshot snapshot(path, sources, changed_since, max_pause > milliseconds(0));
   std::string outcome = snapshot.Take(folder.get(), max_pause);
   if (IsOk(outcome) && mkdirat(folder.get(), "whole", 0700) != 0)
     outcome = ErrorPacket(errno, "write to " + path);
-  if (IsOk(outcome) && base::WriteAll(1, std::to_string(snapshot.paused().count()) + "\n"))
-    (void)ReceivePacket(kControlSocket);
+  if (IsOk(outcome) && base::WriteAll(1, snapshot.Report())) (void)ReceivePacket(kControlSocket);
   // A reader would take what is left for the whole.
   unlinkat(folder.get(), "whole", AT_REMOVEDIR);
   flock(folder.get(), LOCK_EX);

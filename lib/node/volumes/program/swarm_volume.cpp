@@ -15,9 +15,11 @@
 // These carry out the actions of node_volumes.proto. N is the position of a snapshot's folder.
 //
 //   snapshot PARENT ID MAX_PAUSE_MS FOLDER...
-//   snapshot-export, snapshot-checksum or snapshot-changes PARENT ID N FOLDER
+//   index PARENT ID MAX_PAUSE_MS CHANGED_SINCE... FOLDER...
+//   snapshot-export, snapshot-checksum, snapshot-changes or snapshot-read PARENT ID N FOLDER
 //   checksum or patch PARENT FOLDER
 //   exchange PARENT FOLDER FOLDER...
+//   exchange_part or exchange_check PARENT PART FOLDER FOLDER...
 //
 // It goes to the background at once, so swarmd never waits for it. volumes/helper_protocol.h says
 // how it reports its outcome.
@@ -39,6 +41,7 @@
 #include <csignal>
 #include "base/bundled.h"
 #include "base/child_process.h"
+#include "file_index.h"
 #include "freezer.h"
 #include "operations.h"
 #include "tree_copy.h"
@@ -122,6 +125,12 @@ void Patch(const std::string& folder) {
   } else if (operation == "snapshot" && arguments.size() > 3) {
     HoldSnapshot(arguments[0], arguments[1], std::chrono::milliseconds(number(2)),
                  arguments.subspan(3));
+  } else if (operation == "index" && arguments.size() > 3 && arguments.size() % 2 == 1) {
+    const std::size_t count = (arguments.size() - 3) / 2;
+    HoldSnapshot(arguments[0], arguments[1], std::chrono::milliseconds(number(2)),
+                 arguments.last(count), arguments.subspan(3, count));
+  } else if (operation == "snapshot-read" && arguments.size() == 4) {
+    ReadIndexed(arguments[3], copy());
   } else if (operation == "snapshot-export" && arguments.size() == 4) {
     Export(copy() + "/data");
   } else if (operation == "snapshot-checksum" && arguments.size() == 4) {
@@ -133,7 +142,9 @@ void Patch(const std::string& folder) {
   } else if (operation == "patch" && arguments.size() == 2) {
     Patch(arguments[1]);
   } else if (operation == "exchange" && arguments.size() % 2 == 1) {
-    Exchange(arguments[0], arguments.subspan(1));
+    Exchange(arguments[0], "", arguments.subspan(1), false);
+  } else if (operation.starts_with("exchange_") && arguments.size() >= 2) {
+    Exchange(arguments[0], arguments[1], arguments.subspan(2), operation == "exchange_check");
   } else if (operation == "import" && arguments.size() >= 2) {
     if (number(2) > 0) RequireRoom(base::Fd(open(arguments[0].c_str(), O_RDONLY)).get(), number(2));
     Import(arguments[0], arguments[1]);
@@ -163,7 +174,7 @@ int MillisecondsUntil(Deadline deadline) {
   return static_cast<int>(std::clamp<std::int64_t>(left.count(), 0, INT_MAX));
 }
 
-std::string RunInChild(const std::function<void()>& work, Deadline deadline) {
+std::string RunInChild(const std::function<void()>& work, Deadline deadline, bool may_abort) {
   int ends[2];
   const pid_t child = socketpair(AF_UNIX, SOCK_SEQPACKET, 0, ends) == 0 ? fork() : -1;
   if (child < 0) return ErrorPacket(errno, "start a process");
@@ -176,7 +187,7 @@ std::string RunInChild(const std::function<void()>& work, Deadline deadline) {
   close(ends[1]);
   const base::Fd from_child(ends[0]);
   pollfd events[] = {{ends[0], POLLIN, 0}, {kControlSocket, 0, 0}};
-  while (poll(events, 2, MillisecondsUntil(deadline)) < 0 && errno == EINTR) {
+  while (poll(events, may_abort ? 2 : 1, MillisecondsUntil(deadline)) < 0 && errno == EINTR) {
   }
   kill(child, SIGKILL);
   base::WaitForChild(child);

@@ -21,25 +21,6 @@ constexpr off_t kCopyBytes = off_t{128} * 1024;
 // What has changed is written and sent in such pieces.
 constexpr std::size_t kComparedBytes = std::size_t{16} * 1024;
 
-// On these, the first write through mmap to a page that is on the disk moves the file's ctime.
-bool TimesShowAllWrites(int folder) {
-  struct statfs disk{};
-  return fstatfs(folder, &disk) == 0 &&
-         (disk.f_type == EXT4_SUPER_MAGIC || disk.f_type == XFS_SUPER_MAGIC ||
-          disk.f_type == BTRFS_SUPER_MAGIC || disk.f_type == F2FS_SUPER_MAGIC);
-}
-
-// Whether the error only means that a task has removed or replaced the entry.
-bool HasVanished(int error) {
-  return error == ENOENT || error == ENOTDIR || error == ELOOP || error == ENXIO;
-}
-
-off_t NextData(int file, off_t from, off_t end) {
-  const off_t found = lseek(file, from, SEEK_DATA);
-  if (found >= 0) return found;
-  return errno == ENXIO ? end : from;
-}
-
 template <class Clock>
 std::int64_t MillisecondsOf() {
   return std::chrono::floor<std::chrono::milliseconds>(Clock::now().time_since_epoch()).count();
@@ -54,8 +35,8 @@ struct PassRecord {
 
 class TreeCopy {
  public:
-  TreeCopy(const std::string& work, Pass pass)
-      : work_(work), pass_(pass), writer_(work + "/data", pass == Pass::kPrinted) {
+  TreeCopy(const std::string& work, const std::string& target, Pass pass, std::string only = "")
+      : work_(work), pass_(pass), only_(std::move(only)), writer_(target, pass == Pass::kPrinted) {
     now_.began = MillisecondsOf<std::chrono::system_clock>();
     now_.clock_offset = now_.began - MillisecondsOf<std::chrono::steady_clock>();
     std::ifstream record(work + "/pass");
@@ -92,7 +73,8 @@ class TreeCopy {
     now_.folders.push_back(hash);
     const bool has_times = TimesShowAllWrites(source);
     const bool known = has_times && std::ranges::binary_search(last_.folders, hash);
-    const std::vector<std::string> names = NamesIn(source);
+    const std::vector<std::string> names =
+        depth == 0 && !only_.empty() ? std::vector{only_} : NamesIn(source);
     const bool same_names = known && !IsRecent(info);
     const std::vector<std::string> copied =
         same_names ? std::vector<std::string>() : NamesIn(writer_.folder());
@@ -164,7 +146,8 @@ class TreeCopy {
     if (info.st_nlink < 2) return;
     for (const std::string& path : {LinkPath(info, true), LinkPath(info, false)}) {
       unlink(path.c_str());
-      if (linkat(writer_.folder(), name.c_str(), AT_FDCWD, path.c_str(), 0) != 0)
+      // On another disk than `work_`, each name gets a file of its own.
+      if (linkat(writer_.folder(), name.c_str(), AT_FDCWD, path.c_str(), 0) != 0 && errno != EXDEV)
         Fail(errno, "link the copy of " + name);
     }
   }
@@ -221,6 +204,7 @@ class TreeCopy {
 
   const std::string work_;
   const Pass pass_;
+  const std::string only_;
   TreeWriter writer_;
   PassRecord last_;
   PassRecord now_;
@@ -231,11 +215,38 @@ class TreeCopy {
 
 }  // namespace
 
+bool TimesShowAllWrites(int folder) {
+  struct statfs disk{};
+  return fstatfs(folder, &disk) == 0 &&
+         (disk.f_type == EXT4_SUPER_MAGIC || disk.f_type == XFS_SUPER_MAGIC ||
+          disk.f_type == BTRFS_SUPER_MAGIC || disk.f_type == F2FS_SUPER_MAGIC);
+}
+
+bool HasVanished(int error) {
+  return error == ENOENT || error == ENOTDIR || error == ELOOP || error == ENXIO;
+}
+
+off_t NextData(int file, off_t from, off_t end) {
+  const off_t found = lseek(file, from, SEEK_DATA);
+  if (found >= 0) return found;
+  return errno == ENXIO ? end : from;
+}
+
 void CopyTree(const std::string& source, const std::string& work, Pass pass) {
   std::error_code error;
   std::filesystem::create_directories(work + "/data", error);
   if (error) Fail(error.value(), "create " + work);
-  TreeCopy(work, pass).Run(source);
+  TreeCopy(work, work + "/data", pass).Run(source);
+}
+
+void CopyTreeOver(const std::string& source, const std::string& target, const std::string& work,
+                  const std::string& only) {
+  std::error_code error;
+  for (const std::string& folder : {work, target}) {
+    if (!error) std::filesystem::create_directories(folder, error);
+  }
+  if (error) Fail(error.value(), "create " + work);
+  TreeCopy(work, target, Pass::kLast, only).Run(source);
 }
 
 }  // namespace swarm::volumes::program

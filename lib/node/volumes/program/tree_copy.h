@@ -3,6 +3,8 @@
 // ends the process.
 #pragma once
 
+#include <sys/types.h>
+
 #include <cstdint>
 #include <string>
 
@@ -16,5 +18,16 @@ enum class Pass : std::uint8_t {
 
 // The copy is `work`/data, and `work` also keeps what the next pass needs.
 void CopyTree(const std::string& source, const std::string& work, Pass pass);
+// One pass, which makes `target` equal to `source`. If `only` is not empty, no other entry of
+// `source` is copied.
+void CopyTreeOver(const std::string& source, const std::string& target, const std::string& work,
+                  const std::string& only);
+
+// Whether the first write through mmap to a page that is on the disk moves the file's ctime.
+bool TimesShowAllWrites(int folder);
+// Whether the error only means that a task has removed or replaced the entry.
+bool HasVanished(int error);
+// The first position from `from` on that is in no hole, or `end`.
+off_t NextData(int file, off_t from, off_t end);
 
 }  // namespace swarm::volumes::program

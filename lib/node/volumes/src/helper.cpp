@@ -20,10 +20,8 @@ constexpr int kPipeBytes = 1 << 20;
 // Closing its descriptors makes the program give up.
 class HelperChannel final : public task_io::Channel {
  public:
-  HelperChannel(std::string program, FileOperation operation, std::string input)
-      : command_{std::move(program), operation.name},
-        operation_(std::move(operation)),
-        whole_input_(std::move(input)) {
+  HelperChannel(std::string program, FileOperation operation)
+      : command_{std::move(program), operation.name}, operation_(std::move(operation)) {
     command_.insert(command_.end(), operation_.arguments.begin(), operation_.arguments.end());
   }
 
@@ -37,7 +35,8 @@ class HelperChannel final : public task_io::Channel {
     base::Fd& own = writes ? input_ : output_;
     own.Reset(ends[writes ? 1 : 0]);
     const base::Fd its_output(writes ? base::kDevNull : ends[1]);
-    const base::Fd its_input = writes ? base::Fd(ends[0]) : base::MemoryFile(whole_input_);
+    const base::Fd its_input =
+        writes ? base::Fd(ends[0]) : base::MemoryFile(operation_.whole_input);
     if (!its_input) return CannotRun();
     fcntl(own.get(), F_SETFL, O_NONBLOCK);
     fcntl(own.get(), F_SETPIPE_SZ, kPipeBytes);
@@ -102,7 +101,6 @@ class HelperChannel final : public task_io::Channel {
 
   std::vector<std::string> command_;
   FileOperation operation_;
-  const std::string whole_input_;
   const std::shared_ptr<base::Fd> control_ = std::make_shared<base::Fd>();
   base::Fd input_;
   base::Fd output_;
@@ -110,14 +108,13 @@ class HelperChannel final : public task_io::Channel {
 
 }  // namespace
 
-void Helper::Open(FileOperation operation, StreamOpened opened, std::string input) {
+void Helper::Open(FileOperation operation, StreamOpened opened) {
   if (!installed()) {
     return opened(Status(Code::kFailedPrecondition,
                          "the node lacks the program swarm-volume; install it beside swarmd, and "
                          "restart swarmd"));
   }
-  pump_.Open(std::make_unique<HelperChannel>(*program_, std::move(operation), std::move(input)),
-             std::move(opened));
+  pump_.Open(std::make_unique<HelperChannel>(*program_, std::move(operation)), std::move(opened));
 }
 
 void Helper::Run(std::vector<std::string> arguments, std::string input,
@@ -129,8 +126,10 @@ void Helper::Run(std::vector<std::string> arguments, std::string input,
     running_.at(key).stream = *std::move(stream);
     Read(key);
   };
-  Open({arguments.front(), {arguments.begin() + 1, arguments.end()}},
-       Bind(loop_, weak_from_this(), opened), std::move(input));
+  Open({.name = arguments.front(),
+        .arguments = {arguments.begin() + 1, arguments.end()},
+        .whole_input = std::move(input)},
+       Bind(loop_, weak_from_this(), opened));
 }
 
 void Helper::RunOnPaths(const std::string& operation, const std::vector<std::string>& paths,

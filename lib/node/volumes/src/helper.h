@@ -20,7 +20,7 @@ class Helper : public std::enable_shared_from_this<Helper> {
 
   bool installed() const { return program_.ok(); }
   // The stream is the program's input if the operation takes any, and otherwise its output.
-  void Open(FileOperation operation, StreamOpened opened, std::string input = "");
+  void Open(FileOperation operation, StreamOpened opened);
   // `output` gets the output in pieces as it comes. Neither callback runs inside this call.
   void Run(std::vector<std::string> arguments, std::string input,
            Function<void(const std::string&)> output, Function<void(Status)> done);

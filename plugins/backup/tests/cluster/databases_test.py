@@ -5,6 +5,7 @@ SWARM_RUNS sets the number of backups.
 """
 import os
 import re
+import subprocess
 from pathlib import Path
 
 from backup_rig import BackupRig, fetched, service
@@ -65,6 +66,10 @@ while not time.sleep(0.003):
 
 
 class DatabasesTest(BackupRig):
+    def content_of(self, backup):
+        dump = f"restic --no-cache -r repo -p swarm-backup.key dump {backup['id']} /data | tar -xO | cksum"
+        return subprocess.check_output(dump, shell=True)
+
     def test(self):
         self.make_cluster(1)
         Path("own").mkdir()
@@ -86,7 +91,8 @@ class DatabasesTest(BackupRig):
             for name in programs:
                 self.assertIn("has passed", self.ctl("backup", "verify", f"shop_{name}"))
             print(f"run {run + 1}: all sums are right; pauses in ms:", *pauses, flush=True)
-        self.assertEqual(len({one["checksum"] for one in self.listed("backup", "ls", "--all")}), 4 * runs)
+        contents = {self.content_of(one) for one in self.listed("backup", "ls", "--all")}
+        self.assertEqual(len(contents), 4 * runs)
         self.assertEqual(self.ctl("stack", "ps", "-q", "shop"), tasks)
 
 

@@ -26,9 +26,9 @@ class DayTest(BackupRig):
         self.assertEqual(self.coverage()["shop_cache"]["not_covered"], "it is disposable")
         self.assertIn("backed_up_at", self.volumes()["shop_a"])
         self.assertIn("the check of shop_ledger has passed", self.ctl("backup", "verify", "shop_a"))
-        a, b = (subprocess.check_output(self.restic("dump", "--path", name, "latest", name))
-                for name in ("/shop_a.tar", "/shop_b.tar"))
-        self.assertIn(len(file_in(a, "log")) - len(file_in(b, "log")), (0, 1))
+        a, b = (subprocess.check_output(self.restic("dump", "--tag", tag, "latest", "/data/log"))
+                for tag in ('name: "shop_a"', 'name: "shop_b"'))
+        self.assertIn(len(a) - len(b), (0, 1))
 
     def export_and_move(self):
         self.inside("echo second > /a/row")
@@ -111,13 +111,15 @@ class NightTest(BackupRig):
         self.assertEqual(self.inside("cat /a/row"), "kept")
 
     def dump(self):
+        self.label("swarm.backup.dump=true")
+        self.label("swarm.backup.dump-path=/a")
         for command, error in ("echo part; false | cat", "exit code 1"), ("true", "written nothing"):
             self.label(f"swarm.backup.dump={command}")
             self.assertIn(error, self.ctl("backup", "run", "shop_a", code=255))
         self.label("swarm.backup.dump=cat /a/row")
-        self.ctl("backup", "run", "shop_a")
-        self.assertEqual([one["kind"] for one in self.listed("backup", "ls", "shop_b")].count("DUMP"), 1)
-        self.assertEqual(self.ctl("backup", "export", "shop_b", "-"), "kept\n")
+        self.ctl("backup", "run", "--stack", "shop")
+        self.assertNotIn("DUMP", [one["kind"] for one in self.listed("backup", "ls", "shop_b")])
+        self.assertEqual(self.ctl("backup", "export", "shop_a", "-"), "kept\n")
         self.assertIn("backup export", self.ctl("backup", "restore", "shop_a", code=255))
 
     def test(self):
@@ -164,7 +166,7 @@ class ExecutorsTest(BackupRig):
         while not self.frozen():
             self.assertIsNone(client.poll())
             large.touch()
-        owner = min(processes("swarm-volume\0snapshot\0"))
+        owner = min(processes("swarm-volume\0index\0"))
         shell(f"kill -STOP {owner}")
         until(lambda: not self.frozen())
         kill([client.pid, owner])

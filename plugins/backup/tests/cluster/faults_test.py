@@ -65,8 +65,8 @@ class KillsTest(BackupRig):
         self.assertEqual([one["time"] for one in listed],
                          [one["time"] for one in self.listed("backup", "ls", "shop_b")])
         for one in listed:
-            archive = subprocess.check_output(self.restic("dump", "--no-lock", one["id"], one["path"]))
-            self.assertIn(b"./row", subprocess.check_output(["tar", "-t"], input=archive))
+            row = subprocess.check_output(self.restic("dump", "--no-lock", one["id"], "/data/row"))
+            self.assertIn(row, (b"saved\n", b"later\n"))
         self.ctl("backup", "run")
         self.ctl("backup", "verify")
         self.assertEqual(list(self.home.glob("n4/executor-oci/volumes/*swarm-*")), [])
@@ -119,14 +119,15 @@ class StorageTest(BackupRig):
         self.assertIn(text, self.ctl("backup", *words, code=255))
 
     def fill_the_disks(self):
-        self.inside("head -c 70000000 /dev/urandom > /a/large")
-        self.fails("swarm.backup.dump", "run", "shop_a")
-        self.assertIn(b"no room", self.attempt("volume", "export", "shop_a", "-").stderr)
-        self.inside("truncate -s 40000000 /a/large")
+        self.inside("head -c 40000000 /dev/urandom > /a/large")
         self.fails("make room in the repository", "run", "shop_a")
-        self.assertEqual(len(self.listed("backup", "ls", "shop_a")), 1)
         self.ctl("backup", "restore", "shop_a", "--as", "shop_old")
         shell("mount -o remount,size=500m store")
+        self.inside("head -c 30000000 /dev/urandom >> /a/large")
+        self.fails("swarm.backup.dump", "run", "shop_a")
+        self.assertIn(b"no room", self.attempt("volume", "export", "shop_a", "-").stderr)
+        self.assertEqual(len(self.listed("backup", "ls", "shop_a")), 1)
+        self.inside("truncate -s 40000000 /a/large")
         self.ctl("backup", "run")
 
     def leave_locks(self):

@@ -1,8 +1,8 @@
 #include "links/security.h"
 
 #include <arpa/inet.h>
-#include <linux/udp.h>
 #include <linux/xfrm.h>
+#include <netinet/udp.h>
 #include <netlink/attr.h>
 
 #include <algorithm>

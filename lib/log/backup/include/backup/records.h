@@ -4,6 +4,7 @@
 #include <string>
 
 #include "kit/records.h"
+#include "kit/standby.h"
 #include "swarmd/v1/backup_repository.pb.h"
 
 namespace swarm::backup {
@@ -26,12 +27,7 @@ inline swarmd::v1::BackupStatus StatusOf(const Reader& store, const std::string&
   return status.value_or(swarmd::v1::BackupStatus());
 }
 
-// The ID of the resource that `swarmctl init --from` adds, and of its extension.
-inline constexpr const char* kRecoveryId = "recovery00000000000000000";
-
-// Whether the cluster was recovered from a repository, and the former one may still run.
-inline bool IsOnStandby(const Reader& store) {
-  return store.Get<pb::Resource>(kRecoveryId) != nullptr;
-}
+using kit::IsOnStandby;
+using kit::kRecoveryId;
 
 }  // namespace swarm::backup

@@ -5,7 +5,10 @@
 
 namespace swarm::backup {
 
+// Credentials with such a token expire.
+inline constexpr const char* kSessionToken = "AWS_SESSION_TOKEN";
+
 inline constexpr std::string_view kStorageVariables[] = {
-    "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_DEFAULT_REGION"};
+    "AWS_ACCESS_KEY_ID", "AWS_SECRET_ACCESS_KEY", "AWS_DEFAULT_REGION", kSessionToken};
 
 }  // namespace swarm::backup

@@ -20,6 +20,7 @@ struct FileOperation {
   bool takes_input = false;
   // [any] Answers the program's packet kStaged: see helper_protocol.h.
   Function<void(Function<void(Result<std::string>)> answer)> on_staged = nullptr;
+  std::string whole_input{};  // unless it takes input from the stream
 };
 
 // NodeVolumeRequest in node_volumes.proto says what each action promises. Threading: [any].

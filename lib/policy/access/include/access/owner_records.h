@@ -15,6 +15,8 @@ inline constexpr char kOwnerKind[] = "swarm-owner";
 // Each is also the label of a record that holds the name.
 inline constexpr char kOwnedVolume[] = "volume";
 inline constexpr char kOwnedImage[] = "image";
+// The label of the records that this plugin writes. All others are an administrator's.
+inline constexpr char kAutomaticLabel[] = "automatic";
 
 struct Owner {
   std::string kind;  // kOwnedVolume or kOwnedImage

@@ -16,4 +16,15 @@ inline std::string OwningStack(const Reader& store, const std::string& volume,
   return owner && !owner->stack.empty() ? owner->stack : first;
 }
 
+// The stack whose deployers may read what `first` has left of a volume, such as its backups. Only
+// an administrator's decision passes that right on, and it may leave the right to no stack.
+inline std::string StackWithRights(const Reader& store, const std::string& volume,
+                                   const std::string& first) {
+  const auto records = store.Find<pb::Resource>(By::Name(OwnerRecordName(kOwnedVolume, volume)));
+  if (!records.ok() || records->empty() ||
+      records->front()->annotations().labels().contains(kAutomaticLabel))
+    return first;
+  return OwnerIn(*records->front()).value_or(Owner{"", "", first}).stack;
+}
+
 }  // namespace swarm::access

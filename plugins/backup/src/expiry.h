@@ -1,0 +1,13 @@
+// Removes backups from the repository. Threading: [blocking].
+#pragma once
+
+#include "job.h"
+
+namespace swarm::backup {
+
+// Removes the backups whose time has come, and the statuses of volumes that are gone.
+Status RemoveExpired(Job& job, const Repository& repository, const api::BackupSettings& settings,
+                     const Item& state);
+Status ForgetBackups(Job& job, const api::ForgetBackupsRequest& request);
+
+}  // namespace swarm::backup

@@ -1,0 +1,18 @@
+// A volume keeps the backup labels of its last service. Threading: [any]; pure functions.
+#pragma once
+
+#include <string>
+
+#include "stored.h"
+
+namespace swarm::backup {
+
+// The version of a service that the event has removed, if that may leave a volume without it.
+std::shared_ptr<const pb::Service> FormerUserIn(const Event& event);
+// Whether KeepLastPolicy may have anything to write.
+bool ChangesLastPolicies(const Reader& store, const pb::Service& removed);
+Status KeepLastPolicy(Transaction& tx, const pb::Service& removed);
+// The specification has only labels, and none if the volume has the cluster's policy.
+pb::ServiceSpec LastPolicyOf(const Reader& store, const std::string& volume);
+
+}  // namespace swarm::backup

@@ -1,0 +1,22 @@
+// What swarmd and the program swarm-backup tell each other.
+//
+// For a backup, the program reads the list of volumes/file_list.h from its input. Whenever restic
+// needs contents, it prints a line with kBlockRequest and a request in base64, and reads the node's
+// answer from its input. Its other lines are empty, as a sign of life, or they are restic's.
+#pragma once
+
+#include <string_view>
+
+namespace swarm::backup {
+
+inline constexpr char kBlockRequest = '?';
+
+// With this exit code, a line of the program's standard error begins with kProgramError. Any other
+// code is restic's.
+inline constexpr int kProgramHasFailed = 70;
+inline constexpr std::string_view kProgramError = "swarm-backup: ";
+// Two of these errors have a cure. The other errors are sentences.
+inline constexpr std::string_view kNoView = "FUSE is not available";
+inline constexpr std::string_view kFileIsGone = "a file has changed before it was read";
+
+}  // namespace swarm::backup

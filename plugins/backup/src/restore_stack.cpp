@@ -1,0 +1,261 @@
+#include "restore_stack.h"
+
+#include <algorithm>
+#include <map>
+
+#include "base/shell_word.h"
+#include "images.h"
+#include "kit/text.h"
+#include "node_calls.h"
+#include "recovery.h"
+#include "restore_volumes.h"
+#include "rollout/equivalence.h"
+#include "rollout/rollback.h"
+#include "service/image_pins.h"
+#include "service/release_records.h"
+#include "swarmkit/v1/control.pb.h"
+#include "swarmkit/v1/snapshot.pb.h"
+#include "volumes/stored_copies.h"
+
+namespace swarm::backup {
+namespace {
+
+using rollout::NameOf;
+
+// The objects of a saved state, of whose services only those of the stack are left.
+struct SavedStack {
+  Backup state;
+  pb::StoreSnapshot objects;
+};
+
+Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const History& good,
+                                  const api::BackupRequest& request) {
+  for (auto state = good.rbegin(); state != good.rend(); ++state) {
+    if (state->kind() != Backup::CLUSTER) continue;
+    job.Begin("reading the cluster's state of " + kit::DateText(InstantOf(*state)));
+    SWARM_ASSIGN_OR_RETURN(const Contents contents, ReadState(repository, *state));
+    SavedStack saved{*state, {}};
+    if (!saved.objects.ParseFromString(contents.store))
+      return Status(Code::kDataLoss, "the objects of backup " + state->id() + " cannot be read");
+    auto& services = *saved.objects.mutable_services();
+    services.erase(std::remove_if(services.begin(), services.end(),
+                                  [&request](const pb::Service& service) {
+                                    return !rollout::IsServiceOf(request.stack(), service);
+                                  }),
+                   services.end());
+    if (!services.empty()) return saved;
+  }
+  return Status(Code::kNotFound,
+                "no backup of the cluster's state has the stack " +
+                    kit::PrintableLine(request.stack(), 200) +
+                    (request.has_at() ? " until that time" : "") +
+                    "\nhint: deploy its files again. Without --services, this command restores its "
+                    "volumes");
+}
+
+// What is not known to be absent may be newer than its backup.
+bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
+  const std::string& name = wanted.volume().name();
+  if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
+    return false;
+  if (name.starts_with('/') && IsReady(*job.Read(), wanted.node_id())) {
+    const auto probe = ProbeFolder(job, wanted);
+    return probe && probe->state() == api::FolderProbe::MISSING;
+  }
+  return std::ranges::none_of(volumes::StoredCopies(*job.Read(), name), [](const auto& copy) {
+    return copy.state() == api::LocalVolume::PRESENT;
+  });
+}
+
+Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
+                            const api::BackupRequest& request) {
+  auto chosen = ChooseBackups(job, settings, request, false);
+  if (chosen.status().code() == Code::kNotFound) return Status::Ok();
+  SWARM_RETURN_IF_ERROR(chosen.status());
+  std::erase_if(*chosen, [&job](const Restoration& one) {
+    if (IsAbsent(job, one.target)) return false;
+    job.Report("Left " + one.target.volume().name() + " as it is, because it still exists");
+    return true;
+  });
+  return chosen->empty() ? Status() : RestoreAndReport(job, job.Open(settings), *chosen, "");
+}
+
+// Creates the objects that services name, under new IDs.
+class StackBuilder {
+ public:
+  StackBuilder(Job& job, const Repository& repository, const History& good, const SavedStack& saved)
+      : job_(job),
+        repository_(repository),
+        good_(good),
+        saved_(saved),
+        channel_(access::ChannelAs(job.shared().own, job.caller())) {}
+
+  Status Deploy(const std::string& stack) {
+    api::ApplyReleaseRequest request;
+    request.set_stack(stack);
+    std::map<std::string, std::uint32_t> steps;
+    for (const pb::Service& service : saved_.objects.services()) {
+      steps.emplace(NameOf(service), steps.size());
+      api::ReleasePlan::Step& step = *request.mutable_plan()->add_steps();
+      step.set_where("backup " + saved_.state.id() + ": " + NameOf(service));
+      step.set_action(api::ReleasePlan::CREATE);
+      *step.mutable_spec() = service.spec();
+      SWARM_RETURN_IF_ERROR(ProvideObjects(step.mutable_spec()->mutable_task()));
+      SWARM_RETURN_IF_ERROR(ProvideImage(service, step.mutable_spec()));
+    }
+    const api::Release last = LastRelease(stack);
+    for (const auto& [name, needed] : last.migration_needs()) {
+      for (const std::string& other : needed.names()) {
+        if (!steps.contains(name) || !steps.contains(other)) continue;
+        auto& need =
+            *request.mutable_plan()->mutable_steps(static_cast<int>(steps[name]))->add_needs();
+        need.set_step(steps[other]);
+        need.set_waits(true);
+      }
+    }
+    return job_
+        .Call<api::ApplyReleaseResponse>("/swarmd.v1.Releases/ApplyRelease", request,
+                                         channel_.get())
+        .status();
+  }
+
+ private:
+  api::Release LastRelease(const std::string& stack) const {
+    api::Release last;
+    for (const pb::Resource& resource : saved_.objects.resources()) {
+      const auto release = services::kReleases.In(resource);
+      if (release && release->stack() == stack && release->number() > last.number())
+        last = *release;
+    }
+    return last;
+  }
+
+  // Replaces `id` by that of the cluster's object with the same name, which it creates if
+  // necessary.
+  template <class Request, class Response, class Object>
+  Status Provide(const google::protobuf::RepeatedPtrField<Object>& table, std::string* id) {
+    const auto saved = std::ranges::find(table, *id, &Object::id);
+    if (saved == table.end() || job_.Read()->Get<Object>(*id)) return Status::Ok();
+    const auto find = [&] { return job_.Read()->Find<Object>(By::Name(NameOf(*saved))).value(); };
+    if (find().empty()) {
+      Request request;
+      *request.mutable_spec() = saved->spec();
+      const std::string& kind = Object::descriptor()->name();
+      SWARM_RETURN_IF_ERROR(
+          job_.Call<Response>("/docker.swarmkit.v1.Control/Create" + kind, request, channel_.get())
+              .status()
+              .WithContext(base::ToLower(kind) + " " + NameOf(*saved)));
+    }
+    const auto present = find();
+    if (present.empty()) return {Code::kAborted, NameOf(*saved) + " was removed meanwhile"};
+    if constexpr (!std::is_same_v<Object, pb::Network>) {
+      if (present.front()->spec().data() != saved->spec().data())
+        job_.Warn(NameOf(*saved) + " has another value now, and the services get the present one");
+    }
+    *id = present.front()->id();
+    return Status::Ok();
+  }
+
+  Status ProvideObjects(pb::TaskSpec* task) {
+    const pb::StoreSnapshot& objects = saved_.objects;
+    for (pb::NetworkAttachmentConfig& network : *task->mutable_networks()) {
+      SWARM_RETURN_IF_ERROR((Provide<pb::CreateNetworkRequest, pb::CreateNetworkResponse>(
+          objects.networks(), network.mutable_target())));
+    }
+    if (!task->has_container()) return Status::Ok();
+    for (pb::SecretReference& secret : *task->mutable_container()->mutable_secrets()) {
+      SWARM_RETURN_IF_ERROR((Provide<pb::CreateSecretRequest, pb::CreateSecretResponse>(
+          objects.secrets(), secret.mutable_secret_id())));
+    }
+    for (pb::ConfigReference& config : *task->mutable_container()->mutable_configs()) {
+      SWARM_RETURN_IF_ERROR((Provide<pb::CreateConfigRequest, pb::CreateConfigResponse>(
+          objects.configs(), config.mutable_config_id())));
+    }
+    return Status::Ok();
+  }
+
+  std::string SavedDigestOf(const pb::Service& service) const {
+    for (const pb::Resource& resource : saved_.objects.resources()) {
+      if (!resource.annotations().name().ends_with(service.id())) continue;
+      const auto record = services::kImagePins.In(resource);
+      if (record && !record->pins().empty() &&
+          services::SameScope(record->pins(0), services::PinScopeOf(service)))
+        return record->pins(0).digest();
+    }
+    return rollout::DigestIn(service.spec().task().container().image());
+  }
+
+  // The service gets the content that it ran, because a moved tag could upgrade its data.
+  Status ProvideImage(const pb::Service& service, pb::ServiceSpec* spec) {
+    if (job_.shared().images == nullptr || !spec->task().has_container()) return Status::Ok();
+    const std::string image = rollout::FamiliarImage(spec->task().container().image());
+    const std::string digest = SavedDigestOf(service);
+    SWARM_ASSIGN_OR_RETURN(const auto present,
+                           job_.Call<api::ListImagesResponse>("/swarmd.v1.Images/ListImages",
+                                                              api::ListImagesRequest()));
+    std::string tagged = rollout::DigestsOfTags(present).by_tag[image];
+    for (const std::string& id : saved_.state.images()) {
+      const Backup* found = FindById(good_, id);
+      if (found == nullptr ||
+          (digest.empty() ? rollout::FamiliarImage(found->name()) != image
+                          : found->checksum() != digest) ||
+          std::ranges::count(present.images(), found->checksum(), &api::Image::digest) > 0)
+        continue;
+      Backup loaded = *found;
+      // Other services may follow the tag.
+      if (tagged.empty() && rollout::FamiliarImage(found->name()) == image) {
+        tagged = found->checksum();
+      } else if (rollout::DigestIn(found->name()).empty()) {
+        loaded.set_name(found->name().substr(0, found->name().rfind(':')) + "@" +
+                        found->checksum());
+      }
+      SWARM_RETURN_IF_ERROR(RestoreImage(job_, repository_, loaded).WithContext("image " + image));
+      break;
+    }
+    if (digest.empty() || digest == tagged || !rollout::DigestIn(image).empty())
+      return Status::Ok();
+    spec->mutable_task()->mutable_container()->set_image(image + "@" + digest);
+    // With this label, the next deployment follows the tag again.
+    (*spec->mutable_annotations()->mutable_labels())[rollout::kImageLabel] = image + "@" + digest;
+    return Status::Ok();
+  }
+
+  Job& job_;
+  const Repository& repository_;
+  const History& good_;
+  const SavedStack& saved_;
+  const std::shared_ptr<Channel> channel_;
+};
+
+}  // namespace
+
+Status RestoreStack(Job& job, const api::BackupRequest& request) {
+  const std::string& stack = request.stack();
+  if (stack.empty() ||
+      !(request.name() + request.id() + request.part() + request.new_name()).empty())
+    return {Code::kInvalidArgument, "--services needs --stack, and takes no volume"};
+  SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
+  SWARM_ASSIGN_OR_RETURN(const auto running, job.Read()->Find<pb::Service>(By::All()));
+  for (const ServicePtr& service : running) {
+    if (!rollout::IsServiceOf(stack, *service)) continue;
+    return {Code::kAlreadyExists, "stack " + stack +
+                                      " exists\nhint: leave out --services to restore its volumes. "
+                                      "`swarmctl stack history " +
+                                      base::ShellWord(stack) + "` lists its earlier releases"};
+  }
+  const Repository repository = job.Open(settings);
+  job.Begin("opening the repository");
+  SWARM_ASSIGN_OR_RETURN(History good, repository.List());
+  good = GoodBackups(std::move(good), request.at());
+  SWARM_ASSIGN_OR_RETURN(const SavedStack saved, FindSavedStack(job, repository, good, request));
+  job.OutliveClient();
+  SWARM_RETURN_IF_ERROR(RestoreAbsentVolumes(job, settings, request));
+  job.Begin("creating the services");
+  SWARM_RETURN_IF_ERROR(StackBuilder(job, repository, good, saved).Deploy(stack));
+  job.Report("Stack " + stack + " is being deployed as it was at " +
+             kit::DateText(InstantOf(saved.state)) + "; `swarmctl stack watch " +
+             base::ShellWord(stack) + "` follows the release");
+  return Status::Ok();
+}
+
+}  // namespace swarm::backup

@@ -1,0 +1,248 @@
+// The node lists the files during a pause, and copies those that have changed since the last
+// backup. restic reads only these, through the program swarm-backup. If there is no last backup, or
+// the node has no room for the changes, a draft of the live files goes first and takes that
+// backup's place.
+#include "save_volumes.h"
+
+#include <algorithm>
+#include <set>
+#include <sstream>
+
+#include "node_calls.h"
+#include "volumes/max_pause.h"
+
+namespace swarm::backup {
+namespace {
+
+// A copy of so little costs less than a draft.
+constexpr std::uint64_t kSmallVolumeBytes = std::uint64_t{16} << 20;
+// restic opens each file by its whole path, which may have 4,096 bytes.
+constexpr std::size_t kLongestPath = 3500;
+constexpr int kMaxAttempts = 3;
+
+struct NodeSnapshot {
+  std::string id;
+  std::shared_ptr<ClientStream> call;
+  std::uint32_t pause_ms = 0;
+  History indexes{};  // what an INDEX says of each volume
+  std::size_t longest_path = 0;
+};
+
+Status WithSnapshotHint(const Status& error) {
+  const std::string dump =
+      "save the output of a dump command instead, with the service's label swarm.backup.dump";
+  if (error.code() == Code::kResourceExhausted)
+    return {error.code(), error.message() + "\nhint: make room, or " + dump};
+  if (error.code() == Code::kOutOfRange)
+    return {
+        error.code(),
+        error.message() + "\nhint: allow more with the label swarm.backup.max-pause, or " + dump};
+  return error;
+}
+
+Result<NodeSnapshot> TakeSnapshot(Job& job, NodeRequest request) {
+  request.set_snapshot_id(job.NewId());
+  NodeSnapshot snapshot{request.snapshot_id(), OpenAtNode(job, request)};
+  std::string line;
+  while (!line.ends_with('\n')) {
+    const auto response = job.Next<api::TaskStreamResponse>(*snapshot.call);
+    if (!response.ok()) return WithSnapshotHint(response.status());
+    if (!*response || line.size() > 1'000'000)
+      return Status(Code::kAborted, "the snapshot has ended");
+    line += (*response)->data();
+  }
+  std::istringstream fields(line);
+  std::int64_t changed_since = 0;
+  fields >> snapshot.pause_ms;
+  if (request.action() == NodeRequest::INDEX) fields >> changed_since;
+  while (std::ssize(snapshot.indexes) < request.changed_since_size()) {
+    Backup& index = snapshot.indexes.emplace_back();
+    std::uint64_t file_bytes = 0;
+    std::uint64_t disk_bytes = 0;
+    std::uint64_t staged_bytes = 0;
+    std::size_t longest_path = 0;
+    fields >> *index.mutable_checksum() >> file_bytes >> disk_bytes >> staged_bytes >> longest_path;
+    index.set_file_bytes(file_bytes);
+    index.set_disk_bytes(disk_bytes);
+    index.set_staged_bytes(staged_bytes);
+    index.set_changed_since(changed_since);
+    snapshot.longest_path = std::max(snapshot.longest_path, longest_path);
+  }
+  if (!fields) return Status(Code::kDataLoss, "the node's report of its snapshot cannot be read");
+  return snapshot;
+}
+
+class VolumeSaver {
+ public:
+  enum class Form : std::uint8_t { kDraft, kFiles, kArchive };
+
+  VolumeSaver(Job& job, const Repository& repository, History* history, const Items& group)
+      : job_(job), repository_(repository), history_(*history), group_(group) {}
+
+  Result<History> Run() {
+    bool needs_draft = std::ranges::any_of(group_, [this](const Item& item) {
+      const api::NodeVolume& volume = item.copy.volume();
+      return ParentOf(item) == nullptr &&
+             !(volume.has_size() && volume.size().disk_bytes() < kSmallVolumeBytes);
+    });
+    Form form = Form::kFiles;
+    for (int attempts = 1;;) {
+      const bool drafts = needs_draft && form == Form::kFiles;
+      Result<History> saved = drafts ? Save(Form::kDraft) : History();
+      if (saved.ok()) saved = Save(form);
+      const Status& error = saved.status();
+      if (error.code() == Code::kUnimplemented && form == Form::kFiles) {
+        job_.Warn(group_.front().Describe() + " is copied and sent whole: " + error.message());
+        form = Form::kArchive;
+        continue;
+      }
+      // A task has started or ended at the wrong moment, or has changed a file that was not copied.
+      const bool was_unlucky = error.code() == Code::kAborted && error.cause() != Cause::kLocked;
+      const bool lacked_room =
+          error.code() == Code::kResourceExhausted && form == Form::kFiles && !drafts;
+      if ((!was_unlucky && !lacked_room) || ++attempts > kMaxAttempts) return saved;
+      SWARM_RETURN_IF_ERROR(job_.Sleep(std::chrono::seconds(1)));
+      needs_draft = true;
+    }
+  }
+
+ private:
+  // Another node has other inodes and another clock.
+  const Backup* ParentOf(const Item& item) const {
+    const auto found = std::find_if(history_.rbegin(), history_.rend(), [&item](const Backup& one) {
+      return one.by_file() && one.node_id() == item.copy.node_id() &&
+             (one.name() == item.name() || one.draft_of() == item.name());
+    });
+    return found == history_.rend() ? nullptr : &*found;
+  }
+
+  NodeRequest RequestFor(Form form) const {
+    NodeRequest request = RequestAbout(
+        group_.front().copy, form == Form::kArchive ? NodeRequest::SNAPSHOT : NodeRequest::INDEX);
+    std::set<std::chrono::milliseconds> limits;
+    for (const Item& item : group_) {
+      if (&item != &group_.front()) request.add_others()->set_name(item.name());
+      const Backup* parent = ParentOf(item);
+      if (form != Form::kArchive)
+        request.add_changed_since(parent != nullptr ? parent->changed_since() : 0);
+      for (const auto& [name, service] : item.writers)
+        limits.insert(volumes::MaxPauseOf(service->spec().annotations()));
+    }
+    const auto limit = limits.empty() ? volumes::MaxPauseOf({}) : *limits.begin();
+    if (form != Form::kDraft) request.set_max_pause_ms(static_cast<std::uint32_t>(limit.count()));
+    return request;
+  }
+
+  Result<History> Save(Form form) {
+    job_.Begin((form == Form::kDraft ? "listing " : "copying ") + group_.front().Describe(), 0,
+               &group_.front().copy.stack());
+    SWARM_ASSIGN_OR_RETURN(const NodeSnapshot snapshot, TakeSnapshot(job_, RequestFor(form)));
+    if (snapshot.longest_path > kLongestPath)
+      return Status(Code::kUnimplemented, "it has a path that is too long for restic");
+    const std::int64_t instant = job_.NewBackup(Backup::VOLUME, "").instant_ms();
+    History saved;
+    for (const Item& item : group_) {
+      Backup backup = job_.NewBackup(Backup::VOLUME, item);
+      backup.set_instant_ms(instant);
+      backup.set_parts(static_cast<std::uint32_t>(group_.size()));
+      backup.set_pause_ms(snapshot.pause_ms);
+      if (form != Form::kArchive) backup.MergeFrom(snapshot.indexes[saved.size()]);
+      // Whoever looks for the volume's name with restic must not find a draft.
+      if (form == Form::kDraft) {
+        backup.set_kind(Backup::DRAFT);
+        std::swap(*backup.mutable_name(), *backup.mutable_draft_of());
+      }
+      SWARM_ASSIGN_OR_RETURN(saved.emplace_back(),
+                             Send(item, snapshot.id, std::move(backup), form));
+      history_.push_back(saved.back());
+    }
+    return saved;
+  }
+
+  Result<Backup> Send(const Item& item, const std::string& snapshot_id, Backup backup, Form form) {
+    if (form == Form::kArchive)
+      SWARM_RETURN_IF_ERROR(Checksum(job_, item.copy, snapshot_id, &backup));
+    const Backup* parent = form == Form::kArchive ? nullptr : ParentOf(item);
+    job_.Begin("saving " + item.Describe(), parent == nullptr ? backup.file_bytes() : 0,
+               &item.copy.stack());
+    std::uint64_t& sent = sent_bytes_[item.name()];
+    const auto read = [&](const std::string& blocks, const Sink& sink) {
+      NodeRequest request = RequestAbout(
+          item.copy, form == Form::kArchive ? NodeRequest::EXPORT : NodeRequest::READ, snapshot_id);
+      request.set_blocks(blocks);
+      return ReadOutput(job_, *OpenAtNode(job_, request), [&](std::string_view data) {
+        sent += data.size();
+        job_.Advance(data.size());
+        return sink(data);
+      });
+    };
+    const Source whole = [&read](const Sink& sink) { return read("", sink); };
+    const std::uint64_t staged =
+        form == Form::kArchive ? backup.disk_bytes() : backup.staged_bytes();
+    backup.clear_staged_bytes();
+    SWARM_ASSIGN_OR_RETURN(Backup saved,
+                           form == Form::kArchive
+                               ? repository_.Save(backup, whole)
+                               : repository_.SaveFiles(backup, parent, {whole, read}));
+    saved.set_added_bytes(added_bytes_[item.name()] += saved.added_bytes());
+    saved.set_sent_bytes(sent);
+    saved.set_staged_bytes(staged);
+    return saved;
+  }
+
+  Job& job_;
+  const Repository& repository_;
+  History& history_;
+  const Items& group_;
+  // By the names of the volumes, with their drafts.
+  std::map<std::string, std::uint64_t> sent_bytes_;
+  std::map<std::string, std::uint64_t> added_bytes_;
+};
+
+// A volume that has become empty stays a problem until it has files again, or the user accepts it.
+Status NoteEmptiness(Job& job, const Item& item, const Backup& saved, const Backup* before) {
+  const bool was_full = before != nullptr && before->file_bytes() > 0;
+  if (saved.file_bytes() > 0 ? !item.status.has_last_full() : !was_full) return Status::Ok();
+  if (saved.file_bytes() > 0)
+    return job.ChangeStatus(item, [](api::BackupStatus& status) { status.clear_last_full(); });
+  job.Warn(item.Describe() + " has become empty; its last backup with files is " + before->id());
+  return job.ChangeStatus(item, [full = *before](api::BackupStatus& status) {
+    status.mutable_last_full()->set_id(full.id());
+    *status.mutable_last_full()->mutable_time() = full.time();
+  });
+}
+
+}  // namespace
+
+Result<WallTime> SaveVolumes(Job& job, const Repository& repository, History* history,
+                             const Items& group) {
+  for (const Item& item : group) {
+    if (item.copy.state() == api::LocalVolume::MISSING)
+      return Status(Code::kFailedPrecondition, "the node no longer has " + item.name());
+    if (item.copy.partly_restored())
+      return Status(Code::kFailedPrecondition,
+                    "the restore of " + item.name() + " was cut off; repeat it");
+  }
+  const auto earlier = std::ssize(*history);
+  SWARM_ASSIGN_OR_RETURN(const History saved, VolumeSaver(job, repository, history, group).Run());
+  for (std::size_t i = 0; i < group.size(); ++i) {
+    const Item& item = group[i];
+    job.Report("Saved " + item.Describe(), &saved[i]);
+    const History before = saved[i].file_bytes() > 0
+                               ? History()
+                               : GoodBackups({history->begin(), history->begin() + earlier});
+    SWARM_RETURN_IF_ERROR(NoteEmptiness(
+        job, item, saved[i], NewestOf(before, item.name(), item.copy.node_id(), item.only_copy)));
+  }
+  return InstantOf(saved.front());
+}
+
+Status ChecksumByFile(Job& job, const api::LocalVolume& copy, Backup* out) {
+  NodeRequest request = RequestAbout(copy, NodeRequest::INDEX);
+  request.add_changed_since(0);
+  SWARM_ASSIGN_OR_RETURN(const NodeSnapshot snapshot, TakeSnapshot(job, std::move(request)));
+  *out = snapshot.indexes.front();
+  return Status::Ok();
+}
+
+}  // namespace swarm::backup

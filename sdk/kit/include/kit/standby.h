@@ -1,0 +1,17 @@
+// A cluster from `swarmctl init --from` is on standby until `swarmctl backup resume`. It may be a
+// rehearsal beside the live cluster, so a plugin should not act on outside systems meanwhile.
+// Threading: [any].
+#pragma once
+
+#include "swarm/store.h"
+
+namespace swarm::kit {
+
+// The ID of the resource that marks the standby, and of its extension.
+inline constexpr const char* kRecoveryId = "recovery00000000000000000";
+
+inline bool IsOnStandby(const Reader& store) {
+  return store.Get<pb::Resource>(kRecoveryId) != nullptr;
+}
+
+}  // namespace swarm::kit
