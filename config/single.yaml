@@ -541,6 +541,9 @@ plugins:
     repair_interval: 10s
     # Try forwarding and the published ports of other nodes, for `swarmctl network check`.
     probe_ports: true
+    # Addresses or subnets from which tunnel packets are accepted besides those of the cluster's
+    # members, for a node that sends from another address than it announces.
+    trusted_sources: []
     # Try at the start whether this machine can carry overlay networks. If it cannot, say why in the
     # log and offer none.
     optional: true

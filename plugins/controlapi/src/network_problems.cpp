@@ -163,6 +163,13 @@ void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View
       network_report::EncryptionSetting(clusters->front()->spec()).has_value() ||
       std::ranges::none_of(*networks, is_clear))
     return;
+  std::string obstacle;
+  for (const pb::Node* node : nodes) {
+    const Status able = network_report::CheckCanEncrypt(*node);
+    if (!able.ok() && obstacle.empty())
+      obstacle = ". Before you can encrypt, upgrade or remove node " + plugin_list::NameOf(*node) +
+                 ": " + able.message();
+  }
   out->problems.push_back(
       {.key = ProblemKey("cluster", "traffic", "unencrypted"),
        .subject = "Traffic between nodes",
@@ -170,7 +177,8 @@ void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View
        .summary = "is not encrypted",
        .detail = "it uses the public addresses of " + SomeNames(exposed) +
                  ", and includes decrypted HTTPS requests. To accept that, run `swarmctl cluster "
-                 "update --encrypt=false`",
+                 "update --encrypt=false`" +
+                 obstacle,
        .recovery = "is encrypted now, or was accepted as it is",
        .notify_after = kNetworkPatience,
        .command = "swarmctl cluster update --encrypt"});

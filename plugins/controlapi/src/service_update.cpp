@@ -8,6 +8,7 @@
 #include "domains/mesh.h"
 #include "messages.h"
 #include "planned_writes.h"
+#include "protection_warnings.h"
 #include "registry/login.h"
 #include "reviewed_write.h"
 #include "service/version.h"
@@ -100,17 +101,6 @@ void DropLoginOfOtherRegistry(const pb::ServiceSpec& stored, pb::ServiceSpec* sp
   spec->mutable_task()->mutable_container()->clear_pull_options();
 }
 
-void WarnOfLostProtection(const pb::ServiceSpec& from, const pb::ServiceSpec& to,
-                          admission::Review& review) {
-  for (std::string& text : domains::ProtectionWarnings(from, to)) review.Warn(std::move(text));
-  // No client is there to be told when the orchestrator rolls back.
-  if (to.update().failure_action() != pb::UpdateConfig::ROLLBACK ||
-      domains::ProtectionOf(from).Covers(domains::ProtectionOf(to)))
-    return;
-  review.Warn("service " + to.annotations().name() +
-              ": if this update fails, its automatic rollback removes the new protection again");
-}
-
 Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
                                  const CallContext* caller, admission::Review& review,
                                  Transaction& tx) {
@@ -140,7 +130,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
       backend.gatekeepers().Check({service->spec(), &stored->spec(), caller, &tx}));
   const char* operation = request.rollback() == Request::PREVIOUS ? "rollback" : "update";
   SWARM_RETURN_IF_ERROR(review.Check(operation, service->spec(), &stored->spec(), tx));
-  WarnOfLostProtection(stored->spec(), service->spec(), review);
+  WarnOfLostProtection(stored->spec(), service->spec(), tx, review);
   return Update(tx, std::move(service));
 }
 

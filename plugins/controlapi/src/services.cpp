@@ -11,6 +11,7 @@
 #include "constraint/scheduled.h"
 #include "filters.h"
 #include "planned_writes.h"
+#include "protection_warnings.h"
 #include "registrar.h"
 #include "reviewed_write.h"
 #include "service/defaults.h"
@@ -52,6 +53,7 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
 Result<ServicePtr> CreateNew(const pb::ServiceSpec& spec, std::shared_ptr<pb::Service> service,
                              admission::Review& review, Transaction& tx) {
   SWARM_RETURN_IF_ERROR(review.Check("create", spec, nullptr, tx));
+  WarnOfLostProtection({}, spec, tx, review);
   SWARM_RETURN_IF_ERROR(CheckReferencesExist(spec, tx));
   auto created = Create(tx, std::move(service));
   if (!store_errors::Is(created.status(), store_errors::kNameConflict)) return created;

@@ -84,7 +84,7 @@ void WarnOfStaleProxies(const Reader& store, const api::GatewaySettings& setting
     AddWarning(out, Warning::PROXY,
                "node " + node->description().hostname() +
                    " is down. If its proxy still runs, it keeps its earlier passwords and allowed "
-                   "addresses, and answers 503 for sites that were protected since");
+                   "addresses, and cannot serve sites that were protected since");
   }
 }
 

@@ -80,10 +80,11 @@ Status KernelSwitch::StartHelper(const links::NetworkNamespace& space) {
 Status KernelSwitch::EncryptAll(bool all) {
   guard_.encrypts_all = all;
   if (!open()) return Status::Ok();
-  // The rules come first, so that a failure below lets no packet out unencrypted.
+  // The rules and the policies each block unencrypted packets, so both are tried.
   if (all) {
-    SWARM_RETURN_IF_ERROR(Maintain());
+    const Status guarded = Maintain();
     SWARM_RETURN_IF_ERROR(OpenEncryption());
+    SWARM_RETURN_IF_ERROR(guarded);
   }
   if (!encryption_) {
     SWARM_RETURN_IF_ERROR(RemoveOldEncryption());

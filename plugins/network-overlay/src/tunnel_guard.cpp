@@ -7,15 +7,16 @@ namespace swarm::network_overlay {
 namespace {
 
 // `arriving`: the host's own VXLAN devices may share the port, so their tunnel ids pass. A member's
-// packet must come in at the interface of the data path, or at the interface that leads back to the
-// member, because anybody on another network can forge the source address.
+// packet must come in at the interface of the data path, or else go to the data path's address
+// through the interface that leads back to the member, because anybody on another network can forge
+// the source address.
 //
 // `from_tasks` and `translated`: NAT gives a task's packets the address of this node, which the
 // other nodes trust. The second chain also covers the containers on a Docker Engine's bridges.
 constexpr std::string_view kGuardChains = R"(
   chain arriving {
     type filter hook prerouting priority filter
-    udp dport $port fib daddr type local goto check_sender
+    udp dport $port fib daddr type { local, broadcast, multicast } goto check_sender
   }
   chain from_tasks {
     type filter hook prerouting priority mangle
@@ -72,7 +73,8 @@ std::string TunnelGuard::Rules() const {
   out += "}\n  chain check_sender {\n";
   if (!interface.empty())
     out += "    " + ip + " saddr @members iifname \"" + interface + "\" accept\n";
-  out += "    " + ip + " saddr @members fib saddr . iif oif exists accept\n";
+  out += "    " + ip + " daddr " + local.ToString() + " " + ip +
+         " saddr @members fib saddr . iif oif exists accept\n";
   for (const base::IpPrefix& source : trusted_sources) {
     if (source.address.ipv6() == local.ipv6())
       out += "    " + ip + " saddr " + source.ToString() + " accept\n";

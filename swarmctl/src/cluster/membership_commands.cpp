@@ -190,12 +190,13 @@ void NoteAddressChoice(Invocation& run, const State& state, const std::string& t
            (address.find(':') == std::string::npos) == (taken.find(':') == std::string::npos);
   });
   if (other == state.addresses().end() || std::ranges::count(state.addresses(), taken) == 0) return;
-  run.err += std::string("Note: this node uses its ") + (is_public ? "public" : "private") +
-             " address " + taken + " for traffic between nodes. To use its " +
-             (is_public ? "private" : "public") +
-             " address instead, run `swarmctl leave --force` on the machine, and repeat this "
-             "command with `--" +
-             flag + " " + *other + "`\n";
+  run.err +=
+      std::string("Note: this node uses its ") + (is_public ? "public" : "private") + " address " +
+      taken + " for traffic between nodes. To use its " + (is_public ? "private" : "public") +
+      " address instead, run `swarmctl leave --force` on the machine, " +
+      (flag == "data-path-addr" ? "remove the node with `swarmctl node rm --force NAME`"
+                                : "remove any context for it with `swarmctl context rm NAME`") +
+      ", and repeat this command with `--" + flag + " " + *other + "`\n";
 }
 
 std::vector<FlagSpec> InitFlags();

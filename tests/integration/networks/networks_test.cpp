@@ -282,6 +282,14 @@ TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
     }
   }
   EXPECT_THAT(Node(0).log(), HasSubstr("reserve only 1024 published ports"));
+  // A node that stops before it has heard of the removal would rightly keep the ports.
+  RemoveServices(Node(0));
+  for (int i = 0; i < cluster_.node_count(); ++i) {
+    const auto has_ports = [&] {
+      return Shell(On(i), "nft list ruleset").find(" 23999") != std::string::npos;
+    };
+    EXPECT_TRUE(Eventually([&] { return !has_ports(); }, 240s));
+  }
 }
 
 TEST_F(NetworksTest, PortsComeBackAfterAFirewallHasRemovedAllRules) {

@@ -12,7 +12,8 @@ PAGE = Path(__file__).resolve().parents[3] / "SECURITY.md"
 TCP, UDP = 6, 17
 PYTHON = "/usr/bin/python3", "-Sc"
 SEND = ("import socket, sys, contextlib\nwith contextlib.suppress(PermissionError):\n"
-        "    socket.socket(2, 2).sendto(sys.argv[1].encode(), (sys.argv[2], 4789))")
+        "    out = socket.socket(2, 2); out.setsockopt(socket.SOL_SOCKET, socket.SO_BROADCAST, 1)\n"
+        "    out.sendto(sys.argv[1].encode(), (sys.argv[2], 4789))")
 # It stands for a provider's metadata service, which is link-local too.
 LINK_LOCAL = "169.254.200.1"
 
@@ -36,6 +37,7 @@ class Exposure(WireRig):
     def tunnel_senders(self):
         """Returns whose datagrams pass the rules of n1. They are plain words, and no VXLAN."""
         senders = {"strangers": ((), "10.77.0.1"), "tasks": (self.in_client(), "10.77.0.1"),
+                   "broadcasts": ((), "10.77.0.255"),
                    "elsewhere": (self.on(2), "10.78.0.1"), "members": (self.on(2), "10.77.0.1")}
         rules = "".join(f"udp dport 4789 @th,64,32 0x{name[:4].encode().hex()} counter comment {name}\n"
                         for name in senders)
@@ -113,7 +115,7 @@ class DefaultTest(Exposure):
     def test(self):
         self.check_table(1)
         self.configure(1, {"network": {"use": "overlay", "trusted_sources": [HUB]}})
-        until(lambda: self.tunnel_senders() == "strangers and members")
+        until(lambda: self.tunnel_senders() == "strangers and broadcasts and members")
 
 
 class EncryptedTest(Exposure):

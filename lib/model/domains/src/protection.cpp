@@ -98,4 +98,25 @@ std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,
   return out;
 }
 
+std::vector<std::string> BypassedUrls(const pb::ServiceSpec& outer, const pb::ServiceSpec& inner) {
+  const Protection promised = ProtectionOf(outer);
+  if (promised.IsOpen()) return {};
+  const Protection given = ProtectionOf(inner);
+  const std::vector<Route> around = RoutesOf(outer);
+  std::vector<std::string> urls;
+  for (const Route& route : RoutesOf(inner)) {
+    const auto contains = [&route](const Route& other) {
+      return other.host == route.host && route.path.starts_with(other.path + "/");
+    };
+    if (std::ranges::none_of(around, contains)) continue;
+    for (const std::string& path :
+         promised.CoversPath(route.path) ? std::vector{route.path} : promised.paths) {
+      if ((path + "/").starts_with(route.path + "/") &&
+          !given.Covers({promised.password, promised.allow, {path}}))
+        urls.push_back(UrlOf({.host = route.host, .path = path}));
+    }
+  }
+  return urls;
+}
+
 }  // namespace swarm::domains

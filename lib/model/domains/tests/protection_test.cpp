@@ -55,6 +55,22 @@ TEST(ProtectionTest, EachWeakeningIsNamed) {
   EXPECT_THAT(ProtectionWarnings(SpecWith({password}), published), testing::SizeIs(1));
 }
 
+TEST(ProtectionTest, ALongerPathOfAnotherServiceLeadsAroundIt) {
+  const auto bypassed = [](const Rules& outer, const std::string& domain, const Rules& inner) {
+    pb::ServiceSpec other = SpecWith(inner);
+    (*other.mutable_annotations()->mutable_labels())["swarm.domain"] = domain;
+    return base::Join(BypassedUrls(SpecWith(outer), other), " ");
+  };
+  const Rules::value_type password = {"password", "staff"};
+  EXPECT_EQ(bypassed({password}, "shop.test:80/api", {}), "https://shop.test/api");
+  EXPECT_EQ(bypassed({password}, "shop.test:80/api", {{"allow", "::1"}}), "https://shop.test/api");
+  EXPECT_EQ(bypassed({password, {"protect", "/api/keys,/apiary"}}, "shop.test:80/api", {}),
+            "https://shop.test/api/keys");
+  EXPECT_EQ(bypassed({password}, "shop.test:80/api", {password}), "");
+  EXPECT_EQ(bypassed({password}, "blog.test:80/api", {}), "");
+  EXPECT_EQ(bypassed({}, "shop.test:80/api", {}), "");
+}
+
 TEST(ProtectionTest, MoreProtectionNeedsNoWarning) {
   EXPECT_EQ(Warned({}, {{"allow", "::1"}, {"protect", "/a"}}), "");
   EXPECT_EQ(Warned({{"allow", "10.0.0.0/8"}, {"protect", "/a/b"}},

@@ -59,11 +59,13 @@ class FolderExchange {
     if (std::ranges::count(part_, "..") > 0)
       return OutcomePacket(Code::kInvalidArgument, "the path leads out of the volume");
     std::error_code error;
+    const std::filesystem::path source = std::filesystem::canonical(volume, error);
+    if (error) return ErrorPacket(error.value(), "read " + volume);
     if (only_checks_ && !std::filesystem::exists(other, error)) return OutcomePacket(Code::kOk);
     std::filesystem::create_directories(other, error);
     const std::filesystem::path real = error ? "" : std::filesystem::canonical(other, error);
     if (error) return ErrorPacket(error.value(), "create " + other);
-    Place& fresh = places_.emplace_back(PlaceOf(volume));
+    Place& fresh = places_.emplace_back(PlaceOf(source));
     Place& old = places_.emplace_back(PlaceOf(real));
     // A folder that the path needs and one side lacks changes places as a whole.
     for (const std::string& name : part_) {

@@ -29,5 +29,8 @@ Protection ProtectionOf(const pb::ServiceSpec& spec);
 // The warnings for a change of a service after which more clients get in.
 std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,
                                             const pb::ServiceSpec& after);
+// The URLs that `outer` would protect, but that `inner` serves with fewer checks, because its path
+// is longer.
+std::vector<std::string> BypassedUrls(const pb::ServiceSpec& outer, const pb::ServiceSpec& inner);
 
 }  // namespace swarm::domains
