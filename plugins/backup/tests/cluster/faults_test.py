@@ -145,8 +145,10 @@ class StorageTest(BackupRig):
             self.ctl("backup", "run", "shop_a")
 
     def damage(self):
-        pack = max(Path("store/repo/data").glob("*/" + "?" * 64), key=lambda file: file.stat().st_size)
-        pack.write_bytes(bytes(pack.stat().st_size))
+        # Some packs have only the data of a failed backup.
+        for pack in Path("store/repo/data").glob("*/" + "?" * 64):
+            if pack.stat().st_size > 1 << 20:
+                pack.write_bytes(bytes(pack.stat().st_size))
         self.inside("echo newer > /a/row")
         tasks = self.ctl("service", "ps", "-q", "shop_ledger")
         self.fails("was not verified", "verify", "shop_a")
