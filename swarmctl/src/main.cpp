@@ -18,6 +18,7 @@
 #include "access/local_socket.h"
 #include "cli/programs.h"
 #include "contexts/contexts.h"
+#include "manager/ssh_tunnel.h"
 #include "output/terminal_screen.h"
 #include "rpc/network.h"
 #include "run.h"
@@ -137,7 +138,9 @@ int main(int argc, char** argv) {
   // Threads and all: made by commands that call somebody only.
   environment.connect = [&network](const std::string& socket) {
     swarm::DialOptions options;
-    options.plaintext = swarm::ctl::AcceptsPlaintext(socket);
+    // Through ssh, the question would take longer than the handshake that it saves.
+    options.plaintext =
+        !socket.starts_with(swarm::ctl::kTunnelPathPrefix) && swarm::ctl::AcceptsPlaintext(socket);
     if (!network) network = swarm::rpc::MakeNetwork({});
     return network->Dial("unix://" + socket, std::move(options));
   };

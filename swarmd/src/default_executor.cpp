@@ -31,7 +31,19 @@ bool AnswersPing(int fd, const sockaddr_un& address) {
   return line.starts_with("HTTP/1.") && line.ends_with(" 200");
 }
 
-bool EngineAnswers(std::string_view engine) {
+// A snap has a root folder of its own, so such an engine cannot mount swarmd's helper programs into
+// containers.
+bool IsSnap(int fd) {
+  ucred peer{};
+  socklen_t size = sizeof peer;
+  if (getsockopt(fd, SOL_SOCKET, SO_PEERCRED, &peer, &size) != 0) return false;
+  std::error_code unknown;
+  const std::string program =
+      std::filesystem::read_symlink("/proc/" + std::to_string(peer.pid) + "/exe", unknown);
+  return program.starts_with("/snap/");
+}
+
+bool EngineAnswers(std::string_view engine, bool* is_snap) {
   constexpr std::string_view kScheme = "unix://";
   // Whoever names an engine on another machine wants it, and only the executor has its keys.
   if (!engine.starts_with(kScheme)) return true;
@@ -45,7 +57,9 @@ bool EngineAnswers(std::string_view engine) {
   if (engine.size() >= sizeof address.sun_path) return false;
   engine.copy(address.sun_path, engine.size());
   const base::Fd fd(socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0));
-  return fd && AnswersPing(fd.get(), address);
+  if (!fd || !AnswersPing(fd.get(), address)) return false;
+  *is_snap = IsSnap(fd.get());
+  return true;
 }
 
 }  // namespace
@@ -62,7 +76,9 @@ Result<std::string> DefaultExecutor::Choose(const std::string& state_dir) {
   state_dir_ = state_dir;
   std::ifstream file(state_dir + kChoiceFile);
   remembered_ = file.is_open();
-  if (!remembered_) return chosen_ = asks_engine_ && EngineAnswers(engine_) ? "docker" : "oci";
+  if (!remembered_)
+    return chosen_ =
+               asks_engine_ && EngineAnswers(engine_, &is_snap_) && !is_snap_ ? "docker" : "oci";
   // The message below asks people to edit it.
   std::string bytes(64, '\0');
   file.read(bytes.data(), static_cast<std::streamsize>(bytes.size()));
@@ -82,6 +98,11 @@ Status DefaultExecutor::Remember(FileSystem& files, const Logger& logger) const 
   Status saved = files.CreateDirectory(state_dir_, 0700);
   if (saved.ok()) saved = WriteFileAtomically(files, path, chosen_ + "\n", 0600);
   if (!saved.ok()) return saved.WithContext("node.state_dir");
+  if (is_snap_) {
+    logger.Info("the Docker Engine is a snap, so this node uses the executor oci",
+                {{"engine", engine_}, {"remembered_in", path}});
+    return {};
+  }
   logger.Info(chosen_ == "docker" ? "a Docker Engine answers, so this node uses the executor docker"
                                   : "no Docker Engine answers, so this node uses the executor oci",
               {{"engine", engine_}, {"remembered_in", path}});

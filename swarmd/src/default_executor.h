@@ -31,6 +31,7 @@ class DefaultExecutor {
   std::string state_dir_;
   std::string chosen_;
   bool remembered_ = false;
+  bool is_snap_ = false;
 };
 
 }  // namespace swarm::daemon

@@ -12,6 +12,8 @@ namespace {
 constexpr Duration kStopPatience = std::chrono::seconds(10);
 
 Status Explain(const PlannedUnit& unit, const Status& why, std::string_view what) {
+  // The network is at fault, so the plugin's place in the configuration would mislead.
+  if (why.cause() == Cause::kMemberUnreachable) return why;
   return why.WithContext(PluginLabel(*unit.configured) + " could not be " + std::string(what));
 }
 

@@ -4,6 +4,7 @@ target_sources(swarm_core PRIVATE address_wait.cpp addresses.cpp departure.cpp f
   log_marker.cpp managing.cpp membership_actions.cpp membership_service.cpp membership_state.cpp
   no_listeners.cpp node.cpp node_addresses.cpp own_gateway.cpp peers_file.cpp refusal_log.cpp
   remotes.cpp removed_nodes.cpp role.cpp safe_mode.cpp)
+target_sources(swarm_core PRIVATE given_name.cpp)
 target_link_libraries(swarm_core PRIVATE nlohmann_json::nlohmann_json)
 swarm_add_test(leader_scope_test LABEL unit TSAN SOURCES tests/leader_scope_test.cpp LINK swarm_core_internal)
 swarm_add_test(addresses_test LABEL unit SOURCES tests/addresses_test.cpp LINK swarm_core_internal)

@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/replaced_logs.h"
+#include "node/given_name.h"
 #include "node/node_addresses.h"
 
 namespace swarm::node {
@@ -98,7 +99,7 @@ Status Departure::Leave(const std::string& join_address) {
   SWARM_RETURN_IF_ERROR(HintIfFull(status, "repeat the command"));
   SWARM_RETURN_IF_ERROR(RemoveTasks());
   // The nodes that this one hosts are in "engines", with their keys.
-  for (const char* part : {"/engines", "/state.json"})
+  for (const char* part : {"/engines", "/state.json", kGivenNameFile})
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + part));
   for (const char* file : kAddressFiles) SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir_ + file));
   const std::string certificates = state_dir_ + "/certificates";

@@ -5,6 +5,7 @@
 #include "base/strings.h"
 #include "config/token_file.h"
 #include "node/addresses.h"
+#include "node/given_name.h"
 #include "node/life.h"
 #include "swarm/files.h"
 #include "swarm/restore.h"
@@ -107,6 +108,8 @@ Status Node::Life::UseRequest(const MembershipRequest& request) {
   // The record stays until the node has a certificate. After a crash in the middle of a join, the
   // next start would otherwise found a cluster.
   SWARM_RETURN_IF_ERROR(departure_.Leave(configured_address_));
+  SWARM_RETURN_IF_ERROR(SaveGivenName(files_, config_, request.options.node().name()));
+  ReadName();
   addresses_.Load();
   addresses_.Use(request.options);
   return addresses_.Save();

@@ -5,6 +5,7 @@
 #include <array>
 
 #include "base/machine_shutdown.h"
+#include "node/given_name.h"
 #include "node/refusal_log.h"
 #include "swarm/files.h"
 #include "swarm/task_networks.h"
@@ -105,9 +106,14 @@ void Node::Life::CheckMachine(std::int64_t clock, UnaryReply reply) {
   });
 }
 
+void Node::Life::ReadName() {
+  info_.hostname = ChosenName(files_, config_);
+  if (info_.hostname.empty()) info_.hostname = MachineName();
+}
+
 void Node::Life::Begin() {
   info_.state_dir = config_.node.state_dir;
-  info_.hostname = config_.node.hostname.empty() ? MachineName() : config_.node.hostname;
+  ReadName();
   info_.auto_lock = config_.node.auto_lock;
   info_.external_cas = config_.node.external_cas;
   if (Status made = MakeStateFolder(files_, info_.state_dir); !made.ok()) {
@@ -148,7 +154,7 @@ void Node::Life::StartExecutors(std::size_t next) {
 void Node::Life::StartAgent() {
   auto parameters = std::make_unique<AgentParameters>();
   parameters->node_id = identity_.node_id;
-  parameters->hostname = config_.node.hostname;
+  parameters->hostname = ChosenName(files_, config_);
   parameters->state_dir = config_.node.state_dir + "/worker";
   parameters->managers = managers_;
   parameters->events = std::shared_ptr<AgentEvents>(shared_from_this());

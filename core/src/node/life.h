@@ -94,6 +94,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Act(const MembershipAction& action);
   void Submit(const RequestPtr& request);
   Status CheckRequest(const MembershipRequest& request) const;
+  void ReadName();
   Status ReadStanding();
   Status WhyOutside() const;
   Status ForgetCluster(const std::string& join_address);

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "node/given_name.h"
 #include "node/life.h"
 #include "swarm/consensus.h"
 #include "swarm/rpc_typed.h"
@@ -104,12 +105,15 @@ Status Node::Life::CheckRequest(const MembershipRequest& request) const {
   if (request.kind >= MembershipRequest::kUnlock) return {};
   const swarmd::v1::InitClusterRequest& options = request.options;
   if (request.kind != MembershipRequest::kForceNewCluster) {
+    SWARM_RETURN_IF_ERROR(CheckGivenName(config_, options.node().name()));
     if (!HasLog()) return addresses_.Check(options);
     return refuse("the data of a manager was put into " + config_.node.state_dir +
                   " while this node ran\nhint: restart swarmd to use it");
   }
   if (role_.phase != RolePhase::kManaging)
     return refuse("this node's manager does not run yet; its log says why");
+  if (!options.node().name().empty())
+    return {Code::kInvalidArgument, "a forced new cluster keeps its node's name: leave --name out"};
   if (options.address_pools_size() > 0 || options.subnet_size() != 0 ||
       options.data_path_port() != 0 || options.auto_lock() ||
       !options.node().availability().empty() || !options.node().data_path_address().empty()) {

@@ -207,6 +207,30 @@ void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
                            "are alike again", kUpgradeTime});
 }
 
+// A node that is not ready is a problem already, and may be the same machine before it rejoined.
+void AddEqualNames(const std::vector<const pb::Node*>& nodes, ProblemList* out) {
+  std::map<std::string_view, std::vector<std::string>> ids_by_name;
+  for (const pb::Node* node : nodes) {
+    if (node->status().state() == pb::NodeStatus::READY && !node->description().hostname().empty())
+      ids_by_name[node->description().hostname()].push_back(node->id());
+  }
+  for (const auto& [name, ids] : ids_by_name) {
+    if (ids.size() < 2) continue;
+    out->problems.push_back(
+        {.key = ProblemKey("node", std::ranges::min(ids), "same-name"),
+         .subject = "Node",
+         .name = std::string(name),
+         .summary = "shares its name with another node",
+         .detail = "commands and constraints cannot tell " + SomeNames(ids) +
+                   " apart by name. On all but one of them, change the machine's hostname or set "
+                   "node.hostname in swarmd.yaml, and restart swarmd",
+         .recovery = "has a name of its own",
+         .notify_after = std::chrono::hours(1),
+         .severity = Severity::kWarning,
+         .command = "swarmctl node ls --format '{{.ID}} {{.Hostname}} {{.Address}}'"});
+  }
+}
+
 }  // namespace
 
 void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFacts& facts,
@@ -227,6 +251,7 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
   if (!unheard.empty())
     out->unchecked.push_back("the tasks and the visitors of " + SomeNames(unheard) +
                              ", from which the leader has no report");
+  AddEqualNames(nodes, out);
   AddIfManagersDiffer(nodes, out);
 }
 

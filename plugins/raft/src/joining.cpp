@@ -37,7 +37,7 @@ bool MayPass(const Status& why) {
 Status ExplainJoin(const Status& why, const std::string& manager) {
   const Status told = why.WithContext("joining the managers through " + manager);
   const auto with = [&](const std::string& hint) {
-    return Status(told.code(), told.message() + "\nhint: " + hint);
+    return Status(told.code(), told.message() + "\nhint: " + hint, why.cause());
   };
   if (Strangers(why)) {
     return with(
@@ -47,9 +47,9 @@ Status ExplainJoin(const Status& why, const std::string& manager) {
   }
   if (Unreachable(why)) {
     return with(
-        "the other managers have to reach this one: name its address as they see it with "
-        "--advertise-remote-api or listen.advertise (swarmctl join: --advertise-addr), and let no "
-        "firewall stand in between");
+        "the other managers have to reach this one: open that TCP port for them, or name the "
+        "address at which they reach it with --advertise-addr (swarmd: --advertise-remote-api or "
+        "listen.advertise)");
   }
   if (why.code() == Code::kUnimplemented) {
     return with(

@@ -129,7 +129,8 @@ std::optional<std::string> RemoteErrorText(const Status& status, const std::stri
   if (unconnected && !socket.starts_with(kTcp)) {
     return text + "\nssh has logged in, but no manager answers behind " + socket +
            ": check that swarmd runs there, and that sshd allows forwarding. The user needs a "
-           "valid grant, or must be root or in the group swarmd";
+           "valid grant, or must be root or in the group swarmd. A new group counts from the next "
+           "login, so wait a minute without commands";
   }
   if (!socket.starts_with(kTcp)) return std::nullopt;
   if (cause == Cause::kWrongRole) {

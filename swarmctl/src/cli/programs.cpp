@@ -25,6 +25,8 @@ Status CannotRun(const Program& program, int error) {
           "cannot run " + program.command[0] + ": " + ToLower(std::strerror(error))};
 }
 
+}  // namespace
+
 std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variables) {
   std::vector<std::string> out = variables;
   for (char** entry = environ; *entry != nullptr; ++entry) {
@@ -35,8 +37,6 @@ std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variabl
   }
   return out;
 }
-
-}  // namespace
 
 Result<pid_t> StartProgram(Invocation& run, const Program& program, int out, int err) {
   if (!run.environment.runs_programs) return CannotRun(program, ENOENT);

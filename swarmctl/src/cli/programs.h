@@ -35,6 +35,8 @@ struct ProgramOutput {
 // that of swarmctl.
 ProgramOutput CaptureProgram(Invocation& run, const Program& program, bool show_errors = false);
 
+// swarmctl's environment variables, in which these are added or replaced.
+std::vector<std::string> EnvironmentWith(const std::vector<std::string>& variables);
 // The value of one of swarmctl's environment variables, or an empty text.
 std::string EnvironmentVariable(const std::string& name);
 

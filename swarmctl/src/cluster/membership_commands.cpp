@@ -122,6 +122,7 @@ swarmd::v1::NodeOptions NodeOptionsOf(const Flags& flags) {
   options.set_listen_address(flags.String("listen-addr"));
   options.set_data_path_address(flags.String("data-path-addr"));
   options.set_availability(flags.String("availability"));
+  options.set_name(flags.String("name"));
   return options;
 }
 
@@ -177,6 +178,16 @@ Status PrintUnlockKey(Invocation& run) {
   return Status::Ok();
 }
 
+// The steps after which `init` or `join` can be repeated with other addresses.
+std::string StepsToBeginAgain(Invocation& run, const std::string& joined_id) {
+  const std::string leave = "run `swarmctl leave --force` on the machine, ";
+  if (!joined_id.empty())
+    return leave + "remove the node with `swarmctl node rm --force " + joined_id + "`, ";
+  if (!run.flags.Given("context")) return leave;
+  return leave + "remove its context with `swarmctl context rm " + run.flags.String("context") +
+         "`, ";
+}
+
 // On a machine with a public and a private address, says which of them the node has taken.
 // `flag` moves the node to the other address.
 void NoteAddressChoice(Invocation& run, const State& state, const std::string& taken,
@@ -190,13 +201,11 @@ void NoteAddressChoice(Invocation& run, const State& state, const std::string& t
            (address.find(':') == std::string::npos) == (taken.find(':') == std::string::npos);
   });
   if (other == state.addresses().end() || std::ranges::count(state.addresses(), taken) == 0) return;
-  run.err +=
-      std::string("Note: this node uses its ") + (is_public ? "public" : "private") + " address " +
-      taken + " for traffic between nodes. To use its " + (is_public ? "private" : "public") +
-      " address instead, run `swarmctl leave --force` on the machine, " +
-      (flag == "data-path-addr" ? "remove the node with `swarmctl node rm --force NAME`"
-                                : "remove any context for it with `swarmctl context rm NAME`") +
-      ", and repeat this command with `--" + flag + " " + *other + "`\n";
+  run.err += std::string("Note: this node uses its ") + (is_public ? "public" : "private") +
+             " address " + taken + " for traffic between nodes. To use its " +
+             (is_public ? "private" : "public") + " address instead, " +
+             StepsToBeginAgain(run, flag == "data-path-addr" ? state.node_id() : "") +
+             "and repeat this command with `--" + flag + " " + *other + "`\n";
 }
 
 std::vector<FlagSpec> InitFlags();
@@ -364,6 +373,7 @@ std::vector<FlagSpec> EntryFlags() {
           {"data-path-addr", 0, FlagKind::kString, "",
            "IP address or network interface for the traffic of overlay networks (default: the "
            "advertised address)"},
+          {"name", 0, FlagKind::kString, "", "Name of the node (default: the machine's hostname)"},
           {.name = "availability",
            .default_text = "",
            .help = "Availability with which this node begins: active, pause or drain",
@@ -403,6 +413,11 @@ Status FoundOrFinish(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const State before, CallNode(run, "GetMembership", {}));
   if (before.state() == State::OUTSIDE) return Init(run, true);
   run.out += "The cluster is founded already, and keeps its addresses, its data and its lock.\n";
+  for (const FlagSpec& flag : EntryFlags()) {
+    if (!run.flags.Given(flag.name)) continue;
+    run.Warn("--" + flag.name + " changes nothing now. To erase the cluster and begin again, " +
+             StepsToBeginAgain(run, "") + "and repeat this command");
+  }
   SWARM_RETURN_IF_ERROR(AwaitReady(run, kRestartTimeout));
   pb::ClusterSpec settings;
   SWARM_RETURN_IF_ERROR(SetClusterSettings(run, &settings));

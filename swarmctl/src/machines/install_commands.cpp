@@ -1,6 +1,7 @@
 #include "machines/install_commands.h"
 
 #include <algorithm>
+#include <map>
 #include <optional>
 #include <string>
 #include <utility>
@@ -9,9 +10,12 @@
 
 #include <set>
 #include "access/remote.h"
+#include "base/node_name.h"
 #include "cluster/join_command.h"
 #include "cluster/membership_commands.h"
 #include "contexts/contexts.h"
+#include "machines/closed_ports.h"
+#include "machines/newcomer.h"
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
@@ -84,8 +88,8 @@ Result<std::string> ContextToFound(Invocation& run, const Contexts& contexts,
 // Runs `init` with the user's flags, against the machine's control socket.
 Status FoundOn(Invocation& run, const RemoteMachine& machine, const std::string& context) {
   Flags flags = run.flags;
-  std::vector<std::string> socket = {"--socket=" + machine.address()};
-  SWARM_RETURN_IF_ERROR(flags.Parse(socket));
+  std::vector<std::string> target = {"--socket=" + machine.address(), "--context=" + context};
+  SWARM_RETURN_IF_ERROR(flags.Parse(target));
   Client client([&] { return run.environment.connect(machine.address()); },
                 {.timeout = run.client.TimeLeft(), .clock = run.environment.steady});
   Invocation there(client, run.environment, std::move(flags), {});
@@ -101,7 +105,14 @@ Status FoundOn(Invocation& run, const RemoteMachine& machine, const std::string&
   return WriteContexts(run.environment, contexts);
 }
 
+// The node checks it too, but only after the installation.
+Status CheckNameFlag(Invocation& run) {
+  if (!run.flags.Given("name") || base::IsNodeName(run.flags.String("name"))) return {};
+  return run.Misused(base::kNodeNameRule);
+}
+
 Status InitThroughSsh(Invocation& run) {
+  SWARM_RETURN_IF_ERROR(CheckNameFlag(run));
   if (run.arguments.size() > 1)
     return run.Misused("name one machine; `swarmctl node add` adds the others");
   if (run.flags.Given("force-new-cluster"))
@@ -133,14 +144,23 @@ Status InitThroughSsh(Invocation& run) {
   return {};
 }
 
-Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const std::string& token) {
+Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const Newcomer& plan,
+                      const std::string& token) {
+  for (const pb::Node& dead : plan.replaces) SWARM_RETURN_IF_ERROR(ReplaceNode(run, machine, dead));
+  const bool renamed = plan.name != machine.facts().hostname;
+  if (renamed && !run.flags.Given("name")) {
+    machine.Say("Another node is called " + machine.facts().hostname + ", so this one is called " +
+                plan.name + ".");
+  }
   SWARM_ASSIGN_OR_RETURN(const std::string manager, AddressToJoin(run.client));
-  std::vector<std::string> call = {"join_cluster", token, manager};
+  const bool named = renamed || run.flags.Given("name");
+  std::vector<std::string> call = {"join_cluster", token, manager, named ? plan.name : ""};
   for (const FlagSpec& flag : JoinClusterCommand().flags) {
-    if (run.flags.Given(flag.name))
+    if (run.flags.Given(flag.name) && flag.name != "name")
       call.push_back("--" + flag.name + "=" + run.flags.String(flag.name));
   }
-  SWARM_RETURN_IF_ERROR(machine.Run(call));
+  if (const Status joined = machine.Run(call); !joined.ok())
+    return ExplainFailedJoin(run, machine, joined);
   return machine.ReadFacts();
 }
 
@@ -158,9 +178,10 @@ Result<pb::Node> NodeOfMachine(Invocation& run, const RemoteMachine& machine) {
       "and add it again");
 }
 
-Status AddMachine(Invocation& run, RemoteMachine& machine, const std::string& token) {
+Status AddMachine(Invocation& run, RemoteMachine& machine, const Newcomer& plan,
+                  const std::string& token) {
   const bool is_member = !machine.facts().cluster_id.empty();
-  if (!is_member) SWARM_RETURN_IF_ERROR(JoinThroughSsh(run, machine, token));
+  if (!is_member) SWARM_RETURN_IF_ERROR(JoinThroughSsh(run, machine, plan, token));
   SWARM_ASSIGN_OR_RETURN(const pb::Node node, NodeOfMachine(run, machine));
   if (is_member) SWARM_RETURN_IF_ERROR(machine.Run({"await_ready", ""}));
   const std::string role = node.role() == pb::MANAGER ? "manager" : "worker";
@@ -172,6 +193,8 @@ Status AddMachine(Invocation& run, RemoteMachine& machine, const std::string& to
     if (is_member && run.flags.Given(flag.name))
       run.Warn(machine.host() + " had joined already, so --" + flag.name + " changes nothing now");
   }
+  if (!is_member && run.flags.Bool("replace") && plan.replaces.empty())
+    run.Warn(machine.host() + " has replaced no node, because none that is down has its name");
   if (run.flags.Given("role") && role != run.flags.String("role"))
     run.Warn(machine.host() +
              " keeps its role; change it with `swarmctl node promote` or `demote`");
@@ -194,6 +217,9 @@ Status AddMachines(Invocation& run) {
   if (run.arguments.empty()) return run.Misused("name a machine, as ssh://USER@HOST");
   const std::string role = run.flags.String("role");
   if (role != "worker" && role != "manager") return run.Misused("--role is worker or manager");
+  if (run.flags.Given("name") && run.arguments.size() > 1)
+    return run.Misused("--name takes one machine");
+  SWARM_RETURN_IF_ERROR(CheckNameFlag(run));
   const auto found = TheCluster(run.client);
   if (found.status().code() == Code::kUnavailable && !run.flags.Given("socket"))
     return Bad(
@@ -206,6 +232,8 @@ Status AddMachines(Invocation& run) {
     return {Code::kPermissionDenied, "only the role admin may add machines"};
   // A mistake in the last address shows before the first machine is changed.
   std::vector<RemoteMachine> machines;
+  std::map<std::string, Newcomer> plans;  // by the machine's address
+  std::vector<std::string> names;
   ReleaseFolder folder(run);
   std::string password;
   for (const std::string& address : run.arguments) {
@@ -215,14 +243,19 @@ Status AddMachines(Invocation& run) {
     if (!id.empty() && id != cluster.id()) return OfAnotherCluster(machine);
     if (!id.empty()) SWARM_RETURN_IF_ERROR(NodeOfMachine(run, machine).status());
     SWARM_RETURN_IF_ERROR(FilesToInstall(machine, folder).status());
+    if (id.empty()) {
+      SWARM_ASSIGN_OR_RETURN(plans[address], PlanNewcomer(run, machine, names));
+      names.push_back(plans[address].name);
+    }
     machines.push_back(std::move(machine));
   }
   for (RemoteMachine& machine : machines) {
     SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
-    SWARM_RETURN_IF_ERROR(
-        AddMachine(run, machine, role == "manager" ? tokens.manager() : tokens.worker()));
+    SWARM_RETURN_IF_ERROR(AddMachine(run, machine, plans[machine.address()],
+                                     role == "manager" ? tokens.manager() : tokens.worker()));
   }
   WarnOfMixedVersions(run);
+  CheckNetworkOf(run, machines);
   return {};
 }
 
@@ -250,6 +283,8 @@ Command NodeAddCommand() {
                    .default_text = "worker",
                    .help = "worker or manager",
                    .choices = {"worker", "manager"}});
+  flags.push_back({"replace", 0, FlagKind::kBool, "",
+                   "Replace a node that is down and has the machine's name"});
   flags.push_back(ReleaseFolderFlag());
   return {
       "add",
@@ -260,7 +295,9 @@ Command NodeAddCommand() {
       {},
       AddMachines,
       Completes::kNothing,
-      "It uses your own ssh, and sudo unless the user is root. A second run finishes the first."};
+      "It uses your own ssh, and sudo unless the user is root. A second run finishes the first.\n"
+      "A machine that has the address of a node that is down replaces that node. If its hostname\n"
+      "is in use, it gets another name. At the end, the command names closed ports."};
 }
 
 }  // namespace swarm::ctl

@@ -27,12 +27,29 @@ runs_installed_files() {
   return 1
 }
 
+# Not every machine has the program `ip`.
+own_addresses() {
+  sed -n '/|--/ { s/.* //; h; }; /32 host LOCAL/ { g; p; }' /proc/net/fib_trie || true
+  sed 's/ .*//; s/..../&:/g; s/:$//' /proc/net/if_inet6 || true
+}
+
+# probe HOST PORT
+probe() {
+  ip route get "$1" 2> /dev/null | sed -n 's/.* src \([^ ]*\).*/from=\1/p'
+  command -v bash > /dev/null && command -v timeout > /dev/null || return 0
+  timeout 10 bash -c ': <> "/dev/tcp/$0/$1"' "$1" "$2" 2> /dev/null || echo closed=yes
+}
+
 # facts UPLOAD-FOLDER
 facts() {
   await_installation
   # The user cannot remove what root has unpacked before a power cut.
   rm -rf "$1"/swarmd-*/ /usr/lib/swarmd-trial.*
   echo "system=$(uname -s) $(uname -m)"
+  echo "hostname=$(uname -n)"
+  echo "addresses=$(own_addresses 2> /dev/null | sort -u | tr '\n' ' ')"
+  if grep -qs '^ENABLED=yes' /etc/ufw/ufw.conf; then echo firewall=ufw; fi
+  if grep -qsx firewalld /proc/[0-9]*/comm; then echo firewall=firewalld; fi
   state=$(setting state_dir)
   if [ -e /usr/bin/swarmd ] && release=$(dpkg-query -W -f '${Version}' swarmd 2> /dev/null); then
     printf 'kind=packages\nrelease=%s\n' "$release"
@@ -108,10 +125,15 @@ allow() {
   echo "The user $1 is now in the group swarmd, whose members control the cluster."
 }
 
-# join_cluster TOKEN ADDRESS FLAG...: printf is part of the shell, so no process has a secret in its arguments.
+# join_cluster TOKEN ADDRESS NAME FLAG...: printf is part of the shell, so no process has a secret in its arguments.
 join_cluster() {
-  token=$1 address=$2
-  shift 2
+  token=$1 address=$2 name=$3
+  shift 3
+  if [ -n "$name" ] && ctl join --help | grep -q -e '--name '; then
+    set -- "--name=$name" "$@"
+  elif [ -n "$name" ]; then
+    echo "Warning: this swarmd is too old to take the name $name. Set node.hostname in $configuration, and restart it."
+  fi
   printf %s "$token" | ctl join "$@" -- "$address" - > /dev/null
 }
 

@@ -2,9 +2,11 @@
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_replace.h>
+#include <algorithm>
 #include <chrono>
 #include <filesystem>
 #include <map>
+#include "base/host_port.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
 #include "output/words.h"
@@ -42,7 +44,10 @@ Result<RemoteMachine> RemoteMachine::Open(Invocation& run, const std::string& ad
   auto ssh = ParseSshAddress(address, false);
   if (!ssh.ok() || address.find('/', kSshScheme.size()) < address.size() - 1)
     return Bad(address + " is no address of a machine\nwrite ssh://[USER@]HOST[:PORT]");
+  if (!run.environment.runs_programs) return Bad("ssh cannot be run here");
   RemoteMachine machine(run, address, *std::move(ssh));
+  machine.ssh_options_ = machine.sharing_.Options();
+  machine.ssh_options_.emplace_back("-oClearAllForwardings=yes");
   SWARM_RETURN_IF_ERROR(machine.BecomeRoot(password));
   SWARM_RETURN_IF_ERROR(machine.ReadFacts());
   return machine;
@@ -59,7 +64,7 @@ Status RemoteMachine::Error(const std::string& text) const {
 
 Result<std::string> RemoteMachine::Ssh(const std::string& command, Program program) const {
   program.command =
-      SshCommand(ssh_, {"-oClearAllForwardings=yes"},
+      SshCommand(ssh_, ssh_options_,
                  absl::StrCat("sh -c 'echo ", Trim(std::string(kBeginMark)), "; (", command,
                               ") 2>&1; echo ", std::string(kEndMark), "$?'"));
   const ProgramOutput done = CaptureProgram(*run_, program);
@@ -89,7 +94,8 @@ Status RemoteMachine::BecomeRoot(std::string* password) {
   SWARM_ASSIGN_OR_RETURN(
       const std::string said,
       Ssh("echo uid=$(id -u); echo user=$(id -un); echo sudo=$(command -v sudo); "
-          "[ $(id -u) = 0 ] || echo free=$(sudo -n -k sh -c \"echo yes\" 2> /dev/null)",
+          "[ $(id -u) = 0 ] || echo free=$(LC_ALL=C sudo -n -k sh -c \"echo yes\" 2>&1 | "
+          "tail -n 1)",
           {}));
   auto login = FactLines(said);
   if (login["uid"] == "0") return {};
@@ -99,6 +105,12 @@ Status RemoteMachine::BecomeRoot(std::string* password) {
                  " is not root, and there is no sudo\nhint: log in as root, with ssh://root@HOST");
   root_shell_ = "sudo -n sh";
   if (login["free"] == "yes") return {};
+  if (login["free"].find("must have a tty") != std::string::npos) {
+    return Error(
+        "sudo demands a terminal there, which swarmctl cannot give it\nhint: add the line "
+        "`Defaults:" +
+        user_ + " !requiretty` with `visudo`, or log in as root");
+  }
   // With -k, sudo always reads the line, so the shell never gets it.
   root_shell_ = R"(sudo -S -k -p "" sh)";
   const auto attempt = [&] {
@@ -149,6 +161,11 @@ Status RemoteMachine::ReadFacts() {
   facts_.stop_ends_tasks = values["on_stop"] == "leave";
   facts_.has_options = values.contains("options");
   facts_.in_docker_swarm = values.contains("docker_swarm");
+  facts_.hostname = values["hostname"];
+  facts_.firewall = values["firewall"];
+  for (const std::string& text : Split(values["addresses"], ' ')) {
+    if (const auto address = base::IpAddress::Parse(text)) facts_.addresses.push_back(*address);
+  }
   const std::size_t pem = said.find("-----BEGIN");
   if (pem == std::string::npos) return {};
   const auto chain = pki::ParseCertificates(said.substr(pem) + "\n");
@@ -193,6 +210,20 @@ Status RemoteMachine::Install(const ReleaseFiles& files, const std::string& unlo
 
 Status RemoteMachine::Start() { return Run({"start", Clock()}); }
 
-Status RemoteMachine::AllowUser() { return user_.empty() ? Status() : Run({"allow", user_}); }
+Status RemoteMachine::AllowUser() {
+  if (user_.empty()) return {};
+  SWARM_RETURN_IF_ERROR(Run({"allow", user_}));
+  // A login keeps the groups that it began with.
+  SWARM_ASSIGN_OR_RETURN(const std::string groups, Ssh("id -Gn", {}));
+  if (std::ranges::count(Split(groups, ' '), "swarmd") == 0) sharing_.Detach();
+  return {};
+}
+
+PortProbe RemoteMachine::Probe(const std::string& address) const {
+  const auto target = base::HostPort::Split(address);
+  const auto said = Call({"probe", target.host, target.port});
+  auto values = FactLines(said.ok() ? *said : "");
+  return {values.contains("closed"), values["from"]};
+}
 
 }  // namespace swarm::ctl

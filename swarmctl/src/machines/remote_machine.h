@@ -5,6 +5,7 @@
 #include <string>
 #include <utility>
 #include <vector>
+#include "base/ip_address.h"
 #include "cli/command.h"
 #include "cli/programs.h"
 #include "machines/release_files.h"
@@ -24,6 +25,14 @@ struct MachineFacts {
   bool in_docker_swarm = false;
   std::string node_id;  // both are empty outside of a cluster
   std::string cluster_id;
+  std::string hostname;
+  std::vector<base::IpAddress> addresses;
+  std::string firewall;  // "ufw" or "firewalld", if one of them is active
+};
+
+struct PortProbe {
+  bool closed = false;  // false also if the machine has no means to tell
+  std::string from;     // the machine's address on that path; empty if it is unknown
 };
 
 // Threading: [blocking]. Errors name the machine.
@@ -51,13 +60,15 @@ class RemoteMachine {
   Status AllowUser();
   // Runs a function of remote.sh, and shows what it prints.
   Status Run(const std::vector<std::string>& call);
+  // Tries a TCP connection from the machine to "HOST:PORT".
+  PortProbe Probe(const std::string& address) const;
 
   void Say(const std::string& text) const;
   Status Error(const std::string& text) const;
 
  private:
   RemoteMachine(Invocation& run, std::string address, SshAddress ssh)
-      : run_(&run), address_(std::move(address)), ssh_(std::move(ssh)) {}
+      : run_(&run), address_(std::move(address)), ssh_(std::move(ssh)), sharing_(ssh_) {}
 
   // The login shell reads `command`, so it must be valid in any shell.
   Result<std::string> Ssh(const std::string& command, Program program) const;
@@ -68,6 +79,8 @@ class RemoteMachine {
   Invocation* run_;
   std::string address_;
   SshAddress ssh_;
+  SshSharing sharing_;
+  std::vector<std::string> ssh_options_;
   std::string user_;  // empty for root
   std::string root_shell_ = "sh";
   std::string password_line_;

@@ -13,9 +13,11 @@
 #include <utility>
 #include <vector>
 
+#include "access/local_socket.h"
 #include "base/child_process.h"
 #include "base/host_port.h"
 #include "cli/errors.h"
+#include "cli/programs.h"
 #include "output/output.h"
 
 namespace swarm::ctl {
@@ -79,25 +81,54 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
                                                    const SshOptions& options,
                                                    const Environment& environment) {
   if (!environment.runs_programs) return Bad("ssh cannot be run here");
-  // TMPDIR may be too long for the path of a socket.
-  std::string folder = "/tmp/swarmctl-ssh-XXXXXX";
-  if (mkdtemp(folder.data()) == nullptr)
-    return Bad(std::string("cannot make a folder for ssh in /tmp: ") + std::strerror(errno));
-  const std::string socket = folder + "/socket";
-  std::unique_ptr<SshTunnel> tunnel(new SshTunnel);
-  Status status = tunnel->Start(address, options, socket);
-  if (status.ok()) status = tunnel->AwaitLogin(options, environment);
-  tunnel->socket_.Reset(open(socket.c_str(), O_PATH | O_CLOEXEC));
-  unlink(socket.c_str());
-  rmdir(folder.c_str());
+  std::unique_ptr<SshTunnel> tunnel(new SshTunnel(address));
+  // An earlier command may have left a connection.
+  tunnel->socket_.Reset(open(tunnel->sharing_.ForwardedPath().c_str(), O_PATH | O_CLOEXEC));
+  if (tunnel->socket_ && !tunnel->HasEnded()) return tunnel;
+  Status status = tunnel->sharing_.Persists()
+                      ? tunnel->OpenShared(address, options, environment)
+                      : tunnel->OpenForOneCommand(address, options, environment);
   if (status.ok() && !tunnel->socket_) status = {Code::kUnavailable, "ssh has forwarded no socket"};
   if (status.ok()) return tunnel;
   if (tunnel->child_ < 0) return status;
   return Status(status.code(), status.message() + "\n" + SshHint(address));
 }
 
+Status SshTunnel::OpenShared(const SshAddress& address, const SshOptions& options,
+                             const Environment& environment) {
+  std::vector<std::string> more = sharing_.Options();
+  // The forwardings of the user's configuration would hold their ports after this command.
+  more.emplace_back("-oClearAllForwardings=yes");
+  SWARM_RETURN_IF_ERROR(Start(address, options, std::move(more)));
+  SWARM_RETURN_IF_ERROR(AwaitLogin(options, environment));
+  SWARM_RETURN_IF_ERROR(sharing_.Forward());
+  socket_.Reset(open(sharing_.ForwardedPath().c_str(), O_PATH | O_CLOEXEC));
+  return {};
+}
+
+Status SshTunnel::OpenForOneCommand(const SshAddress& address, const SshOptions& options,
+                                    const Environment& environment) {
+  // TMPDIR may be too long for the path of a socket.
+  std::string folder = "/tmp/swarmctl-ssh-XXXXXX";
+  if (mkdtemp(folder.data()) == nullptr)
+    return Bad(std::string("cannot make a folder for ssh in /tmp: ") + std::strerror(errno));
+  const std::string socket = folder + "/socket";
+  own_forwarding_ = socket + ":" + address.target;
+  // It may use a connection that the user has opened. No other ssh may depend on this one, because
+  // it ends with the command.
+  Status status = Start(address, options,
+                        {"-oControlMaster=no", "-oClearAllForwardings=no", "-L" + own_forwarding_});
+  if (status.ok()) status = AwaitLogin(options, environment);
+  // Without a name, the socket leaves nothing to remove.
+  socket_.Reset(open(socket.c_str(), O_PATH | O_CLOEXEC));
+  unlink(socket.c_str());
+  rmdir(folder.c_str());
+  return status;
+}
+
 SshTunnel::~SshTunnel() {
   if (child_ < 0) return;
+  if (!own_forwarding_.empty()) sharing_.Cancel(own_forwarding_);
   kill(child_, SIGTERM);
   (void)base::WaitForChild(child_, std::chrono::seconds(1));
 }
@@ -107,12 +138,13 @@ std::string SshTunnel::path() const {
 }
 
 bool SshTunnel::HasEnded() const {
+  if (own_forwarding_.empty()) return !ConnectToSocket(path());
   pollfd closed{output_.get(), 0, 0};
   return poll(&closed, 1, 0) > 0;
 }
 
 Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
-                        const std::string& socket) {
+                        std::vector<std::string> more) {
   int ends[2];
   if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
   const base::Fd child_input(ends[0]);
@@ -121,16 +153,12 @@ Status SshTunnel::Start(const SshAddress& address, const SshOptions& options,
   if (pipe2(ends, O_CLOEXEC) != 0) return CannotRunSsh();
   output_.Reset(ends[0]);
   const base::Fd child_output(ends[1]);
-  // A shared connection would keep the forwarding after this command. Nobody reads the output after
-  // the login, so there must be little.
-  std::vector<std::string> more = {"-oControlPath=none", "-oClearAllForwardings=no",
-                                   "-oLogLevel=INFO", "-L" + socket + ":" + address.target};
+  // Nobody reads the output after the login, so there must be little.
+  more.emplace_back("-oLogLevel=INFO");
   if (!options.interactive) more.emplace_back("-oBatchMode=yes");
   auto command = SshCommand(address, more, "echo " + std::string(kLoginMark) + "; exec cat");
-  std::vector<std::string> variables;
-  for (char** entry = environ; *entry != nullptr; ++entry) variables.emplace_back(*entry);
   child_ = base::Spawn({.command = std::move(command),
-                        .environment = std::move(variables),
+                        .environment = EnvironmentWith({}),
                         .descriptors = {child_input.get(), child_output.get(), child_output.get()},
                         .search_path = true});
   return child_ < 0 ? CannotRunSsh() : Status::Ok();

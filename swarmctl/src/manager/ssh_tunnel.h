@@ -10,6 +10,7 @@
 
 #include <vector>
 #include "base/fd.h"
+#include "manager/ssh_sharing.h"
 #include "run.h"
 #include "swarm/status.h"
 
@@ -54,14 +55,20 @@ class SshTunnel {
   bool HasEnded() const;
 
  private:
-  SshTunnel() = default;
-  Status Start(const SshAddress& address, const SshOptions& options, const std::string& socket);
+  explicit SshTunnel(const SshAddress& address) : sharing_(address) {}
+  Status OpenShared(const SshAddress& address, const SshOptions& options,
+                    const Environment& environment);
+  Status OpenForOneCommand(const SshAddress& address, const SshOptions& options,
+                           const Environment& environment);
+  Status Start(const SshAddress& address, const SshOptions& options, std::vector<std::string> more);
   Status AwaitLogin(const SshOptions& options, const Environment& environment) const;
 
-  pid_t child_ = -1;
-  base::Fd input_;  // ssh ends when this is closed, so also if swarmctl is killed
+  SshSharing sharing_;
+  std::string own_forwarding_;  // empty if later commands use the socket too
+  pid_t child_ = -1;            // none if an earlier command has logged in
+  base::Fd input_;              // ssh ends when this is closed, so also if swarmctl is killed
   base::Fd output_;
-  base::Fd socket_;  // has no name any more, so nothing is left to remove
+  base::Fd socket_;
 };
 
 }  // namespace swarm::ctl

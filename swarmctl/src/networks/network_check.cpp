@@ -15,17 +15,6 @@ namespace {
 // For scripts: neither all is well nor an error.
 constexpr int kFaultsFound = 1;
 
-// Who is limited to stacks does not see the attachments of nodes.
-bool HasIngress(Client& client, const pb::ListNodesResponse& all) {
-  const auto is_attached = [](const pb::Node& node) { return !node.attachments().empty(); };
-  if (std::ranges::any_of(all.nodes(), is_attached)) return true;
-  const auto list =
-      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
-  return list.ok() && std::ranges::any_of(list->networks(), [](const pb::Network& network) {
-           return network.spec().ingress();
-         });
-}
-
 Status Check(Invocation& run) {
   SWARM_RETURN_IF_ERROR(run.NoArguments("check"));
   SWARM_ASSIGN_OR_RETURN(const Form form, ReadForm(run));
@@ -76,6 +65,17 @@ Status Check(Invocation& run) {
 }
 
 }  // namespace
+
+// Who is limited to stacks does not see the attachments of nodes.
+bool HasIngress(Client& client, const pb::ListNodesResponse& all) {
+  const auto is_attached = [](const pb::Node& node) { return !node.attachments().empty(); };
+  if (std::ranges::any_of(all.nodes(), is_attached)) return true;
+  const auto list =
+      client.Call<pb::ListNetworksResponse>("ListNetworks", pb::ListNetworksRequest());
+  return list.ok() && std::ranges::any_of(list->networks(), [](const pb::Network& network) {
+           return network.spec().ingress();
+         });
+}
 
 Command NetworkCheckCommand() {
   Command out{"check",        {}, "",   "Find nodes that cannot reach each other",

@@ -4,6 +4,9 @@
 
 namespace swarm::ctl {
 
+// Without an ingress network, nodes cannot measure their tunnels.
+bool HasIngress(Client& client, const pb::ListNodesResponse& all);
+
 // swarmctl network check.
 Command NetworkCheckCommand();
 

@@ -26,13 +26,6 @@ bool IsOwnMachine(const std::string& address) {
   return address.empty() || address.starts_with("127.") || address == "0.0.0.0";
 }
 
-// Managers may know the address of a node on their own machine only as a local one.
-std::string NodeAddress(const Node& node) {
-  const std::string& seen = node.status().addr();
-  const std::string as_manager = base::HostOf(node.manager_status().addr());
-  return IsOwnMachine(seen) && !as_manager.empty() ? as_manager : seen;
-}
-
 bool CarriesNetworks(const Node& node) { return CarriesOverlays(node.description()); }
 
 bool IsReady(const Node& node) { return node.status().state() == pb::NodeStatus::READY; }
@@ -270,6 +263,13 @@ class Reading {
 };
 
 }  // namespace
+
+// Managers may know the address of a node on their own machine only as a local one.
+std::string NodeAddress(const Node& node) {
+  const std::string& seen = node.status().addr();
+  const std::string as_manager = base::HostOf(node.manager_status().addr());
+  return IsOwnMachine(seen) && !as_manager.empty() ? as_manager : seen;
+}
 
 Report ReadReport(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now) {
   return Reading(nodes, has_ingress, now).Read();

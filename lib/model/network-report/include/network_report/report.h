@@ -54,6 +54,9 @@ struct Report {
   bool ipv6_needs_fragments = false;
 };
 
+// The address by which faults name the node.
+std::string NodeAddress(const Node& node);
+
 // The result points to the nodes.
 Report ReadReport(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now);
 

@@ -1,0 +1,165 @@
+#include "manager/ssh_sharing.h"
+
+#include <absl/strings/str_replace.h>
+#include <fcntl.h>
+#include <sys/file.h>
+#include <sys/stat.h>
+#include <unistd.h>
+
+#include <chrono>
+#include <filesystem>
+#include <optional>
+#include <utility>
+
+#include "access/local_socket.h"
+#include "base/child_process.h"
+#include "cli/programs.h"
+#include "manager/ssh_tunnel.h"
+#include "pki/text_keys.h"
+
+namespace swarm::ctl {
+namespace {
+
+// ssh keeps the first value of each option, so the last three lines are only defaults. `ssh -G`
+// alone prints the same for `ControlMaster no` as for no setting.
+constexpr std::string_view kWithSharingDefaults =
+    "Include ~/.ssh/config\nInclude /etc/ssh/ssh_config\n"
+    "ControlMaster auto\nControlPath unset\nControlPersist 60\n";
+constexpr const char* kForwardedSuffix = ".forwarded";
+
+// Returns what ssh prints, or nothing if it fails. These calls do not use the network.
+std::optional<std::string> AskSsh(std::vector<std::string> words,
+                                  const std::vector<std::string>& machine,
+                                  std::string_view input = {}) {
+  constexpr std::size_t kMostOutput = 1 << 20;
+  words.insert(words.begin(), "ssh");
+  words.insert(words.end(), machine.begin(), machine.end());
+  const base::Fd in = base::MemoryFile(input);
+  const base::Fd out = base::MemoryFile();
+  if (!in || !out) return std::nullopt;
+  const pid_t child = base::Spawn({.command = std::move(words),
+                                   .environment = EnvironmentWith({}),
+                                   .descriptors = {in.get(), out.get(), base::kDevNull},
+                                   .search_path = true});
+  if (child < 0 || base::WaitForChild(child, std::chrono::minutes(1)) != 0) return std::nullopt;
+  return base::ReadMemoryFile(out, kMostOutput);
+}
+
+std::string SshSetting(const std::string& configuration, const std::string& name) {
+  const std::size_t line = configuration.find("\n" + name + " ");
+  if (line == std::string::npos) return "";
+  const std::size_t begin = line + name.size() + 2;
+  return configuration.substr(begin, configuration.find('\n', begin) - begin);
+}
+
+// Whoever can enter the folder can use the logins. Returns "" if that may be another user.
+std::string PrivateSocketFolder() {
+  // The path of a socket has at most 107 bytes, and ssh splits its options at spaces and colons.
+  constexpr std::size_t kLongestFolder = 48;
+  const std::string folder = EnvironmentVariable("XDG_RUNTIME_DIR") + "/swarmctl";
+  for (const std::string& path : {folder, "/tmp/swarmctl-" + std::to_string(geteuid())}) {
+    if (path == "/swarmctl" || path[0] != '/' || path.size() > kLongestFolder ||
+        path.find_first_of(" :%$\"'\\") != std::string::npos)
+      continue;
+    mkdir(path.c_str(), S_IRWXU);
+    struct stat info{};
+    if (lstat(path.c_str(), &info) == 0 && S_ISDIR(info.st_mode) && info.st_uid == geteuid() &&
+        (info.st_mode & (S_IRWXG | S_IRWXO)) == 0)
+      return path;
+  }
+  return "";
+}
+
+std::string ShortDigest(const std::string& text, std::size_t size) {
+  const std::string digest = pki::Sha256Digest(text);
+  return digest.substr(digest.size() - size);
+}
+
+}  // namespace
+
+SshSharing::SshSharing(const SshAddress& address)
+    : machine_{"--", address.destination}, target_(address.target) {
+  if (!address.port.empty()) machine_.insert(machine_.begin(), "-p" + address.port);
+  configuration_ = AskSsh({"-G"}, machine_).value_or("");
+  const std::string folder = configuration_.empty() ? "" : PrivateSocketFolder();
+  if (folder.empty()) return;
+  // A command with another agent must not get this login. In another network namespace, the same
+  // address is another machine.
+  std::error_code unknown;
+  const std::string network = std::filesystem::read_symlink("/proc/self/ns/net", unknown);
+  stem_ = folder + "/" +
+          ShortDigest(configuration_ + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
+}
+
+// This takes a second run of ssh, which a command that finds its socket can do without.
+void SshSharing::ChooseOptions() {
+  if (std::exchange(chosen_, true) || stem_.empty()) return;
+  const std::string defaults =
+      AskSsh({"-G", "-F/dev/stdin"}, machine_, kWithSharingDefaults).value_or("");
+  std::string master = SshSetting(configuration_, "controlmaster");
+  control_path_ = SshSetting(configuration_, "controlpath");
+  if (control_path_.empty()) {
+    master = SshSetting(defaults, "controlmaster");
+    if (master == "false" || SshSetting(defaults, "controlpath").empty()) return;
+    control_path_ = stem_;
+    options_ = {"-oControlMaster=" + master, "-oControlPath=" + stem_};
+  }
+  if (master != "auto") return;
+  std::string persist = SshSetting(configuration_, "controlpersist");
+  if (persist == "no") persist = SshSetting(defaults, "controlpersist");
+  persists_ = !persist.empty() && persist != "no";
+  if (persists_) options_.push_back("-oControlPersist=" + persist);
+}
+
+const std::vector<std::string>& SshSharing::Options() {
+  ChooseOptions();
+  return options_;
+}
+
+bool SshSharing::Persists() {
+  ChooseOptions();
+  return persists_;
+}
+
+// Without the user's configuration, whose forwardings the request would include.
+bool SshSharing::Control(const std::vector<std::string>& request) {
+  ChooseOptions();
+  if (control_path_.empty()) return false;
+  std::vector<std::string> words = {"-F/dev/null",
+                                    "-S" + absl::StrReplaceAll(control_path_, {{"%", "%%"}})};
+  words.insert(words.end(), request.begin(), request.end());
+  return AskSsh(std::move(words), machine_).has_value();
+}
+
+void SshSharing::Detach() {
+  Control({"-Ostop"});
+  if (!stem_.empty()) unlink(ForwardedPath().c_str());
+}
+
+std::string SshSharing::ForwardedPath() const {
+  return stem_.empty() ? "" : stem_ + ShortDigest(target_, 12) + kForwardedSuffix;
+}
+
+Status SshSharing::Forward() {
+  const std::filesystem::path socket = ForwardedPath();
+  // Two commands must not remove each other's socket.
+  const base::Fd lock(open(socket.parent_path().c_str(), O_RDONLY | O_CLOEXEC));
+  flock(lock.get(), LOCK_EX);
+  // ssh leaves these sockets behind when it ends.
+  std::error_code error;
+  for (std::filesystem::directory_iterator at(socket.parent_path(), error), end;
+       !error && at != end; at.increment(error)) {
+    if (at->path().extension() == kForwardedSuffix && !ConnectToSocket(at->path()))
+      unlink(at->path().c_str());
+  }
+  if (std::filesystem::exists(socket, error)) return {};
+  const std::string forwarding = socket.string() + ":" + target_;
+  // The connection may remember a forwarding whose socket somebody has deleted.
+  Cancel(forwarding);
+  if (Control({"-Oforward", "-L" + forwarding})) return {};
+  return {Code::kUnavailable, "ssh's shared connection refuses to forward a socket"};
+}
+
+void SshSharing::Cancel(const std::string& forwarding) { Control({"-Ocancel", "-L" + forwarding}); }
+
+}  // namespace swarm::ctl
