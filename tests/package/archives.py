@@ -48,9 +48,10 @@ def prepare_image(folder):
         subprocess.run([SOURCE + "/tools/busybox-image", "app:latest"], check=True, stdout=file)
 
 
-def prepare_empty_roots(folder):
+def prepare_empty_roots(folder, *more):
     for codename in ("bookworm", "trixie"):
-        os.symlink(debian.output_of("debian-root", codename, EMPTY_MACHINE), f"{folder}/{codename}")
+        os.symlink(debian.output_of("debian-root", codename, ",".join([EMPTY_MACHINE, *more])),
+                   f"{folder}/{codename}")
 
 
 def unpack(archive, folder):
