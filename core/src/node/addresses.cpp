@@ -11,6 +11,7 @@
 #include <cerrno>
 #include <memory>
 #include <string_view>
+#include <utility>
 
 #include "base/fd.h"
 #include "base/ip_address.h"
@@ -27,14 +28,18 @@ bool Global(const OwnAddress& address) {
       [&ip](const char* subnet) { return base::IpPrefix::Parse(subnet)->Contains(*ip); });
 }
 
-const OwnAddress* FirstGlobal(const std::vector<OwnAddress>& own, bool v6) {
-  for (const bool bridge : {false, true}) {
-    for (const OwnAddress& address : own) {
-      if (address.v6 == v6 && address.bridge == bridge && Global(address)) return &address;
-    }
+// Prefers the machine's own interfaces to Docker's bridges, and then IPv4 to IPv6.
+const OwnAddress* FirstGlobal(const std::vector<OwnAddress>& own, bool with_v6) {
+  const auto rank = [](const OwnAddress& address) { return std::pair(address.bridge, address.v6); };
+  const OwnAddress* first = nullptr;
+  for (const OwnAddress& address : own) {
+    if (!Global(address) || (address.v6 && !with_v6)) continue;
+    if (first == nullptr || rank(address) < rank(*first)) first = &address;
   }
-  return nullptr;
+  return first;
 }
+
+bool IsV6(const std::string& host) { return host.find(':') != std::string::npos; }
 
 // Docker's networks, and what connects containers to them.
 bool IsBridge(std::string_view interface) {
@@ -107,8 +112,7 @@ std::string OwnAddressTowards(const std::string& address) {
 std::string Dialable(const std::string& bound, const std::vector<OwnAddress>& own) {
   base::HostPort address = base::HostPort::Split(bound);
   if (address.port.empty() || !address.wildcard()) return bound;
-  const OwnAddress* first = FirstGlobal(own, false);
-  if (first == nullptr && address.host != "0.0.0.0") first = FirstGlobal(own, true);
+  const OwnAddress* first = FirstGlobal(own, address.host != "0.0.0.0");
   address.host = first != nullptr ? first->text : "127.0.0.1";
   return address.ToString();
 }
@@ -187,16 +191,32 @@ ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,
     return {base::HostPort{base::HostOf(hints.before), listening.port}.ToString(), {}};
   ChosenAddress chosen{Dialable(bound, own), std::move(candidates)};
   const std::string host = base::HostOf(chosen.address);
-  const auto is_v6 = [](const std::string& text) { return text.find(':') != std::string::npos; };
   std::erase_if(chosen.others, [&](const std::string& other) {
-    return other == host || is_v6(other) != is_v6(host);
+    return other == host || IsV6(other) != IsV6(host);
   });
   return chosen;
 }
 
+std::string ListenAddress(const std::string& wanted, const AddressHints& hints,
+                          const std::vector<OwnAddress>& own) {
+  const auto listening = base::HostPort::Split(wanted);
+  if (listening.host != "0.0.0.0") return wanted;
+  const std::string both = base::HostPort{"::", listening.port}.ToString();
+  // The earlier address comes before the machine's, because one family may be up before the other
+  // at a boot.
+  const auto configured = base::IpAddress::Parse(base::HostOf(hints.configured));
+  if (configured && !configured->unspecified()) return configured->ipv6() ? both : wanted;
+  const auto before = base::IpAddress::Parse(base::HostOf(hints.before));
+  if (before && !before->loopback()) return before->ipv6() ? both : wanted;
+  const std::string detected = ChooseAddress(both, {"", "", hints.towards}, own).address;
+  return IsV6(base::HostOf(detected)) ? both : wanted;
+}
+
 bool IsOwn(const std::string& address, const std::string& bound, const std::string& configured,
            const std::vector<OwnAddress>& own) {
-  const auto told = base::HostPort::Split(ChooseAddress(bound, {configured, address}, own).address);
+  const AddressHints hints{configured, address};
+  const auto told =
+      base::HostPort::Split(ChooseAddress(ListenAddress(bound, hints, own), hints, own).address);
   const auto asked = base::HostPort::Split(address);
   // Port 0: any that is free, another one at each start.
   return told.host == asked.host && (told.port == asked.port || told.port == "0");

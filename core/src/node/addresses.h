@@ -66,6 +66,11 @@ struct ChosenAddress {
 SWARM_EXPORT ChosenAddress ChooseAddress(const std::string& bound, const AddressHints& hints,
                                          const std::vector<OwnAddress>& own);
 
+// Returns `wanted` ("host:port"), but with "::" in place of "0.0.0.0" if the node advertises an
+// IPv6 address. That wildcard takes both families.
+SWARM_EXPORT std::string ListenAddress(const std::string& wanted, const AddressHints& hints,
+                                       const std::vector<OwnAddress>& own);
+
 // Whether a node that listens on `bound`, with this configured address, would tell others
 // `address`.
 SWARM_EXPORT bool IsOwn(const std::string& address, const std::string& bound,

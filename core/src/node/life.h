@@ -148,7 +148,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   void Manage();
   void SetStage(rpc::Stage stage);
   void StandBy();
-  std::string OwnAddressForOthers();
+  Status ListenAndAdvertise();
   bool HasLeader() const;
   bool HasLog() const { return files_.Exists(config_.node.state_dir + std::string(kLogFolder)); }
   void StopManager();

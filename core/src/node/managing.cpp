@@ -103,8 +103,7 @@ Status Node::Life::PrepareManager() {
   info_.log_key = std::move(keys.current);
   info_.log_key_pending = std::move(keys.pending);
   if (!instances_.empty()) SWARM_RETURN_IF_ERROR(CheckAddresses(true));
-  SWARM_RETURN_IF_ERROR(Listen(addresses_.listen(), identity_.credentials));
-  info_.advertise_address = OwnAddressForOthers();
+  SWARM_RETURN_IF_ERROR(ListenAndAdvertise());
   const auto other = managers_->Other(info_.advertise_address);
   info_.join_address = other ? other->address : "";
   // After a restore, only the operator knows which of the known managers has the new group.
@@ -179,11 +178,14 @@ void Node::Life::StandBy() {
   }
 }
 
-std::string Node::Life::OwnAddressForOthers() {
+Status Node::Life::ListenAndAdvertise() {
   const auto other = managers_->Other("");
   AddressHints hints{addresses_.advertise(), managers_->OwnAddress()};
   if (other) hints.towards = [&other] { return OwnAddressTowards(other->address); };
-  const ChosenAddress chosen = ChooseAddress(listeners_->remote_address(), hints, OwnAddresses());
+  const std::vector<OwnAddress> own = OwnAddresses();
+  SWARM_RETURN_IF_ERROR(
+      Listen(ListenAddress(addresses_.listen(), hints, own), identity_.credentials));
+  const ChosenAddress chosen = ChooseAddress(listeners_->remote_address(), hints, own);
   if (chosen.others.empty()) {
     logger_.Info("others are told to reach this manager here", {{"address", chosen.address}});
   } else {
@@ -192,7 +194,8 @@ std::string Node::Life::OwnAddressForOthers() {
         "name it with --advertise-remote-api or listen.advertise",
         {{"address", chosen.address}, {"further", base::Join(chosen.others, ", ")}});
   }
-  return chosen.address;
+  info_.advertise_address = chosen.address;
+  return {};
 }
 
 void Node::Life::Manage() {

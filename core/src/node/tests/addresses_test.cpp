@@ -65,6 +65,23 @@ TEST(AddressesTest, OfSeveralTheOneThatOthersKnowOrSee) {
       << "somebody has to say";
 }
 
+TEST(AddressesTest, ANodeListensOnIpv6OnlyIfItAdvertisesIpv6) {
+  const std::vector<OwnAddress> v6_only = {{"172.17.0.1", false, true}, {"2001:db8::7", true}};
+  const std::vector<OwnAddress> both = {{"2001:db8::7", true}, {"192.0.2.7", false}};
+  const std::string narrow = "0.0.0.0:4242";
+  const std::string wide = "[::]:4242";
+  EXPECT_EQ(ListenAddress(narrow, {}, both), narrow);
+  EXPECT_EQ(ListenAddress(narrow, {}, v6_only), wide);
+  EXPECT_EQ(ChooseAddress(wide, {}, v6_only).address, "[2001:db8::7]:4242");
+  EXPECT_EQ(ListenAddress(narrow, {"2001:db8::7", "192.0.2.7:4242"}, both), wide);
+  EXPECT_EQ(ListenAddress(narrow, {"manager.example", ""}, v6_only), wide);
+  EXPECT_EQ(ListenAddress(narrow, {"", "", [] { return "2001:db8::7"; }}, both), wide);
+  EXPECT_EQ(ListenAddress(narrow, {"", "[2001:db8::7]:4242"}, {}), wide);
+  EXPECT_EQ(ListenAddress(narrow, {"", "192.0.2.7:4242"}, v6_only), narrow) << "DHCP is late";
+  EXPECT_EQ(ListenAddress("127.0.0.1:4242", {"2001:db8::7", ""}, both), "127.0.0.1:4242");
+  EXPECT_TRUE(IsOwn("[2001:db8::7]:4242", narrow, "", v6_only));
+}
+
 TEST(AddressesTest, KnowsItsOwnAddressAgain) {
   EXPECT_TRUE(IsOwn("198.51.100.9:4242", "0.0.0.0:4242", "", kMachine));
   EXPECT_FALSE(IsOwn("198.51.100.9:4243", "0.0.0.0:4242", "", kMachine));
