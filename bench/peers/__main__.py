@@ -26,8 +26,9 @@ def check_programs(row: str, contender: str, build: Path) -> None:
         raise NoResult("crun is not installed: run tools/setup --tests")
     needs_engine = (contender in ("docker", "compose") or row == "containers-docker"
                     or (row, contender) == ("containers", "nomad"))
-    for tool in [contender] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine:
-        where = subprocess.run([ROOT / "tools" / tool, "--where"], capture_output=True, text=True)
+    tools = [contender] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine
+    for tool, *words in map(str.split, tools + ["unpacked sshd"] * (row == "command-ssh")):
+        where = subprocess.run([ROOT / "tools" / tool, *words, "--where"], capture_output=True, text=True)
         if where.returncode:
             raise NoResult(where.stderr.strip())
 

@@ -76,14 +76,16 @@ def outage(contender: Swarm) -> dict[str, float]:
     return {"restarted": len(before - contender.running_tasks(contender.servers[0])), "seconds": unanswered}
 
 
-def command(contender: Swarm) -> dict[str, float]:
-    words = contender.start_with_services(10)
+def command(contender: Swarm, over_ssh: bool = False) -> dict[str, float]:
+    words = contender.start_with_services(10, over_ssh)
     wait_for_quiet()
     seconds = []
     for _ in range(21):
         begun = time.monotonic()
         run(*words)
         seconds.append(time.monotonic() - begun)
+    if over_ssh:
+        return {"first": seconds[0] * 1000, "milliseconds": statistics.median(seconds[1:]) * 1000}
     return {"milliseconds": statistics.median(seconds) * 1000}
 
 

@@ -64,6 +64,9 @@ ROWS = {
         Figure("restarted", "a worker's link is away for 10 s: tasks restarted, of 2", "", plotted=False),
         Figure("seconds", "time without an answer from them", "s", plotted=False))),
     "command": Row(SWARMS, 3, (Figure("milliseconds", "`service ls`, as a whole process", "ms"),)),
+    "command-ssh": Row(SWARMS, 3, (
+        Figure("milliseconds", "`service ls` over ssh, with a round trip of 50 ms", "ms"),
+        Figure("first", "the first such command, which logs in", "ms", plotted=False))),
     "create": Row(ORCHESTRATORS, 5, (
         Figure("rate", "create services with one task, 64 clients", "a second", more_is_better=True),)),
     "create-one": Row(ORCHESTRATORS, 3, (

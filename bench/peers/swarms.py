@@ -11,6 +11,7 @@ from client import CallFailed, Connections, call, encode
 from contender import Server
 from engine import load_image, start_engine
 from hosts import COMMAND, IMAGE, ROOT, Host, Hosts, run, wait_until
+from laptop import URL, connect_laptop
 from large_image import LARGE_IMAGE, push_large_image, start_registry
 
 PORT = 2377
@@ -155,13 +156,16 @@ class Swarm(abc.ABC):
                     return {task["ID"] for task in tasks if task["Status"]["State"] == "running"}
         return set()
 
-    def start_with_services(self, count: int) -> list[str]:
+    def start_with_services(self, count: int, over_ssh: bool) -> list[str]:
         """Returns the command that lists them."""
         host = self.hosts.add()
         self.form_cluster([host])
         for number in range(count):
             call(self.servers[0].api, "POST", "/services/create", service(f"s{number}", 1, NO_NODE))
-        return [*self.client(host), "service", "ls"]
+        program, flag, socket = self.client(host)
+        if over_ssh:
+            connect_laptop(host, Path(program).parent)
+        return [program, flag, URL + socket.removeprefix("unix://") if over_ssh else socket, "service", "ls"]
 
     def start_with_tasks(self, count: int) -> tuple[Server, str]:
         server = self.start_node()

@@ -54,6 +54,7 @@ def measure(contender: Orchestrator, row: str, sizes: Sizes) -> dict[str, float]
             "leader-dies": lambda: experiments.machine_dies(swarm, leader=True),
             "outage": lambda: experiments.outage(swarm),
             "command": lambda: experiments.command(swarm),
+            "command-ssh": lambda: experiments.command(swarm, over_ssh=True),
             "wear": lambda: wear(SwarmdStacks(swarm), sizes.minutes),
         }
     return by_row[row]()

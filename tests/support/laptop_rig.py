@@ -88,7 +88,7 @@ class LaptopRig(unittest.TestCase):
 
     def setUp(self):
         self.home = Path(self.enterContext(tempfile.TemporaryDirectory(ignore_cleanup_errors=True)))
-        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.home)}
+        self.env = {"PATH": os.environ["PATH"], "HOME": str(self.home), "XDG_RUNTIME_DIR": "/run"}
         (self.home / "swarmd.yaml").write_text(self.config)
         self.start_sshd()
         self.first = self.start_manager(1)

@@ -77,6 +77,8 @@ class TrafficTest(ProblemRig):
         self.cure("cluster/unencrypted", "is not encrypted", r"^\w{25}\n|the kernel lacks",
                   fix=lambda: self.type_on(1, accept))
         self.await_no_problems()
+        self.restart_node(2, "--hostname", "n1")
+        self.cure("node/same-name", "n1 shares its name", "n1 10.77.0.2", fix=lambda: self.restart_node(2))
 
 
 class WorkerTest(ProblemRig):

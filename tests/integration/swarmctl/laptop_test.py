@@ -9,7 +9,8 @@ from laptop_rig import BIN, LaptopRig, main, until
 
 
 def ssh_clients():
-    return subprocess.run(["pgrep", "-x", "--runstates", "R,S", "ssh"], capture_output=True).stdout.split()
+    found = subprocess.run(["pgrep", "-x", "--runstates", "R,S", "ssh"], capture_output=True)
+    return set(found.stdout.split())
 
 
 class LaptopTest(LaptopRig):
@@ -26,6 +27,25 @@ class LaptopTest(LaptopRig):
                          r"(?s)Connection refused.*`ssh -p 23 127.0.0.1 true`")
         self.assertIn("group swarmd", self.ctl("-s", "ssh://127.0.0.1/run/none", "node", "ls", code=255))
         self.assertIn("no address", self.ctl("context", "create", "bad", "ssh://-v", code=255))
+
+    def logins_of_two_commands(self, host, settings):
+        (self.home / ".ssh/config").write_text(f"Host {host}\n{settings}\n")
+        before = (self.home / "sshd.log").read_text().count("Accepted")
+        for _ in range(2):
+            self.ctl("-s", "ssh://" + host, "node", "ls")
+        return (self.home / "sshd.log").read_text().count("Accepted") - before
+
+    def try_shared_connections(self):
+        # The user's time replaces the minute, which a busy machine could exceed.
+        self.assertEqual(self.logins_of_two_commands("127.0.0.5", "ControlPersist 1h"), 1)
+        self.assertEqual(self.logins_of_two_commands("127.0.0.6", "ControlMaster no"), 2)
+        self.assertEqual(self.logins_of_two_commands("127.0.0.7", "ControlPath none"), 2)
+        own = "ControlMaster auto\nControlPath ~/own\nControlPersist 1h"
+        self.assertEqual(self.logins_of_two_commands("127.0.0.8", own), 1)
+        subprocess.run(["ssh", "-Oexit", "127.0.0.8"], check=True)
+        until(lambda: not (self.home / "own").exists())
+        self.assertEqual(self.logins_of_two_commands("127.0.0.8", own), 1)
+        (self.home / ".ssh/config").unlink()
 
     def try_contexts(self):
         self.ctl("context", "create", "shop", "ssh://127.0.0.1:23", "ssh://127.0.0.1",
@@ -99,14 +119,17 @@ class LaptopTest(LaptopRig):
         self.assertIn("shop_web", self.ctl("--context", "ci", "service", "ls"))
 
     def try_killed_client(self):
+        (self.home / ".ssh/config").write_text("ControlMaster no\n")
+        shared = ssh_clients()
         follower = self.start("follow", BIN / "swarmctl", "stack", "logs", "-f", "shop")
         self.await_line(*follower, "serving")
-        self.assertTrue(ssh_clients())
+        self.assertTrue(ssh_clients() - shared)
         follower[0].kill()
-        until(lambda: not ssh_clients())
+        until(lambda: not ssh_clients() - shared)
 
     def test_a_day(self):
         self.try_addresses()
+        self.try_shared_connections()
         self.try_contexts()
         self.try_other_cluster()
         self.try_bad_release()
