@@ -11,6 +11,7 @@
 
 #include "base/host_port.h"
 #include "cluster/join_command.h"
+#include "network_report/labels.h"
 #include "network_report/report.h"
 #include "networks/network_check.h"
 #include "output/words.h"
@@ -28,6 +29,13 @@ struct PathEnd {
 
 PathEnd EndOf(const pb::Node& node) {
   return {node.description().hostname(), network_report::NodeAddress(node)};
+}
+
+// Overlay networks may have an address of their own.
+PathEnd OverlayEndOf(const pb::Node& node) {
+  const auto& labels = node.description().engine().labels();
+  const auto address = labels.find(network_report::kDataPathLabel);
+  return address == labels.end() ? EndOf(node) : PathEnd{EndOf(node).name, address->second};
 }
 
 class FirewallRules {
@@ -73,7 +81,7 @@ class FirewallRules {
     const std::string number = port.substr(std::min<std::size_t>(4, port.size()));
     if ((protocol == "tcp" || protocol == "udp") && base::IpAddress::Parse(from.address) &&
         base::HostPort{"", number}.port_number())
-      ports_[{to.name, from.address, protocol}].insert(number);
+      ports_[{to.name + " (" + to.address + ")", from.address, protocol}].insert(number);
   }
 
   // By the machine that gets the rule, the source address and the protocol.
@@ -116,21 +124,29 @@ PathFindings ReadPaths(Invocation& run, const pb::ListNodesResponse& nodes,
   const network_report::Report report =
       network_report::ReadReport(all, HasIngress(run.client, nodes), run.environment.now());
   PathFindings found;
+  std::set<std::string> faulty;
   found.measured = report.has_ingress && !report.alone && report.measured > 0;
   for (const network_report::Fault& fault : report.faults) {
     if (!new_ids.contains(fault.node->id()) && !new_names.contains(fault.peer)) continue;
     found.faults.push_back(Sentence(fault));
+    faulty.insert({fault.node->description().hostname(), fault.peer});
     if (fault.what != network_report::kNoGossip) {
-      found.rules.Open(EndOf(*fault.node), {fault.peer, fault.to}, {fault.what});
+      found.rules.Open(OverlayEndOf(*fault.node), {fault.peer, fault.to}, {fault.what});
       continue;
     }
     const std::vector<std::string> ports = OverlayPorts(run.client);
     for (const pb::Node* other : all) {
       if (other != fault.node && other->status().state() == pb::NodeStatus::READY)
-        found.rules.Open(EndOf(*fault.node), EndOf(*other), ports);
+        found.rules.Open(OverlayEndOf(*fault.node), OverlayEndOf(*other), ports);
     }
   }
-  found.complete = !found.faults.empty() || (ready && (report.certain || !report.has_ingress));
+  // Beside a fault, some nodes never finish measuring. So only the new ones are awaited then.
+  const bool known = found.faults.empty()
+                         ? report.certain
+                         : std::ranges::none_of(report.untested, [&](const std::string& name) {
+                             return new_names.contains(name) && !faulty.contains(name);
+                           });
+  found.complete = ready && (known || !report.has_ingress);
   return found;
 }
 
@@ -198,7 +214,7 @@ void CheckNetworkOf(Invocation& run, const std::vector<RemoteMachine>& added) {
         rules + "\nA minute later, `swarmctl network check` shows whether that has helped.\n";
   if (!found.faults.empty()) return;
   if (found.complete && found.measured) {
-    run.out += "No port is closed between the new nodes and the others.\n";
+    run.out += "The check has found no closed port.\n";
   } else {
     run.Warn("the nodes have not measured their paths; `swarmctl network check` says why");
   }

@@ -148,9 +148,13 @@ Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const Newcomer& p
                       const std::string& token) {
   for (const pb::Node& dead : plan.replaces) SWARM_RETURN_IF_ERROR(ReplaceNode(run, machine, dead));
   const bool renamed = plan.name != machine.facts().hostname;
+  const bool inherits = std::ranges::any_of(plan.replaces, [&plan](const pb::Node& node) {
+    return node.description().hostname() == plan.name;
+  });
   if (renamed && !run.flags.Given("name")) {
-    machine.Say("Another node is called " + machine.facts().hostname + ", so this one is called " +
-                plan.name + ".");
+    machine.Say("It is called " + plan.name +
+                (inherits ? ", like the node that it replaces."
+                          : ", because another node is called " + machine.facts().hostname + "."));
   }
   SWARM_ASSIGN_OR_RETURN(const std::string manager, AddressToJoin(run.client));
   const bool named = renamed || run.flags.Given("name");
@@ -159,8 +163,11 @@ Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const Newcomer& p
     if (run.flags.Given(flag.name) && flag.name != "name")
       call.push_back("--" + flag.name + "=" + run.flags.String(flag.name));
   }
-  if (const Status joined = machine.Run(call); !joined.ok())
+  if (const Status joined = machine.Run(call); !joined.ok()) {
+    if (renamed && inherits)
+      run.Warn("the former node is removed; to keep its name, repeat with --name " + plan.name);
     return ExplainFailedJoin(run, machine, joined);
+  }
   return machine.ReadFacts();
 }
 

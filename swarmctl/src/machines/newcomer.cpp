@@ -136,6 +136,13 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
       taken.insert(name);
     }
   }
+  // Tasks get their data back only on a machine that has it and joins under the former name.
+  for (const pb::Node& node : plan.replaces) {
+    const std::string& name = node.description().hostname();
+    if (!chosen && base::IsNodeName(name) && !taken.contains(ToLower(name)) &&
+        !DataOnNode(run, node, false).empty())
+      return Newcomer{name, plan.replaces};
+  }
   // The address tells better than a common hostname which node the machine was.
   if (!chosen && !plan.replaces.empty() && !namesakes.empty()) taken.insert(ToLower(plan.name));
   if (taken.contains(ToLower(plan.name))) {
@@ -161,10 +168,11 @@ Status ReplaceNode(Invocation& run, const RemoteMachine& machine, const pb::Node
   const std::string& name = dead.description().hostname();
   const bool manager = dead.has_manager_status() || dead.spec().desired_role() == pb::MANAGER;
   const std::vector<LocalVolume> data = DataOnNode(run, dead, false);
-  machine.Say(absl::StrCat("It replaces the ", manager ? "manager " : "worker ", name, " (",
-                           dead.id(), "), which is down. ",
-                           data.empty() ? "The cluster knows of no data on that node."
-                                        : "The new node does not get the data of that node."));
+  machine.Say(absl::StrCat(
+      "It replaces the ", manager ? "manager " : "worker ", name, " (", dead.id(),
+      "), which is down. ",
+      data.empty() ? "The cluster knows of no data on that node."
+                   : "The data of that node is lost, unless this machine still has it."));
   WarnOfRemovedData(run, data);
   if (const auto& labels = dead.spec().annotations().labels(); !labels.empty()) {
     run.Warn("the new node does not get the labels " + PairText(labels, ", ") +

@@ -37,7 +37,7 @@ own_addresses() {
 probe() {
   ip route get "$1" 2> /dev/null | sed -n 's/.* src \([^ ]*\).*/from=\1/p'
   command -v bash > /dev/null && command -v timeout > /dev/null || return 0
-  timeout 10 bash -c ': <> "/dev/tcp/$0/$1"' "$1" "$2" 2> /dev/null || echo closed=yes
+  timeout 5 bash -c ': <> "/dev/tcp/$0/$1"' "$1" "$2" 2> /dev/null || echo closed=yes
 }
 
 # facts UPLOAD-FOLDER

@@ -46,8 +46,6 @@ Result<RemoteMachine> RemoteMachine::Open(Invocation& run, const std::string& ad
     return Bad(address + " is no address of a machine\nwrite ssh://[USER@]HOST[:PORT]");
   if (!run.environment.runs_programs) return Bad("ssh cannot be run here");
   RemoteMachine machine(run, address, *std::move(ssh));
-  machine.ssh_options_ = machine.sharing_.Options();
-  machine.ssh_options_.emplace_back("-oClearAllForwardings=yes");
   SWARM_RETURN_IF_ERROR(machine.BecomeRoot(password));
   SWARM_RETURN_IF_ERROR(machine.ReadFacts());
   return machine;
@@ -63,8 +61,10 @@ Status RemoteMachine::Error(const std::string& text) const {
 }
 
 Result<std::string> RemoteMachine::Ssh(const std::string& command, Program program) const {
+  std::vector<std::string> options = sharing_.Options();
+  options.emplace_back("-oClearAllForwardings=yes");
   program.command =
-      SshCommand(ssh_, ssh_options_,
+      SshCommand(ssh_, options,
                  absl::StrCat("sh -c 'echo ", Trim(std::string(kBeginMark)), "; (", command,
                               ") 2>&1; echo ", std::string(kEndMark), "$?'"));
   const ProgramOutput done = CaptureProgram(*run_, program);

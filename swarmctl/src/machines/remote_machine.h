@@ -80,7 +80,6 @@ class RemoteMachine {
   std::string address_;
   SshAddress ssh_;
   SshSharing sharing_;
-  std::vector<std::string> ssh_options_;
   std::string user_;  // empty for root
   std::string root_shell_ = "sh";
   std::string password_line_;

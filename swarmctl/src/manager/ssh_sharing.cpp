@@ -80,24 +80,23 @@ std::string ShortDigest(const std::string& text, std::size_t size) {
 SshSharing::SshSharing(const SshAddress& address)
     : machine_{"--", address.destination}, target_(address.target) {
   if (!address.port.empty()) machine_.insert(machine_.begin(), "-p" + address.port);
-  configuration_ = AskSsh({"-G"}, machine_).value_or("");
-  const std::string folder = configuration_.empty() ? "" : PrivateSocketFolder();
+  const std::string configuration = AskSsh({"-G"}, machine_).value_or("");
+  const std::string folder = configuration.empty() ? "" : PrivateSocketFolder();
   if (folder.empty()) return;
   // A command with another agent must not get this login. In another network namespace, the same
   // address is another machine.
   std::error_code unknown;
   const std::string network = std::filesystem::read_symlink("/proc/self/ns/net", unknown);
   stem_ = folder + "/" +
-          ShortDigest(configuration_ + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
+          ShortDigest(configuration + EnvironmentVariable("SSH_AUTH_SOCK") + network, 24);
+  ChooseOptions(configuration);
 }
 
-// This takes a second run of ssh, which a command that finds its socket can do without.
-void SshSharing::ChooseOptions() {
-  if (std::exchange(chosen_, true) || stem_.empty()) return;
+void SshSharing::ChooseOptions(const std::string& configuration) {
   const std::string defaults =
       AskSsh({"-G", "-F/dev/stdin"}, machine_, kWithSharingDefaults).value_or("");
-  std::string master = SshSetting(configuration_, "controlmaster");
-  control_path_ = SshSetting(configuration_, "controlpath");
+  std::string master = SshSetting(configuration, "controlmaster");
+  control_path_ = SshSetting(configuration, "controlpath");
   if (control_path_.empty()) {
     master = SshSetting(defaults, "controlmaster");
     if (master == "false" || SshSetting(defaults, "controlpath").empty()) return;
@@ -105,25 +104,14 @@ void SshSharing::ChooseOptions() {
     options_ = {"-oControlMaster=" + master, "-oControlPath=" + stem_};
   }
   if (master != "auto") return;
-  std::string persist = SshSetting(configuration_, "controlpersist");
+  std::string persist = SshSetting(configuration, "controlpersist");
   if (persist == "no") persist = SshSetting(defaults, "controlpersist");
   persists_ = !persist.empty() && persist != "no";
   if (persists_) options_.push_back("-oControlPersist=" + persist);
 }
 
-const std::vector<std::string>& SshSharing::Options() {
-  ChooseOptions();
-  return options_;
-}
-
-bool SshSharing::Persists() {
-  ChooseOptions();
-  return persists_;
-}
-
 // Without the user's configuration, whose forwardings the request would include.
-bool SshSharing::Control(const std::vector<std::string>& request) {
-  ChooseOptions();
+bool SshSharing::Control(const std::vector<std::string>& request) const {
   if (control_path_.empty()) return false;
   std::vector<std::string> words = {"-F/dev/null",
                                     "-S" + absl::StrReplaceAll(control_path_, {{"%", "%%"}})};
@@ -131,16 +119,16 @@ bool SshSharing::Control(const std::vector<std::string>& request) {
   return AskSsh(std::move(words), machine_).has_value();
 }
 
-void SshSharing::Detach() {
+void SshSharing::Detach() const {
   Control({"-Ostop"});
-  if (!stem_.empty()) unlink(ForwardedPath().c_str());
+  if (persists_) unlink(ForwardedPath().c_str());
 }
 
 std::string SshSharing::ForwardedPath() const {
-  return stem_.empty() ? "" : stem_ + ShortDigest(target_, 12) + kForwardedSuffix;
+  return persists_ ? stem_ + ShortDigest(target_, 12) + kForwardedSuffix : "";
 }
 
-Status SshSharing::Forward() {
+bool SshSharing::Forward() const {
   const std::filesystem::path socket = ForwardedPath();
   // Two commands must not remove each other's socket.
   const base::Fd lock(open(socket.parent_path().c_str(), O_RDONLY | O_CLOEXEC));
@@ -152,14 +140,15 @@ Status SshSharing::Forward() {
     if (at->path().extension() == kForwardedSuffix && !ConnectToSocket(at->path()))
       unlink(at->path().c_str());
   }
-  if (std::filesystem::exists(socket, error)) return {};
+  if (std::filesystem::exists(socket, error)) return true;
   const std::string forwarding = socket.string() + ":" + target_;
   // The connection may remember a forwarding whose socket somebody has deleted.
   Cancel(forwarding);
-  if (Control({"-Oforward", "-L" + forwarding})) return {};
-  return {Code::kUnavailable, "ssh's shared connection refuses to forward a socket"};
+  return Control({"-Oforward", "-L" + forwarding});
 }
 
-void SshSharing::Cancel(const std::string& forwarding) { Control({"-Ocancel", "-L" + forwarding}); }
+void SshSharing::Cancel(const std::string& forwarding) const {
+  Control({"-Ocancel", "-L" + forwarding});
+}
 
 }  // namespace swarm::ctl

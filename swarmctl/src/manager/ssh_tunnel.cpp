@@ -85,9 +85,14 @@ Result<std::unique_ptr<SshTunnel>> SshTunnel::Open(const SshAddress& address,
   // An earlier command may have left a connection.
   tunnel->socket_.Reset(open(tunnel->sharing_.ForwardedPath().c_str(), O_PATH | O_CLOEXEC));
   if (tunnel->socket_ && !tunnel->HasEnded()) return tunnel;
-  Status status = tunnel->sharing_.Persists()
-                      ? tunnel->OpenShared(address, options, environment)
-                      : tunnel->OpenForOneCommand(address, options, environment);
+  tunnel->socket_.Reset();
+  Status status;
+  if (tunnel->sharing_.Persists()) status = tunnel->OpenShared(address, options, environment);
+  // Also for a program named ssh that accepts the options, but shares no connection.
+  if (status.ok() && !tunnel->socket_) {
+    tunnel->Stop();
+    status = tunnel->OpenForOneCommand(address, options, environment);
+  }
   if (status.ok() && !tunnel->socket_) status = {Code::kUnavailable, "ssh has forwarded no socket"};
   if (status.ok()) return tunnel;
   if (tunnel->child_ < 0) return status;
@@ -101,8 +106,7 @@ Status SshTunnel::OpenShared(const SshAddress& address, const SshOptions& option
   more.emplace_back("-oClearAllForwardings=yes");
   SWARM_RETURN_IF_ERROR(Start(address, options, std::move(more)));
   SWARM_RETURN_IF_ERROR(AwaitLogin(options, environment));
-  SWARM_RETURN_IF_ERROR(sharing_.Forward());
-  socket_.Reset(open(sharing_.ForwardedPath().c_str(), O_PATH | O_CLOEXEC));
+  if (sharing_.Forward()) socket_.Reset(open(sharing_.ForwardedPath().c_str(), O_PATH | O_CLOEXEC));
   return {};
 }
 
@@ -126,11 +130,13 @@ Status SshTunnel::OpenForOneCommand(const SshAddress& address, const SshOptions&
   return status;
 }
 
-SshTunnel::~SshTunnel() {
+SshTunnel::~SshTunnel() { Stop(); }
+
+void SshTunnel::Stop() {
   if (child_ < 0) return;
   if (!own_forwarding_.empty()) sharing_.Cancel(own_forwarding_);
   kill(child_, SIGTERM);
-  (void)base::WaitForChild(child_, std::chrono::seconds(1));
+  (void)base::WaitForChild(std::exchange(child_, -1), std::chrono::seconds(1));
 }
 
 std::string SshTunnel::path() const {

@@ -61,6 +61,7 @@ class SshTunnel {
   Status OpenForOneCommand(const SshAddress& address, const SshOptions& options,
                            const Environment& environment);
   Status Start(const SshAddress& address, const SshOptions& options, std::vector<std::string> more);
+  void Stop();
   Status AwaitLogin(const SshOptions& options, const Environment& environment) const;
 
   SshSharing sharing_;
