@@ -69,7 +69,7 @@ class ReportTest(unittest.TestCase):
             name: dict.fromkeys(row.contenders, Cell([{figure.name: 1 for figure in row.figures}]))
             for name, row in ROWS.items()})
         self.assertEqual(table(results).count("\n| "), sum(len(row.figures) for row in ROWS.values()))
-        self.assertEqual(plot(results).count(" is better"), 13)
+        self.assertEqual(plot(results).count(" is better"), 14)
 
     def test_the_command_shows_a_stored_run(self):
         folder = Path(self.enterContext(tempfile.TemporaryDirectory()))
