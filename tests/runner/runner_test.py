@@ -133,6 +133,12 @@ class RunnerTest(unittest.TestCase):
         self.assertEqual((self.root / "build/results/programs/bad/logs/node.log").read_text(), "last words\n")
         self.expect((1, 1, 0), arguments="--stage programs bad")
 
+    def test_the_last_screen_has_a_python_error_and_not_the_logs_after_it(self):
+        self.write("fails.py", "def set_up():\n    assert False, 'no leader'\nset_up()\n")
+        self.script("bad", f"python3 {self.root}/fails.py; seq 50; exit 1", "unit")
+        last = self.expect((0, 1, 0), arguments="bad").partition("To repeat it")[2]
+        self.assertIn("fails.py:3 > fails.py:2\n    AssertionError: no leader", last)
+
     def test_suites_that_end_badly_fail(self):
         self.suite("crashes", "Crashes")
         self.suite("exits", "Exits")

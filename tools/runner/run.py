@@ -49,9 +49,12 @@ def show_end(output: str) -> None:
 
 
 def cause(output: str) -> list[str]:
-    """The first failed assertion, or else the last lines."""
+    """The first failed assertion of GoogleTest or Python, or else the last lines."""
     lines = output.splitlines()
     first = next((i for i, line in enumerate(lines) if line.endswith(": Failure")), -CAUSE_LINES)
+    if first < 0 and (trace := re.search(r"^Traceback .*\n((?: .*\n)+)", output, re.MULTILINE)):
+        frames = re.findall(r'(?m)^  File ".*?([^/]*)", line (\d+)', trace[1])
+        lines, first = [" > ".join(map(":".join, frames[-4:])), *output[trace.end():].splitlines()], 0
     return ["    " + line[:200] for line in lines[first:][:CAUSE_LINES]]
 
 

@@ -4,8 +4,10 @@
 #include <utility>
 
 #include "base/cluster_name.h"
+#include "base/release_key.h"
 #include "cluster_root.h"
 #include "founding.h"
+#include "network_report/encryption.h"
 #include "pki/text_keys.h"
 #include "swarm/ids.h"
 #include "swarm/store_errors.h"
@@ -18,6 +20,12 @@ constexpr std::chrono::seconds kRetry{10};
 
 std::string UnitOf(pb::NodeRole role) {
   return std::string(role == pb::MANAGER ? pki::kManagerUnit : pki::kWorkerUnit);
+}
+
+// A leader that does not know the cluster's setting would let new nodes send unencrypted traffic.
+bool CanLead(const pb::Cluster& cluster, const CallContext& joiner) {
+  return network_report::EncryptionSetting(cluster.spec()) != true ||
+         joiner.metadata().contains(base::kReleaseKey);
 }
 
 bool IsFinal(pb::IssuanceStatus::State state) {
@@ -268,6 +276,12 @@ void Authority::Issue(const CallContextPtr& context, const pb::IssueNodeCertific
   for (const auto& [token, role] :
        {std::pair(tokens.manager(), pb::MANAGER), std::pair(tokens.worker(), pb::WORKER)}) {
     if (!token.empty() && pki::EqualSecrets(request.token(), token)) {
+      if (role == pb::MANAGER && !CanLead(*cluster_, *context)) {
+        return reply(Status(
+            Code::kInvalidArgument,
+            "this cluster encrypts all traffic between nodes, so its managers must run swarmd "
+            "0.5.0 or later\nhint: install a current swarmd on this machine, then join again"));
+      }
       return Admit(role, request, std::move(reply));
     }
   }

@@ -7,7 +7,9 @@
 #include <string_view>
 #include <utility>
 
+#include "base/release_key.h"
 #include "swarm/agent.h"
+#include "swarm/fingerprint.h"
 #include "swarm/network.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/runtime.h"
@@ -36,6 +38,7 @@ void CallOn(const std::shared_ptr<Loop>& loop, const std::shared_ptr<Channel>& c
             Function<void(Result<std::shared_ptr<const Response>>)> done) {
   CallOptions options;
   options.timeout = kCallTimeout;
+  options.metadata.emplace(base::kReleaseKey, kSdkVersion);
   CallUnary<Response>(
       *channel, "/docker.swarmkit.v1." + std::string(method), std::move(options),
       std::move(request),

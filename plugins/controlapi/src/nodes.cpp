@@ -5,7 +5,9 @@
 #include <vector>
 
 #include "answer.h"
+#include "base/cluster_name.h"
 #include "filters.h"
+#include "network_report/encryption.h"
 #include "node_methods.h"
 #include "registrar.h"
 #include "swarm/external_log.h"
@@ -135,7 +137,11 @@ Status CheckDemotion(const pb::Node& node, const Backend& backend, const Members
 }
 
 // A node that could never join the managers would be a manager of nothing.
-Status CheckPromotion(const pb::Node& node, const Backend& backend) {
+Status CheckPromotion(const pb::Node& node, const Backend& backend, const Reader& reader) {
+  SWARM_ASSIGN_OR_RETURN(const auto clusters,
+                         reader.Find<pb::Cluster>(By::Name(base::kClusterName)));
+  if (!clusters.empty() && network_report::EncryptionSetting(clusters.front()->spec()) == true)
+    SWARM_RETURN_IF_ERROR(network_report::CheckCanEncrypt(node.description(), true));
   // Docker Engines list no executors.
   const bool engine = node.description().has_engine() &&
                       node.description().engine().labels().count(std::string(kExecutorsLabel)) == 0;
@@ -155,7 +161,7 @@ Status CheckPromotion(const pb::Node& node, const Backend& backend) {
 Status CheckRole(const pb::Node& stored, const pb::NodeSpec& spec, const Backend& backend,
                  const Members& members, const Reader& reader) {
   if (stored.spec().desired_role() == spec.desired_role()) return Status::Ok();
-  return spec.desired_role() == pb::MANAGER ? CheckPromotion(stored, backend)
+  return spec.desired_role() == pb::MANAGER ? CheckPromotion(stored, backend, reader)
                                             : CheckDemotion(stored, backend, members, reader);
 }
 

@@ -1,3 +1,4 @@
+#include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
 #include <optional>
@@ -340,6 +341,12 @@ TEST_F(ClusterDefaultsTest, EncryptionNeedsAbleNodesAndEndsOnlyOnRequest) {
   EXPECT_EQ(SetLabel("swarm.encrypt", "yes").code(), Code::kInvalidArgument);
   PutNodeOfRelease("worker", pb::WORKER, "0.4.0");
   EXPECT_TRUE(SetLabel("swarm.encrypt", "true").ok()) << "the worker has no overlay networks";
+  pb::UpdateNodeRequest promotion;
+  promotion.set_node_id("worker");
+  *promotion.mutable_node_version() = Stored<pb::Node>("worker")->meta().version();
+  promotion.mutable_spec()->set_desired_role(pb::MANAGER);
+  EXPECT_THAT(Call<pb::UpdateNodeResponse>("UpdateNode", promotion).status().message(),
+              ::testing::HasSubstr("upgrade it to 0.5.0"));
   PutNodeOfRelease("old", pb::MANAGER, "0.4.0");
   EXPECT_TRUE(SetLabel("team", "shop").ok());
   EXPECT_EQ(Stored<pb::Cluster>("cluster")->spec().annotations().labels().at("swarm.encrypt"),

@@ -12,6 +12,7 @@ swarm_add_test(credentials_test LABEL integration WAITS TIMEOUT 300 SOURCES cred
 
 # What is open and what is encrypted. Encryption needs ESP, so those suites run with Debian's kernel.
 swarm_add_namespace_test(exposure_test exposure_test.py integration DefaultTest)
+swarm_add_namespace_test(encryption_refusal_test exposure_test.py integration RefusalTest)
 swarm_add_emulated_namespace_test(encrypted_exposure_test exposure_test.py EncryptedTest)
 swarm_add_emulated_namespace_test(encryption_capture_test encryption_test.py CaptureTest)
 swarm_add_emulated_namespace_test(encryption_nat_test encryption_test.py NatTest)

@@ -3,6 +3,7 @@
 import re
 import socket
 import subprocess
+import sys
 from pathlib import Path
 
 from namespace_cluster import HUB, main, shell, until
@@ -125,5 +126,44 @@ class EncryptedTest(Exposure):
         self.check_table(2)
 
 
+class RefusalTest(WireRig):
+    """The managers have no overlay networks, so the cluster can have the setting on any kernel."""
+    init_flags = ("--encrypt",)
+
+    def start_node(self, number, *flags):
+        if number <= 2:
+            Path(f"n{number}.yaml").write_text(
+                "{version: 3, plugins: {executor: [{use: process}], network: {use: none}}}")
+        super().start_node(number, *flags)
+
+    def test(self):
+        self.make_cluster(1)
+        for number in (2, 3):
+            self.add_host(number)
+        self.join(2, "10.77.0.1", "manager")
+        token = self.ctl("node", "join-command", "manager", "--quiet").strip()
+
+        self.start(3, "engine", "dockerd", "--data-root", self.home / "engine", "--iptables=false",
+                   "--bridge=none", "--cgroup-parent", f"/{self.home.name}-3")
+        until(lambda: subprocess.run(["docker", "version"], capture_output=True).returncode == 0)
+        # The follower forwards the request to the leader.
+        joined = subprocess.run(["docker", "swarm", "join", "--token", token, "10.77.0.2:4242"],
+                                capture_output=True, text=True)
+        self.assertIn("its managers must run swarmd 0.5.0 or later", joined.stderr)
+        self.assertEqual(len(self.ctl("node", "ls", "--quiet").split()), 2)
+
+        token = self.ctl("node", "join-command", "worker", "--quiet").strip()
+        joined = self.attempt("join", "10.77.0.2", token, at=3)
+        add_state = ("ip xfrm state add src 192.0.2.1 dst 192.0.2.2 proto esp spi 256 "
+                     f"aead rfc4106(gcm(aes)) 0x{'1' * 40} 64")
+        if subprocess.run(add_state.split(), capture_output=True).returncode == 0:
+            return self.assertEqual(joined.returncode, 0, joined.stderr)
+        print(joined.stderr.decode())
+        self.assertNotEqual(joined.returncode, 0)
+        self.assertRegex(joined.stderr, b"node n3 cannot encrypt its overlay traffic: .*CONFIG_INET_ESP")
+        self.assertIn("cannot encrypt", self.ctl("node", "promote", "n3", code=255))
+        self.ctl("leave", "--force", at=3)
+
+
 if __name__ == "__main__":
-    main("crun", "haproxy", "curl", "nft")
+    main("crun", "haproxy", "curl", "nft", *["dockerd"] * ("RefusalTest" in sys.argv))

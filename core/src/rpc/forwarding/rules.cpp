@@ -3,6 +3,7 @@
 #include <utility>
 
 #include "base/causes.h"
+#include "base/release_key.h"
 #include "rpc/authorize.h"
 #include "rpc/method_table.h"
 #include "swarm/call_filter.h"
@@ -38,6 +39,9 @@ Metadata MetadataForLeader(const CallContext& call) {
     metadata.emplace(forwarding::kOrganizationalUnit, role);
   }
   metadata.emplace(forwarding::kRemoteAddress, call.remote_address());
+  if (const auto release = call.metadata().find(base::kReleaseKey);
+      release != call.metadata().end())
+    metadata.insert(*release);
   return metadata;
 }
 

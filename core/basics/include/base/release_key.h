@@ -1,0 +1,11 @@
+// The metadata with which a node names its release when it asks for a certificate.
+#pragma once
+
+#include <string_view>
+
+namespace swarm::base {
+
+// Docker Engines and releases before 0.5.0 do not send it. Managers forward it to the leader.
+inline constexpr std::string_view kReleaseKey = "swarm-release";
+
+}  // namespace swarm::base
