@@ -3,6 +3,7 @@
 
 #include <iterator>
 
+#include "base/plugin_changes.h"
 #include "swarm/fingerprint.h"
 #include "units.h"
 
@@ -18,6 +19,8 @@ constexpr swarm::SettingDescriptor kSettings[] = {
 
 constexpr swarm::UnitDescriptor kUnits[] = {
     {swarm::audit::Recorder::kRole, swarm::Scope::kNode, "", "", &swarm::audit::CreateNodeUnit},
+    {swarm::base::PluginChanges::kRole, swarm::Scope::kNode, swarm::audit::Recorder::kRole, "",
+     &swarm::audit::CreatePluginChanges},
     {"component/1", swarm::Scope::kManager, "store/1,consensus/1", "",
      &swarm::audit::CreateManagerUnit},
 };

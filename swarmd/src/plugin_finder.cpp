@@ -88,6 +88,7 @@ Result<const PluginDescriptor*> PluginFinder::Find(std::string_view name,
                                              "; it comes before the shipped plugin " + shipped +
                                              ", so mend or remove it");
   }
+  users_files_.emplace(name, *users_file);
   const std::string used = *users_file + " is used in place of ";
   for (const std::string& folder : UserFolders(configured)) {
     const auto other = host::FindPluginFile({folder}, name);
@@ -95,6 +96,11 @@ Result<const PluginDescriptor*> PluginFinder::Find(std::string_view name,
   }
   if (hides_shipped) hidden_.push_back(used + "the shipped plugin " + shipped);
   return found;
+}
+
+std::string PluginFinder::UsersFile(std::string_view name) const {
+  const auto found = users_files_.find(name);
+  return found == users_files_.end() ? "" : found->second;
 }
 
 std::vector<std::string> PluginFinder::Warnings(const Folders& configured) const {

@@ -3,6 +3,7 @@
 // Threading: one user at a time.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <string_view>
@@ -25,6 +26,9 @@ class PluginFinder {
   // A user's file that is refused is an error, also if a shipped plugin has its name.
   Result<const PluginDescriptor*> Find(std::string_view name, const Folders& configured);
 
+  // The file of a plugin that Find has taken from one of the user's folders, or "".
+  std::string UsersFile(std::string_view name) const;
+
   // A sentence for each former name that Find has taken for its successor.
   const std::set<std::string>& notes() const { return notes_; }
   // A sentence for each file that Find has passed over, and for each folder that gives no plugin.
@@ -38,7 +42,8 @@ class PluginFinder {
   const Folders from_flags_;
   const Folders shipped_;
   std::set<std::string> notes_;
-  std::vector<std::string> hidden_;  // sentences
+  std::map<std::string, std::string, std::less<>> users_files_;  // by the name of the plugin
+  std::vector<std::string> hidden_;                              // sentences
   host::PluginRegistry registry_;
 };
 

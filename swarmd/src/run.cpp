@@ -21,6 +21,8 @@
 #include "base/log.h"
 #include "base/log_levels.h"
 #include "config/token_file.h"
+#include "containment/crash_report.h"
+#include "containment/private_pages.h"
 #include "generic/parse.h"
 #include "machine.h"
 #include "monitoring.h"
@@ -30,6 +32,7 @@
 #include "runtime/production.h"
 #include "service_manager.h"
 #include "swarm/check.h"
+#include "watchdog.h"
 
 namespace swarm::daemon {
 namespace {
@@ -190,7 +193,14 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
   if (const Status read = ReadUnlockKey(config.node, logger); !read.ok()) return fail(read);
   WarnOfLocalAddress(config.listen.remote, logger);
 
+  for (host::ConfiguredPlugin& plugin : config.plugins) {
+    plugin.users_file = plugins.UsersFile(plugin.descriptor->name);
+    if (!plugin.users_file.empty()) containment::MakePagesPrivate(plugin.users_file);
+  }
+  containment::ReportCrashes(config.plugins, config.node.state_dir, format == LogFormat::kJson);
+
   auto runtime = MakeRuntime({});
+  Watchdog watchdog(*runtime, logger, service_manager, kFatal);
   if (const Status saved = executor.Remember(runtime->files(), logger); !saved.ok())
     return fail(saved);
   Monitoring monitoring(config.listen, *runtime, logger.ForModule("monitoring"), *levels);
@@ -213,6 +223,7 @@ int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecu
   signals.Start(
       [&](node::StopMode mode) {
         service_manager.Tell("STOPPING=1\nSTATUS=stopping");
+        watchdog.OnStopping();
         if (service_manager.IsSystemStopping()) mode = node::StopMode::kWithMachine;
         const std::lock_guard lock(mutex);
         stopping = true;

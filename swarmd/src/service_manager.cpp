@@ -16,7 +16,7 @@ ServiceManager::ServiceManager() {
   const char* socket = std::getenv("NOTIFY_SOCKET");
   if (socket == nullptr) return;
   socket_ = socket;
-  unsetenv("NOTIFY_SOCKET");
+  for (const char* name : {"NOTIFY_SOCKET", "WATCHDOG_USEC", "WATCHDOG_PID"}) unsetenv(name);
 }
 
 void ServiceManager::Tell(const std::string& state) const {

@@ -2,6 +2,8 @@
 
 #include <algorithm>
 
+#include "base/plugin_faults.h"
+
 namespace swarm {
 namespace {
 
@@ -56,7 +58,10 @@ std::vector<LoggedFault> LogFaults::List(Time now) {
       add(series.fault);
   }
   for (const auto& weak : raised_) {
-    if (const auto fault = weak.lock(); fault && now - fault->began >= kRaisedFor) add(*fault);
+    const auto fault = weak.lock();
+    if (fault && (now - fault->began >= kRaisedFor ||
+                  fault->line.module.starts_with(base::kFailedPluginModule)))
+      add(*fault);
   }
   std::vector<LoggedFault> out;
   out.reserve(oldest.size());

@@ -70,6 +70,8 @@ class Context final : public InstanceContext,
     return environment_.gateway != nullptr ? environment_.gateway->guests() : nullptr;
   }
   int config_version() const noexcept override { return environment_.config_version; }
+  // They outlive the node.
+  Metrics& process_metrics() const { return *environment_.metrics; }
   bool shown() const noexcept override { return environment_.metrics->shown(); }
   std::shared_ptr<Counter> GetCounter(MetricName name) noexcept override {
     return environment_.metrics->GetCounter(std::move(name));

@@ -2,11 +2,14 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 
 #include "base/node_plugins.h"
 #include "base/strings.h"
+#include "containment/optional_plugin.h"
 #include "host/plan.h"
 #include "host/runner.h"
+#include "runtime/loop_owner.h"
 #include "swarm/check.h"
 
 namespace swarm::host {
@@ -64,6 +67,7 @@ class Host final : public PluginHost {
       : environment_(std::move(environment)),
         plugins_(std::move(plugins)),
         plan_(MakePlan(plugins_, {})),
+        loop_(loop),
         node_(MakeRunner(Scope::kNode, nullptr, loop)),
         manager_(MakeRunner(Scope::kManager, node_.get(), loop)),
         leader_(MakeRunner(Scope::kLeader, manager_.get(), loop)),
@@ -91,7 +95,7 @@ class Host final : public PluginHost {
       if (plugin.name != name && plugin.descriptor->name != name) continue;
       auto context = std::make_unique<Context>(environment_, plugin, no_node_, instance_roles_,
                                                parameters.get());
-      auto made = planned.unit->create(*context);
+      auto made = Create(planned, *context);
       if (made.ok() && *made == nullptr) made = Status(Code::kInternal, "its factory made nothing");
       if (!made.ok())
         return made.status().WithContext(PluginLabel(plugin) + " could not be created");
@@ -115,14 +119,30 @@ class Host final : public PluginHost {
 
  private:
   std::shared_ptr<Runner> MakeRunner(Scope scope, Runner* outer, Loop& loop) {
-    return std::make_shared<Runner>(scope, environment_, plan_.of(scope), outer, loop);
+    return std::make_shared<Runner>(
+        scope, environment_, plan_.of(scope), outer, loop,
+        [this](const PlannedUnit& unit, Context& context) { return Create(unit, context); });
+  }
+
+  Result<std::unique_ptr<Instance>> Create(const PlannedUnit& unit, Context& context) {
+    const runtime::LoopOwner owner(unit.configured->descriptor->name);
+    if (!containment::IsOptional(*unit.configured, plugins_)) return unit.unit->create(context);
+    auto& plugin = optional_[unit.plugin];
+    if (!plugin) {
+      plugin = std::make_shared<containment::OptionalPlugin>(environment_, *unit.configured,
+                                                             plugins_, loop_);
+    }
+    return plugin->Create(*unit.unit, context);
   }
 
   // In order of construction: what comes later borrows what comes before.
   const Environment environment_;
   const std::vector<ConfiguredPlugin> plugins_;
   const Plan plan_;
+  Loop& loop_;
   const NodeInfo no_node_;
+  // By the position of the plugin.
+  std::map<std::size_t, std::shared_ptr<containment::OptionalPlugin>> optional_;
   const std::shared_ptr<std::atomic<int>> instance_count_ = std::make_shared<std::atomic<int>>(0);
   const std::shared_ptr<Runner> node_;
   const std::shared_ptr<Runner> manager_;

@@ -31,6 +31,9 @@ struct ConfiguredPlugin {
   bool is_default = false;  // of executors: runs tasks that name none
   std::string place;        // "swarmd.yaml:12:5", for messages
   Settings settings;
+  // The plugin's file, if it is in one of the user's folders. Such a plugin may be optional: see
+  // containment/optional_plugin.h.
+  std::string users_file = {};
 };
 
 // What plugin instances reach the world through. Borrowed; outlives the host.
@@ -50,6 +53,9 @@ struct Environment {
   Metrics* metrics = &NoMetrics();
   // See swarm/config_version.h.
   int config_version = 1;
+  // For optional plugins: where their crashes are noted, and whether they are left out.
+  std::string state_dir = {};
+  bool safe_mode = false;
 };
 
 enum class ScopeState : std::uint8_t { kStopped, kStarting, kRunning, kStopping };

@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
+#include "runtime/loop_owner.h"
 #include "swarm/check.h"
 
 namespace swarm::host {
@@ -18,12 +19,13 @@ Status Explain(const PlannedUnit& unit, const Status& why, std::string_view what
 }  // namespace
 
 Runner::Runner(Scope scope, const Environment& environment, std::vector<PlannedUnit> units,
-               Runner* outer, Loop& loop)
+               Runner* outer, Loop& loop, Factory create)
     : scope_(scope),
       environment_(environment),
       units_(std::move(units)),
       outer_(outer),
-      loop_(loop) {}
+      loop_(loop),
+      create_(std::move(create)) {}
 
 // The callback may come from any thread, late or twice: it counts only if nothing has moved on.
 template <class Fn>
@@ -74,7 +76,7 @@ Status Runner::CreateAll() {
     }
     auto context =
         std::make_unique<Context>(environment_, *unit.configured, node_, roles(), nullptr);
-    Result<std::unique_ptr<Instance>> made = unit.unit->create(*context);
+    Result<std::unique_ptr<Instance>> made = create_(unit, *context);
     if (made.ok() && *made != nullptr) {
       slots_.push_back({&unit, std::move(context), std::move(*made)});
       continue;
@@ -106,6 +108,7 @@ void Runner::StartFrom(std::size_t slot) {
     })();
     return;
   }
+  const runtime::LoopOwner owner(slots_[slot].planned->configured->descriptor->name);
   slots_[slot].instance->Start(
       OnLoop([slot](Runner& self, const Status& status) { self.OnStarted(slot, status); }));
 }

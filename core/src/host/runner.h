@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <functional>
 #include <memory>
 #include <optional>
 #include <string>
@@ -18,9 +19,11 @@ class Runner final : public ScopeRunner,
                      private RoleFinder,
                      public std::enable_shared_from_this<Runner> {
  public:
+  using Factory = std::function<Result<std::unique_ptr<Instance>>(const PlannedUnit&, Context&)>;
+
   // `units`: in start order. `outer`: the runner of the scope around this one, or null.
   Runner(Scope scope, const Environment& environment, std::vector<PlannedUnit> units, Runner* outer,
-         Loop& loop);
+         Loop& loop, Factory create);
 
   void Start(NodeInfo node, Function<void(Status)> done) noexcept override;
   void Stop(Function<void()> done) noexcept override;
@@ -64,6 +67,7 @@ class Runner final : public ScopeRunner,
   const std::vector<PlannedUnit> units_;
   Runner* const outer_;
   Loop& loop_;
+  const Factory create_;
 
   // Loop only.
   ScopeState state_ = ScopeState::kStopped;

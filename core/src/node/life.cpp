@@ -55,6 +55,8 @@ Status Node::Life::Prepare() {
   environment.gateway = &gateway_;
   environment.metrics = setup_.metrics;
   environment.config_version = config_.version;
+  environment.state_dir = config_.node.state_dir;
+  environment.safe_mode = config_.node.safe_mode;
   environment.fatal = Then([this](Status why) {
     if (setup_.on_fatal) setup_.on_fatal();
     Fail(std::move(why));

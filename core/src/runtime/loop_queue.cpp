@@ -61,6 +61,7 @@ void LoopQueue::Run() {
     turn_began_ = now;
   }
   current_queue = this;
+  const LoopOwner owner(owner_);
   const std::size_t end = std::min(batch_.size(), next_ + kTurn);
   while (next_ < end && !stopped_) {
     Function<void()> fn = std::move(batch_[next_++]);

@@ -7,6 +7,7 @@
 #include <mutex>
 #include <vector>
 
+#include "runtime/loop_owner.h"
 #include "runtime/thread_pool.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
@@ -31,12 +32,14 @@ class LoopQueue : public std::enable_shared_from_this<LoopQueue> {
   };
   // [any]
   Load Look() const;
+  const char* owner() const { return owner_; }
 
  private:
   // [pool] Runs some of what is queued; a long queue gives way to other loops in between.
   void Run();
 
   ThreadPool& pool_;
+  const char* const owner_ = LoopOwner::Current();
   std::atomic<bool> stopped_ = false;
   mutable std::mutex mutex_;
   std::condition_variable idle_;

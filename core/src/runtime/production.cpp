@@ -139,7 +139,7 @@ class MachineLoop final : public Loop {
   void Stop() noexcept override { queue_->Stop(); }
   LoopLoad Look() const {
     const LoopQueue::Load load = queue_->Look();
-    return {name_, kind_, load.waiting, load.busy};
+    return {name_, kind_, load.waiting, load.busy, queue_->owner()};
   }
 
  private:
@@ -177,6 +177,7 @@ class MachineRuntime final : public Runtime {
     return std::make_unique<MachineRandom>();
   }
   std::vector<LoopLoad> LookAtLoops() const { return loops_.Look(); }
+  void EnsureIdleThread() { pool_.EnsureIdleThread(); }
 
  private:
   const MachineClock clock_;
@@ -202,6 +203,10 @@ std::unique_ptr<Runtime> MakeRuntime(RuntimeOptions options) {
 std::vector<LoopLoad> LoadOfLoops(const Runtime& runtime) {
   const auto* made = dynamic_cast<const runtime::MachineRuntime*>(&runtime);
   return made == nullptr ? std::vector<LoopLoad>() : made->LookAtLoops();
+}
+
+void EnsureIdleThread(Runtime& runtime) {
+  if (auto* made = dynamic_cast<runtime::MachineRuntime*>(&runtime)) made->EnsureIdleThread();
 }
 
 }  // namespace swarm

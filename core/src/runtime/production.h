@@ -28,8 +28,11 @@ struct LoopLoad {
   // How long it has been at its present callbacks, of which it takes up to 256 in one go. Zero: it
   // is idle.
   Duration busy{};
+  const char* plugin = nullptr;  // that has made the loop; null if that is not known
 };
 // [any] Of all loops of a runtime that MakeRuntime has made.
 SWARM_EXPORT std::vector<LoopLoad> LoadOfLoops(const Runtime& runtime);
+// [any] Adds a thread for the shared loops if all are busy, because one of them is known to wait.
+SWARM_EXPORT void EnsureIdleThread(Runtime& runtime);
 
 }  // namespace swarm

@@ -6,13 +6,20 @@
 
 namespace swarm::runtime {
 
-ThreadPool::ThreadPool(const std::string& name, unsigned threads, AtEnd at_end) : at_end_(at_end) {
+ThreadPool::ThreadPool(const std::string& name, unsigned threads, AtEnd at_end)
+    : at_end_(at_end), name_(name.substr(0, 15)), most_threads_(std::size_t{threads} + 8) {
   sem_init(&woken_, 0, 0);
-  const std::string short_name = name.substr(0, 15);
-  for (unsigned i = 0; i < threads; ++i) {
-    threads_.emplace_back([this] { Run(); });
-    pthread_setname_np(threads_.back().native_handle(), short_name.c_str());
-  }
+  for (unsigned i = 0; i < threads; ++i) AddThread();
+}
+
+void ThreadPool::AddThread() {
+  threads_.emplace_back([this] { Run(); });
+  pthread_setname_np(threads_.back().native_handle(), name_.c_str());
+}
+
+void ThreadPool::EnsureIdleThread() {
+  const std::lock_guard lock(mutex_);
+  if (!ending_ && asleep_ == 0 && !waking_ && threads_.size() < most_threads_) AddThread();
 }
 
 ThreadPool::~ThreadPool() {

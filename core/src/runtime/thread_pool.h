@@ -34,8 +34,11 @@ class ThreadPool {
   void SubmitAll(std::vector<Job>& jobs);
   // From a job that ends now: its thread looks for work next, so nobody is woken.
   void SubmitNext(Job job);
+  // Adds a thread if none is idle. It adds no more than eight in all, and they stay.
+  void EnsureIdleThread();
 
  private:
+  void AddThread();
   void Run();
   // [under mutex_] Whether a thread is to be woken once the mutex is free.
   bool TakeSleeper();
@@ -47,6 +50,8 @@ class ThreadPool {
   bool waking_ = false;   // guarded by mutex_: a woken thread has not looked for work yet
   bool ending_ = false;   // guarded by mutex_
   const AtEnd at_end_;
+  const std::string name_;
+  const std::size_t most_threads_;
   sem_t woken_;
   std::vector<std::thread> threads_;  // last: they use the rest
 };

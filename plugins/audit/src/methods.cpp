@@ -623,7 +623,7 @@ std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
   const bool refused = IsRefusal(call.status);
   if (!ok && !refused && access::IsCheck(call.method, call.request)) return std::nullopt;
   api::AuditRecord record;
-  SetUser(call.caller.Text(), &record);
+  SetUser(call.plugin.empty() ? call.caller.Text() : "automation:" + call.plugin, &record);
   if (call.caller.address != "@") record.set_from(call.caller.address);
   record.set_method(call.method.substr(call.method.rfind('/') + 1));
   record.set_outcome(ok ? kOk : refused ? kRefused : kFailed);
@@ -665,6 +665,30 @@ api::AuditRecord RecordOf(const AutomaticChange& change) {
                                   : ErrorText({Code::kPermissionDenied, refusal.message()},
                                               &change.after->spec()));
   return record;
+}
+
+std::optional<api::AuditRecord> RecordOf(std::string_view plugin, const Event& event) {
+  if (event.table == Table::kResource || event.table == Table::kExtension) return std::nullopt;
+  api::AuditRecord record;
+  SetUser("automation:" + std::string(plugin), &record);
+  const char* verb = event.change == Change::kCreate   ? "Create"
+                     : event.change == Change::kUpdate ? "Update"
+                                                       : "Remove";
+  record.set_method(verb + event.object->GetDescriptor()->name());
+  record.set_kind(std::string(TableName(event.table)));
+  record.set_outcome(kOk);
+  SetObject(event.object.get(), &record);
+  const Message* before = Child(event.old_object.get(), "spec");
+  const Message* after = Child(event.object.get(), "spec");
+  if (event.change == Change::kCreate && event.table == Table::kService)
+    AddEssentials(static_cast<const pb::Service&>(*event.object).spec(), &record);
+  if (event.change != Change::kUpdate) return record;
+  if (before == nullptr || after == nullptr) return std::nullopt;
+  if (event.table == Table::kSecret || event.table == Table::kConfig) {
+    return record;  // their contents are not compared
+  }
+  AddChanges(before, *after, "", &record);
+  return record.changes().empty() ? std::nullopt : std::optional(record);
 }
 
 }  // namespace swarm::audit

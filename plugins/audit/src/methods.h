@@ -35,9 +35,10 @@ struct FinishedCall {
       nullptr;         // null: a call of this method is recorded only if it is refused
   std::string method;  // the full name
   access::Caller caller;
-  ViewPtr view;      // the state before the call; may be null
-  Payload request;   // of a stream, the first
-  Payload response;  // the same; with a record at the end, the last
+  std::string plugin = {};  // the optional plugin that has called its own node
+  ViewPtr view;             // the state before the call; may be null
+  Payload request;          // of a stream, the first
+  Payload response;         // the same; with a record at the end, the last
   Status status;
 };
 
@@ -57,6 +58,8 @@ bool IsRefusal(const Status& status);
 // has neither time nor node.
 std::optional<api::AuditRecord> RecordOf(const FinishedCall& call);
 api::AuditRecord RecordOf(const AutomaticChange& change);
+// Nothing for a write that changes no specification, and for the plugin's own records.
+std::optional<api::AuditRecord> RecordOf(std::string_view plugin, const Event& event);
 // Sets `user_kind` and `user` from a text such as "grant:alice".
 void SetUser(std::string_view caller, api::AuditRecord* record);
 

@@ -5,6 +5,7 @@
 #include <mutex>
 #include <optional>
 #include <utility>
+#include "base/plugin_changes.h"
 
 namespace swarm::audit {
 namespace {
@@ -159,6 +160,9 @@ class RecordingFilter final : public CallFilter {
     call.rule = FindRule(context.method());
     call.method = context.method();
     call.caller = access::CallerOf(context);
+    const auto plugin = context.metadata().find(base::kCallingPluginKey);
+    if (call.caller.kind == access::Caller::Kind::kSocket && plugin != context.metadata().end())
+      call.plugin = plugin->second;
     if (call.rule != nullptr && NeedsView(*call.rule)) call.view = manager_->Read();
     return call;
   }

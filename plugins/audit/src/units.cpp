@@ -3,6 +3,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/plugin_changes.h"
+#include "methods.h"
 #include "record_service.h"
 #include "recording_filter.h"
 #include "swarm/bind.h"
@@ -109,6 +111,22 @@ class NodeUnit final : public Provides<Recorder> {
   std::vector<std::unique_ptr<Registration>> registrations_;
 };
 
+class PluginChangesUnit final : public Provides<base::PluginChanges> {
+ public:
+  explicit PluginChangesUnit(Recorder& recorder) : recorder_(recorder) {}
+
+  void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
+  void Stop(Function<void()> done) noexcept override { done(); }
+  void Record(std::string_view plugin, const std::vector<Event>& events) noexcept override {
+    for (const Event& event : events) {
+      if (auto record = RecordOf(plugin, event)) recorder_.Record(*std::move(record));
+    }
+  }
+
+ private:
+  Recorder& recorder_;
+};
+
 class ManagerUnit final : public Provides<void> {
  public:
   ManagerUnit(NodeUnit& unit, const InstanceContext& context, Store& store, Consensus& consensus)
@@ -134,6 +152,11 @@ class ManagerUnit final : public Provides<void> {
 
 Result<std::unique_ptr<Instance>> CreateNodeUnit(InstanceContext& context) {
   return std::unique_ptr<Instance>(std::make_unique<NodeUnit>(context));
+}
+
+Result<std::unique_ptr<Instance>> CreatePluginChanges(InstanceContext& context) {
+  SWARM_ASSIGN_OR_RETURN(Recorder * recorder, context.Require<Recorder>());
+  return std::unique_ptr<Instance>(std::make_unique<PluginChangesUnit>(*recorder));
 }
 
 Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context) {

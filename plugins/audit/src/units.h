@@ -10,6 +10,8 @@ namespace swarm::audit {
 
 // Keeps the log, stands in the path of calls, and serves searches. It provides Recorder.
 Result<std::unique_ptr<Instance>> CreateNodeUnit(InstanceContext& context);
+// Provides base::PluginChanges.
+Result<std::unique_ptr<Instance>> CreatePluginChanges(InstanceContext& context);
 // Lends the store and the list of managers to the node's unit.
 Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context);
 

@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/host_port.h"
+#include "base/plugin_faults.h"
 #include "base/strings.h"
 #include "conditions/labels.h"
 #include "constraint/availability.h"
@@ -137,6 +138,14 @@ class NodeReview {
         kit::PrintableLine(label.substr(label.find('.', label.find('.') + 1) + 1), kLongestName);
     if (label.starts_with(conditions::kLabelPrefix)) {
       if (std::ranges::count(conditions::kNames, name) > 0) AddCondition(name, text);
+    } else if (label.starts_with(conditions::kLoggedPrefix) &&
+               name.starts_with(base::kFailedPluginModule)) {
+      const std::string plugin = name.substr(base::kFailedPluginModule.size());
+      Problem& problem =
+          Add(ProblemKey("node", node_.id(), "plugin-" + plugin), "has a plugin that fails", text,
+              "runs its plugin " + plugin + " again");
+      problem.urgent = false;
+      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
     } else if (label.starts_with(conditions::kLoggedPrefix)) {
       Problem& problem = Add(ProblemKey("node", node_.id(), "logged-" + name),
                              "keeps logging a fault", name + ": " + text, "no longer logs a fault");

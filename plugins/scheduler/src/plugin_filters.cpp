@@ -3,6 +3,8 @@
 #include <algorithm>
 #include <utility>
 
+#include "base/plugin_faults.h"
+
 namespace swarm::scheduler {
 namespace {
 
@@ -24,6 +26,11 @@ Fit PluginJudge::Judge(const NodeFacts& node) {
   }
   const Fit fit = source_.with_answers.Time([&] { return judge_->Judge(node); });
   SkipIfSlow(source_, source_.with_answers, source_.skips_answers, "its tasks wait", logger_);
+  const auto* fallible = dynamic_cast<const base::FallibleJudge*>(judge_.get());
+  if (fit == Fit::kNo && fallible != nullptr) {
+    failure_ = fallible->failure();
+    if (!failure_.empty()) is_hindered_ = source_.skips_answers = true;
+  }
   return fit;
 }
 
@@ -48,10 +55,13 @@ PluginFilters::PluginFilters(const std::vector<PlacementFilter*>& filters, const
 PluginJudges PluginFilters::JudgesFor(const Task& task) {
   PluginJudges out;
   for (const auto& source : filters_) {
-    if (source->skips_questions) continue;
+    // The filter may concern these tasks, and a restriction must not lapse.
+    if (source->skips_questions) {
+      out.push_back(std::make_unique<PluginJudge>(*source, nullptr, "", logger_));
+      continue;
+    }
     auto judge = source->with_questions.Time([&] { return source->filter->JudgeFor(task); });
-    SkipIfSlow(*source, source->with_questions, source->skips_questions,
-               "tasks are placed without it", logger_);
+    SkipIfSlow(*source, source->with_questions, source->skips_questions, "all tasks wait", logger_);
     if (judge.ok() && !*judge) continue;
     failed_ = failed_ || !judge.ok();
     std::string error = judge.ok() ? std::string() : std::string(judge.status().message());

@@ -37,7 +37,7 @@ class PluginJudge {
  private:
   PluginFilter& source_;
   const std::unique_ptr<NodeJudge> judge_;  // null after a failure
-  const std::string failure_;
+  std::string failure_;
   const Logger& logger_;
   bool is_hindered_ = false;
 };

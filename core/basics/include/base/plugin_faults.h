@@ -1,0 +1,21 @@
+// How the core tells the shipped plugins that another plugin has failed.
+#pragma once
+
+#include <string>
+#include <string_view>
+
+namespace swarm::base {
+
+// The core logs a plugin's failure under this module, followed by the plugin's name. Such a fault
+// is a problem at once.
+inline constexpr std::string_view kFailedPluginModule = "plugin.";
+
+// Optional second interface of a NodeJudge (dynamic_cast), which has no other way to report errors.
+class FallibleJudge {
+ public:
+  virtual ~FallibleJudge() = default;
+  // Why the plugin gave no answer, or "". From then on, the judge refuses every node.
+  virtual std::string failure() const = 0;
+};
+
+}  // namespace swarm::base

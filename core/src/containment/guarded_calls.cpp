@@ -1,0 +1,288 @@
+#include "containment/guarded_calls.h"
+
+#include <optional>
+#include <utility>
+
+#include "rpc/method_table.h"
+
+namespace swarm::containment {
+namespace {
+
+// The stream ends with the lease, because a plugin that has failed may never finish it.
+class GuardedServerStream final : public ServerStream {
+ public:
+  GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)
+      : stream_(stream),
+        lease_(std::move(lease)),
+        ending_(lease_->Hold<Registration>(std::make_unique<Ending>(stream, lease_.get()))) {}
+
+  const CallContextPtr& context() const noexcept override { return stream_->context(); }
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override {
+    stream_->Read(lease_->Callback(std::move(done)));
+  }
+  void Send(Payload message, Function<void(bool)> done) noexcept override {
+    stream_->Send(std::move(message), lease_->Callback(std::move(done)));
+  }
+  void Finish(Status status) noexcept override { stream_->Finish(std::move(status)); }
+
+ private:
+  struct Ending final : Registration {
+    Ending(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
+    ~Ending() override {
+      if (const Status health = lease->Health(); !health.ok()) stream->Finish(health);
+    }
+    ServerStreamPtr stream;
+    const Lease* lease;
+  };
+
+  const ServerStreamPtr stream_;
+  const std::shared_ptr<Lease> lease_;
+  const std::unique_ptr<Registration> ending_;
+};
+
+class GuardedClientStream final : public ClientStream {
+ public:
+  GuardedClientStream(std::shared_ptr<ClientStream> stream, std::shared_ptr<Lease> lease)
+      : stream_(std::move(stream)), lease_(std::move(lease)) {}
+
+  void Send(Payload message, Function<void(bool)> done) noexcept override {
+    stream_->Send(std::move(message), lease_->Callback(std::move(done)));
+  }
+  void CloseSend() noexcept override { stream_->CloseSend(); }
+  void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
+    stream_->Read(lease_->Callback(std::move(done)));
+  }
+  void Cancel() noexcept override { stream_->Cancel(); }
+
+ private:
+  const std::shared_ptr<ClientStream> stream_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedChannel final : public Channel {
+ public:
+  GuardedChannel(std::shared_ptr<Channel> channel, std::shared_ptr<Lease> lease, Metadata metadata)
+      : channel_(std::move(channel)), lease_(std::move(lease)), metadata_(std::move(metadata)) {}
+
+  std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,
+                                    Function<void(Result<Payload>)> done) noexcept override {
+    struct Dropped final : PendingCall {
+      void Cancel() noexcept override {}
+    };
+    // An instance that was blocked may wake up after its successor has started.
+    if (!lease_->active()) return std::make_shared<Dropped>();
+    options.metadata.insert(metadata_.begin(), metadata_.end());
+    return channel_->Call(method, std::move(options), std::move(request),
+                          lease_->Callback(std::move(done)));
+  }
+  std::shared_ptr<ClientStream> Open(std::string_view method,
+                                     CallOptions options) noexcept override {
+    options.metadata.insert(metadata_.begin(), metadata_.end());
+    return std::make_shared<GuardedClientStream>(channel_->Open(method, std::move(options)),
+                                                 lease_);
+  }
+
+ private:
+  const std::shared_ptr<Channel> channel_;
+  const std::shared_ptr<Lease> lease_;
+  const Metadata metadata_;
+};
+
+// A reply that both the plugin and its guard may give. The first one counts.
+class SharedReply {
+ public:
+  explicit SharedReply(UnaryReply reply) : reply_(std::move(reply)) {}
+
+  void Give(Result<Payload> answer) {
+    if (!given_.test_and_set()) std::exchange(reply_, nullptr)(std::move(answer));
+  }
+  // Returns the reply for the plugin.
+  static UnaryReply Lend(std::shared_ptr<SharedReply> shared) {
+    return
+        [shared = std::move(shared)](Result<Payload> answer) { shared->Give(std::move(answer)); };
+  }
+
+ private:
+  UnaryReply reply_;
+  std::atomic_flag given_;
+};
+
+// Passes a call to the plugin's thread. `refuse` gets the reason if the plugin does not take it.
+void Deliver(const std::shared_ptr<Lease>& lease, Function<void()> call,
+             Function<void(const Status&)> refuse) {
+  if (const Status health = lease->Health(); !health.ok()) return refuse(health);
+  lease->run().Post(Lane::kCalls,
+                    [lease, call = std::move(call), refuse = std::move(refuse)]() mutable {
+                      const Status health = lease->Health();
+                      if (!health.ok()) return refuse(health);
+                      if (!lease->run().Call(call)) refuse(lease->Health());
+                    });
+}
+
+class GuardedUnaryHandler final : public UnaryHandler {
+ public:
+  GuardedUnaryHandler(std::shared_ptr<UnaryHandler> handler, std::shared_ptr<Lease> lease)
+      : handler_(std::move(handler)), lease_(std::move(lease)) {}
+
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    const auto shared = std::make_shared<SharedReply>(std::move(reply));
+    Deliver(
+        lease_,
+        [handler = handler_, context, request, shared] {
+          handler->Handle(context, request, SharedReply::Lend(shared));
+        },
+        [shared](const Status& why) { shared->Give(why); });
+  }
+
+ private:
+  const std::shared_ptr<UnaryHandler> handler_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedStreamHandler final : public StreamHandler {
+ public:
+  GuardedStreamHandler(std::shared_ptr<StreamHandler> handler, std::shared_ptr<Lease> lease)
+      : handler_(std::move(handler)), lease_(std::move(lease)) {}
+
+  void Open(ServerStreamPtr stream) noexcept override {
+    Deliver(
+        lease_,
+        [handler = handler_, stream, lease = lease_] {
+          handler->Open(std::make_shared<GuardedServerStream>(stream, lease));
+        },
+        [stream](const Status& why) { stream->Finish(why); });
+  }
+
+ private:
+  const std::shared_ptr<StreamHandler> handler_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedFilter final : public CallFilter {
+ public:
+  GuardedFilter(std::shared_ptr<CallFilter> filter, std::shared_ptr<Lease> lease)
+      : filter_(std::move(filter)), lease_(std::move(lease)) {}
+
+  // These two are asked inside AddFilter, and so on the plugin's own thread.
+  bool Decides() const noexcept override { return filter_->Decides(); }
+  bool Wants(std::string_view method) const noexcept override { return filter_->Wants(method); }
+
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> next) noexcept override {
+    const auto shared = std::make_shared<SharedReply>(std::move(reply));
+    Deliver(
+        lease_,
+        [filter = filter_, context, request, shared, next] {
+          filter->Unary(context, request, SharedReply::Lend(shared), next);
+        },
+        [shared](const Status& why) { shared->Give(RefuseUnchecked(why)); });
+  }
+  // The stream is not wrapped, because the filter passes it on to another plugin's handler.
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
+    Deliver(
+        lease_, [filter = filter_, stream, next] { filter->Stream(stream, next); },
+        [stream](const Status& why) { stream->Finish(RefuseUnchecked(why)); });
+  }
+  // The context lasts only for this call, so it cannot be passed to the plugin's thread.
+  void OnRefused(const CallContext& context, const Status& why) noexcept override {
+    Function<void()> call = [&] { filter_->OnRefused(context, why); };
+    if (lease_->Health().ok()) lease_->run().Call(call);
+  }
+
+ private:
+  const std::shared_ptr<CallFilter> filter_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedRouter final : public Router, public CallFilters {
+ public:
+  GuardedRouter(Router& router, std::shared_ptr<Lease> lease,
+                std::function<void(std::vector<std::string>)> on_filter)
+      : router_(router), lease_(std::move(lease)), on_filter_(std::move(on_filter)) {}
+
+  Result<std::unique_ptr<Registration>> Register(
+      std::string_view method, std::shared_ptr<UnaryHandler> handler) noexcept override {
+    return Hold([&] {
+      return router_.Register(method,
+                              std::make_shared<GuardedUnaryHandler>(std::move(handler), lease_));
+    });
+  }
+  Result<std::unique_ptr<Registration>> Register(
+      std::string_view method, std::shared_ptr<StreamHandler> handler) noexcept override {
+    return Hold([&] {
+      return router_.Register(method,
+                              std::make_shared<GuardedStreamHandler>(std::move(handler), lease_));
+    });
+  }
+  std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept override {
+    std::vector<std::string> wanted = {"*"};
+    for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+      if (filter->Wants(method.name)) wanted.push_back(method.name);
+    }
+    auto added = Hold([&] {
+      on_filter_(std::move(wanted));
+      return AddCallFilter(router_, std::make_shared<GuardedFilter>(std::move(filter), lease_));
+    });
+    return added.ok() ? *std::move(added) : nullptr;
+  }
+
+ private:
+  template <class Add>
+  Result<std::unique_ptr<Registration>> Hold(Add add) {
+    using Added = Result<std::unique_ptr<Registration>>;
+    return lease_->Use(Added(lease_->Ended()), [&]() -> Added {
+      SWARM_ASSIGN_OR_RETURN(auto registration, add());
+      return lease_->Hold(std::move(registration));
+    });
+  }
+
+  Router& router_;
+  const std::shared_ptr<Lease> lease_;
+  const std::function<void(std::vector<std::string>)> on_filter_;
+};
+
+class RefusingFilter final : public CallFilter {
+ public:
+  RefusingFilter(std::set<std::string, std::less<>> methods, Status why)
+      : methods_(std::move(methods)), why_(std::move(why)) {}
+
+  bool Wants(std::string_view method) const noexcept override { return methods_.contains(method); }
+  void Unary(CallContextPtr /*context*/, Payload /*request*/, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> /*next*/) noexcept override {
+    reply(why_);
+  }
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> /*next*/) noexcept override {
+    stream->Finish(why_);
+  }
+
+ private:
+  const std::set<std::string, std::less<>> methods_;
+  const Status why_;
+};
+
+}  // namespace
+
+Status RefuseUnchecked(const Status& why) {
+  return {Code::kFailedPrecondition,
+          "this request cannot be checked, because " + why.message() +
+              "\nhint: `swarmctl status` names the node on which the plugin fails"};
+}
+
+std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
+                                    std::function<void(std::vector<std::string>)> on_filter) {
+  return std::make_unique<GuardedRouter>(router, std::move(lease), std::move(on_filter));
+}
+
+std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
+                                      std::shared_ptr<Lease> lease, Metadata metadata) {
+  if (!channel) return nullptr;
+  return std::make_shared<GuardedChannel>(std::move(channel), std::move(lease),
+                                          std::move(metadata));
+}
+
+std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
+                                               Status why) {
+  return std::make_shared<RefusingFilter>(std::move(methods), RefuseUnchecked(why));
+}
+
+}  // namespace swarm::containment

@@ -1,0 +1,32 @@
+// The rpc interfaces as an optional plugin sees them. Its handlers, filters and callbacks run on
+// the plugin's own threads. While the plugin is blocked or has failed, its calls are refused.
+#pragma once
+
+#include <functional>
+#include <memory>
+#include <set>
+#include <string>
+#include <vector>
+
+#include "containment/lease.h"
+#include "swarm/call_filter.h"
+#include "swarm/rpc.h"
+
+namespace swarm::containment {
+
+// The answer to a request that the plugin would have to check, and cannot for this reason.
+Status RefuseUnchecked(const Status& why);
+
+// `on_filter` gets the methods that a new filter wants, and "*" for the calls of grants.
+std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
+                                    std::function<void(std::vector<std::string>)> on_filter);
+
+// `metadata` is added to each call.
+std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
+                                      std::shared_ptr<Lease> lease, Metadata metadata = {});
+
+// Stands in for the filters of a plugin that does not run, and refuses what they would have seen.
+std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
+                                               Status why);
+
+}  // namespace swarm::containment

@@ -1,0 +1,47 @@
+// The stand-ins through which the node uses the roles of an optional plugin. A stand-in outlives
+// the plugin's instances, and answers by itself while the plugin fails or is left out.
+#pragma once
+
+#include <memory>
+#include <mutex>
+#include <string_view>
+
+#include "containment/lease.h"
+#include "containment/plugin_notes.h"
+
+namespace swarm::containment {
+
+class RoleGuard {
+ public:
+  // A started instance.
+  struct Provider {
+    std::shared_ptr<Lease> lease;
+    void* role = nullptr;
+  };
+
+  virtual ~RoleGuard() = default;
+
+  // What the rest of the node gets for the role.
+  virtual void* role() = 0;
+  // [node's loop] [blocking] Asks a new instance what the node needs to know before its start.
+  virtual void Learn(const Provider& /*provider*/) {}
+  // [node's loop]
+  virtual void Connect(Provider provider);
+  void Disconnect(Status why);
+
+ protected:
+  // [any]
+  Result<Provider> Current() const;
+
+ private:
+  mutable std::mutex mutex_;
+  Result<Provider> current_ = Status(Code::kUnavailable, "its plugin has not started yet");
+};
+
+// Whether the host has a stand-in for this role, or the role has no interface.
+bool IsGuardedRole(std::string_view role);
+// Null for a role without a stand-in. `unit` is the position of the unit in its plugin.
+std::unique_ptr<RoleGuard> MakeRoleGuard(std::string_view role, const char* plugin,
+                                         std::size_t unit, std::shared_ptr<PluginNotes> notes);
+
+}  // namespace swarm::containment

@@ -1,0 +1,400 @@
+#include "containment/optional_plugin.h"
+
+#include <algorithm>
+#include <chrono>
+#include <optional>
+#include <ranges>
+#include <span>
+#include <utility>
+
+#include "base/plugin_faults.h"
+#include "containment/guarded_calls.h"
+#include "containment/guarded_context.h"
+#include "containment/guarded_roles.h"
+#include "swarm/bind.h"
+
+namespace swarm::containment {
+namespace {
+
+using std::chrono::seconds;
+
+constexpr int kRestartAfterBlockedSeconds = 60;
+// The problem stays for this long after a restart, so that a plugin which fails often is noticed.
+constexpr int kRecoveredAfterSeconds = 60;
+// A thread cannot be ended from outside, so each of these runs keeps one.
+constexpr std::size_t kMostStuckRuns = 8;
+
+std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
+  return {plugin.descriptor->units, plugin.descriptor->unit_count};
+}
+
+bool IsPrivateRole(std::string_view role, const host::ConfiguredPlugin& owner,
+                   const std::vector<host::ConfiguredPlugin>& all) {
+  // The product's roles have no prefix, or this one.
+  if (role.find('.') == std::string_view::npos || role.starts_with("swarmd.")) return false;
+  for (const host::ConfiguredPlugin& other : all) {
+    for (const UnitDescriptor& unit : UnitsOf(other)) {
+      if (&other != &owner && std::ranges::count(host::SplitList(unit.requires_), role) > 0)
+        return false;
+    }
+  }
+  return true;
+}
+
+// One instance of the plugin, with all that it refers to.
+struct Hosted {
+  std::shared_ptr<Lease> lease;
+  std::unique_ptr<GuardedContext> context;
+  // The plugin's thread writes these during a step, and the node's loop reads them after it.
+  std::unique_ptr<Instance> instance;
+  void* role = nullptr;
+  Status created;
+};
+
+// For an instance whose threads may still run. The list keeps leak checkers from reporting it.
+void KeepForEver(std::shared_ptr<Hosted> hosted) {
+  static std::mutex mutex;
+  static auto* const kept = new std::vector<std::shared_ptr<Hosted>>();
+  const std::lock_guard lock(mutex);
+  kept->push_back(std::move(hosted));
+}
+
+// The outcome of Start, which may come after the node has stopped waiting for it.
+struct StartOutcome {
+  std::mutex mutex;
+  std::optional<Status> status;
+  bool is_late = false;
+};
+
+}  // namespace
+
+class OptionalPlugin::Unit final : public Instance {
+ public:
+  Unit(std::shared_ptr<OptionalPlugin> owner, const UnitDescriptor& descriptor,
+       host::Context& context)
+      : owner_(std::move(owner)),
+        descriptor_(descriptor),
+        context_(context),
+        position_(static_cast<std::size_t>(&descriptor - owner_->plugin_.descriptor->units)),
+        guard_(MakeRoleGuard(descriptor.role, owner_->name_, position_, owner_->notes_)) {}
+  ~Unit() override {
+    StopInstance();
+    DestroyInstance();
+    owner_->Forget(this);
+  }
+
+  void* role() noexcept override { return guard_ ? guard_->role() : nullptr; }
+  void Start(Function<void(Status)> done) noexcept override {
+    is_wanted_ = true;
+    const Status started = StartInstance();
+    owner_->RetireIfFailed();
+    done(started);
+  }
+  void Stop(Function<void()> done) noexcept override {
+    is_wanted_ = false;
+    is_over_ = true;
+    StopInstance();
+    owner_->RetireIfFailed();
+    done();
+  }
+
+  Scope scope() const { return descriptor_.scope; }
+  bool is_wanted() const { return is_wanted_; }
+  // The scope has stopped the unit, and is about to destroy it.
+  bool is_over() const { return is_over_; }
+  void Refuse(const Status& why) {
+    if (guard_) guard_->Disconnect(why);
+  }
+
+  // These four do nothing while the plugin is down. After a bug they return OK, and the run has
+  // failed.
+  Status CreateInstance();
+  Status StartInstance();
+  void StopInstance();
+  void DestroyInstance();
+
+ private:
+  GuardedContext::Roles FindRoles() const;
+  // Runs a step that the plugin's instances cannot be destroyed without.
+  void Finish(Lane lane, Function<void(PluginRun::Done)> step);
+
+  const std::shared_ptr<OptionalPlugin> owner_;
+  const UnitDescriptor& descriptor_;
+  host::Context& context_;
+  const std::size_t position_;
+  const std::unique_ptr<RoleGuard> guard_;
+  std::shared_ptr<Hosted> hosted_;
+  bool is_wanted_ = false;
+  bool is_over_ = false;
+  bool is_stopped_ = false;
+};
+
+// A plugin finds its own instances, and not their stand-ins, so that its units can share state.
+GuardedContext::Roles OptionalPlugin::Unit::FindRoles() const {
+  GuardedContext::Roles roles;
+  for (const host::ConfiguredPlugin& plugin : owner_->all_) {
+    for (const UnitDescriptor& unit : UnitsOf(plugin))
+      roles[unit.role] = {context_.Find(unit.role), context_.FindAll(unit.role)};
+  }
+  for (Unit* own : owner_->units_) {
+    if (!own->hosted_ || own->hosted_->role == nullptr ||
+        !host::Sees(descriptor_.scope, own->descriptor_.scope))
+      continue;
+    GuardedContext::Providers& providers = roles[own->descriptor_.role];
+    if (providers.nearest == own->role()) providers.nearest = own->hosted_->role;
+    if (!own->guard_) providers.all.push_back(nullptr);
+    std::ranges::replace(providers.all, own->role(), own->hosted_->role);
+  }
+  return roles;
+}
+
+Status OptionalPlugin::Unit::CreateInstance() {
+  const std::shared_ptr<PluginRun> run = owner_->run_;
+  if (!run || !run->failure().empty()) return Status::Ok();
+  const auto hosted = std::make_shared<Hosted>();
+  hosted->lease = std::make_shared<Lease>(run);
+  hosted->context = std::make_unique<GuardedContext>(
+      context_, hosted->lease, [notes = owner_->notes_](std::vector<std::string> methods) {
+        for (const std::string& known : notes->Get("guards")) methods.push_back(known);
+        (void)notes->Set("guards", methods);  // a full disk must not keep the plugin from running
+      });
+  hosted->context->SetRoles(FindRoles());
+  const auto create = [hosted, factory = descriptor_.create](PluginRun::Done done) {
+    auto made = factory(*hosted->context);
+    hosted->created = made.status();
+    if (made.ok()) hosted->instance = *std::move(made);
+    if (hosted->instance) hosted->role = hosted->instance->role();
+    done();
+  };
+  if (!run->Wait(Lane::kCalls, kStepTimeout, create)) {
+    owner_->is_stuck_ = owner_->is_stuck_ || run->failure().empty();
+    run->Fail("is blocked while it is created");
+    hosted->lease->End();
+    if (owner_->is_stuck_) KeepForEver(hosted);
+    return Status::Ok();
+  }
+  hosted_ = hosted;
+  is_stopped_ = false;
+  if (guard_ && hosted->role != nullptr) guard_->Learn({hosted->lease, hosted->role});
+  if (hosted->instance || !hosted->created.ok()) return hosted->created;
+  return {Code::kInternal, "its factory made nothing"};
+}
+
+Status OptionalPlugin::Unit::StartInstance() {
+  if (!hosted_ || !hosted_->lease->run().failure().empty()) return Status::Ok();
+  const std::shared_ptr<PluginRun> run = owner_->run_;
+  hosted_->context->SetRoles(FindRoles());
+  const auto outcome = std::make_shared<StartOutcome>();
+  auto connect = Bind(owner_->weak_from_this(), [this, hosted = std::weak_ptr(hosted_)] {
+    // The stand-in ends the lease before it is destroyed.
+    const auto started = hosted.lock();
+    if (started && started->lease->active() && guard_ && started->role != nullptr)
+      guard_->Connect({started->lease, started->role});
+  });
+  const auto on_late = [run, connect, loop = &owner_->loop_,
+                        lease = hosted_->lease](const Status& status) {
+    if (!lease->active()) return;
+    if (!status.ok()) return run->Fail("could not be started: " + status.message());
+    lease->Use(false, [&] {
+      loop->Post(connect);
+      return true;
+    });
+  };
+  run->Wait(Lane::kCalls, kStepTimeout, [hosted = hosted_, outcome, on_late](PluginRun::Done done) {
+    hosted->instance->Start(
+        [outcome, on_late, done = std::move(done)](const Status& status) mutable {
+          const std::lock_guard lock(outcome->mutex);
+          if (outcome->status) return;
+          outcome->status = status;
+          outcome->is_late ? on_late(status) : done();
+        });
+  });
+  const std::lock_guard lock(outcome->mutex);
+  // The scope goes on without a plugin that is slow to start.
+  outcome->is_late = !outcome->status;
+  if (outcome->status && outcome->status->ok()) connect();
+  return outcome->status.value_or(Status::Ok());
+}
+
+void OptionalPlugin::Unit::Finish(Lane lane, Function<void(PluginRun::Done)> step) {
+  PluginRun& run = hosted_->lease->run();
+  if (!owner_->is_stuck_ && !run.is_blocked() && run.Wait(lane, kStepTimeout, std::move(step)))
+    return;
+  owner_->is_stuck_ = true;
+  run.Fail("has not stopped in time");
+}
+
+void OptionalPlugin::Unit::StopInstance() {
+  if (!hosted_ || std::exchange(is_stopped_, true)) return;
+  if (owner_->down_.ok()) Refuse(hosted_->lease->Ended());
+  const auto stop = [hosted = hosted_](PluginRun::Done done) {
+    hosted->instance ? hosted->instance->Stop(std::move(done)) : done();
+  };
+  // An instance that is abandoned is still asked to stop, in case it wakes up.
+  PluginRun& run = hosted_->lease->run();
+  if (owner_->is_stuck_ || run.is_blocked()) run.Post(Lane::kCalls, [stop] { stop([] {}); });
+  Finish(Lane::kCalls, stop);
+  hosted_->lease->End();
+  // A callback may have begun just before the lease ended.
+  Finish(Lane::kCallbacks, [](PluginRun::Done done) { done(); });
+}
+
+void OptionalPlugin::Unit::DestroyInstance() {
+  if (!hosted_) return;
+  Finish(Lane::kCalls, [hosted = hosted_](PluginRun::Done done) {
+    hosted->instance.reset();
+    done();
+  });
+  if (owner_->is_stuck_) KeepForEver(hosted_);
+  hosted_.reset();
+}
+
+bool IsOptional(const host::ConfiguredPlugin& plugin,
+                const std::vector<host::ConfiguredPlugin>& all) {
+  return !plugin.users_file.empty() &&
+         std::ranges::all_of(UnitsOf(plugin), [&](const UnitDescriptor& unit) {
+           return unit.scope != Scope::kInstance &&
+                  (IsGuardedRole(unit.role) || IsPrivateRole(unit.role, plugin, all));
+         });
+}
+
+OptionalPlugin::OptionalPlugin(const host::Environment& environment,
+                               const host::ConfiguredPlugin& plugin,
+                               const std::vector<host::ConfiguredPlugin>& all, Loop& loop)
+    : environment_(environment),
+      plugin_(plugin),
+      all_(all),
+      name_(plugin.descriptor->name),
+      loop_(loop),
+      log_(environment.logger.ForModule(std::string(base::kFailedPluginModule) + name_)),
+      notes_(std::make_shared<PluginNotes>(environment.runtime->files(), environment.state_dir,
+                                           name_)),
+      backoff_(seconds(1), seconds(60)) {
+  const std::string crash_file = CrashFile(environment.state_dir, name_);
+  if (environment.safe_mode) {
+    SetDown("does not run in safe mode");
+    log_.Info("The plugin " + std::string(name_) + " does not run in safe mode");
+  } else if (HasCrashedRepeatedly(environment.runtime->files(), crash_file, plugin.users_file)) {
+    SetDown("is left out, because it has crashed swarmd twice");
+    Report(
+        "is left out, because it has crashed swarmd twice. Install a corrected build or delete " +
+        crash_file + ", then restart swarmd");
+  }
+}
+
+OptionalPlugin::~OptionalPlugin() { EndRun(); }
+
+Result<std::unique_ptr<Instance>> OptionalPlugin::Create(const UnitDescriptor& descriptor,
+                                                         host::Context& context) {
+  if (!run_ && down_.ok()) BeginRun();
+  auto unit = std::make_unique<Unit>(shared_from_this(), descriptor, context);
+  units_.push_back(unit.get());
+  if (!down_.ok()) unit->Refuse(down_);
+  SWARM_RETURN_IF_ERROR(unit->CreateInstance());
+  RetireIfFailed();
+  return std::unique_ptr<Instance>(std::move(unit));
+}
+
+Function<void()> OptionalPlugin::OnLoop(void (OptionalPlugin::*method)()) {
+  return Bind(weak_from_this(), [this, method] { (this->*method)(); });
+}
+
+void OptionalPlugin::BeginRun() {
+  run_ =
+      PluginRun::Make(name_, *environment_.runtime,
+                      [loop = &loop_, retire = OnLoop(&OptionalPlugin::RetireIfFailed)]() mutable {
+                        loop->Post(std::move(retire));
+                      });
+  is_stuck_ = false;
+  healthy_seconds_ = 0;
+  timer_ = loop_.After(seconds(1), OnLoop(&OptionalPlugin::OnTick));
+}
+
+void OptionalPlugin::OnTick() {
+  timer_ = loop_.After(seconds(1), OnLoop(&OptionalPlugin::OnTick));
+  std::string where;
+  const int blocked = run_->CountBlockedSeconds(&where);
+  if (blocked >= kRestartAfterBlockedSeconds) {
+    run_->Fail("was blocked in its thread " + where + " for a minute");
+  } else if (blocked >= kBlockedAfterSeconds) {
+    healthy_seconds_ = 0;
+    if (!blockage_)
+      blockage_ =
+          log_.Raise("The plugin " + std::string(name_) + " is blocked in its thread " + where);
+  } else if (std::exchange(blockage_, nullptr)) {
+    log_.Info("The plugin " + std::string(name_) + " is no longer blocked");
+  } else if (++healthy_seconds_ == kRecoveredAfterSeconds) {
+    failure_.reset();
+    backoff_.Reset();
+  }
+}
+
+void OptionalPlugin::RetireIfFailed() {
+  const std::string why = run_ ? run_->failure() : "";
+  if (why.empty()) return;
+  SetDown(why);
+  Report(why + "; it is started again");
+  for (Unit* unit : units_ | std::views::reverse) unit->StopInstance();
+  for (Unit* unit : units_ | std::views::reverse) unit->DestroyInstance();
+  EndRun();
+  timer_ = loop_.After(backoff_.Next(), OnLoop(&OptionalPlugin::Restart));
+}
+
+void OptionalPlugin::EndRun() {
+  blockage_.reset();
+  const std::shared_ptr<PluginRun> run = std::exchange(run_, nullptr);
+  if (!run) return;
+  run->Detach();
+  if (!is_stuck_) return run->Close();
+  run->LowerPriority();
+  stuck_runs_.push_back(run);
+}
+
+void OptionalPlugin::Restart() {
+  std::erase_if(stuck_runs_, [](const auto& run) {
+    if (run->IsBusy()) return false;
+    run->Close();
+    return true;
+  });
+  if (stuck_runs_.size() >= kMostStuckRuns) {
+    SetDown("stays stopped, because it has blocked too often");
+    return Report(
+        "stays stopped, because it has blocked too often. Restart swarmd to run it again");
+  }
+  BeginRun();
+  const auto step = [this](const Status& status, const char* what) {
+    if (!status.ok()) run_->Fail("could not be " + std::string(what) + ": " + status.message());
+  };
+  for (const Scope scope : {Scope::kNode, Scope::kManager, Scope::kLeader}) {
+    for (Unit* unit : units_) {
+      if (unit->scope() == scope && !unit->is_over()) step(unit->CreateInstance(), "created");
+    }
+    for (Unit* unit : units_) {
+      if (unit->scope() == scope && unit->is_wanted()) step(unit->StartInstance(), "started");
+    }
+  }
+  if (!run_->failure().empty()) return RetireIfFailed();
+  down_ = Status::Ok();
+  refusing_filter_.reset();
+  log_.Info("The plugin " + std::string(name_) + " runs again");
+}
+
+void OptionalPlugin::SetDown(const std::string& why) {
+  down_ = {Code::kFailedPrecondition, "the plugin " + std::string(name_) + " " + why};
+  for (Unit* unit : units_) unit->Refuse(down_);
+  auto methods = notes_->Get("guards");
+  if (methods.empty()) return;
+  auto added = AddCallFilter(*environment_.router, MakeRefusingFilter(std::move(methods), down_));
+  if (added.ok()) refusing_filter_ = *std::move(added);
+}
+
+void OptionalPlugin::Report(const std::string& text) {
+  failure_ = log_.Raise("The plugin " + std::string(name_) + " " + text, {}, LogLevel::kError);
+}
+
+void OptionalPlugin::Forget(Unit* unit) {
+  std::erase(units_, unit);
+  RetireIfFailed();
+}
+
+}  // namespace swarm::containment

@@ -1,0 +1,73 @@
+// The life of an optional plugin: a user's plugin that the node can run without.
+//
+// The scopes hold a stand-in for each unit. If the plugin throws or stays blocked, all its
+// instances are stopped and later made anew, while the stand-ins and the scopes go on.
+// Threading: [node's loop], which waits for each step of the plugin, but at most kStepTimeout.
+#pragma once
+
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "containment/plugin_notes.h"
+#include "containment/plugin_run.h"
+#include "host/context.h"
+#include "host/plan.h"
+#include "swarm/backoff.h"
+#include "swarm/rpc.h"
+
+namespace swarm::containment {
+
+// Whether the plugin is a user's, and the host can stand in for each of its roles. A role of the
+// plugin's own counts too, unless another plugin requires it.
+bool IsOptional(const host::ConfiguredPlugin& plugin,
+                const std::vector<host::ConfiguredPlugin>& all);
+
+class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
+ public:
+  // Everything is borrowed.
+  OptionalPlugin(const host::Environment& environment, const host::ConfiguredPlugin& plugin,
+                 const std::vector<host::ConfiguredPlugin>& all, Loop& loop);
+  ~OptionalPlugin();
+
+  // Returns the unit's stand-in. An error that the plugin returns fails the scope, as for any
+  // plugin, because it is most often a mistake in the settings. An exception does not.
+  Result<std::unique_ptr<Instance>> Create(const UnitDescriptor& unit, host::Context& context);
+
+ private:
+  class Unit;
+
+  void BeginRun();
+  void OnTick();
+  // Stops and destroys all instances, if the run has failed.
+  void RetireIfFailed();
+  void Restart();
+  void EndRun();
+  void SetDown(const std::string& why);
+  void Report(const std::string& text);
+  void Forget(Unit* unit);
+  Function<void()> OnLoop(void (OptionalPlugin::*method)());
+
+  const host::Environment& environment_;
+  const host::ConfiguredPlugin& plugin_;
+  const std::vector<host::ConfiguredPlugin>& all_;
+  const char* const name_;
+  Loop& loop_;
+  const Logger log_;
+  const std::shared_ptr<PluginNotes> notes_;
+
+  std::vector<Unit*> units_;        // in the order of their creation
+  std::shared_ptr<PluginRun> run_;  // null while the plugin is down
+  Status down_;                     // the reason, while the plugin is down
+  // An instance of the present run did not stop in time, so none of them can be destroyed.
+  bool is_stuck_ = false;
+  std::vector<std::shared_ptr<PluginRun>> stuck_runs_;
+  std::unique_ptr<Registration> refusing_filter_;
+  Backoff backoff_;
+  std::unique_ptr<Timer> timer_;  // the next tick, or the restart
+  int healthy_seconds_ = 0;
+  RaisedFault failure_;
+  RaisedFault blockage_;
+};
+
+}  // namespace swarm::containment

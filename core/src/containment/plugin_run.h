@@ -1,0 +1,94 @@
+// The threads on which an optional plugin runs, from one start of the plugin to its failure or end.
+//
+// No other thread runs the plugin's code, so a call that blocks holds up only the plugin.
+#pragma once
+
+#include <array>
+#include <atomic>
+#include <cstdint>
+#include <memory>
+#include <mutex>
+#include <string>
+#include <vector>
+
+#include "swarm/runtime.h"
+#include "swarm/status.h"
+
+namespace swarm::containment {
+
+// A handler may wait for a transaction or for a reply, so those have another thread.
+enum class Lane : std::uint8_t {
+  kCalls,      // creation, start and stop; handlers, filters and problem checks
+  kCallbacks,  // transactions, admission and placement; outcomes of what the plugin has begun
+};
+
+// Threading: [any] unless tagged.
+class PluginRun final : public Runtime, public std::enable_shared_from_this<PluginRun> {
+ public:
+  using Done = Function<void()>;
+
+  // `on_failure` is called once, on any thread, and not after Detach.
+  static std::shared_ptr<PluginRun> Make(const char* plugin, Runtime& host, Done on_failure);
+  PluginRun(const char* plugin, Runtime& host, Done on_failure);
+
+  // What the plugin gets as its runtime. Each of its loops has a thread.
+  const Clock& clock() const noexcept override { return host_.clock(); }
+  FileSystem& files() noexcept override { return host_.files(); }
+  std::unique_ptr<Loop> NewLoop(std::string_view name, LoopKind kind) noexcept override;
+  std::unique_ptr<Random> NewRandom() noexcept override { return host_.NewRandom(); }
+
+  const char* plugin() const { return plugin_; }
+  // Runs `fn` on this thread. Returns false after an exception, which makes the run fail.
+  bool Call(Function<void()>& fn);
+  void Post(Lane lane, Function<void()> fn);
+  // [blocking] Runs `step` and waits until it calls its argument. Returns false if the run fails
+  // meanwhile, or if that takes longer than `limit`. The step may still run afterwards.
+  bool Wait(Lane lane, Duration limit, Function<void(Done)> step);
+  // [blocking] Runs `fn` and waits for it, unless the plugin has failed or is blocked. After an
+  // error `fn` may still be running, so it must own all that it uses.
+  Status Ask(Lane lane, Duration limit, Function<void()> fn);
+
+  // `why` continues the sentence "The plugin NAME ...". Only the first reason counts.
+  void Fail(std::string why);
+  std::string failure() const;
+  void Detach();
+  bool is_blocked() const { return is_blocked_ || overdue_ > 0; }
+  // The refusal for callers, while the plugin has failed or is blocked.
+  Status Health() const;
+
+  // [node's loop] Call it once a second. Returns for how many seconds the longest blocked thread
+  // has been in one callback, and sets `where` to the name of that thread.
+  int CountBlockedSeconds(std::string* where);
+  bool IsBusy() const;
+  // Gives the threads that are in a callback the lowest priority, because they may spin for ever.
+  void LowerPriority() const;
+  // [node's loop] [blocking] Ends the lanes, which must not be blocked.
+  void Close();
+
+ private:
+  struct Activity;
+  class WatchedLoop;
+  struct Waiter;
+
+  std::vector<std::shared_ptr<Activity>> Activities() const;
+  bool Await(Lane lane, Duration limit, Waiter& waiter);
+
+  const char* const plugin_;
+  Runtime& host_;
+  std::atomic<bool> is_blocked_ = false;
+  std::atomic<int> overdue_ = 0;  // calls of Ask that have timed out and not ended yet
+  std::array<std::shared_ptr<Activity>, 2> lane_activities_;
+
+  mutable std::mutex mutex_;  // guards the rest
+  std::string failure_;
+  Done on_failure_;
+  std::array<std::unique_ptr<Loop>, 2> lanes_;
+  std::vector<std::weak_ptr<Activity>> activities_;
+};
+
+// How long a thread may stay in one callback before its plugin counts as blocked.
+inline constexpr int kBlockedAfterSeconds = 5;
+// How long the node waits for an instance to be created, started, stopped or destroyed.
+inline constexpr Duration kStepTimeout = std::chrono::seconds(5);
+
+}  // namespace swarm::containment

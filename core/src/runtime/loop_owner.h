@@ -1,0 +1,25 @@
+// Remembers which plugin has made a loop, so that a loop that blocks or crashes can be traced to
+// it.
+#pragma once
+
+#include "swarm/export.h"
+
+namespace swarm::runtime {
+
+// While it lives, the loops that this thread makes belong to `plugin`. A loop's callbacks run under
+// the loop's owner.
+class SWARM_EXPORT LoopOwner {
+ public:
+  // `plugin` may be null, and must last as long as the process.
+  explicit LoopOwner(const char* plugin) noexcept;
+  ~LoopOwner();
+  LoopOwner(const LoopOwner&) = delete;
+  LoopOwner& operator=(const LoopOwner&) = delete;
+
+  static const char* Current() noexcept;
+
+ private:
+  const char* const outer_;
+};
+
+}  // namespace swarm::runtime

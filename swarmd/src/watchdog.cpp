@@ -1,0 +1,55 @@
+#include "watchdog.h"
+
+#include <algorithm>
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/plugin_faults.h"
+#include "runtime/process_end.h"
+#include "runtime/production.h"
+
+namespace swarm::daemon {
+namespace {
+
+constexpr Duration kLookInterval = std::chrono::seconds(1);
+constexpr int kLooksUntilSpareThread = 2;
+constexpr int kLooksUntilProblem = 10;
+constexpr int kLooksUntilEnd = 60;
+// The unit file does not set this, because it may be used with a release that sends no such lines.
+constexpr const char* kSystemdTimeout = "WATCHDOG_USEC=120000000";
+
+}  // namespace
+
+Watchdog::Watchdog(Runtime& runtime, Logger logger, const ServiceManager& service_manager,
+                   int exit_code)
+    : runtime_(runtime),
+      logger_(std::move(logger)),
+      service_manager_(service_manager),
+      exit_code_(exit_code),
+      loop_(runtime.NewLoop("watchdog", LoopKind::kBlocking)) {
+  service_manager_.Tell(kSystemdTimeout);
+  loop_->Post([this] { Look(); });
+}
+
+void Watchdog::Look() {
+  timer_ = loop_->After(kLookInterval, [this] { Look(); });
+  service_manager_.Tell("WATCHDOG=1");
+  LoopLoad longest;
+  for (LoopLoad& loop : LoadOfLoops(runtime_)) {
+    if (loop.kind == LoopKind::kShared && loop.busy > longest.busy) longest = std::move(loop);
+  }
+  blocked_looks_ =
+      std::min<int>(blocked_looks_ + 1, static_cast<int>(longest.busy / kLookInterval));
+  if (blocked_looks_ >= kLooksUntilSpareThread) EnsureIdleThread(runtime_);
+  if (blocked_looks_ < kLooksUntilProblem) return fault_.reset();
+  const std::string plugin = longest.plugin != nullptr ? longest.plugin : "core";
+  const Logger logger = logger_.ForModule(std::string(base::kFailedPluginModule) + plugin);
+  const std::string text = "The plugin " + plugin + " is blocked in its loop " + longest.name;
+  if (!fault_) fault_ = logger.Raise(text);
+  if (blocked_looks_ < kLooksUntilEnd && !is_stopping_) return;
+  logger.Error(text + ". The node cannot run without it, so swarmd ends. Tasks keep running");
+  EndProcess(exit_code_);
+}
+
+}  // namespace swarm::daemon
