@@ -122,7 +122,11 @@ void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
          // An orderly stop would wait for the check. systemd starts swarmd again.
          .command = "systemctl kill --kill-who=main --signal=KILL swarmd",
          .run_on = host_.node().node_id});
-    list.unchecked.push_back("whatever the plugin " + file + " watches");
+  }
+  // The core's stand-in for an optional plugin reports the same problem.
+  for (const Problem& problem : list.problems) {
+    if (problem.key != ProblemKey("plugin", problem.name, "hung")) continue;
+    list.unchecked.push_back("whatever the plugin " + problem.name + " watches");
     list.may_lack_checks = true;
   }
   for (auto& done : std::exchange(answering_, {})) done(list);

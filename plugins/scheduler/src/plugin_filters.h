@@ -50,8 +50,8 @@ class PluginFilters {
   PluginFilters(const std::vector<PlacementFilter*>& filters, const Stopwatch& now, Logger logger);
 
   bool empty() const { return filters_.empty(); }
-  // Of the filters that have something to say about such tasks. Without one that takes too long to
-  // tell, because all tasks would wait for it.
+  // Of the filters that have something to say about such tasks. A filter that takes too long to
+  // tell counts as one of them.
   PluginJudges JudgesFor(const Task& task);
   // Whether a filter has failed or been paused since the last call of Resume.
   bool AnyInTrouble() const;

@@ -158,20 +158,17 @@ TEST_F(PluginFiltersTest, AFilterThatTakesTooLongIsNotAskedForAWhile) {
       world_.Until([this] { return !NodeOf("task0").empty() && !NodeOf("more0").empty(); }));
 }
 
-// Whom it concerns is not known then, and all tasks would wait.
-TEST_F(PluginFiltersTest, AFilterThatThinksTooLongIsDoneWithout) {
+// It is not known then which tasks the filter concerns.
+TEST_F(PluginFiltersTest, NoTaskIsPlacedWithoutAFilterThatThinksTooLong) {
   filter_.thinks = 1s;
-  filter_.judge = [](const NodeFacts&) { return Fit::kNo; };
   AddTasks("other", 1, "other");
   EXPECT_NE(NodeOf("other0"), "");
   const Duration before = filter_.time;
   AddTasks("judged", 1);
-  EXPECT_NE(NodeOf("task0"), "");
+  EXPECT_EQ(Error("task0"), "no suitable node (scripted: takes too long to answer)");
   EXPECT_EQ(filter_.time, before);
   filter_.thinks = {};
-  world_.sim().RunFor(1min);
-  AddTasks("judged", 1, "late");
-  EXPECT_EQ(NodeOf("late0"), "");
+  EXPECT_TRUE(world_.Until([this] { return !NodeOf("task0").empty(); }));
 }
 
 }  // namespace

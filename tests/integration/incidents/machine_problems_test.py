@@ -233,9 +233,10 @@ class MachineTest(ProblemRig):
                            "components": [{"use": "defaults"}, {"use": "faulty"}]})
         self.cure("record/unreadable", "faulty-note")
         Path("hang").touch()
-        self.await_problem("plugin/hung", "libswarm_faulty.so")
-        self.assertIn(b"Not checked: whatever the plugin libswarm_faulty.so", self.attempt("status").stdout)
-        self.cure("plugin/hung", "faulty", fix=Path("hang").unlink)
+        self.await_problem("plugin/hung", "faulty")
+        self.assertIn(b"Not checked: whatever the plugin faulty", self.attempt("status").stdout)
+        self.cure("plugin/hung", "faulty", "faulty", fix=lambda: self.cure(
+            "node/plugin-", "faulty is blocked", "faulty", fix=Path("hang").unlink))
 
     def test(self):
         shell("mkdir -p -m 700 n1 n1/executor-oci;"

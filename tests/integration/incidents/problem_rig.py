@@ -25,9 +25,9 @@ def pinned_to(name):
 
 
 def kind_of(key):
-    """Some kinds end with a dash, after which their keys name a module, an executor or an update."""
+    """Some kinds end with a dash, after which their keys name a module, an executor, a plugin or an update."""
     first, *_, last = key.split("/")
-    return first + "/" + re.sub(r"^(logged-|executor-|update-).*", r"\1", last)
+    return first + "/" + re.sub(r"^(logged-|executor-|plugin-|update-).*", r"\1", last)
 
 
 class ProblemRig(IncidentRig):

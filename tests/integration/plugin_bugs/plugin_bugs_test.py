@@ -1,0 +1,273 @@
+#!/usr/bin/python3
+"""A plugin's bug stays in that plugin. mishap_plugin.cpp has the bugs."""
+import itertools
+import json
+import os
+import re
+import shutil
+import socket
+import subprocess
+import time
+from pathlib import Path
+
+from namespace_cluster import BIN, NamespaceCluster, main, until
+
+# The places that a new instance reaches by itself, and those that a user's command leads to.
+AT_START = ["creation", "start", "labels"]
+AT_WORK = ["component", "transaction", "reply", "handler", "stream", "filter", "admission", "check",
+           "placement", "judge", "ranking"]
+COMPONENTS = ["orchestrator", "allocator", "rolemanager", "access", "audit", "mishap"]
+
+
+class Rig(NamespaceCluster):
+    folder = "optional_plugins"
+    names = (f"s{number}" for number in itertools.count())
+
+    def start_node(self, number, *flags):
+        components = [{"use": name} for name in COMPONENTS] + [{"use": "scheduler", "strategy": "emptiest"}]
+        Path(f"n{number}.yaml").write_text(json.dumps({"version": 3, "plugins": {
+            "path": ["mine"], "executor": [{"use": "sim"}], "network": {"use": "none"},
+            "components": components}}))
+        super().start_node(number, *flags)
+
+    def make_cluster(self, size):
+        shutil.copytree(BIN.parent / self.folder, "mine")
+        super().make_cluster(size)
+        self.create("kept", "--wait")
+
+    def attempt(self, *arguments, at=None, **more):
+        living = (number for number, node in self.nodes.items() if node.poll() is None)
+        return super().attempt(*arguments, at=at or next(living, 1), **more)
+
+    def create(self, name, *flags):
+        return self.attempt("service", "create", "--name", name, "--image", "any", *flags)
+
+    def has_service(self, name):
+        return name in self.ctl("service", "ls").split()
+
+    def status(self):
+        return self.attempt("status").stdout.decode()
+
+    def log(self, number=1):
+        return Path(f"n{number}.log").read_text()
+
+    def restart(self, number, *flags):
+        if self.nodes[number].poll() is None:
+            self.nodes[number].kill()
+        self.nodes[number].wait()
+        Path(f"/run/n{number}.sock").unlink(missing_ok=True)
+        self.start_node(number, *flags)
+
+    def plant(self, place, bug):
+        Path("next").write_text(f"{place} {bug}")
+        Path("next").rename("bug")
+
+    def provoke(self, place):
+        """Returns the process of a command that leads the leader to this place. It may hang."""
+        name = {"transaction": "by-transaction", "reply": "by-call"}.get(place, next(self.names))
+        words = {"handler": ["notify", "ls"], "stream": ["service", "logs", "kept"],
+                 "filter": ["secret", "ls"], "check": ["status"]}.get(
+                     place, ["service", "create", "--name", name, "--image", "any"])
+        client = subprocess.Popen(self.words(*words, at=1), stdin=subprocess.DEVNULL, text=True,
+                                  stdout=subprocess.PIPE, stderr=subprocess.STDOUT)
+        self.enterContext(client)
+        self.addCleanup(client.kill)
+        return name, client
+
+    def await_problem(self, text):
+        try:
+            until(lambda: re.search("has a plugin that fails: The plugin mishap " + text,
+                                    " ".join(self.status().split())))
+        except AssertionError:
+            self.fail(f"status does not say {text!r}:\n{self.status()}")
+
+    def await_leader(self):
+        until(lambda: self.attempt("service", "ls").returncode == 0)
+
+    def check_guards(self, place, name, client):
+        """What the plugin should have checked is refused, and its transaction writes nothing."""
+        if place in ("admission", "filter"):
+            self.assertIn("cannot be checked, because the plugin mishap", client.communicate()[0])
+            self.assertFalse(self.has_service(name))
+        elif place == "transaction":
+            self.assertTrue(self.has_service(name))
+        elif place in ("placement", "judge"):
+            until(lambda: re.search("no suitable node.*mishap", self.ctl("service", "ps", name)))
+
+    def try_bug(self, place, bug):
+        """Afterwards each node is restarted, which ends the problem and the backoff."""
+        until(lambda: self.attempt("secret", "ls").returncode == 0 and "mishap" not in self.status())
+        self.plant(place, bug)
+        begin = time.monotonic()
+        name, client = (self.restart(1), None) if place in AT_START else self.provoke(place)
+        self.await_problem(f"has thrown std::runtime_error: a bug in {place}" if bug == "throws" else
+                           "(is blocked|has not stopped)")
+        print(f"{place} {bug}: named after {time.monotonic() - begin:.1f} s", flush=True)
+        self.check_guards(place, name, client)
+        # The cluster still takes writes, and has all its managers.
+        until(lambda: self.attempt("node", "update", "n1", "--label-add", f"{place}={bug}").returncode == 0)
+        self.assertEqual([node.poll() for node in self.nodes.values()], [None] * len(self.nodes))
+        Path("bug").unlink()
+        until(lambda: self.create(next(self.names)).returncode == 0)
+        if place == "transaction":
+            until(lambda: not self.has_service(name))
+        if bug == "throws" or place in AT_START:
+            for number in self.nodes:
+                self.restart(number)
+        self.await_leader()
+
+
+class ExceptionsTest(Rig):
+    def test(self):
+        self.make_cluster(1)
+        for name in "by-transaction", "by-call":
+            self.create(name)
+            until(lambda: re.search(r"automation:mishap +RemoveService", self.ctl("service", "history", name)))
+        # The same bytes, as after `cp`, which truncates the file first.
+        shutil.copyfile(BIN.parent / self.folder / "libswarm_mishap.so", "mine/libswarm_mishap.so")
+        for place in "transaction", "filter", "admission", "start":
+            self.try_bug(place, "throws")
+
+        self.plant("check", "crashes")
+        self.restart(1, "--safe-mode")
+        until(lambda: "safe mode" in self.status())
+        self.assertIn("mishap does not run in safe mode", self.create("unchecked").stderr.decode())
+        self.assertIn("mishap does not run in safe mode", self.ctl("secret", "ls", code=255))
+        self.ctl("service", "rm", "kept")
+
+
+class OnOneCore(Rig):
+    def make_cluster(self, size):
+        os.sched_setaffinity(0, {min(os.sched_getaffinity(0))})
+        super().make_cluster(size)
+
+    def try_everywhere(self, bug):
+        self.make_cluster(3)
+        for place in AT_WORK + AT_START:
+            self.try_bug(place, bug)
+
+        self.plant("duty", bug)
+        self.add_node(4)
+        self.await_problem("(has thrown|is blocked)")
+        self.assertRegex(self.ctl("node", "ls"), "n4 .*READY")
+
+        self.plant("stop", bug)
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(120), 0)
+        self.assertRegex(self.log().splitlines()[-1] + self.log()[-2000:], "a bug in stop|not stopped in time")
+
+
+class ThrowsTest(OnOneCore):
+    def test(self):
+        self.try_everywhere("throws")
+
+
+class BlocksTest(OnOneCore):
+    def test(self):
+        self.try_everywhere("blocks")
+
+
+class SpinsTest(OnOneCore):
+    def test(self):
+        self.try_everywhere("spins")
+
+
+class CrashesTest(OnOneCore):
+    def await_crash(self, number, signal="SIGSEGV"):
+        self.assertLess(self.nodes[number].wait(120), 0)
+        *_, frame, last = self.log(number).splitlines()
+        self.assertIn("backtrace: ", frame)
+        self.assertIn(f"swarmd has crashed in the plugin mishap: {signal}", last)
+
+    def test(self):
+        self.make_cluster(1)
+        for place, bug in [(place, "crashes") for place in AT_WORK + AT_START] + [("handler", "overflows")]:
+            self.plant(place, bug)
+            self.restart(1) if place in AT_START else self.provoke(place)
+            self.await_crash(1)
+            Path("bug").unlink()
+            Path("n1/optional-plugins/mishap.crashes").unlink()
+            self.restart(1)
+            until(lambda: self.attempt("secret", "ls").returncode == 0)
+
+        # Each leader crashes, and is started again as systemd would do it.
+        for number in 2, 3:
+            self.add_node(number)
+        self.plant("component", "crashes")
+        self.provoke("component")
+
+        def leader_runs_without_it():
+            for number, node in list(self.nodes.items()):
+                if node.poll() is not None:
+                    self.restart(number)
+            return "is left out, because it has crashed swarmd twice" in self.create("x").stderr.decode()
+        until(leader_runs_without_it)
+        self.await_problem("is left out")
+        self.assertIn("cannot be checked", self.ctl("secret", "ls", at=self.left_out()[0], code=255))
+        self.ctl("service", "rm", "kept")
+
+        Path("bug").unlink()
+        first, *others = self.left_out()
+        Path(re.search(r"or delete (\S+),", self.log(first))[1]).unlink()
+        self.restart(first)
+        until(lambda: self.attempt("secret", "ls", at=first).returncode == 0)
+        # A corrected build is tried again by itself.
+        until(lambda: time.time() > max(os.stat(f).st_mtime for f in Path().glob("n?/*/*.crashes")) + 1
+              if others else True)
+        shutil.copyfile(BIN.parent / self.folder / "libswarm_mishap.so", "mine/libswarm_mishap.so")
+        for number in others:
+            self.restart(number)
+        until(lambda: self.status().startswith("No problems"))
+
+    def left_out(self):
+        return [number for number in self.nodes if "is left out" in self.log(number)]
+
+
+class LastingTest(OnOneCore):
+    """The component never returns."""
+
+    def test(self):
+        self.make_cluster(3)
+        self.plant("component", "hangs")
+        self.provoke("component")
+        self.await_problem("is blocked in its thread tidy")
+        Path("bug").unlink()
+        until(lambda: self.create("later", "--wait").returncode == 0)
+        self.assertIn("was blocked in its thread tidy for a minute", self.log())
+
+        self.plant("component", "hangs")
+        self.provoke("component")
+        self.await_problem("is blocked in its thread tidy")
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(120), 0)
+        self.await_problem("is blocked in its thread tidy")
+        self.ctl("service", "rm", "kept")
+
+
+class EssentialTest(OnOneCore):
+    """The node cannot run without this build of the plugin."""
+    folder = "essential_plugins"
+
+    def test(self):
+        with socket.socket(socket.AF_UNIX, socket.SOCK_DGRAM) as systemd:
+            systemd.bind("notify")
+            os.environ["NOTIFY_SOCKET"] = str(Path("notify").resolve())
+            self.make_cluster(1)
+            self.assertEqual([systemd.recv(100), systemd.recv(100)], [b"WATCHDOG_USEC=120000000", b"WATCHDOG=1"])
+        self.plant("component", "throws")
+        self.provoke("component")
+        self.assertLess(self.nodes[1].wait(120), 0)
+        self.assertIn("crashed in the plugin mishap: exception std::runtime_error: a bug in component",
+                      self.log().splitlines()[-1])
+
+        self.plant("component", "hangs")
+        for end in self.nodes[1].poll, lambda: self.nodes[1].terminate():
+            self.restart(1)
+            self.await_problem("is blocked in its loop tidy")
+            end()
+            self.assertEqual(self.nodes[1].wait(120), 3)
+            self.assertIn("mishap is blocked in its loop tidy. The node cannot run", self.log().splitlines()[-1])
+
+
+if __name__ == "__main__":
+    main()
