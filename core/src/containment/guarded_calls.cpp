@@ -88,35 +88,66 @@ class GuardedChannel final : public Channel {
   const Metadata metadata_;
 };
 
-// A reply that both the plugin and its guard may give. The first one counts.
-class SharedReply {
+// A call that the plugin answers, unless its guard has refused the call before.
+class GuardedCall final : public WaitingCall {
  public:
-  explicit SharedReply(UnaryReply reply) : reply_(std::move(reply)) {}
+  GuardedCall(UnaryReply reply, bool is_filtered)
+      : reply_(std::move(reply)), is_filtered_(is_filtered) {}
+  // A stream only ever gets a refusal from here.
+  GuardedCall(const ServerStreamPtr& stream, bool is_filtered)
+      : GuardedCall([stream](const Result<Payload>& refusal) { stream->Finish(refusal.status()); },
+                    is_filtered) {}
 
-  void Give(Result<Payload> answer) {
-    if (!given_.test_and_set()) std::exchange(reply_, nullptr)(std::move(answer));
+  void Refuse(const Status& why) override {
+    if (!is_passed_on_) Answer(is_filtered_ ? RefuseUnchecked(why) : why);
   }
-  // Returns the reply for the plugin.
-  static UnaryReply Lend(std::shared_ptr<SharedReply> shared) {
-    return
-        [shared = std::move(shared)](Result<Payload> answer) { shared->Give(std::move(answer)); };
+  // Returns false if the call has its answer already.
+  bool PassOn() {
+    is_passed_on_ = true;
+    return !is_answered_.test();
+  }
+  static UnaryReply ReplyOf(std::shared_ptr<GuardedCall> call) {
+    return [call = std::move(call)](Result<Payload> answer) { call->Answer(std::move(answer)); };
   }
 
  private:
+  void Answer(Result<Payload> answer) {
+    if (!is_answered_.test_and_set()) std::exchange(reply_, nullptr)(std::move(answer));
+  }
+
   UnaryReply reply_;
-  std::atomic_flag given_;
+  const bool is_filtered_;
+  std::atomic_flag is_answered_;
+  std::atomic<bool> is_passed_on_ = false;  // by a filter, so the call may take effect
 };
 
-// Passes a call to the plugin's thread. `refuse` gets the reason if the plugin does not take it.
-void Deliver(const std::shared_ptr<Lease>& lease, Function<void()> call,
-             Function<void(const Status&)> refuse) {
-  if (const Status health = lease->Health(); !health.ok()) return refuse(health);
-  lease->run().Post(Lane::kCalls,
-                    [lease, call = std::move(call), refuse = std::move(refuse)]() mutable {
-                      const Status health = lease->Health();
-                      if (!health.ok()) return refuse(health);
-                      if (!lease->run().Call(call)) refuse(lease->Health());
-                    });
+// Keeps a filter that wakes up from passing on a call that was refused while it was blocked.
+class NextHandler final : public UnaryHandler {
+ public:
+  NextHandler(std::shared_ptr<UnaryHandler> next, std::weak_ptr<GuardedCall> call)
+      : next_(std::move(next)), call_(std::move(call)) {}
+
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    const auto call = call_.lock();
+    if (call && !call->PassOn()) return reply(Status(Code::kCancelled, "the call has its answer"));
+    next_->Handle(std::move(context), std::move(request), std::move(reply));
+  }
+
+ private:
+  const std::shared_ptr<UnaryHandler> next_;
+  const std::weak_ptr<GuardedCall> call_;
+};
+
+// Runs `serve` on the plugin's thread, or refuses the call.
+void Deliver(const std::shared_ptr<Lease>& lease, const std::shared_ptr<GuardedCall>& call,
+             Function<void()> serve) {
+  lease->run().AddWaiting(call);
+  if (const Status health = lease->Health(); !health.ok()) return call->Refuse(health);
+  lease->run().Post(Lane::kCalls, [lease, call, serve = std::move(serve)]() mutable {
+    const Status health = lease->Health();
+    if (!health.ok()) return call->Refuse(health);
+    if (!lease->run().Call(serve)) call->Refuse(lease->Health());
+  });
 }
 
 class GuardedUnaryHandler final : public UnaryHandler {
@@ -125,13 +156,10 @@ class GuardedUnaryHandler final : public UnaryHandler {
       : handler_(std::move(handler)), lease_(std::move(lease)) {}
 
   void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
-    const auto shared = std::make_shared<SharedReply>(std::move(reply));
-    Deliver(
-        lease_,
-        [handler = handler_, context, request, shared] {
-          handler->Handle(context, request, SharedReply::Lend(shared));
-        },
-        [shared](const Status& why) { shared->Give(why); });
+    const auto call = std::make_shared<GuardedCall>(std::move(reply), false);
+    Deliver(lease_, call, [handler = handler_, context, request, call] {
+      handler->Handle(context, request, GuardedCall::ReplyOf(call));
+    });
   }
 
  private:
@@ -145,12 +173,10 @@ class GuardedStreamHandler final : public StreamHandler {
       : handler_(std::move(handler)), lease_(std::move(lease)) {}
 
   void Open(ServerStreamPtr stream) noexcept override {
-    Deliver(
-        lease_,
-        [handler = handler_, stream, lease = lease_] {
-          handler->Open(std::make_shared<GuardedServerStream>(stream, lease));
-        },
-        [stream](const Status& why) { stream->Finish(why); });
+    Deliver(lease_, std::make_shared<GuardedCall>(stream, false),
+            [handler = handler_, stream, lease = lease_] {
+              handler->Open(std::make_shared<GuardedServerStream>(stream, lease));
+            });
   }
 
  private:
@@ -169,19 +195,16 @@ class GuardedFilter final : public CallFilter {
 
   void Unary(CallContextPtr context, Payload request, UnaryReply reply,
              std::shared_ptr<UnaryHandler> next) noexcept override {
-    const auto shared = std::make_shared<SharedReply>(std::move(reply));
-    Deliver(
-        lease_,
-        [filter = filter_, context, request, shared, next] {
-          filter->Unary(context, request, SharedReply::Lend(shared), next);
-        },
-        [shared](const Status& why) { shared->Give(RefuseUnchecked(why)); });
+    const auto call = std::make_shared<GuardedCall>(std::move(reply), true);
+    Deliver(lease_, call, [filter = filter_, context, request, call, next] {
+      filter->Unary(context, request, GuardedCall::ReplyOf(call),
+                    std::make_shared<NextHandler>(next, call));
+    });
   }
   // The stream is not wrapped, because the filter passes it on to another plugin's handler.
   void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
-    Deliver(
-        lease_, [filter = filter_, stream, next] { filter->Stream(stream, next); },
-        [stream](const Status& why) { stream->Finish(RefuseUnchecked(why)); });
+    Deliver(lease_, std::make_shared<GuardedCall>(stream, true),
+            [filter = filter_, stream, next] { filter->Stream(stream, next); });
   }
   // The context lasts only for this call, so it cannot be passed to the plugin's thread.
   void OnRefused(const CallContext& context, const Status& why) noexcept override {

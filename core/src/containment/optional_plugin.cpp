@@ -318,6 +318,8 @@ void OptionalPlugin::OnTick() {
     run_->Fail("was blocked in its thread " + where + " for a minute");
   } else if (blocked >= kBlockedAfterSeconds) {
     healthy_seconds_ = 0;
+    run_->RefuseWaiting(run_->Health());
+    failure_.reset();  // `status` shows only the older one of the two
     if (!blockage_)
       blockage_ =
           log_.Raise("The plugin " + std::string(name_) + " is blocked in its thread " + where);
@@ -334,6 +336,7 @@ void OptionalPlugin::RetireIfFailed() {
   if (why.empty()) return;
   SetDown(why);
   Report(why + "; it is started again");
+  run_->RefuseWaiting(down_);
   for (Unit* unit : units_ | std::views::reverse) unit->StopInstance();
   for (Unit* unit : units_ | std::views::reverse) unit->DestroyInstance();
   EndRun();

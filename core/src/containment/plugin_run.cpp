@@ -137,12 +137,15 @@ void PluginRun::Post(Lane lane, Function<void()> fn) {
 bool PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
   const Activity& activity = *lane_activities_.at(static_cast<std::size_t>(lane));
   const auto has_ended = [&waiter] { return waiter.state != Waiter::State::kWaiting; };
+  // An instance that has failed is still waited for while it stops.
+  const bool had_failed = !failure().empty();
   std::optional<Duration> cpu_before;
   for (Duration spent{}; spent < limit;) {
     {
       std::unique_lock lock(waiter.mutex);
       if (waiter.changed.wait_for(lock, kWaitSlice, has_ended)) break;
     }
+    if (!had_failed && !failure().empty()) break;
     // This may be the only thread of the shared loops, on which consensus runs.
     EnsureIdleThread(host_);
     if (activity.thread == 0) continue;  // the lane's thread has not had the CPU yet
@@ -202,6 +205,22 @@ Status PluginRun::Health() const {
   if (why.empty() && is_blocked()) why = "is blocked";
   if (why.empty()) return Status::Ok();
   return {Code::kFailedPrecondition, "the plugin " + std::string(plugin_) + " " + why};
+}
+
+void PluginRun::AddWaiting(std::weak_ptr<WaitingCall> call) {
+  const std::lock_guard lock(mutex_);
+  if (waiting_.size() == waiting_.capacity())
+    std::erase_if(waiting_, [](const auto& one) { return one.expired(); });
+  waiting_.push_back(std::move(call));
+}
+
+void PluginRun::RefuseWaiting(const Status& why) {
+  std::unique_lock lock(mutex_);
+  const auto waiting = std::exchange(waiting_, {});
+  lock.unlock();
+  for (const auto& weak : waiting) {
+    if (const auto call = weak.lock()) call->Refuse(why);
+  }
 }
 
 std::vector<std::shared_ptr<PluginRun::Activity>> PluginRun::Activities() const {

@@ -22,6 +22,14 @@ enum class Lane : std::uint8_t {
   kCallbacks,  // transactions, admission and placement; outcomes of what the plugin has begun
 };
 
+// A caller that waits for the plugin.
+class WaitingCall {
+ public:
+  virtual ~WaitingCall() = default;
+  // [any] Only the call's first answer counts.
+  virtual void Refuse(const Status& why) = 0;
+};
+
 // Threading: [any] unless tagged.
 class PluginRun final : public Runtime, public std::enable_shared_from_this<PluginRun> {
  public:
@@ -56,6 +64,10 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   // The refusal for callers, while the plugin has failed or is blocked.
   Status Health() const;
 
+  void AddWaiting(std::weak_ptr<WaitingCall> call);
+  // Answers the waiting calls with `why`.
+  void RefuseWaiting(const Status& why);
+
   // [node's loop] Call it once a second. Returns for how many seconds the longest blocked thread
   // has been in one callback, and sets `where` to the name of that thread.
   int CountBlockedSeconds(std::string* where);
@@ -84,6 +96,7 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   Done on_failure_;
   std::array<std::unique_ptr<Loop>, 2> lanes_;
   std::vector<std::weak_ptr<Activity>> activities_;
+  std::vector<std::weak_ptr<WaitingCall>> waiting_;
 };
 
 // How long a thread may stay in one callback before its plugin counts as blocked.

@@ -86,8 +86,10 @@ class Rig(NamespaceCluster):
 
     def check_guards(self, place, name, client):
         """What the plugin should have checked is refused, and its transaction writes nothing."""
-        if place in ("admission", "filter"):
-            self.assertIn("cannot be checked, because the plugin mishap", client.communicate()[0])
+        if place == "handler":
+            self.assertIn("the plugin mishap", client.communicate(timeout=120)[0])
+        elif place in ("admission", "filter"):
+            self.assertIn("cannot be checked, because the plugin mishap", client.communicate(timeout=120)[0])
             self.assertFalse(self.has_service(name))
         elif place == "transaction":
             self.assertTrue(self.has_service(name))
@@ -217,7 +219,7 @@ class CrashesTest(OnOneCore):
         shutil.copyfile(BIN.parent / self.folder / "libswarm_mishap.so", "mine/libswarm_mishap.so")
         for number in others:
             self.restart(number)
-        until(lambda: self.status().startswith("No problems"))
+        until(lambda: self.create(next(self.names)).returncode == 0 and "mishap" not in self.status())
 
     def left_out(self):
         return [number for number in self.nodes if "is left out" in self.log(number)]
