@@ -1,11 +1,11 @@
 #include "watchdog.h"
 
-#include <algorithm>
 #include <chrono>
 #include <string>
 #include <utility>
 
 #include "base/plugin_faults.h"
+#include "containment/watched_instance.h"
 #include "runtime/process_end.h"
 #include "runtime/production.h"
 
@@ -35,21 +35,32 @@ Watchdog::Watchdog(Runtime& runtime, Logger logger, const ServiceManager& servic
 void Watchdog::Look() {
   timer_ = loop_->After(kLookInterval, [this] { Look(); });
   service_manager_.Tell("WATCHDOG=1");
+  const Suspect suspect = FindSuspect();
+  const bool stayed = !suspect.plugin.empty() && suspect == suspect_;
+  suspect_ = suspect;
+  blocked_looks_ = stayed ? blocked_looks_ + 1 : 0;
+  if (blocked_looks_ >= kLooksUntilSpareThread) EnsureIdleThread(runtime_);
+  if (blocked_looks_ < kLooksUntilProblem) return fault_.reset();
+  const Logger logger = logger_.ForModule(std::string(base::kFailedPluginModule) + suspect.plugin);
+  const std::string text = "The plugin " + suspect.plugin + " is blocked " + suspect.place;
+  if (!fault_) fault_ = logger.Raise(text);
+  if (!is_stopping_ && (suspect.may_take_long || blocked_looks_ < kLooksUntilEnd)) return;
+  logger.Error(text + ". The node cannot run without it, so swarmd ends. Tasks keep running");
+  EndProcess(exit_code_);
+}
+
+Watchdog::Suspect Watchdog::FindSuspect() const {
   LoopLoad longest;
   for (LoopLoad& loop : LoadOfLoops(runtime_)) {
     if (loop.kind == LoopKind::kShared && loop.busy > longest.busy) longest = std::move(loop);
   }
-  blocked_looks_ =
-      std::min<int>(blocked_looks_ + 1, static_cast<int>(longest.busy / kLookInterval));
-  if (blocked_looks_ >= kLooksUntilSpareThread) EnsureIdleThread(runtime_);
-  if (blocked_looks_ < kLooksUntilProblem) return fault_.reset();
-  const std::string plugin = longest.plugin != nullptr ? longest.plugin : "core";
-  const Logger logger = logger_.ForModule(std::string(base::kFailedPluginModule) + plugin);
-  const std::string text = "The plugin " + plugin + " is blocked in its loop " + longest.name;
-  if (!fault_) fault_ = logger.Raise(text);
-  if (blocked_looks_ < kLooksUntilEnd && !is_stopping_) return;
-  logger.Error(text + ". The node cannot run without it, so swarmd ends. Tasks keep running");
-  EndProcess(exit_code_);
+  if (longest.busy >= kLookInterval) {
+    return {longest.plugin != nullptr ? longest.plugin : "core", "in its loop " + longest.name,
+            longest.done, false};
+  }
+  // The start of a consensus may have to read a long log.
+  const containment::PluginStep step = containment::PresentStep();
+  return {step.plugin != nullptr ? step.plugin : "", "while it starts or stops", step.number, true};
 }
 
 }  // namespace swarm::daemon

@@ -6,7 +6,9 @@
 #pragma once
 
 #include <atomic>
+#include <cstdint>
 #include <memory>
+#include <string>
 
 #include "service_manager.h"
 #include "swarm/log.h"
@@ -23,7 +25,16 @@ class Watchdog {
   void OnStopping() { is_stopping_ = true; }
 
  private:
+  struct Suspect {
+    std::string plugin;  // empty: nothing looks blocked
+    std::string place;
+    std::uint64_t progress = 0;
+    bool may_take_long = false;
+    bool operator==(const Suspect&) const = default;
+  };
+
   void Look();
+  Suspect FindSuspect() const;
 
   Runtime& runtime_;
   const Logger logger_;
@@ -33,6 +44,7 @@ class Watchdog {
   std::atomic<bool> is_stopping_ = false;
   // Looks are counted instead of time, so that a machine that was suspended blames no plugin.
   int blocked_looks_ = 0;
+  Suspect suspect_;
   RaisedFault fault_;
   std::unique_ptr<Timer> timer_;
 };

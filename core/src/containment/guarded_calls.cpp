@@ -1,5 +1,6 @@
 #include "containment/guarded_calls.h"
 
+#include <algorithm>
 #include <optional>
 #include <utility>
 
@@ -78,8 +79,9 @@ class GuardedChannel final : public Channel {
   std::shared_ptr<ClientStream> Open(std::string_view method,
                                      CallOptions options) noexcept override {
     options.metadata.insert(metadata_.begin(), metadata_.end());
-    return std::make_shared<GuardedClientStream>(channel_->Open(method, std::move(options)),
-                                                 lease_);
+    const auto stream = channel_->Open(method, std::move(options));
+    if (!lease_->active()) stream->Cancel();
+    return std::make_shared<GuardedClientStream>(stream, lease_);
   }
 
  private:
@@ -121,21 +123,39 @@ class GuardedCall final : public WaitingCall {
   std::atomic<bool> is_passed_on_ = false;  // by a filter, so the call may take effect
 };
 
-// Keeps a filter that wakes up from passing on a call that was refused while it was blocked.
-class NextHandler final : public UnaryHandler {
+// What a filter gets as the rest of a call's way. A filter that wakes up must not pass on a call
+// that was refused while it was blocked.
+template <class Handler>
+class Next : public Handler {
  public:
-  NextHandler(std::shared_ptr<UnaryHandler> next, std::weak_ptr<GuardedCall> call)
-      : next_(std::move(next)), call_(std::move(call)) {}
+  Next(std::shared_ptr<Handler> next, std::weak_ptr<GuardedCall> call, std::shared_ptr<Lease> lease)
+      : next_(std::move(next)), call_(std::move(call)), lease_(std::move(lease)) {}
 
-  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+ protected:
+  bool MayPassOn() const {
     const auto call = call_.lock();
-    if (call && !call->PassOn()) return reply(Status(Code::kCancelled, "the call has its answer"));
-    next_->Handle(std::move(context), std::move(request), std::move(reply));
+    return !call || call->PassOn();
   }
 
- private:
-  const std::shared_ptr<UnaryHandler> next_;
+  const std::shared_ptr<Handler> next_;
   const std::weak_ptr<GuardedCall> call_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+struct NextUnary final : Next<UnaryHandler> {
+  using Next::Next;
+  // The reply is the filter's code, if the filter changes the answer.
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    if (MayPassOn())
+      next_->Handle(std::move(context), std::move(request), lease_->Callback(std::move(reply)));
+  }
+};
+
+struct NextStream final : Next<StreamHandler> {
+  using Next::Next;
+  void Open(ServerStreamPtr stream) noexcept override {
+    if (MayPassOn()) next_->Open(std::move(stream));
+  }
 };
 
 // Runs `serve` on the plugin's thread, or refuses the call.
@@ -186,25 +206,33 @@ class GuardedStreamHandler final : public StreamHandler {
 
 class GuardedFilter final : public CallFilter {
  public:
+  // [plugin's thread]
   GuardedFilter(std::shared_ptr<CallFilter> filter, std::shared_ptr<Lease> lease)
-      : filter_(std::move(filter)), lease_(std::move(lease)) {}
+      : filter_(std::move(filter)), lease_(std::move(lease)), decides_(filter_->Decides()) {
+    for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+      if (filter_->Wants(method.name)) wanted_.push_back(method.name);
+    }
+  }
 
-  // These two are asked inside AddFilter, and so on the plugin's own thread.
-  bool Decides() const noexcept override { return filter_->Decides(); }
-  bool Wants(std::string_view method) const noexcept override { return filter_->Wants(method); }
+  const std::vector<std::string>& wanted() const { return wanted_; }
+  bool Decides() const noexcept override { return decides_; }
+  bool Wants(std::string_view method) const noexcept override {
+    return std::ranges::find(wanted_, method) != wanted_.end();
+  }
 
   void Unary(CallContextPtr context, Payload request, UnaryReply reply,
              std::shared_ptr<UnaryHandler> next) noexcept override {
     const auto call = std::make_shared<GuardedCall>(std::move(reply), true);
-    Deliver(lease_, call, [filter = filter_, context, request, call, next] {
-      filter->Unary(context, request, GuardedCall::ReplyOf(call),
-                    std::make_shared<NextHandler>(next, call));
+    const auto rest = std::make_shared<NextUnary>(std::move(next), call, lease_);
+    Deliver(lease_, call, [filter = filter_, context, request, call, rest] {
+      filter->Unary(context, request, GuardedCall::ReplyOf(call), rest);
     });
   }
   // The stream is not wrapped, because the filter passes it on to another plugin's handler.
   void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
-    Deliver(lease_, std::make_shared<GuardedCall>(stream, true),
-            [filter = filter_, stream, next] { filter->Stream(stream, next); });
+    const auto call = std::make_shared<GuardedCall>(stream, true);
+    const auto rest = std::make_shared<NextStream>(std::move(next), call, lease_);
+    Deliver(lease_, call, [filter = filter_, stream, rest] { filter->Stream(stream, rest); });
   }
   // The context lasts only for this call, so it cannot be passed to the plugin's thread.
   void OnRefused(const CallContext& context, const Status& why) noexcept override {
@@ -215,6 +243,8 @@ class GuardedFilter final : public CallFilter {
  private:
   const std::shared_ptr<CallFilter> filter_;
   const std::shared_ptr<Lease> lease_;
+  const bool decides_;
+  std::vector<std::string> wanted_;
 };
 
 class GuardedRouter final : public Router, public CallFilters {
@@ -238,14 +268,11 @@ class GuardedRouter final : public Router, public CallFilters {
     });
   }
   std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept override {
-    std::vector<std::string> wanted = {"*"};
-    for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
-      if (filter->Wants(method.name)) wanted.push_back(method.name);
-    }
-    auto added = Hold([&] {
-      on_filter_(std::move(wanted));
-      return AddCallFilter(router_, std::make_shared<GuardedFilter>(std::move(filter), lease_));
-    });
+    const auto guarded = std::make_shared<GuardedFilter>(std::move(filter), lease_);
+    std::vector<std::string> wanted = guarded->wanted();
+    wanted.emplace_back("*");
+    on_filter_(std::move(wanted));
+    auto added = Hold([&] { return AddCallFilter(router_, guarded); });
     return added.ok() ? *std::move(added) : nullptr;
   }
 

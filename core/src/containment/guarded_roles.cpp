@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <array>
+#include <list>
 #include <optional>
 #include <utility>
 
@@ -18,19 +19,31 @@ namespace swarm::containment {
 namespace {
 
 // The control API reports a check that takes two seconds, but could not name this plugin.
-constexpr Duration kCheckTimeout = std::chrono::seconds(1);
+constexpr Duration kCheckTimeout = std::chrono::milliseconds(1700);
+
+// How long this thread has waited for the switches to plugins' threads and back.
+thread_local Duration time_in_switches{};
 
 // Returns `fn(role)`, which runs on the plugin's thread and must own all that it uses.
 template <class Role, class Fn, class Value = std::invoke_result_t<Fn, Role&>>
 Result<std::shared_ptr<Value>> Ask(const RoleGuard::Provider& provider, Fn fn,
                                    Lane lane = Lane::kCallbacks, Duration limit = kAnswerTimeout) {
-  const auto answer = std::make_shared<std::shared_ptr<Value>>();
-  SWARM_RETURN_IF_ERROR(provider.lease->run().Ask(lane, limit, [provider, answer, fn] {
-    if (provider.lease->active())
-      *answer = std::make_shared<Value>(fn(*static_cast<Role*>(provider.role)));
+  struct Answer {
+    std::shared_ptr<Value> value;
+    Duration took{};
+  };
+  const auto answer = std::make_shared<Answer>();
+  const Clock& clock = provider.lease->run().clock();
+  const SteadyTime asked = clock.SteadyNow();
+  SWARM_RETURN_IF_ERROR(provider.lease->run().Ask(lane, limit, [provider, answer, fn, &clock] {
+    if (!provider.lease->active()) return;
+    const SteadyTime begin = clock.SteadyNow();
+    answer->value = std::make_shared<Value>(fn(*static_cast<Role*>(provider.role)));
+    answer->took = clock.SteadyNow() - begin;
   }));
-  if (!*answer) return provider.lease->Ended();
-  return *answer;
+  if (!answer->value) return provider.lease->Ended();
+  time_in_switches += clock.SteadyNow() - asked - answer->took;
+  return answer->value;
 }
 
 class CopiedCallContext final : public CallContext {
@@ -244,12 +257,13 @@ class JudgeGuard final : public NodeJudge, public base::FallibleJudge {
   std::string failure_;
 };
 
-class FilterGuard final : public RoleGuard, private PlacementFilter {
+class FilterGuard final : public RoleGuard, public PlacementFilter, public base::FilterOnThread {
  public:
   explicit FilterGuard(const char* plugin) : plugin_(plugin) {}
   void* role() override { return static_cast<PlacementFilter*>(this); }
 
  private:
+  Duration TimeInSwitches() const override { return time_in_switches; }
   std::string_view name() const noexcept override { return plugin_; }
   Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& task) noexcept override {
     SWARM_ASSIGN_OR_RETURN(const Provider provider, Current());
@@ -267,11 +281,11 @@ class FilterGuard final : public RoleGuard, private PlacementFilter {
 
 class RankingGuard final : public RoleGuard, private PlacementRanking {
  public:
-  // The scheduler does not start if its strategy is unknown, so the name is kept on disk.
-  RankingGuard(const char* plugin, std::size_t unit, std::shared_ptr<PluginNotes> notes)
+  // The scheduler looks for its strategy by name, so that is kept on disk. Empty: it is not known.
+  RankingGuard(std::size_t unit, std::shared_ptr<PluginNotes> notes)
       : note_("ranking-" + std::to_string(unit)), notes_(std::move(notes)) {
     const auto known = notes_->Get(note_);
-    name_ = known.empty() ? plugin : *known.begin();
+    name_ = &names_.emplace_back(known.empty() ? "" : *known.begin());
   }
   void* role() override { return static_cast<PlacementRanking*>(this); }
   void Learn(const Provider& provider) override {
@@ -279,14 +293,13 @@ class RankingGuard final : public RoleGuard, private PlacementRanking {
       return std::pair(std::string(own.name()), own.SpreadsServices());
     });
     if (!facts.ok()) return;
-    // After a restart the scheduler may be reading the name, which is the same then.
-    if ((*facts)->first != name_) name_ = (*facts)->first;
+    if ((*facts)->first != *name_) name_ = &names_.emplace_back((*facts)->first);
     spreads_ = (*facts)->second;
-    (void)notes_->Set(note_, {name_});  // a full disk must not keep the plugin from running
+    (void)notes_->Set(note_, {*name_});  // a full disk must not keep the plugin from running
   }
 
  private:
-  std::string_view name() const noexcept override { return name_; }
+  std::string_view name() const noexcept override { return *name_; }
   bool SpreadsServices() const noexcept override { return spreads_; }
   // A ranking guards nothing, so without an answer the node with the fewest tasks comes first.
   double CostOf(const NodeFacts& node) noexcept override {
@@ -301,7 +314,8 @@ class RankingGuard final : public RoleGuard, private PlacementRanking {
 
   const std::string note_;
   const std::shared_ptr<PluginNotes> notes_;
-  std::string name_;
+  std::list<std::string> names_;  // the scheduler may still be reading an earlier one
+  std::atomic<const std::string*> name_;
   std::atomic<bool> spreads_ = true;
 };
 
@@ -383,7 +397,7 @@ std::unique_ptr<RoleGuard> MakeRoleGuard(std::string_view role, const char* plug
   if (role == KnownLabels::kRole) return std::make_unique<LabelsGuard>();
   if (role == PlacementFilter::kRole) return std::make_unique<FilterGuard>(plugin);
   if (role == PlacementRanking::kRole)
-    return std::make_unique<RankingGuard>(plugin, unit, std::move(notes));
+    return std::make_unique<RankingGuard>(unit, std::move(notes));
   if (role == ProblemCheck::kRole) return std::make_unique<CheckGuard>(plugin);
   if (role == WorkerDuty::kRole) return std::make_unique<DutyGuard>();
   return nullptr;

@@ -175,31 +175,17 @@ class GuardedWriter final : public Writer {
   base::PluginChanges* const changes_;
 };
 
-class EmptyView final : public View {
- public:
-  MessagePtr GetMessage(Table /*table*/, std::string_view /*id*/) const noexcept override {
-    return nullptr;
-  }
-  TaskPtr GetTask(std::string_view /*id*/) const noexcept override { return nullptr; }
-  Status FindMessages(Table /*table*/, const By& /*by*/,
-                      Function<bool(const MessagePtr&)> /*visit*/) const noexcept override {
-    return Status::Ok();
-  }
-  Status FindTasks(const By& /*by*/,
-                   Function<bool(const TaskPtr&)> /*visit*/) const noexcept override {
-    return Status::Ok();
-  }
-  std::size_t Count(Table /*table*/) const noexcept override { return 0; }
-  Index index() const noexcept override { return {}; }
-};
-
 class GuardedStore final : public Store {
  public:
   GuardedStore(Store& store, std::shared_ptr<Lease> lease, base::PluginChanges* changes)
-      : store_(store), lease_(std::move(lease)), changes_(changes) {}
+      : store_(store), lease_(std::move(lease)), changes_(changes) {
+    // An instance that wakes up later must not take the cluster for empty.
+    lease_->BeforeEnd([&store, last = last_view_] { *last = store.Read(); });
+  }
 
   ViewPtr Read() const noexcept override {
-    return lease_->Use(empty_, [this] { return store_.Read(); });
+    const ViewPtr view = lease_->Use(ViewPtr(), [this] { return store_.Read(); });
+    return view ? view : *last_view_;
   }
   std::unique_ptr<Subscription> Watch(WatchOptions options, Loop& loop,
                                       Function<void(CommitPtr)> fn) noexcept override {
@@ -207,7 +193,7 @@ class GuardedStore final : public Store {
   }
   std::pair<ViewPtr, std::unique_ptr<Subscription>> ReadAndWatch(
       WatchOptions options, Loop& loop, Function<void(CommitPtr)> fn) noexcept override {
-    return lease_->Use(std::pair(empty_, std::unique_ptr<Subscription>()), [&] {
+    return lease_->Use(std::pair(Read(), std::unique_ptr<Subscription>()), [&] {
       auto [view, subscription] = store_.ReadAndWatch(std::move(options), loop, std::move(fn));
       return std::pair(view, lease_->Hold(std::move(subscription)));
     });
@@ -229,7 +215,7 @@ class GuardedStore final : public Store {
   Store& store_;
   const std::shared_ptr<Lease> lease_;
   base::PluginChanges* const changes_;
-  const ViewPtr empty_ = std::make_shared<EmptyView>();
+  const std::shared_ptr<ViewPtr> last_view_ = std::make_shared<ViewPtr>();
 };
 
 }  // namespace

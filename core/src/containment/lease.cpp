@@ -13,20 +13,25 @@ Status Lease::Health() const {
   return active() ? Status::Ok() : Ended();
 }
 
+// A kept object may own objects of the plugin, so it is never destroyed under the lock.
 std::shared_ptr<void> Lease::Keep(std::shared_ptr<void> real) {
   void* const key = real.get();
+  const auto release = [self = shared_from_this()](void* released) {
+    std::unique_lock lock(self->mutex_);
+    const auto removed = self->kept_.extract(released);
+    lock.unlock();
+  };
   const std::lock_guard lock(mutex_);
   kept_[key] = std::move(real);
-  return {key, [self = shared_from_this()](void* released) {
-            const std::lock_guard release_lock(self->mutex_);
-            const auto removed = self->kept_.extract(released);
-          }};
+  return {key, release};
 }
 
 void Lease::End() {
+  if (before_end_) std::exchange(before_end_, nullptr)();
   loan_.End();
-  const std::lock_guard lock(mutex_);
+  std::unique_lock lock(mutex_);
   const auto removed = std::exchange(kept_, {});
+  lock.unlock();
 }
 
 }  // namespace swarm::containment

@@ -77,6 +77,8 @@ class Lease : public std::enable_shared_from_this<Lease> {
     };
   }
 
+  // [node's loop]
+  void BeforeEnd(Function<void()> fn) { before_end_ = std::move(fn); }
   void End();
 
  private:
@@ -84,7 +86,8 @@ class Lease : public std::enable_shared_from_this<Lease> {
 
   const std::shared_ptr<PluginRun> run_;
   Loan<PluginRun> loan_;
-  std::recursive_mutex mutex_;                   // a handler's destructor may release other handles
+  Function<void()> before_end_;
+  std::mutex mutex_;
   std::map<void*, std::shared_ptr<void>> kept_;  // guarded by mutex_
 };
 

@@ -29,17 +29,23 @@ std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
 }
 
 bool IsPrivateRole(std::string_view role, const host::ConfiguredPlugin& owner,
-                   const std::vector<host::ConfiguredPlugin>& all) {
+                   const std::vector<host::ConfiguredPlugin>& all, FileSystem& files) {
   // The product's roles have no prefix, or this one.
   if (role.find('.') == std::string_view::npos || role.starts_with("swarmd.")) return false;
-  for (const host::ConfiguredPlugin& other : all) {
-    for (const UnitDescriptor& unit : UnitsOf(other)) {
-      if (&other != &owner && std::ranges::count(host::SplitList(unit.requires_), role) > 0)
-        return false;
-    }
-  }
-  return true;
+  // Another plugin may look the role up without requiring it, but then its file has the name.
+  return std::ranges::none_of(all, [&](const host::ConfiguredPlugin& other) {
+    if (&other == &owner || other.users_file.empty()) return false;
+    const Result<std::string> bytes = ReadFile(files, other.users_file);
+    return !bytes.ok() || bytes->find(role) != std::string::npos;
+  });
 }
+
+// The outcome of Start, which may come after the node has stopped waiting for it.
+struct StartOutcome {
+  std::mutex mutex;
+  std::optional<Status> status;
+  bool is_late = false;
+};
 
 // One instance of the plugin, with all that it refers to.
 struct Hosted {
@@ -49,6 +55,7 @@ struct Hosted {
   std::unique_ptr<Instance> instance;
   void* role = nullptr;
   Status created;
+  const std::shared_ptr<StartOutcome> start = std::make_shared<StartOutcome>();
 };
 
 // For an instance whose threads may still run. The list keeps leak checkers from reporting it.
@@ -58,13 +65,6 @@ void KeepForEver(std::shared_ptr<Hosted> hosted) {
   const std::lock_guard lock(mutex);
   kept->push_back(std::move(hosted));
 }
-
-// The outcome of Start, which may come after the node has stopped waiting for it.
-struct StartOutcome {
-  std::mutex mutex;
-  std::optional<Status> status;
-  bool is_late = false;
-};
 
 }  // namespace
 
@@ -99,6 +99,7 @@ class OptionalPlugin::Unit final : public Instance {
   }
 
   Scope scope() const { return descriptor_.scope; }
+  bool is_starting() const { return is_starting_; }
   bool is_wanted() const { return is_wanted_; }
   // The scope has stopped the unit, and is about to destroy it.
   bool is_over() const { return is_over_; }
@@ -126,6 +127,7 @@ class OptionalPlugin::Unit final : public Instance {
   std::shared_ptr<Hosted> hosted_;
   bool is_wanted_ = false;
   bool is_over_ = false;
+  bool is_starting_ = false;
   bool is_stopped_ = false;
 };
 
@@ -184,12 +186,15 @@ Status OptionalPlugin::Unit::StartInstance() {
   if (!hosted_ || !hosted_->lease->run().failure().empty()) return Status::Ok();
   const std::shared_ptr<PluginRun> run = owner_->run_;
   hosted_->context->SetRoles(FindRoles());
-  const auto outcome = std::make_shared<StartOutcome>();
+  const std::shared_ptr<StartOutcome> outcome = hosted_->start;
+  is_starting_ = true;
   auto connect = Bind(owner_->weak_from_this(), [this, hosted = std::weak_ptr(hosted_)] {
     // The stand-in ends the lease before it is destroyed.
     const auto started = hosted.lock();
-    if (started && started->lease->active() && guard_ && started->role != nullptr)
-      guard_->Connect({started->lease, started->role});
+    if (!started || !started->lease->active()) return;
+    if (guard_ && started->role != nullptr) guard_->Connect({started->lease, started->role});
+    is_starting_ = false;
+    owner_->UpdateRefusingFilter();
   });
   const auto on_late = [run, connect, loop = &owner_->loop_,
                         lease = hosted_->lease](const Status& status) {
@@ -212,7 +217,7 @@ Status OptionalPlugin::Unit::StartInstance() {
   const std::lock_guard lock(outcome->mutex);
   // The scope goes on without a plugin that is slow to start.
   outcome->is_late = !outcome->status;
-  if (outcome->status && outcome->status->ok()) connect();
+  outcome->status && outcome->status->ok() ? connect() : owner_->UpdateRefusingFilter();
   return outcome->status.value_or(Status::Ok());
 }
 
@@ -226,6 +231,12 @@ void OptionalPlugin::Unit::Finish(Lane lane, Function<void(PluginRun::Done)> ste
 
 void OptionalPlugin::Unit::StopInstance() {
   if (!hosted_ || std::exchange(is_stopped_, true)) return;
+  is_starting_ = false;
+  {
+    // A start that is cancelled now is no failure.
+    const std::lock_guard lock(hosted_->start->mutex);
+    hosted_->start->status.emplace();
+  }
   if (owner_->down_.ok()) Refuse(hosted_->lease->Ended());
   const auto stop = [hosted = hosted_](PluginRun::Done done) {
     hosted->instance ? hosted->instance->Stop(std::move(done)) : done();
@@ -250,11 +261,11 @@ void OptionalPlugin::Unit::DestroyInstance() {
 }
 
 bool IsOptional(const host::ConfiguredPlugin& plugin,
-                const std::vector<host::ConfiguredPlugin>& all) {
+                const std::vector<host::ConfiguredPlugin>& all, FileSystem& files) {
   return !plugin.users_file.empty() &&
          std::ranges::all_of(UnitsOf(plugin), [&](const UnitDescriptor& unit) {
            return unit.scope != Scope::kInstance &&
-                  (IsGuardedRole(unit.role) || IsPrivateRole(unit.role, plugin, all));
+                  (IsGuardedRole(unit.role) || IsPrivateRole(unit.role, plugin, all, files));
          });
 }
 
@@ -349,7 +360,7 @@ void OptionalPlugin::EndRun() {
   if (!run) return;
   run->Detach();
   if (!is_stuck_) return run->Close();
-  run->LowerPriority();
+  run->Abandon();
   stuck_runs_.push_back(run);
 }
 
@@ -378,16 +389,24 @@ void OptionalPlugin::Restart() {
   }
   if (!run_->failure().empty()) return RetireIfFailed();
   down_ = Status::Ok();
-  refusing_filter_.reset();
+  UpdateRefusingFilter();
   log_.Info("The plugin " + std::string(name_) + " runs again");
 }
 
 void OptionalPlugin::SetDown(const std::string& why) {
   down_ = {Code::kFailedPrecondition, "the plugin " + std::string(name_) + " " + why};
   for (Unit* unit : units_) unit->Refuse(down_);
+  UpdateRefusingFilter();
+}
+
+// The plugin adds its own filters when it starts. Until then, their calls must not pass.
+void OptionalPlugin::UpdateRefusingFilter() {
+  Status why = down_;
+  if (why.ok() && std::ranges::any_of(units_, &Unit::is_starting))
+    why = {Code::kFailedPrecondition, "the plugin " + std::string(name_) + " is still starting"};
   auto methods = notes_->Get("guards");
-  if (methods.empty()) return;
-  auto added = AddCallFilter(*environment_.router, MakeRefusingFilter(std::move(methods), down_));
+  if (why.ok() || methods.empty()) return refusing_filter_.reset();
+  auto added = AddCallFilter(*environment_.router, MakeRefusingFilter(std::move(methods), why));
   if (added.ok()) refusing_filter_ = *std::move(added);
 }
 
@@ -397,6 +416,7 @@ void OptionalPlugin::Report(const std::string& text) {
 
 void OptionalPlugin::Forget(Unit* unit) {
   std::erase(units_, unit);
+  UpdateRefusingFilter();
   RetireIfFailed();
 }
 

@@ -2,7 +2,7 @@
 //
 // The scopes hold a stand-in for each unit. If the plugin throws or stays blocked, all its
 // instances are stopped and later made anew, while the stand-ins and the scopes go on.
-// Threading: [node's loop], which waits for each step of the plugin, but at most kStepTimeout.
+// Threading: [node's loop], which waits for each step of the plugin for a limited time.
 #pragma once
 
 #include <memory>
@@ -19,9 +19,9 @@
 namespace swarm::containment {
 
 // Whether the plugin is a user's, and the host can stand in for each of its roles. A role of the
-// plugin's own counts too, unless another plugin requires it.
+// plugin's own counts too, unless another plugin may use it. [blocking]
 bool IsOptional(const host::ConfiguredPlugin& plugin,
-                const std::vector<host::ConfiguredPlugin>& all);
+                const std::vector<host::ConfiguredPlugin>& all, FileSystem& files);
 
 class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
  public:
@@ -44,6 +44,7 @@ class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
   void Restart();
   void EndRun();
   void SetDown(const std::string& why);
+  void UpdateRefusingFilter();
   void Report(const std::string& text);
   void Forget(Unit* unit);
   Function<void()> OnLoop(void (OptionalPlugin::*method)());

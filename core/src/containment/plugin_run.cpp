@@ -20,6 +20,10 @@ namespace {
 
 constexpr Duration kWaitSlice = std::chrono::milliseconds(100);
 constexpr int kLowestPriority = 19;
+// The store and the scheduler wait for a plugin for at most a fifth of their time.
+constexpr Duration kMostRecentWaits = std::chrono::seconds(5);
+constexpr Duration kWaitForgivenPerSecond = std::chrono::milliseconds(200);
+constexpr int kPatienceWhileIdle = 6;
 
 // The CPU time of a thread, if it is running or ready to run.
 std::optional<Duration> CpuTimeIfRunnable(pid_t thread) {
@@ -41,6 +45,7 @@ std::optional<Duration> CpuTimeIfRunnable(pid_t thread) {
 struct PluginRun::Activity {
   std::string name;
   bool may_block = false;
+  bool is_lane = false;
   std::atomic<pid_t> thread = 0;
   std::atomic<std::uint64_t> steps = 0;  // odd during a callback
   // Only CountBlockedSeconds uses these.
@@ -73,6 +78,7 @@ class PluginRun::WatchedLoop final : public Loop {
  private:
   Function<void()> Watched(Function<void()> fn) {
     return [this, fn = std::move(fn)]() mutable {
+      if (run_->is_abandoned_ && !activity_->is_lane) return;
       PrepareThreadForCrashes();
       if (activity_->thread == 0) activity_->thread = gettid();
       ++activity_->steps;
@@ -111,6 +117,7 @@ std::shared_ptr<PluginRun> PluginRun::Make(const char* plugin, Runtime& host, Do
     auto loop = std::make_unique<WatchedLoop>(
         run, std::string(plugin) + (lane == Lane::kCalls ? "-calls" : "-callbacks"),
         LoopKind::kShared);
+    loop->activity()->is_lane = true;
     run->lane_activities_.at(static_cast<std::size_t>(lane)) = loop->activity();
     run->lanes_.at(static_cast<std::size_t>(lane)) = std::move(loop);
   }
@@ -134,13 +141,14 @@ void PluginRun::Post(Lane lane, Function<void()> fn) {
 
 // A busy machine must not make a plugin look blocked. So time counts only while the plugin's thread
 // sleeps or uses the CPU, and a pause of the whole process counts as one slice.
-bool PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
+Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
   const Activity& activity = *lane_activities_.at(static_cast<std::size_t>(lane));
   const auto has_ended = [&waiter] { return waiter.state != Waiter::State::kWaiting; };
   // An instance that has failed is still waited for while it stops.
   const bool had_failed = !failure().empty();
   std::optional<Duration> cpu_before;
-  for (Duration spent{}; spent < limit;) {
+  Duration spent{};
+  while (spent < limit) {
     {
       std::unique_lock lock(waiter.mutex);
       if (waiter.changed.wait_for(lock, kWaitSlice, has_ended)) break;
@@ -150,10 +158,13 @@ bool PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
     EnsureIdleThread(host_);
     if (activity.thread == 0) continue;  // the lane's thread has not had the CPU yet
     const std::optional<Duration> cpu = CpuTimeIfRunnable(activity.thread);
-    spent += cpu ? *cpu - cpu_before.value_or(*cpu) : kWaitSlice;
+    const bool is_idle = std::ranges::none_of(
+        Activities(), [](const auto& one) { return one->busy() && !one->may_block; });
+    spent +=
+        cpu ? *cpu - cpu_before.value_or(*cpu) : kWaitSlice / (is_idle ? kPatienceWhileIdle : 1);
     cpu_before = cpu;
   }
-  return waiter.End(Waiter::State::kTimedOut) == Waiter::State::kDone;
+  return spent;
 }
 
 bool PluginRun::Wait(Lane lane, Duration limit, Function<void(Done)> step) {
@@ -162,7 +173,8 @@ bool PluginRun::Wait(Lane lane, Duration limit, Function<void(Done)> step) {
     Function<void()> call = [&] { step([waiter] { waiter->End(Waiter::State::kDone); }); };
     if (!Call(call)) waiter->End(Waiter::State::kFailed);
   });
-  return Await(lane, limit, *waiter);
+  Await(lane, limit, *waiter);
+  return waiter->End(Waiter::State::kTimedOut) == Waiter::State::kDone;
 }
 
 Status PluginRun::Ask(Lane lane, Duration limit, Function<void()> fn) {
@@ -171,13 +183,19 @@ Status PluginRun::Ask(Lane lane, Duration limit, Function<void()> fn) {
   if (lane_activities_.at(static_cast<std::size_t>(lane))->thread == gettid())
     return Call(fn) ? Status::Ok() : Health();
   const auto waiter = std::make_shared<Waiter>();
-  Post(lane, [this, waiter, fn = std::move(fn)]() mutable {
+  // Only those who ask on this lane hold up others while they wait.
+  const bool is_urgent = lane == Lane::kCallbacks;
+  Post(lane, [this, waiter, is_urgent, fn = std::move(fn)]() mutable {
     const bool returned = Health().ok() && Call(fn);
     const auto outcome = returned ? Waiter::State::kDone : Waiter::State::kFailed;
-    if (waiter->End(outcome) == Waiter::State::kTimedOut) --overdue_;
+    if (waiter->End(outcome) == Waiter::State::kTimedOut && is_urgent) --overdue_;
   });
-  if (Await(lane, limit, *waiter)) return Status::Ok();
-  if (waiter->End(Waiter::State::kTimedOut) == Waiter::State::kTimedOut) ++overdue_;
+  const Duration waited = Await(lane, limit, *waiter);
+  const Waiter::State outcome = waiter->End(Waiter::State::kTimedOut);
+  if (is_urgent && outcome == Waiter::State::kTimedOut) ++overdue_;
+  if (is_urgent && Duration(recent_waits_ += waited.count()) > kMostRecentWaits)
+    Fail("is too slow in its transactions, admission or placement");
+  if (outcome == Waiter::State::kDone) return Status::Ok();
   const Status health = Health();
   if (!health.ok()) return health;
   return {Code::kUnavailable, "the plugin " + std::string(plugin_) + " did not answer in time"};
@@ -233,6 +251,7 @@ std::vector<std::shared_ptr<PluginRun::Activity>> PluginRun::Activities() const 
 }
 
 int PluginRun::CountBlockedSeconds(std::string* where) {
+  recent_waits_ -= std::min(recent_waits_.load(), kWaitForgivenPerSecond.count());
   int longest = 0;
   for (const auto& activity : Activities()) {
     const std::uint64_t steps = activity->steps;
@@ -248,7 +267,8 @@ int PluginRun::CountBlockedSeconds(std::string* where) {
 
 bool PluginRun::IsBusy() const { return std::ranges::any_of(Activities(), &Activity::busy); }
 
-void PluginRun::LowerPriority() const {
+void PluginRun::Abandon() {
+  is_abandoned_ = true;
   for (const auto& activity : Activities()) {
     if (activity->busy())
       setpriority(PRIO_PROCESS, static_cast<id_t>(activity->thread.load()), kLowestPriority);

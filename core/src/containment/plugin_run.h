@@ -72,8 +72,9 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   // has been in one callback, and sets `where` to the name of that thread.
   int CountBlockedSeconds(std::string* where);
   bool IsBusy() const;
-  // Gives the threads that are in a callback the lowest priority, because they may spin for ever.
-  void LowerPriority() const;
+  // Drops the further callbacks of the plugin's loops. Threads that are in a callback get the
+  // lowest priority, because they may spin for ever.
+  void Abandon();
   // [node's loop] [blocking] Ends the lanes, which must not be blocked.
   void Close();
 
@@ -83,12 +84,16 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   struct Waiter;
 
   std::vector<std::shared_ptr<Activity>> Activities() const;
-  bool Await(Lane lane, Duration limit, Waiter& waiter);
+  // Returns for how long the plugin has kept the caller waiting.
+  Duration Await(Lane lane, Duration limit, Waiter& waiter);
 
   const char* const plugin_;
   Runtime& host_;
   std::atomic<bool> is_blocked_ = false;
-  std::atomic<int> overdue_ = 0;  // calls of Ask that have timed out and not ended yet
+  std::atomic<bool> is_abandoned_ = false;
+  // How long the store and the scheduler have waited lately. It shrinks with every second.
+  std::atomic<Duration::rep> recent_waits_ = 0;
+  std::atomic<int> overdue_ = 0;  // callbacks for Ask that have timed out and not ended yet
   std::array<std::shared_ptr<Activity>, 2> lane_activities_;
 
   mutable std::mutex mutex_;  // guards the rest
@@ -101,7 +106,8 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
 
 // How long a thread may stay in one callback before its plugin counts as blocked.
 inline constexpr int kBlockedAfterSeconds = 5;
-// How long the node waits for an instance to be created, started, stopped or destroyed.
+// How long the node waits for an instance to be created, started, stopped or destroyed. It waits
+// six times as long while no thread of the plugin is in a callback.
 inline constexpr Duration kStepTimeout = std::chrono::seconds(5);
 
 }  // namespace swarm::containment

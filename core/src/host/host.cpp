@@ -7,6 +7,7 @@
 #include "base/node_plugins.h"
 #include "base/strings.h"
 #include "containment/optional_plugin.h"
+#include "containment/watched_instance.h"
 #include "host/plan.h"
 #include "host/runner.h"
 #include "runtime/loop_owner.h"
@@ -125,14 +126,17 @@ class Host final : public PluginHost {
   }
 
   Result<std::unique_ptr<Instance>> Create(const PlannedUnit& unit, Context& context) {
-    const runtime::LoopOwner owner(unit.configured->descriptor->name);
-    if (!containment::IsOptional(*unit.configured, plugins_)) return unit.unit->create(context);
-    auto& plugin = optional_[unit.plugin];
-    if (!plugin) {
-      plugin = std::make_shared<containment::OptionalPlugin>(environment_, *unit.configured,
-                                                             plugins_, loop_);
+    const ConfiguredPlugin& plugin = *unit.configured;
+    const runtime::LoopOwner owner(plugin.descriptor->name);
+    if (plugin.users_file.empty()) return unit.unit->create(context);
+    const auto [entry, is_new] = optional_.try_emplace(unit.plugin);
+    if (is_new && containment::IsOptional(plugin, plugins_, environment_.runtime->files())) {
+      entry->second =
+          std::make_shared<containment::OptionalPlugin>(environment_, plugin, plugins_, loop_);
     }
-    return plugin->Create(*unit.unit, context);
+    if (entry->second) return entry->second->Create(*unit.unit, context);
+    return containment::CreateWatched(plugin.descriptor->name,
+                                      [&] { return unit.unit->create(context); });
   }
 
   // In order of construction: what comes later borrows what comes before.
@@ -141,7 +145,7 @@ class Host final : public PluginHost {
   const Plan plan_;
   Loop& loop_;
   const NodeInfo no_node_;
-  // By the position of the plugin.
+  // By the position of a user's plugin. Null if the node cannot do without it.
   std::map<std::size_t, std::shared_ptr<containment::OptionalPlugin>> optional_;
   const std::shared_ptr<std::atomic<int>> instance_count_ = std::make_shared<std::atomic<int>>(0);
   const std::shared_ptr<Runner> node_;

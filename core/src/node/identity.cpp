@@ -170,7 +170,9 @@ void Node::Life::Identified(NodeIdentity identity, const std::vector<Peer>& know
   }
   if (config_.node.safe_mode && (identity_.role != pb::MANAGER || !info_.root_key_pem.empty())) {
     config_.node.safe_mode = false;
-    logger_.Warn("--safe-mode is ignored, because this node is a worker or founds a cluster");
+    logger_.Warn(
+        "--safe-mode is ignored, because this node is a worker or founds a cluster. It only leaves "
+        "out your own plugins");
   }
   info_.safe_mode = config_.node.safe_mode;
   managers_ = std::make_shared<KnownManagers>(

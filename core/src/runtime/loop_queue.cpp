@@ -45,7 +45,7 @@ void LoopQueue::Stop() {
 LoopQueue::Load LoopQueue::Look() const {
   const SteadyTime now = SteadyNow();
   const std::lock_guard lock(mutex_);
-  return {pending_.size() + taken_,
+  return {pending_.size() + taken_, done_.load(std::memory_order_relaxed),
           running_ ? std::max(now - turn_began_, Duration(1)) : Duration()};
 }
 
@@ -66,6 +66,7 @@ void LoopQueue::Run() {
   while (next_ < end && !stopped_) {
     Function<void()> fn = std::move(batch_[next_++]);
     fn();
+    done_.store(done_.load(std::memory_order_relaxed) + 1, std::memory_order_relaxed);
   }
   if (next_ == batch_.size()) {
     batch_.clear();

@@ -28,6 +28,7 @@ class LoopQueue : public std::enable_shared_from_this<LoopQueue> {
 
   struct Load {
     std::size_t waiting = 0;  // callbacks, with those of the turn that is under way
+    std::uint64_t done = 0;   // callbacks that have ended
     Duration busy{};          // how long that turn has taken so far; zero: there is none
   };
   // [any]
@@ -41,6 +42,7 @@ class LoopQueue : public std::enable_shared_from_this<LoopQueue> {
   ThreadPool& pool_;
   const char* const owner_ = LoopOwner::Current();
   std::atomic<bool> stopped_ = false;
+  std::atomic<std::uint64_t> done_ = 0;  // only the running thread writes it
   mutable std::mutex mutex_;
   std::condition_variable idle_;
   std::vector<Function<void()>> pending_;  // guarded by mutex_

@@ -139,7 +139,7 @@ class MachineLoop final : public Loop {
   void Stop() noexcept override { queue_->Stop(); }
   LoopLoad Look() const {
     const LoopQueue::Load load = queue_->Look();
-    return {name_, kind_, load.waiting, load.busy, queue_->owner()};
+    return {name_, kind_, load.waiting, load.busy, queue_->owner(), load.done};
   }
 
  private:

@@ -29,6 +29,7 @@ struct LoopLoad {
   // is idle.
   Duration busy{};
   const char* plugin = nullptr;  // that has made the loop; null if that is not known
+  std::uint64_t done = 0;        // callbacks that have ended
 };
 // [any] Of all loops of a runtime that MakeRuntime has made.
 SWARM_EXPORT std::vector<LoopLoad> LoadOfLoops(const Runtime& runtime);

@@ -47,8 +47,11 @@ PluginFilters::PluginFilters(const std::vector<PlacementFilter*>& filters, const
                              Logger logger)
     : logger_(std::move(logger)) {
   for (PlacementFilter* filter : filters) {
+    Stopwatch own = now;
+    if (const auto* on_thread = dynamic_cast<const base::FilterOnThread*>(filter))
+      own = [now, on_thread] { return now() - on_thread->TimeInSwitches(); };
     filters_.push_back(
-        std::make_unique<PluginFilter>(PluginFilter{filter, Patience(now), Patience(now)}));
+        std::make_unique<PluginFilter>(PluginFilter{filter, Patience(own), Patience(own)}));
   }
 }
 

@@ -29,6 +29,10 @@ Result<PlacementRanking*> Rankings::Find(const std::string& name) {
     if (ranking->name() == name) return ranking;
     known += (known.empty() ? "" : ", ") + std::string(ranking->name());
   }
+  // The core's stand-in has no name while its plugin has never run, and may be the one.
+  for (PlacementRanking* ranking : all_) {
+    if (ranking->name().empty()) return ranking;
+  }
   return Status(Code::kInvalidArgument,
                 "no loaded plugin provides the strategy \"" + name + "\"; there are: " + known);
 }

@@ -25,7 +25,7 @@ def pinned_to(name):
 
 
 def kind_of(key):
-    """Some kinds end with a dash, after which their keys name a module, an executor, a plugin or an update."""
+    """Some kinds end with a dash, after which their keys name something, such as a module or a plugin."""
     first, *_, last = key.split("/")
     return first + "/" + re.sub(r"^(logged-|executor-|plugin-|update-).*", r"\1", last)
 

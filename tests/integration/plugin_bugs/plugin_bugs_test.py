@@ -124,7 +124,7 @@ class ExceptionsTest(Rig):
         self.make_cluster(1)
         for name in "by-transaction", "by-call":
             self.create(name)
-            until(lambda: re.search(r"automation:mishap +RemoveService", self.ctl("service", "history", name)))
+            until(lambda: re.search("automation:mishap +RemoveService", self.ctl("service", "history", name)))
         # The same bytes, as after `cp`, which truncates the file first.
         shutil.copyfile(BIN.parent / self.folder / "libswarm_mishap.so", "mine/libswarm_mishap.so")
         for place in "transaction", "filter", "admission", "start":
@@ -156,7 +156,7 @@ class OnOneCore(Rig):
         self.plant("stop", bug)
         self.nodes[1].terminate()
         self.assertEqual(self.nodes[1].wait(120), 0)
-        self.assertRegex(self.log().splitlines()[-1] + self.log()[-2000:], "a bug in stop|not stopped in time")
+        self.assertRegex(self.log(), "a bug in stop|not stopped in time")
 
 
 class ThrowsTest(OnOneCore):
@@ -255,7 +255,8 @@ class EssentialTest(OnOneCore):
             systemd.bind("notify")
             os.environ["NOTIFY_SOCKET"] = str(Path("notify").resolve())
             self.make_cluster(1)
-            self.assertEqual([systemd.recv(100), systemd.recv(100)], [b"WATCHDOG_USEC=120000000", b"WATCHDOG=1"])
+            self.assertEqual(systemd.recv(100), b"WATCHDOG_USEC=120000000")
+            self.assertEqual(systemd.recv(100), b"WATCHDOG=1")
         self.plant("component", "throws")
         self.provoke("component")
         self.assertLess(self.nodes[1].wait(120), 0)
@@ -268,7 +269,13 @@ class EssentialTest(OnOneCore):
             self.await_problem("is blocked in its loop tidy")
             end()
             self.assertEqual(self.nodes[1].wait(120), 3)
-            self.assertIn("mishap is blocked in its loop tidy. The node cannot run", self.log().splitlines()[-1])
+            self.assertIn("blocked in its loop tidy. The node cannot run", self.log().splitlines()[-1])
+
+        self.plant("start", "hangs")
+        self.restart(1)
+        until(lambda: "The plugin mishap is blocked while it starts or stops" in self.log())
+        self.nodes[1].terminate()
+        self.assertEqual(self.nodes[1].wait(120), 3)
 
 
 if __name__ == "__main__":

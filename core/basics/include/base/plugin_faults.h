@@ -1,6 +1,7 @@
 // How the core tells the shipped plugins that another plugin has failed.
 #pragma once
 
+#include <chrono>
 #include <string>
 #include <string_view>
 
@@ -16,6 +17,15 @@ class FallibleJudge {
   virtual ~FallibleJudge() = default;
   // Why the plugin gave no answer, or "". From then on, the judge refuses every node.
   virtual std::string failure() const = 0;
+};
+
+// Optional second interface of a PlacementFilter (dynamic_cast) that answers on another thread.
+class FilterOnThread {
+ public:
+  virtual ~FilterOnThread() = default;
+  // How long the calling thread has waited for switches of threads, which is not the filter's
+  // fault.
+  virtual std::chrono::nanoseconds TimeInSwitches() const = 0;
 };
 
 }  // namespace swarm::base
