@@ -257,7 +257,7 @@ class JudgeGuard final : public NodeJudge, public base::FallibleJudge {
   std::string failure_;
 };
 
-class FilterGuard final : public RoleGuard, public PlacementFilter, public base::FilterOnThread {
+class FilterGuard final : public RoleGuard, public PlacementFilter, public base::AnswersOnThread {
  public:
   explicit FilterGuard(const char* plugin) : plugin_(plugin) {}
   void* role() override { return static_cast<PlacementFilter*>(this); }
@@ -279,7 +279,7 @@ class FilterGuard final : public RoleGuard, public PlacementFilter, public base:
   const char* const plugin_;
 };
 
-class RankingGuard final : public RoleGuard, private PlacementRanking {
+class RankingGuard final : public RoleGuard, public PlacementRanking, public base::AnswersOnThread {
  public:
   // The scheduler looks for its strategy by name, so that is kept on disk. Empty: it is not known.
   RankingGuard(std::size_t unit, std::shared_ptr<PluginNotes> notes)
@@ -301,6 +301,7 @@ class RankingGuard final : public RoleGuard, private PlacementRanking {
  private:
   std::string_view name() const noexcept override { return *name_; }
   bool SpreadsServices() const noexcept override { return spreads_; }
+  Duration TimeInSwitches() const override { return time_in_switches; }
   // A ranking guards nothing, so without an answer the node with the fewest tasks comes first.
   double CostOf(const NodeFacts& node) noexcept override {
     const Result<Provider> provider = Current();

@@ -4,6 +4,7 @@
 #include <functional>
 #include <utility>
 
+#include "base/plugin_faults.h"
 #include "swarm/runtime.h"
 
 namespace swarm::scheduler {
@@ -11,6 +12,14 @@ namespace swarm::scheduler {
 // A watch of its own, because it must not stand still while a plugin thinks, as the time of a
 // simulation does.
 using Stopwatch = std::function<SteadyTime()>;
+
+// A stopwatch that stands still while the core passes a question to the plugin's thread.
+template <class Role>
+Stopwatch StopwatchFor(const Role& plugin, Stopwatch now) {
+  const auto* on_thread = dynamic_cast<const base::AnswersOnThread*>(&plugin);
+  if (on_thread == nullptr) return now;
+  return [now = std::move(now), on_thread] { return now() - on_thread->TimeInSwitches(); };
+}
 
 class Patience {
  public:

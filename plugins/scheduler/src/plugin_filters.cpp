@@ -47,9 +47,7 @@ PluginFilters::PluginFilters(const std::vector<PlacementFilter*>& filters, const
                              Logger logger)
     : logger_(std::move(logger)) {
   for (PlacementFilter* filter : filters) {
-    Stopwatch own = now;
-    if (const auto* on_thread = dynamic_cast<const base::FilterOnThread*>(filter))
-      own = [now, on_thread] { return now() - on_thread->TimeInSwitches(); };
+    const Stopwatch own = StopwatchFor(*filter, now);
     filters_.push_back(
         std::make_unique<PluginFilter>(PluginFilter{filter, Patience(own), Patience(own)}));
   }

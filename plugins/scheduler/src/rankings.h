@@ -55,7 +55,7 @@ class Rankings {
 class Strategy final : public PlacementRanking {
  public:
   Strategy(PlacementRanking& ranking, Stopwatch now)
-      : ranking_(&ranking), patience_(std::move(now)) {}
+      : ranking_(&ranking), patience_(StopwatchFor(ranking, std::move(now))) {}
 
   std::string_view name() const noexcept override { return ranking_->name(); }
   double CostOf(const NodeFacts& node) noexcept override {

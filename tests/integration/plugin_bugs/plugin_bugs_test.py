@@ -15,7 +15,7 @@ from namespace_cluster import BIN, NamespaceCluster, main, until
 # The places that a new instance reaches by itself, and those that a user's command leads to.
 AT_START = ["creation", "start", "labels"]
 AT_WORK = ["component", "transaction", "reply", "handler", "stream", "filter", "admission", "check",
-           "placement", "judge", "ranking"]
+           "ranking", "placement", "judge"]
 COMPONENTS = ["orchestrator", "allocator", "rolemanager", "access", "audit", "mishap"]
 
 

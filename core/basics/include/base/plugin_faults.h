@@ -19,11 +19,12 @@ class FallibleJudge {
   virtual std::string failure() const = 0;
 };
 
-// Optional second interface of a PlacementFilter (dynamic_cast) that answers on another thread.
-class FilterOnThread {
+// Optional second interface (dynamic_cast) of a placement filter or ranking that answers on another
+// thread.
+class AnswersOnThread {
  public:
-  virtual ~FilterOnThread() = default;
-  // How long the calling thread has waited for switches of threads, which is not the filter's
+  virtual ~AnswersOnThread() = default;
+  // How long the calling thread has waited for switches of threads, which is not the plugin's
   // fault.
   virtual std::chrono::nanoseconds TimeInSwitches() const = 0;
 };
