@@ -2,11 +2,15 @@
 
 #include <algorithm>
 #include <atomic>
+#include <map>
 
 #include "base/node_plugins.h"
 #include "base/strings.h"
+#include "containment/optional_plugin.h"
+#include "containment/watched_instance.h"
 #include "host/plan.h"
 #include "host/runner.h"
+#include "runtime/loop_owner.h"
 #include "swarm/check.h"
 
 namespace swarm::host {
@@ -64,6 +68,7 @@ class Host final : public PluginHost {
       : environment_(std::move(environment)),
         plugins_(std::move(plugins)),
         plan_(MakePlan(plugins_, {})),
+        loop_(loop),
         node_(MakeRunner(Scope::kNode, nullptr, loop)),
         manager_(MakeRunner(Scope::kManager, node_.get(), loop)),
         leader_(MakeRunner(Scope::kLeader, manager_.get(), loop)),
@@ -91,7 +96,7 @@ class Host final : public PluginHost {
       if (plugin.name != name && plugin.descriptor->name != name) continue;
       auto context = std::make_unique<Context>(environment_, plugin, no_node_, instance_roles_,
                                                parameters.get());
-      auto made = planned.unit->create(*context);
+      auto made = Create(planned, *context);
       if (made.ok() && *made == nullptr) made = Status(Code::kInternal, "its factory made nothing");
       if (!made.ok())
         return made.status().WithContext(PluginLabel(plugin) + " could not be created");
@@ -115,14 +120,33 @@ class Host final : public PluginHost {
 
  private:
   std::shared_ptr<Runner> MakeRunner(Scope scope, Runner* outer, Loop& loop) {
-    return std::make_shared<Runner>(scope, environment_, plan_.of(scope), outer, loop);
+    return std::make_shared<Runner>(
+        scope, environment_, plan_.of(scope), outer, loop,
+        [this](const PlannedUnit& unit, Context& context) { return Create(unit, context); });
+  }
+
+  Result<std::unique_ptr<Instance>> Create(const PlannedUnit& unit, Context& context) {
+    const ConfiguredPlugin& plugin = *unit.configured;
+    const runtime::LoopOwner owner(plugin.descriptor->name);
+    if (plugin.users_file.empty()) return unit.unit->create(context);
+    const auto [entry, is_new] = optional_.try_emplace(unit.plugin);
+    if (is_new && containment::IsOptional(plugin, plugins_, environment_.runtime->files())) {
+      entry->second =
+          std::make_shared<containment::OptionalPlugin>(environment_, plugin, plugins_, loop_);
+    }
+    if (entry->second) return entry->second->Create(*unit.unit, context);
+    return containment::CreateWatched(plugin.descriptor->name,
+                                      [&] { return unit.unit->create(context); });
   }
 
   // In order of construction: what comes later borrows what comes before.
   const Environment environment_;
   const std::vector<ConfiguredPlugin> plugins_;
   const Plan plan_;
+  Loop& loop_;
   const NodeInfo no_node_;
+  // By the position of a user's plugin. Null if the node cannot do without it.
+  std::map<std::size_t, std::shared_ptr<containment::OptionalPlugin>> optional_;
   const std::shared_ptr<std::atomic<int>> instance_count_ = std::make_shared<std::atomic<int>>(0);
   const std::shared_ptr<Runner> node_;
   const std::shared_ptr<Runner> manager_;

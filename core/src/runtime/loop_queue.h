@@ -7,6 +7,7 @@
 #include <mutex>
 #include <vector>
 
+#include "runtime/loop_owner.h"
 #include "runtime/thread_pool.h"
 #include "swarm/function.h"
 #include "swarm/runtime.h"
@@ -27,17 +28,21 @@ class LoopQueue : public std::enable_shared_from_this<LoopQueue> {
 
   struct Load {
     std::size_t waiting = 0;  // callbacks, with those of the turn that is under way
+    std::uint64_t done = 0;   // callbacks that have ended
     Duration busy{};          // how long that turn has taken so far; zero: there is none
   };
   // [any]
   Load Look() const;
+  const char* owner() const { return owner_; }
 
  private:
   // [pool] Runs some of what is queued; a long queue gives way to other loops in between.
   void Run();
 
   ThreadPool& pool_;
+  const char* const owner_ = LoopOwner::Current();
   std::atomic<bool> stopped_ = false;
+  std::atomic<std::uint64_t> done_ = 0;  // only the running thread writes it
   mutable std::mutex mutex_;
   std::condition_variable idle_;
   std::vector<Function<void()>> pending_;  // guarded by mutex_

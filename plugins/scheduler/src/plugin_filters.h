@@ -37,7 +37,7 @@ class PluginJudge {
  private:
   PluginFilter& source_;
   const std::unique_ptr<NodeJudge> judge_;  // null after a failure
-  const std::string failure_;
+  std::string failure_;
   const Logger& logger_;
   bool is_hindered_ = false;
 };
@@ -50,8 +50,8 @@ class PluginFilters {
   PluginFilters(const std::vector<PlacementFilter*>& filters, const Stopwatch& now, Logger logger);
 
   bool empty() const { return filters_.empty(); }
-  // Of the filters that have something to say about such tasks. Without one that takes too long to
-  // tell, because all tasks would wait for it.
+  // Of the filters that have something to say about such tasks. A filter that takes too long to
+  // tell counts as one of them.
   PluginJudges JudgesFor(const Task& task);
   // Whether a filter has failed or been paused since the last call of Resume.
   bool AnyInTrouble() const;

@@ -1,0 +1,338 @@
+#include "containment/guarded_calls.h"
+
+#include <algorithm>
+#include <optional>
+#include <utility>
+
+#include "rpc/method_table.h"
+
+namespace swarm::containment {
+namespace {
+
+// The stream ends with the lease, because a plugin that has failed may never finish it.
+class GuardedServerStream final : public ServerStream {
+ public:
+  GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)
+      : stream_(stream),
+        lease_(std::move(lease)),
+        ending_(lease_->Hold<Registration>(std::make_unique<Ending>(stream, lease_.get()))) {}
+
+  const CallContextPtr& context() const noexcept override { return stream_->context(); }
+  void Read(Function<void(std::optional<Payload>)> done) noexcept override {
+    stream_->Read(lease_->Callback(std::move(done)));
+  }
+  void Send(Payload message, Function<void(bool)> done) noexcept override {
+    stream_->Send(std::move(message), lease_->Callback(std::move(done)));
+  }
+  void Finish(Status status) noexcept override { stream_->Finish(std::move(status)); }
+
+ private:
+  struct Ending final : Registration {
+    Ending(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
+    ~Ending() override {
+      if (const Status health = lease->Health(); !health.ok()) stream->Finish(health);
+    }
+    ServerStreamPtr stream;
+    const Lease* lease;
+  };
+
+  const ServerStreamPtr stream_;
+  const std::shared_ptr<Lease> lease_;
+  const std::unique_ptr<Registration> ending_;
+};
+
+class GuardedClientStream final : public ClientStream {
+ public:
+  GuardedClientStream(std::shared_ptr<ClientStream> stream, std::shared_ptr<Lease> lease)
+      : stream_(std::move(stream)), lease_(std::move(lease)) {}
+
+  void Send(Payload message, Function<void(bool)> done) noexcept override {
+    stream_->Send(std::move(message), lease_->Callback(std::move(done)));
+  }
+  void CloseSend() noexcept override { stream_->CloseSend(); }
+  void Read(Function<void(Result<std::optional<Payload>>)> done) noexcept override {
+    stream_->Read(lease_->Callback(std::move(done)));
+  }
+  void Cancel() noexcept override { stream_->Cancel(); }
+
+ private:
+  const std::shared_ptr<ClientStream> stream_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedChannel final : public Channel {
+ public:
+  GuardedChannel(std::shared_ptr<Channel> channel, std::shared_ptr<Lease> lease, Metadata metadata)
+      : channel_(std::move(channel)), lease_(std::move(lease)), metadata_(std::move(metadata)) {}
+
+  std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,
+                                    Function<void(Result<Payload>)> done) noexcept override {
+    struct Dropped final : PendingCall {
+      void Cancel() noexcept override {}
+    };
+    // An instance that was blocked may wake up after its successor has started.
+    if (!lease_->active()) return std::make_shared<Dropped>();
+    options.metadata.insert(metadata_.begin(), metadata_.end());
+    return channel_->Call(method, std::move(options), std::move(request),
+                          lease_->Callback(std::move(done)));
+  }
+  std::shared_ptr<ClientStream> Open(std::string_view method,
+                                     CallOptions options) noexcept override {
+    options.metadata.insert(metadata_.begin(), metadata_.end());
+    const auto stream = channel_->Open(method, std::move(options));
+    if (!lease_->active()) stream->Cancel();
+    return std::make_shared<GuardedClientStream>(stream, lease_);
+  }
+
+ private:
+  const std::shared_ptr<Channel> channel_;
+  const std::shared_ptr<Lease> lease_;
+  const Metadata metadata_;
+};
+
+// A call that the plugin answers, unless its guard has refused the call before.
+class GuardedCall final : public WaitingCall {
+ public:
+  GuardedCall(UnaryReply reply, bool is_filtered)
+      : reply_(std::move(reply)), is_filtered_(is_filtered) {}
+  // A stream only ever gets a refusal from here.
+  GuardedCall(const ServerStreamPtr& stream, bool is_filtered)
+      : GuardedCall([stream](const Result<Payload>& refusal) { stream->Finish(refusal.status()); },
+                    is_filtered) {}
+
+  void Refuse(const Status& why) override {
+    if (!is_passed_on_) Answer(is_filtered_ ? RefuseUnchecked(why) : why);
+  }
+  // Returns false if the call has its answer already.
+  bool PassOn() {
+    is_passed_on_ = true;
+    return !is_answered_.test();
+  }
+  static UnaryReply ReplyOf(std::shared_ptr<GuardedCall> call) {
+    return [call = std::move(call)](Result<Payload> answer) { call->Answer(std::move(answer)); };
+  }
+
+ private:
+  void Answer(Result<Payload> answer) {
+    if (!is_answered_.test_and_set()) std::exchange(reply_, nullptr)(std::move(answer));
+  }
+
+  UnaryReply reply_;
+  const bool is_filtered_;
+  std::atomic_flag is_answered_;
+  std::atomic<bool> is_passed_on_ = false;  // by a filter, so the call may take effect
+};
+
+// What a filter gets as the rest of a call's way. A filter that wakes up must not pass on a call
+// that was refused while it was blocked.
+template <class Handler>
+class Next : public Handler {
+ public:
+  Next(std::shared_ptr<Handler> next, std::weak_ptr<GuardedCall> call, std::shared_ptr<Lease> lease)
+      : next_(std::move(next)), call_(std::move(call)), lease_(std::move(lease)) {}
+
+ protected:
+  bool MayPassOn() const {
+    const auto call = call_.lock();
+    return !call || call->PassOn();
+  }
+
+  const std::shared_ptr<Handler> next_;
+  const std::weak_ptr<GuardedCall> call_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+struct NextUnary final : Next<UnaryHandler> {
+  using Next::Next;
+  // The reply is the filter's code, if the filter changes the answer.
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    if (MayPassOn())
+      next_->Handle(std::move(context), std::move(request), lease_->Callback(std::move(reply)));
+  }
+};
+
+struct NextStream final : Next<StreamHandler> {
+  using Next::Next;
+  void Open(ServerStreamPtr stream) noexcept override {
+    if (MayPassOn()) next_->Open(std::move(stream));
+  }
+};
+
+// Runs `serve` on the plugin's thread, or refuses the call.
+void Deliver(const std::shared_ptr<Lease>& lease, const std::shared_ptr<GuardedCall>& call,
+             Function<void()> serve) {
+  lease->run().AddWaiting(call);
+  if (const Status health = lease->Health(); !health.ok()) return call->Refuse(health);
+  lease->run().Post(Lane::kCalls, [lease, call, serve = std::move(serve)]() mutable {
+    const Status health = lease->Health();
+    if (!health.ok()) return call->Refuse(health);
+    if (!lease->run().Call(serve)) call->Refuse(lease->Health());
+  });
+}
+
+class GuardedUnaryHandler final : public UnaryHandler {
+ public:
+  GuardedUnaryHandler(std::shared_ptr<UnaryHandler> handler, std::shared_ptr<Lease> lease)
+      : handler_(std::move(handler)), lease_(std::move(lease)) {}
+
+  void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
+    const auto call = std::make_shared<GuardedCall>(std::move(reply), false);
+    Deliver(lease_, call, [handler = handler_, context, request, call] {
+      handler->Handle(context, request, GuardedCall::ReplyOf(call));
+    });
+  }
+
+ private:
+  const std::shared_ptr<UnaryHandler> handler_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedStreamHandler final : public StreamHandler {
+ public:
+  GuardedStreamHandler(std::shared_ptr<StreamHandler> handler, std::shared_ptr<Lease> lease)
+      : handler_(std::move(handler)), lease_(std::move(lease)) {}
+
+  void Open(ServerStreamPtr stream) noexcept override {
+    Deliver(lease_, std::make_shared<GuardedCall>(stream, false),
+            [handler = handler_, stream, lease = lease_] {
+              handler->Open(std::make_shared<GuardedServerStream>(stream, lease));
+            });
+  }
+
+ private:
+  const std::shared_ptr<StreamHandler> handler_;
+  const std::shared_ptr<Lease> lease_;
+};
+
+class GuardedFilter final : public CallFilter {
+ public:
+  // [plugin's thread]
+  GuardedFilter(std::shared_ptr<CallFilter> filter, std::shared_ptr<Lease> lease)
+      : filter_(std::move(filter)), lease_(std::move(lease)), decides_(filter_->Decides()) {
+    for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
+      if (filter_->Wants(method.name)) wanted_.push_back(method.name);
+    }
+  }
+
+  const std::vector<std::string>& wanted() const { return wanted_; }
+  bool Decides() const noexcept override { return decides_; }
+  bool Wants(std::string_view method) const noexcept override {
+    return std::ranges::find(wanted_, method) != wanted_.end();
+  }
+
+  void Unary(CallContextPtr context, Payload request, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> next) noexcept override {
+    const auto call = std::make_shared<GuardedCall>(std::move(reply), true);
+    const auto rest = std::make_shared<NextUnary>(std::move(next), call, lease_);
+    Deliver(lease_, call, [filter = filter_, context, request, call, rest] {
+      filter->Unary(context, request, GuardedCall::ReplyOf(call), rest);
+    });
+  }
+  // The stream is not wrapped, because the filter passes it on to another plugin's handler.
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override {
+    const auto call = std::make_shared<GuardedCall>(stream, true);
+    const auto rest = std::make_shared<NextStream>(std::move(next), call, lease_);
+    Deliver(lease_, call, [filter = filter_, stream, rest] { filter->Stream(stream, rest); });
+  }
+  // The context lasts only for this call, so it cannot be passed to the plugin's thread.
+  void OnRefused(const CallContext& context, const Status& why) noexcept override {
+    Function<void()> call = [&] { filter_->OnRefused(context, why); };
+    if (lease_->Health().ok()) lease_->run().Call(call);
+  }
+
+ private:
+  const std::shared_ptr<CallFilter> filter_;
+  const std::shared_ptr<Lease> lease_;
+  const bool decides_;
+  std::vector<std::string> wanted_;
+};
+
+class GuardedRouter final : public Router, public CallFilters {
+ public:
+  GuardedRouter(Router& router, std::shared_ptr<Lease> lease,
+                std::function<void(std::vector<std::string>)> on_filter)
+      : router_(router), lease_(std::move(lease)), on_filter_(std::move(on_filter)) {}
+
+  Result<std::unique_ptr<Registration>> Register(
+      std::string_view method, std::shared_ptr<UnaryHandler> handler) noexcept override {
+    return Hold([&] {
+      return router_.Register(method,
+                              std::make_shared<GuardedUnaryHandler>(std::move(handler), lease_));
+    });
+  }
+  Result<std::unique_ptr<Registration>> Register(
+      std::string_view method, std::shared_ptr<StreamHandler> handler) noexcept override {
+    return Hold([&] {
+      return router_.Register(method,
+                              std::make_shared<GuardedStreamHandler>(std::move(handler), lease_));
+    });
+  }
+  std::unique_ptr<Registration> AddFilter(std::shared_ptr<CallFilter> filter) noexcept override {
+    const auto guarded = std::make_shared<GuardedFilter>(std::move(filter), lease_);
+    std::vector<std::string> wanted = guarded->wanted();
+    wanted.emplace_back("*");
+    on_filter_(std::move(wanted));
+    auto added = Hold([&] { return AddCallFilter(router_, guarded); });
+    return added.ok() ? *std::move(added) : nullptr;
+  }
+
+ private:
+  template <class Add>
+  Result<std::unique_ptr<Registration>> Hold(Add add) {
+    using Added = Result<std::unique_ptr<Registration>>;
+    return lease_->Use(Added(lease_->Ended()), [&]() -> Added {
+      SWARM_ASSIGN_OR_RETURN(auto registration, add());
+      return lease_->Hold(std::move(registration));
+    });
+  }
+
+  Router& router_;
+  const std::shared_ptr<Lease> lease_;
+  const std::function<void(std::vector<std::string>)> on_filter_;
+};
+
+class RefusingFilter final : public CallFilter {
+ public:
+  RefusingFilter(std::set<std::string, std::less<>> methods, Status why)
+      : methods_(std::move(methods)), why_(std::move(why)) {}
+
+  bool Wants(std::string_view method) const noexcept override { return methods_.contains(method); }
+  void Unary(CallContextPtr /*context*/, Payload /*request*/, UnaryReply reply,
+             std::shared_ptr<UnaryHandler> /*next*/) noexcept override {
+    reply(why_);
+  }
+  void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> /*next*/) noexcept override {
+    stream->Finish(why_);
+  }
+
+ private:
+  const std::set<std::string, std::less<>> methods_;
+  const Status why_;
+};
+
+}  // namespace
+
+Status RefuseUnchecked(const Status& why) {
+  return {Code::kFailedPrecondition,
+          "this request cannot be checked, because " + why.message() +
+              "\nhint: `swarmctl status` names the node on which the plugin fails"};
+}
+
+std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
+                                    std::function<void(std::vector<std::string>)> on_filter) {
+  return std::make_unique<GuardedRouter>(router, std::move(lease), std::move(on_filter));
+}
+
+std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
+                                      std::shared_ptr<Lease> lease, Metadata metadata) {
+  if (!channel) return nullptr;
+  return std::make_shared<GuardedChannel>(std::move(channel), std::move(lease),
+                                          std::move(metadata));
+}
+
+std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
+                                               Status why) {
+  return std::make_shared<RefusingFilter>(std::move(methods), RefuseUnchecked(why));
+}
+
+}  // namespace swarm::containment

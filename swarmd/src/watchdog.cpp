@@ -1,0 +1,66 @@
+#include "watchdog.h"
+
+#include <chrono>
+#include <string>
+#include <utility>
+
+#include "base/plugin_faults.h"
+#include "containment/watched_instance.h"
+#include "runtime/process_end.h"
+#include "runtime/production.h"
+
+namespace swarm::daemon {
+namespace {
+
+constexpr Duration kLookInterval = std::chrono::seconds(1);
+constexpr int kLooksUntilSpareThread = 2;
+constexpr int kLooksUntilProblem = 10;
+constexpr int kLooksUntilEnd = 60;
+// The unit file does not set this, because it may be used with a release that sends no such lines.
+constexpr const char* kSystemdTimeout = "WATCHDOG_USEC=120000000";
+
+}  // namespace
+
+Watchdog::Watchdog(Runtime& runtime, Logger logger, const ServiceManager& service_manager,
+                   int exit_code)
+    : runtime_(runtime),
+      logger_(std::move(logger)),
+      service_manager_(service_manager),
+      exit_code_(exit_code),
+      loop_(runtime.NewLoop("watchdog", LoopKind::kBlocking)) {
+  service_manager_.Tell(kSystemdTimeout);
+  loop_->Post([this] { Look(); });
+}
+
+void Watchdog::Look() {
+  timer_ = loop_->After(kLookInterval, [this] { Look(); });
+  service_manager_.Tell("WATCHDOG=1");
+  const Suspect suspect = FindSuspect();
+  const bool stayed = !suspect.plugin.empty() && suspect == suspect_;
+  suspect_ = suspect;
+  blocked_looks_ = stayed ? blocked_looks_ + 1 : 0;
+  if (blocked_looks_ >= kLooksUntilSpareThread) EnsureIdleThread(runtime_);
+  if (blocked_looks_ < kLooksUntilProblem) return fault_.reset();
+  const Logger logger = logger_.ForModule(std::string(base::kFailedPluginModule) + suspect.plugin);
+  const std::string text = "The plugin " + suspect.plugin + " is blocked " + suspect.place;
+  if (!fault_) fault_ = logger.Raise(text);
+  if (!is_stopping_ && (suspect.may_take_long || blocked_looks_ < kLooksUntilEnd)) return;
+  logger.Error(text + ". The node cannot run without it, so swarmd ends. Tasks keep running");
+  EndProcess(exit_code_);
+}
+
+Watchdog::Suspect Watchdog::FindSuspect() const {
+  LoopLoad longest;
+  for (LoopLoad& loop : LoadOfLoops(runtime_)) {
+    if (loop.kind == LoopKind::kShared && loop.busy > longest.busy) longest = std::move(loop);
+  }
+  if (longest.busy >= kLookInterval) {
+    return {longest.plugin != nullptr ? longest.plugin : "core", "in its loop " + longest.name,
+            longest.done, false};
+  }
+  // The start of a consensus may have to read a long log.
+  const containment::PluginStep step = containment::PresentStep();
+  return {step.plugin != nullptr ? step.plugin : "", "while it starts or stops", step.number, true};
+}
+
+}  // namespace swarm::daemon
