@@ -7,7 +7,7 @@ swarm_add_plugin(agent
           src/executor_health.cpp src/stream_listener.cpp src/stream_server.cpp
           src/usage_machine.cpp src/usage_reporter.cpp src/slot_order.cpp src/stray_tasks.cpp
           src/data_guard.cpp src/volume_calls.cpp src/volume_sharing.cpp src/volume_stores.cpp src/volume_users.cpp
-          src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp
+          src/disk_space.cpp src/node_conditions.cpp src/node_monitor.cpp src/manager_search.cpp
           src/restart_rules.cpp src/shutdown.cpp src/worker_reboot.cpp src/worker_restarts.cpp
           src/local_calls.cpp src/local_stream.cpp src/own_tasks_unit.cpp src/port_check.cpp
           src/kept_output.cpp src/output_archive.cpp src/output_scan.cpp

@@ -15,6 +15,8 @@
 #include <utility>
 #include <vector>
 
+#include "base/tcp_segments.h"
+
 namespace swarm::tls {
 namespace {
 
@@ -120,8 +122,9 @@ class Attempt : public std::enable_shared_from_this<Attempt> {
     Fd fd(socket(address.bytes.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
     if (!fd) return TryNext(errno);
     TuneTcp(fd.get());
-    const int result =
-        connect(fd.get(), reinterpret_cast<const sockaddr*>(&address.bytes), address.size);
+    const auto* peer = reinterpret_cast<const sockaddr*>(&address.bytes);
+    base::LimitTcpSegments(fd.get(), peer);
+    const int result = connect(fd.get(), peer, address.size);
     if (result == 0) return Finish(std::move(fd));
     if (errno != EINPROGRESS) return TryNext(errno);
     Socket connecting(io_.context());

@@ -22,6 +22,7 @@
 
 #include "base/encoding.h"
 #include "base/ip_address.h"
+#include "base/tcp_segments.h"
 #include "swarm/check.h"
 
 namespace swarm::tls {
@@ -123,6 +124,7 @@ Result<Fd> ListenOn(const addrinfo& info, const std::string& name) {
   if (info.ai_family == AF_INET6) {
     setsockopt(fd.get(), IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
   }
+  base::LimitTcpSegments(fd.get(), info.ai_addr);
   if (bind(fd.get(), info.ai_addr, info.ai_addrlen) != 0 || listen(fd.get(), SOMAXCONN) != 0) {
     return Failed("cannot listen on " + name, errno);
   }

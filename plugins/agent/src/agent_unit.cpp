@@ -57,7 +57,8 @@ AgentUnit::AgentUnit(InstanceContext& context, const AgentParameters& parameters
       std::move(departures), own_machine_ ? context.Find<base::NodePlugins>() : nullptr,
       keeps_output
           ? std::make_unique<OutputArchive>(context, parameters.state_dir + "/output", loop_)
-          : nullptr});
+          : nullptr,
+      own_machine_ ? std::make_shared<ManagerSearch>(context, parameters, *gateway) : nullptr});
 }
 
 AgentUnit::~AgentUnit() { loop_->Stop(); }

@@ -55,6 +55,7 @@ void Core::OnRegistered() {
   logs_->Begin(session_->channel());
   streams_->Begin(session_->channel());
   usage_->Begin(session_->channel());
+  if (parts_.search) parts_.search->OnSession();
   if (parts_.parameters.events) parts_.parameters.events->OnSession();
   OfferAnew();
 }
@@ -96,6 +97,7 @@ void Core::OnSessionEnd(const Status& why) {
   }
   backoff_ =
       std::min(parts_.options.backoff_initial + 2 * backoff_, parts_.options.backoff_maximum);
+  if (parts_.search) parts_.search->OnSessionEnd(why);
   if (parts_.parameters.events) parts_.parameters.events->OnSessionEnd(why);
   Duration delay = random_->Between(Duration::zero(), backoff_);
   const bool starting = session_id_.empty() &&

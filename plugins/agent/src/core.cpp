@@ -113,6 +113,7 @@ void Core::Start(Function<void(Status)> done) {
       parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log, parts_.own_machine,
       [this] { return worker_->UsageSourcesOfTasks(); }, parts_.monitor});
   if (parts_.monitor) parts_.monitor->Start(writer_, [this] { Describe(nullptr); });
+  if (parts_.search) parts_.search->Start(parts_.weak_loop);
   // Tasks that were here before need the description for their templates.
   Describe([weak = weak_from_this(), done = std::move(done)]() mutable {
     auto self = weak.lock();
@@ -297,6 +298,7 @@ void Core::Stop(Function<void()> done) {
   describe_timer_.reset();
   recheck_timer_.reset();
   if (parts_.monitor) parts_.monitor->Stop();
+  parts_.search.reset();
   shutdown_timer_.reset();
   describe_limit_.reset();
   if (described_) std::exchange(described_, nullptr)();

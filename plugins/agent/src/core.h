@@ -14,6 +14,7 @@
 #include "executor_health.h"
 #include "local_calls.h"
 #include "log_subscriptions.h"
+#include "manager_search.h"
 #include "node_monitor.h"
 #include "options.h"
 #include "own_tasks/departure.h"
@@ -51,6 +52,7 @@ class Core : public std::enable_shared_from_this<Core> {
     std::vector<own_tasks::Departure*> departures = {};
     const base::NodePlugins* plugins = nullptr;  // null for a guest
     std::unique_ptr<OutputArchive> archive = nullptr;
+    std::shared_ptr<ManagerSearch> search = nullptr;  // null for a guest
   };
   explicit Core(Parts parts);
 

@@ -15,6 +15,7 @@
 #include <utility>
 
 #include "base/fd.h"
+#include "base/tcp_segments.h"
 #include "gossip/frame.h"
 
 namespace swarm::gossip {
@@ -25,6 +26,21 @@ constexpr std::size_t kAtOnce = 64;
 
 Status Failure(const std::string& what, int error) {
   return {Code::kUnavailable, what + ": " + std::strerror(error)};
+}
+
+// Returns the size of `out`, or 0 if the text is no IP address.
+socklen_t SocketAddress(const std::string& ip, std::uint16_t port, sockaddr_storage* out) {
+  auto* four = reinterpret_cast<sockaddr_in*>(out);
+  auto* six = reinterpret_cast<sockaddr_in6*>(out);
+  if (inet_pton(AF_INET, ip.c_str(), &four->sin_addr) == 1) {
+    four->sin_family = AF_INET;
+    four->sin_port = htons(port);
+    return sizeof *four;
+  }
+  if (inet_pton(AF_INET6, ip.c_str(), &six->sin6_addr) != 1) return 0;
+  six->sin6_family = AF_INET6;
+  six->sin6_port = htons(port);
+  return sizeof *six;
 }
 
 // One exchange: connect, send, read one frame.
@@ -65,23 +81,12 @@ class Exchange {
   void Open() {
     begun_ = clock_.SteadyNow();
     sockaddr_storage target{};
-    socklen_t size = 0;
-    auto* four = reinterpret_cast<sockaddr_in*>(&target);
-    auto* six = reinterpret_cast<sockaddr_in6*>(&target);
-    if (inet_pton(AF_INET, question_.address.c_str(), &four->sin_addr) == 1) {
-      four->sin_family = AF_INET;
-      four->sin_port = htons(options_.port);
-      size = sizeof *four;
-    } else if (inet_pton(AF_INET6, question_.address.c_str(), &six->sin6_addr) == 1) {
-      six->sin6_family = AF_INET6;
-      six->sin6_port = htons(options_.port);
-      size = sizeof *six;
-    } else {
-      return End({Code::kInvalidArgument, "not an address: " + question_.address});
-    }
+    const socklen_t size = SocketAddress(question_.address, options_.port, &target);
+    if (size == 0) return End({Code::kInvalidArgument, "not an address: " + question_.address});
     socket_ =
         base::Fd(socket(target.ss_family, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, IPPROTO_TCP));
     if (socket_.get() < 0) return End(Failure("no socket", errno));
+    base::LimitTcpSegments(socket_.get(), reinterpret_cast<sockaddr*>(&target));
     if (connect(socket_.get(), reinterpret_cast<sockaddr*>(&target), size) != 0 &&
         errno != EINPROGRESS) {
       End(Failure("it cannot be reached", errno));
@@ -165,6 +170,15 @@ class SocketDialer final : public Dialer {
       }
       if (!stopped) done(std::move(answers));
     });
+  }
+
+  void Send(const Question& packet) noexcept override {
+    sockaddr_storage target{};
+    const socklen_t size = SocketAddress(packet.address, options_.port, &target);
+    const base::Fd out(socket(target.ss_family, SOCK_DGRAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0));
+    if (!out) return;
+    (void)sendto(out.get(), packet.frame.data(), packet.frame.size(), 0,
+                 reinterpret_cast<sockaddr*>(&target), size);
   }
 
  private:

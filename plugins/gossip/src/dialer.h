@@ -28,6 +28,8 @@ class Dialer {
   // `done` runs once, on any thread, with an answer to each question.
   virtual void Ask(std::vector<Question> questions,
                    Function<void(std::vector<Answer>)> done) noexcept = 0;
+  // Sends one packet over UDP, which may be lost.
+  virtual void Send(const Question& packet) noexcept = 0;
 };
 
 struct DialerOptions {

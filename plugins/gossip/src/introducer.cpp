@@ -6,6 +6,7 @@
 #include <string_view>
 #include <utility>
 
+#include "absent_workers.h"
 #include "base/cluster_name.h"
 #include "base/host_port.h"
 #include "constraint/needs.h"
@@ -22,6 +23,7 @@ constexpr std::string_view kSubsystem = "networking:gossip";
 constexpr Duration kSettle = 200ms;
 // Until news that one member of a group was told have reached the others.
 constexpr Duration kSpread = 1s;
+constexpr Duration kAbsentWorkersInterval = 10s;
 
 bool IsEngine(const pb::Node& node) {
   return node.status().state() == pb::NodeStatus::READY &&
@@ -55,6 +57,15 @@ void Introducer::Begin(const ViewPtr& view) {
                              return true;
                            });
   OnNews();
+  CallAbsentWorkersLater();
+}
+
+void Introducer::CallAbsentWorkersLater() {
+  absent_timer_ = context_.loop().After(kAbsentWorkersInterval, [this] {
+    for (const Question& notice : NoticesForAbsentWorkers(*context_.Read(), context_.host().node()))
+      dialer_->Send(notice);
+    CallAbsentWorkersLater();
+  });
 }
 
 void Introducer::OnCommit(const Commit& commit) {

@@ -34,6 +34,8 @@ class Introducer final : public ComponentLogic {
   // The set of engines or the keys changed.
   void OnNews();
 
+  void CallAbsentWorkersLater();
+
   void Arm(Duration delay);
   void Look();
   void Ask(std::vector<Question> questions, void (Introducer::*then)(std::vector<Answer>));
@@ -59,6 +61,7 @@ class Introducer final : public ComponentLogic {
   bool news_ = false;  // while busy
   Backoff backoff_{std::chrono::seconds(2), std::chrono::minutes(1)};
   std::unique_ptr<Timer> timer_;
+  std::unique_ptr<Timer> absent_timer_;
 };
 
 }  // namespace swarm::gossip

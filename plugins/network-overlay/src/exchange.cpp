@@ -15,15 +15,23 @@ namespace {
 // the address of a VPN may come late.
 constexpr Duration kRetry = std::chrono::seconds(2);
 
-// Tells which nodes take streams.
+// Tells which nodes take streams, and takes the leader's notices out of the packets.
 class WatchedTransport final : public gossip::Transport {
  public:
   using Seen = std::function<void(const gossip::Endpoint& to, bool works)>;
+  using Noticed = std::function<void(const gossip::ManagerNotice&)>;
 
-  WatchedTransport(std::unique_ptr<gossip::Transport> transport, Seen seen)
-      : transport_(std::move(transport)), seen_(std::move(seen)) {}
+  WatchedTransport(std::unique_ptr<gossip::Transport> transport, Seen seen, Noticed noticed)
+      : transport_(std::move(transport)), seen_(std::move(seen)), noticed_(std::move(noticed)) {}
 
-  Status Open(Handlers handlers) override { return transport_->Open(std::move(handlers)); }
+  Status Open(Handlers handlers) override {
+    auto sort = [this, to_member = std::move(handlers.packet)](const gossip::Endpoint& from,
+                                                               std::string packet) mutable {
+      const auto notice = gossip::ManagerNotice::Decode(packet);
+      notice ? noticed_(*notice) : to_member(from, std::move(packet));
+    };
+    return transport_->Open({std::move(sort), std::move(handlers.frame)});
+  }
   void Send(const gossip::Endpoint& to, std::string packet) override {
     transport_->Send(to, std::move(packet));
   }
@@ -39,6 +47,7 @@ class WatchedTransport final : public gossip::Transport {
  private:
   const std::unique_ptr<gossip::Transport> transport_;
   const Seen seen_;
+  const Noticed noticed_;
 };
 
 std::string PortText(const char* protocol, std::uint16_t port) {
@@ -65,7 +74,8 @@ struct Exchange::Inside : gossip::ParticipantEvents {
             gossip::MakeSocketTransport(runtime_, loop_, {options_.local, options_.port}, log_),
             [this](const gossip::Endpoint& to, bool works) {
               events_.seen(to.address, PortText("tcp", to.port), works);
-            }),
+            },
+            [this](const gossip::ManagerNotice& notice) { events_.notice(notice); }),
         log_};
     auto made = gossip::Participant::Make(
         std::move(parts), {options_.name, options_.address, options_.port, kSwarmdMeta}, *this);

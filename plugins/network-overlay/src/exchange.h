@@ -8,6 +8,7 @@
 #include <vector>
 
 #include "attachment/silent_machines.h"
+#include "gossip/manager_notice.h"
 #include "gossip/participant.h"
 #include "swarm/function.h"
 #include "swarm/log.h"
@@ -40,6 +41,7 @@ class Exchange {
     Function<void(std::uint64_t id)> spread;
     attachment::SilentMachines::Watcher silent;
     Function<void(const std::string& member)> expired;
+    Function<void(const gossip::ManagerNotice&)> notice;
   };
   Exchange(Runtime& runtime, Logger log, Options options, Events events);
   Exchange(const Exchange&) = delete;

@@ -67,6 +67,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     // The member at this address answers again.
     Function<void(const std::string& address)> answers = nullptr;
     Function<void(std::shared_ptr<const attachment::PathReport>)> report_paths = nullptr;
+    Function<void(const std::string& address)> manager_notice = nullptr;
   };
   explicit Overlay(Parts parts);
   ~Overlay();

@@ -109,7 +109,11 @@ void Overlay::StartExchange() {
           }),
           .spread = on_loop([this](std::uint64_t id) { OnSpread(id); }),
           .silent = parts_.silent,
-          .expired = on_loop([this](const std::string& member) { DropRecalled(member); })});
+          .expired = on_loop([this](const std::string& member) { DropRecalled(member); }),
+          .notice = on_loop([this](const gossip::ManagerNotice& notice) {
+            if (notice.node_id == node_id_ && parts_.manager_notice)
+              parts_.manager_notice(notice.address);
+          })});
   if (given_up_) exchange_->KeepWhileMachinesAnswer(*given_up_);
   exchange_->SetKeys(keys_);
   exchange_->Meet(managers_);

@@ -92,7 +92,8 @@ Status OverlayUnit::Begin() {
                      [this](std::shared_ptr<const attachment::PathReport> report) {
                        const std::lock_guard lock(mutex_);
                        paths_ = std::move(report);
-                     }});
+                     },
+                     [this](const std::string& address) { OnNotice(address); }});
   overlay_->CheckKernelEncrypts();
   // The node registers before a manager tells it its address, so until then every address counts.
   if (options_.optional)
@@ -188,6 +189,18 @@ void OverlayUnit::WatchMachines(std::weak_ptr<Watcher> watcher) noexcept {
   for (const auto& [address, since] : recent) {
     if (const auto alive = watcher.lock()) (*alive)({address, since, true});
   }
+}
+
+void OverlayUnit::WatchNotices(std::weak_ptr<NoticeWatcher> watcher) noexcept {
+  const std::lock_guard lock(mutex_);
+  notice_watcher_ = std::move(watcher);
+}
+
+void OverlayUnit::OnNotice(const std::string& address) {
+  std::unique_lock lock(mutex_);
+  const auto watcher = notice_watcher_.lock();
+  lock.unlock();
+  if (watcher) (*watcher)(address);
 }
 
 std::shared_ptr<const attachment::PathReport> OverlayUnit::LastReport() noexcept {

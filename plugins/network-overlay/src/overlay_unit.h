@@ -10,6 +10,7 @@
 #include <vector>
 
 #include "attachment/host_gateway.h"
+#include "attachment/manager_notices.h"
 #include "attachment/roles.h"
 #include "attachment/service_names.h"
 #include "attachment/silent_machines.h"
@@ -24,6 +25,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
                           public attachment::PeerSource,
                           public attachment::ServiceNameSink,
                           public attachment::SilentMachines,
+                          public attachment::ManagerNotices,
                           public attachment::Paths,
                           public attachment::TrustedTasks,
                           public attachment::HostGateway {
@@ -54,6 +56,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   std::string HostAddress() noexcept override;
   void TrustServices(std::set<std::string> names) noexcept override;
   void WatchMachines(std::weak_ptr<Watcher> watcher) noexcept override;
+  void WatchNotices(std::weak_ptr<NoticeWatcher> watcher) noexcept override;
   std::shared_ptr<const attachment::PathReport> LastReport() noexcept override;
 
  private:
@@ -61,6 +64,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   void Post(Fn fn);
   Status Begin();
   void OnSilent(const attachment::SilentMachine& machine);
+  void OnNotice(const std::string& address);
 
   Runtime& runtime_;
   const Logger log_;
@@ -74,6 +78,7 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   std::map<std::string, std::string> labels_;     // guarded by mutex_
   std::string host_address_;                      // guarded by mutex_
   std::vector<std::weak_ptr<Watcher>> watchers_;  // guarded by mutex_
+  std::weak_ptr<NoticeWatcher> notice_watcher_;   // guarded by mutex_
   std::map<std::string, SteadyTime> confirmed_;   // silent machines; guarded by mutex_
   // Guarded by mutex_.
   std::shared_ptr<const attachment::PathReport> paths_ = std::make_shared<attachment::PathReport>();

@@ -6,6 +6,7 @@
 #include <chrono>
 #include <utility>
 
+#include "base/tcp_segments.h"
 #include "gossip/frame.h"
 
 namespace swarm::gossip {
@@ -47,6 +48,7 @@ void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpo
   socket_.open(to.protocol(), error);
   if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
   if (error) return Fail("no socket", error);
+  base::LimitTcpSegments(socket_.native_handle(), to.data());
   // A question that has waited for its turn may have too little time left to tell anything.
   connecting_ = at_most >= std::chrono::milliseconds(500);
   socket_.async_connect(to, [self = shared_from_this(), frame = std::move(frame),

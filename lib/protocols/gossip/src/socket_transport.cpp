@@ -8,6 +8,7 @@
 #include <utility>
 
 #include "base/connection_limit.h"
+#include "base/tcp_segments.h"
 #include "gossip/transport.h"
 #include "socket_stream.h"
 
@@ -125,6 +126,7 @@ Status Sockets::Open(const Endpoint& listen) {
   const udp::endpoint packets(address_, listen.port);
   acceptor_.open(streams.protocol(), error);
   if (!error) acceptor_.set_option(tcp::acceptor::reuse_address(true), error);
+  if (!error) base::LimitTcpSegments(acceptor_.native_handle(), streams.data());
   if (!error) acceptor_.bind(streams, error);
   if (!error) acceptor_.listen(asio::socket_base::max_listen_connections, error);
   if (!error) packets_.open(packets.protocol(), error);

@@ -1,0 +1,39 @@
+// Helps a worker whose managers do not answer, because their addresses may have changed. It tries
+// the address that a leader sends, and otherwise logs the command that names one.
+// Threading: [loop], the agent's.
+#pragma once
+
+#include <memory>
+#include <optional>
+#include <string>
+
+#include "attachment/manager_notices.h"
+#include "swarm/agent.h"
+#include "swarm/gateway.h"
+
+namespace swarm::agent {
+
+class ManagerSearch : public std::enable_shared_from_this<ManagerSearch> {
+ public:
+  ManagerSearch(InstanceContext& context, const AgentParameters& agent, Gateway& gateway);
+
+  void Start(const std::weak_ptr<Loop>& loop);
+  void OnSession() { lost_since_.reset(); }
+  void OnSessionEnd(const Status& why);
+
+ private:
+  void OnNotice(const std::string& address);
+
+  const Clock& clock_;
+  const Logger log_;
+  const std::shared_ptr<ManagerSource> managers_;
+  TaskNetworks* const networks_;  // may be null
+  Gateway& gateway_;
+  std::shared_ptr<Channel> own_node_;  // null until the first notice
+  std::shared_ptr<attachment::ManagerNotices::NoticeWatcher> watcher_;
+  std::optional<SteadyTime> lost_since_;
+  SteadyTime next_try_;
+  bool advised_ = false;  // since lost_since_
+};
+
+}  // namespace swarm::agent

@@ -1,0 +1,43 @@
+#include "absent_workers.h"
+
+#include <algorithm>
+#include <string>
+
+#include "backup/restore_record.h"
+#include "base/host_port.h"
+#include "constraint/needs.h"
+#include "constraint/nodes.h"
+#include "gossip/manager_notice.h"
+#include "introduction.h"
+#include "swarm/times.h"
+
+namespace swarm::gossip {
+
+// A copy of a sole manager's disk, or a backup that was restored as a drill, has the cluster's
+// certificates too. It must not take over the workers of the original. So the leader calls a worker
+// only if another node follows it that is older than that worker's absence and than any restore.
+std::vector<Question> NoticesForAbsentWorkers(const View& view, const NodeInfo& leader) {
+  const auto nodes = view.Find<pb::Node>(By::All());
+  if (!nodes.ok() || leader.advertise_address.empty()) return {};
+  WallTime oldest_follower = WallTime::max();
+  for (const auto& node : *nodes) {
+    if (node->id() != leader.node_id && node->status().state() == pb::NodeStatus::READY)
+      oldest_follower = std::min(oldest_follower, ToWallTime(node->meta().created_at()));
+  }
+  const auto restore = backup::LastRestore(view);
+  if (restore && oldest_follower > restore->time) return {};
+  std::vector<Question> notices;
+  for (const auto& node : *nodes) {
+    if (node->status().state() == pb::NodeStatus::READY || node->role() != pb::WORKER ||
+        oldest_follower > ToWallTime(node->meta().updated_at()))
+      continue;
+    const std::string address = base::HostOf(node->status().addr());
+    const auto& labels = node->description().engine().labels();
+    if (IsUsable(address) && constraint::HasPlugin(*node, "Network", "overlay") &&
+        labels.contains(std::string(constraint::kAgentVersionLabel)))
+      notices.push_back({address, ManagerNotice{node->id(), leader.advertise_address}.Encode()});
+  }
+  return notices;
+}
+
+}  // namespace swarm::gossip
