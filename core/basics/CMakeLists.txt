@@ -1,7 +1,8 @@
 # Helpers that need nothing of the core's library, so that small programs can link them too.
 pkg_check_modules(absl_strings REQUIRED IMPORTED_TARGET GLOBAL absl_strings)
 add_library(swarm_basics STATIC src/child_process.cpp src/crc32c.cpp src/encoding.cpp src/fd.cpp
-  src/foreign_texts.cpp src/hang_detector.cpp src/host_port.cpp src/ip_address.cpp src/runes.cpp src/strings.cpp src/units.cpp)
+  src/foreign_texts.cpp src/hang_detector.cpp src/host_port.cpp src/ip_address.cpp src/oom_score.cpp src/runes.cpp
+  src/strings.cpp src/units.cpp)
 target_include_directories(swarm_basics PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include>)
 target_link_libraries(swarm_basics PRIVATE $<BUILD_INTERFACE:swarm_warnings> PkgConfig::absl_strings)
 # It uses the enumerations and constants of the SDK's headers, but no function of the core.

@@ -20,6 +20,7 @@
 #include "base/journal.h"
 #include "base/log.h"
 #include "base/log_levels.h"
+#include "base/oom_score.h"
 #include "config/token_file.h"
 #include "generic/parse.h"
 #include "machine.h"
@@ -171,6 +172,7 @@ Status ReadUnlockKey(config::NodeConfig::Node& node, const Logger& logger) {
 }  // namespace
 
 int RunNode(config::NodeConfig config, PluginFinder& plugins, const DefaultExecutor& executor) {
+  base::ProtectFromOomKiller();
   // Secrets and keys are in this memory: a crash must not put it on a disk.
   prctl(PR_SET_DUMPABLE, 0);
   const ServiceManager service_manager;

@@ -112,7 +112,10 @@ void Core::Start(Function<void(Status)> done) {
   usage_ = std::make_shared<UsageReporter>(UsageReporter::Parts{
       parts_.loop, parts_.weak_loop, parts_.runtime, parts_.log, parts_.own_machine,
       [this] { return worker_->UsageSourcesOfTasks(); }, parts_.monitor});
-  if (parts_.monitor) parts_.monitor->Start(writer_, [this] { Describe(nullptr); });
+  if (parts_.monitor) {
+    parts_.monitor->Start(
+        writer_, [this] { return MemoryOfServices(); }, [this] { Describe(nullptr); });
+  }
   if (parts_.search) parts_.search->Start(parts_.weak_loop);
   // Tasks that were here before need the description for their templates.
   Describe([weak = weak_from_this(), done = std::move(done)]() mutable {
@@ -122,6 +125,13 @@ void Core::Start(Function<void(Status)> done) {
       if (auto self = weak.lock()) self->OnStored(std::move(tasks), std::move(done));
     });
   });
+}
+
+MemoryByService Core::MemoryOfServices() const {
+  MemoryByService out;
+  for (const auto& [id, bytes] : usage_->MemoryOfTasks()) out[worker_->ServiceNameOf(id)] += bytes;
+  out.erase("");
+  return out;
 }
 
 void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {

@@ -67,6 +67,7 @@ class Core : public std::enable_shared_from_this<Core> {
  private:
   // core.cpp: beginning and end
   void MakeVolumes();
+  MemoryByService MemoryOfServices() const;
   void OnStored(Result<StoredTasks> tasks, Function<void(Status)> done);
   // Tells executors and networks.
   void ConfigureAll(const pb::Node& node);

@@ -10,7 +10,6 @@
 #include "swarm/bind.h"
 #include "swarm/task_networks.h"
 #include "swarmd/v1/usage.pb.h"
-#include "usage_machine.h"
 
 namespace swarm::agent {
 namespace {
@@ -50,7 +49,9 @@ NodeMonitor::~NodeMonitor() {
   if (sampler_) sampler_->Stop();
 }
 
-void NodeMonitor::Start(std::shared_ptr<const TaskWriter> writer, Function<void()> changed) {
+void NodeMonitor::Start(std::shared_ptr<const TaskWriter> writer,
+                        Function<MemoryByService()> memory, Function<void()> changed) {
+  memory_ = std::move(memory);
   writer_ = std::move(writer);
   changed_ = std::move(changed);
   if (!folders_.empty()) {
@@ -101,9 +102,7 @@ void NodeMonitor::Publish() {
   if (std::string why = writer_->Stall(); !why.empty()) {
     found.emplace(conditions::kDiskStalled, std::move(why));
   }
-  const MachineSample machine = SampleMachine(context_.runtime().files());
-  if (std::string why = JudgeMemory(machine, own_.contains(conditions::kLowMemory)); !why.empty())
-    found.emplace(conditions::kLowMemory, std::move(why));
+  AddLowMemory(&found);
   for (auto& [name, message] : found) {
     // The first message stays, because each change of the description renews the session.
     const auto held = own_.extract(name);
@@ -126,6 +125,19 @@ void NodeMonitor::Publish() {
   if (!changed) return;
   if (raised_ != nullptr) raised_->SetLabels(labels_);
   changed_();
+}
+
+void NodeMonitor::AddLowMemory(conditions::Messages* found) {
+  FileSystem& files = context_.runtime().files();
+  const std::string name(conditions::kLowMemory);
+  std::string why = JudgeMemory(TightestMemory(files, SampleMachine(files)), own_.contains(name));
+  if (why.empty()) return largest_service_.clear();
+  const std::string former = largest_service_;
+  largest_service_ = LargestService(memory_(), former);
+  if (!largest_service_.empty())
+    why += ". The service " + largest_service_ + " uses the most memory";
+  if (largest_service_ != former) own_.erase(name);  // so that the new message replaces the first
+  found->emplace(name, std::move(why));
 }
 
 NodeMonitor::Labels NodeMonitor::OwnLabels() const {

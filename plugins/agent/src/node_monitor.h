@@ -13,6 +13,7 @@
 #include "swarm/agent.h"
 #include "swarm/metrics.h"
 #include "task_writer.h"
+#include "usage_machine.h"
 
 namespace swarmd::v1 {
 class UsageReport;
@@ -27,7 +28,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   ~NodeMonitor();
 
   // Calls `changed` whenever the leader should hear of a change at once, until Stop.
-  void Start(std::shared_ptr<const TaskWriter> writer, Function<void()> changed);
+  void Start(std::shared_ptr<const TaskWriter> writer, Function<MemoryByService()> memory,
+             Function<void()> changed);
   void Stop();
 
   void Describe(pb::NodeDescription* description) const;
@@ -39,6 +41,7 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   void OnTick();
   void OnSamples(std::vector<DiskSample> disks);
   void Publish();
+  void AddLowMemory(conditions::Messages* found);
   Labels OwnLabels() const;
   Labels NetworkFaults() const;
   void SetGauges();
@@ -51,6 +54,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   const DiskThreshold full_;
   const std::vector<std::string> folders_;
   std::shared_ptr<const TaskWriter> writer_;
+  Function<MemoryByService()> memory_;
+  std::string largest_service_;  // empty unless memory is low
   Function<void()> changed_;
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Loop> sampler_;  // null if there are no folders

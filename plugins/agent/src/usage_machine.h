@@ -2,6 +2,7 @@
 #pragma once
 
 #include <cstdint>
+#include <map>
 #include <optional>
 #include <string>
 #include <string_view>
@@ -23,8 +24,18 @@ MachineSample ParseMachineSample(std::string_view stat, std::string_view meminfo
 // The kernel answers from memory, so this may run on a shared loop.
 MachineSample SampleMachine(FileSystem& files);
 
+// If a control group around this process has a memory limit and less room than the machine, returns
+// that group's figures, and otherwise `machine`.
+MachineSample TightestMemory(FileSystem& files, MachineSample machine);
+
 // The message of the condition low-memory, or nothing. If the condition `held` before, it needs a
 // quarter more room to end.
 std::string JudgeMemory(const MachineSample& sample, bool held);
+
+using MemoryByService = std::map<std::string, std::uint64_t>;  // bytes by name
+
+// The service that uses the most, or nothing. The `former` answer stays until another service uses
+// a quarter more, because each change of a condition renews the session.
+std::string LargestService(const MemoryByService& services, const std::string& former);
 
 }  // namespace swarm::agent

@@ -43,6 +43,14 @@ void UsageReporter::Begin(std::shared_ptr<Channel> channel) {
 
 void UsageReporter::End() { Begin(nullptr); }
 
+std::unordered_map<std::string, std::uint64_t> UsageReporter::MemoryOfTasks() const {
+  std::unordered_map<std::string, std::uint64_t> out;
+  for (const auto& [id, task] : tasks_) {
+    if (task.sample) out[id] = task.sample->memory_bytes;
+  }
+  return out;
+}
+
 void UsageReporter::StopRounds() {
   timer_.reset();
   sending_ = false;

@@ -47,6 +47,8 @@ class UsageReporter : public std::enable_shared_from_this<UsageReporter> {
   // A session is there. Reports go over its channel until End, and their failure does not end it.
   void Begin(std::shared_ptr<Channel> channel);
   void End();
+  // The last figures of memory, by the IDs of tasks.
+  std::unordered_map<std::string, std::uint64_t> MemoryOfTasks() const;
 
  private:
   // Turns a count of processor time into the number of busy processors.

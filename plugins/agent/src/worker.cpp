@@ -535,6 +535,11 @@ UsageSources Worker::UsageSourcesOfTasks() const {
   return sources;
 }
 
+std::string Worker::ServiceNameOf(const std::string& id) const {
+  const auto found = tasks_.find(id);
+  return found == tasks_.end() ? "" : found->second.Parse().service_annotations().name();
+}
+
 void Worker::ReportIfMissed(const pb::Task& stored) {
   const auto found = tasks_.find(stored.id());
   if (found == tasks_.end()) return;

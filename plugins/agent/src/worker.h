@@ -101,6 +101,8 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   Result<Controller*> FindController(const std::string& id) const;
   // Of the tasks that run and can tell what they use. Do not keep them.
   UsageSources UsageSourcesOfTasks() const;
+  // Empty if this node does not have the task.
+  std::string ServiceNameOf(const std::string& id) const;
 
   std::vector<std::string> TaskIds() const override;
   std::optional<LogTask> FindTask(const std::string& id) const override;

@@ -148,6 +148,32 @@ TEST_F(UsageReporterTest, ReportsDoNotPileUpForASlowLeader) {
   EXPECT_EQ(leader_->reports.size(), 1U);
 }
 
+TEST(MachineSampleTest, ALimitOfAnEnclosingControlGroupCounts) {
+  Simulation simulation(1);
+  FileSystem& files = simulation.AddMachine("m").runtime().files();
+  for (const char* folder :
+       {"/proc", "/proc/self", "/sys", "/sys/fs", "/sys/fs/cgroup", "/sys/fs/cgroup/node"})
+    ASSERT_TRUE(files.CreateDirectory(folder, 0700).ok());
+  const auto write = [&](const std::string& path, const std::string& text) {
+    ASSERT_TRUE(WriteFileAtomically(files, path, text, 0600).ok());
+  };
+  const MachineSample machine{{}, 4000, 6000};
+  write("/proc/self/cgroup", "0::/node/swarmd\n");
+  write("/sys/fs/cgroup/node/memory.stat", "inactive_anon 900\nactive_anon 60\nactive_file 30\n");
+  write("/sys/fs/cgroup/node/memory.max", "max\n");
+  EXPECT_EQ(TightestMemory(files, machine).available_bytes, 6000U);
+  write("/sys/fs/cgroup/node/memory.max", "1000\n");
+  EXPECT_EQ(TightestMemory(files, machine).available_bytes, 40U);
+  EXPECT_EQ(TightestMemory(files, {{}, 9990, 10}).available_bytes, 10U);
+}
+
+TEST(MachineSampleTest, TheLargestServiceChangesOnlyForAClearDifference) {
+  EXPECT_EQ(LargestService({}, "db"), "");
+  EXPECT_EQ(LargestService({{"db", 100}, {"pool", 110}}, ""), "pool");
+  EXPECT_EQ(LargestService({{"db", 100}, {"pool", 110}}, "db"), "db");
+  EXPECT_EQ(LargestService({{"db", 100}, {"pool", 130}}, "db"), "pool");
+}
+
 TEST(MachineSampleTest, ReadsProcAndSurvivesAnyText) {
   const std::string stat = "cpu  100 10 50 9000 70 5 35 20 0 0\ncpu0 1 1 1 1 1 1 1\n";
   const std::string memory = "MemTotal:   1000 kB\nMemFree: 1 kB\nMemAvailable:  400 kB\n";

@@ -13,6 +13,7 @@
 #include "base/child_process.h"
 #include "base/encoding.h"
 #include "base/json.h"
+#include "base/oom_score.h"
 #include "base/strings.h"
 #include "kit/text.h"
 #include "program_protocol.h"
@@ -174,6 +175,8 @@ class ResticProcess {
                           .descriptors = {its_input.get(), its_output.get(), errors_.get(),
                                           its_control.get(), input_.get()},
                           .own_process_group = true});
+      // restic can take gigabytes, and must not make the kernel kill the database that it saves.
+      base::UnprotectFromOomKiller(pid_);
     }
     return pid_ > 0 ? Status()
                     : Status(Code::kResourceExhausted,

@@ -6,6 +6,7 @@
 
 #include "problem_listing.h"
 #include "swarm/external_log.h"
+#include "swarm/gateway.h"
 #include "swarm/rpc_typed.h"
 #include "swarm/task_networks.h"
 
@@ -14,6 +15,18 @@ namespace {
 
 constexpr Duration kProblemWatchTtl = std::chrono::seconds(30);
 constexpr Duration kProblemGaugeInterval = std::chrono::seconds(10);
+
+// Consensus names this manager's present address. The list of managers that the node has stored
+// has the address from the last time that there was a leader.
+std::string AddressKnownToOthers(InstanceContext& host, const Member& self) {
+  Gateway* const gateway = FindGateway(host);
+  const Membership* const membership = gateway != nullptr ? gateway->membership() : nullptr;
+  if (membership == nullptr) return self.address;
+  for (const auto& [id, address] : membership->Look().managers) {
+    if (id == self.node_id) return address;
+  }
+  return self.address;
+}
 
 }  // namespace
 
@@ -146,7 +159,7 @@ swarmd::v1::ListManagersResponse ProblemService::ListManagers() const {
     const auto node = view->Get<pb::Node>(member.node_id);
     manager.set_node_id(member.node_id);
     manager.set_name(node ? PlainNameOf(*node) : member.node_id);
-    manager.set_address(member.address);
+    manager.set_address(member.self ? AddressKnownToOthers(host_, member) : member.address);
     manager.set_self(member.self);
     manager.set_leader(member.leader);
     manager.set_reachable(member.self || member.reachable);

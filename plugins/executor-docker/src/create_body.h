@@ -49,6 +49,8 @@ struct CreateContext {
   std::optional<StartGate> gate;
   // See privileges/docker_socket.h.
   std::string docker_socket;
+  // Set if the container shares the memory of swarmd's machine: see base/oom_score.h.
+  std::optional<std::int64_t> oom_score;
 };
 
 // The task is one that CheckTask accepts. FailedPrecondition when it needs a newer engine.

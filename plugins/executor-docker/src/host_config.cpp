@@ -124,7 +124,8 @@ json HostConfig(const pb::Task& task, const CreateContext& context) {
   AddMap("Sysctls", spec.sysctls(), &out);
   if (spec.has_init()) out["Init"] = spec.init().value();
   if (spec.read_only()) out["ReadonlyRootfs"] = true;
-  if (spec.oom_score_adj() != 0) out["OomScoreAdj"] = spec.oom_score_adj();
+  const std::int64_t oom_score = context.oom_score.value_or(spec.oom_score_adj());
+  if (oom_score != 0) out["OomScoreAdj"] = oom_score;
   AddList("SecurityOpt", SecurityOptions(spec.privileges(), context.credential_spec), &out);
   AddPrivileges(task, &out);
   return out;

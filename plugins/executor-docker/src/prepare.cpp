@@ -5,6 +5,7 @@
 
 #include "attachment/start_gate.h"
 #include "base/foreign_texts.h"
+#include "base/oom_score.h"
 #include "core.h"
 #include "json_read.h"
 #include "names.h"
@@ -192,6 +193,8 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   auto socket = privileges::SocketOfTask(*handle.task, parts_.machine.docker_socket);
   if (!socket.ok()) co_return socket.status();
   context.docker_socket = *std::move(socket);
+  if (options().engine.address.local())
+    context.oom_score = base::TaskOomScore(handle.task->spec().container().oom_score_adj());
   if (const auto version = link_->client().version()) context.api = *version;
   const std::string& credentials =
       handle.task->spec().container().privileges().credential_spec().config();

@@ -2,6 +2,7 @@
 #include <fstream>
 #include <iterator>
 
+#include "base/oom_score.h"
 #include "json_read.h"
 #include "real_engine.h"
 
@@ -105,7 +106,7 @@ TEST_F(RealEngineTest, HasEveryFieldOfATask) {
   EXPECT_EQ(host["CapAdd"], json({"CAP_NET_ADMIN"}));
   EXPECT_EQ(host["CapDrop"], json({"CAP_CHOWN"}));
   EXPECT_EQ(host["Ulimits"], json::array({{{"Name", "nofile"}, {"Soft", 100}, {"Hard", 200}}}));
-  EXPECT_EQ(host["OomScoreAdj"], 10);
+  EXPECT_EQ(host["OomScoreAdj"], base::TaskOomScore(10));
   EXPECT_EQ(host["NanoCpus"], 500'000'000);
   EXPECT_EQ(host["Memory"], 67108864);
   EXPECT_EQ(host["LogConfig"], json({{"Type", "json-file"}, {"Config", {{"max-size", "1m"}}}}));

@@ -10,6 +10,7 @@
 #include <utility>
 
 #include "base/child_process.h"
+#include "base/oom_score.h"
 #include "base/strings.h"
 #include "text/utf8.h"
 
@@ -61,6 +62,8 @@ Result<std::unique_ptr<Child>> Child::Start(std::vector<std::string> command,
     return Status(Code::kUnavailable, "cannot start " + program + ": " + std::strerror(errno) +
                                           "; check the file, and the executor's setting command");
   }
+  // Its tasks would inherit the protection of swarmd.
+  base::UnprotectFromOomKiller(pid);
   if (!KillGroupWhenClosed(input.read, pid)) {
     log.Warn("The executor's program will keep running if swarmd is killed",
              {{"error", std::strerror(errno)}});

@@ -137,7 +137,7 @@ TEST_P(AppArmorTest, ConfinesTheContainerItsHealthCheckAndItsCommands) {
   const auto done = conformance::AccessClient(rig_, *controller_).Shell(R"(
       cat /proc/1/attr/current /probe /proc/self/attr/current
       mount -t tmpfs none /etc || echo no mounts
-      echo 500 > /proc/self/oom_score_adj && kill -0 1 && readlink /proc/1/cwd)");
+      echo 1000 > /proc/self/oom_score_adj && kill -0 1 && readlink /proc/1/cwd)");
   EXPECT_EQ(done.output, std::string(kConfined) + kConfined + kConfined + "no mounts\n/\n")
       << done.errors;
 }

@@ -1,6 +1,7 @@
 // The fields of a service and of its image, as the container's process sees them.
 #include <gmock/gmock.h>
 
+#include "base/oom_score.h"
 #include "conformance/access_client.h"
 #include "oci_rig.h"
 #include "task_io/processes.h"
@@ -91,7 +92,7 @@ TEST_P(FieldsTest, LimitsAndSysctlsApply) {
       OutputOf("ulimit -n; ulimit -Hn; cd /proc; cat self/oom_score_adj sys/net/core/somaxconn "
                "sys/net/ipv4/ip_unprivileged_port_start; cd /sys/fs/cgroup; cat pids.max "
                "pids/pids.max; true"),
-      "100\n200\n300\n77\n0\n50\n");
+      "100\n200\n" + std::to_string(base::TaskOomScore(300)) + "\n77\n0\n50\n");
 }
 
 TEST_P(FieldsTest, UsageComesFromTheControlGroups) {
@@ -179,7 +180,8 @@ TEST_P(FieldsTest, TheNetworkHostIsTheMachines) {
 TEST_P(FieldsTest, TheImagesHealthCheckRunsInTheContainer) {
   pb::HealthConfig& check = config().healthcheck.emplace();
   check.add_test("CMD-SHELL");
-  check.add_test("echo $(id -u) $(cat /mnt/state); [ $(cat /mnt/state) = good ]");
+  check.add_test(
+      "echo $(id -u) $(cat /proc/self/oom_score_adj /mnt/state); [ $(cat /mnt/state) = good ]");
   check.set_retries(1);
   container().mutable_healthcheck()->mutable_interval()->set_nanos(20'000'000);
   container().set_user("web");
@@ -191,7 +193,8 @@ TEST_P(FieldsTest, TheImagesHealthCheckRunsInTheContainer) {
   std::filesystem::rename(rig_.folder() + "/mnt/next", rig_.folder() + "/mnt/state");
   EXPECT_THAT(
       Run(&Controller::Wait).status.message(),
-      testing::StartsWith("unhealthy container; the last health check said: exit code 1: 33 "));
+      testing::StartsWith("unhealthy container; the last health check said: exit code 1: 33 " +
+                          std::to_string(base::TaskOomScore(0)) + " "));
 }
 
 TEST_P(FieldsTest, AHealthCheckThatHangsIsKilled) {

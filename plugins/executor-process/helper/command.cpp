@@ -31,10 +31,9 @@ std::string Settle(const Surroundings& around) {
   const Plan& plan = around.plan;
   if (std::string why = EnterDirectory(around); !why.empty()) return why;
   if (std::string why = SetLimits(plan.limits); !why.empty()) return why;
-  if (!around.oom_score_adjustment.empty() &&
-      !WriteFile("/proc/self/oom_score_adj", around.oom_score_adjustment) &&
-      plan.oom_score_adjustment != 0) {
-    return WithErrno("cannot set oom_score_adj to " + around.oom_score_adjustment);
+  const std::string score = std::to_string(plan.oom_score_adjustment);
+  if (!WriteFile("/proc/self/oom_score_adj", score) && plan.oom_score_adjustment != 0) {
+    return WithErrno("cannot set oom_score_adj to " + score);
   }
   return BecomeIdentity(plan, around.identity);
 }
@@ -154,8 +153,7 @@ std::string StartInTask(const Surroundings& task, const AccessRequest& command, 
     if (std::string why = HandOver(streams, identity.user); !why.empty()) return why;
   }
   const auto execute = [&] {
-    std::string why =
-        JoinTask({plan, task.folder, identity, task.oom_score_adjustment}, streams, namespaces);
+    std::string why = JoinTask({plan, task.folder, identity}, streams, namespaces);
     if (why.empty() && terminal && ioctl(0, TIOCSCTTY, 0) != 0) {
       why = WithErrno("cannot use the terminal");
     }

@@ -16,7 +16,6 @@ struct Surroundings {
   const Plan& plan;
   const std::string& folder;  // of the task
   const Identity& identity;
-  std::string oom_score_adjustment;  // of what is started
 };
 
 // Each returns only by failing: what and why go to `report`, which is closed by success.

@@ -39,10 +39,7 @@ std::string EnterNewNetwork() {
 
 class ProcessWorkload final : public Workload {
  public:
-  ProcessWorkload(const Plan& plan, const std::string& folder)
-      : around_{plan, folder, identity_,
-                plan.oom_score_adjustment != 0 ? std::to_string(plan.oom_score_adjustment)
-                                               : ReadProcFile("/proc/self/oom_score_adj")} {}
+  ProcessWorkload(const Plan& plan, const std::string& folder) : around_{plan, folder, identity_} {}
 
   std::string Create(const Request& request, Created* created) override {
     const Plan& plan = around_.plan;

@@ -2,6 +2,7 @@
 #include <signal.h>
 #include <sys/stat.h>
 
+#include "base/oom_score.h"
 #include "process_fixture.h"
 
 namespace swarm::executor_process {
@@ -101,11 +102,13 @@ TEST_F(FieldsTest, Ulimits) {
 
 TEST_F(FieldsTest, OomScoreAdjustment) {
   container().set_oom_score_adj(321);
-  EXPECT_EQ(OutputOf("cat /proc/self/oom_score_adj"), "321\n");
+  EXPECT_EQ(OutputOf("cat /proc/self/oom_score_adj"),
+            std::to_string(base::TaskOomScore(321)) + "\n");
 }
 
-TEST_F(FieldsTest, TheSupervisorsOwnOomScoreIsNotTheTasks) {
-  EXPECT_EQ(OutputOf("cat /proc/self/oom_score_adj"), ReadText("/proc/self/oom_score_adj"));
+TEST_F(FieldsTest, ATaskIsKilledForMemoryBeforeSwarmd) {
+  const int own = std::stoi(ReadText("/proc/self/oom_score_adj"));
+  EXPECT_EQ(std::stoi(OutputOf("cat /proc/self/oom_score_adj")), std::clamp(own + 500, 0, 1000));
 }
 
 TEST_F(FieldsTest, Hostname) {

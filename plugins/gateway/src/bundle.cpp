@@ -17,7 +17,6 @@ namespace {
 constexpr std::size_t kLargestBundle = 15'000;
 constexpr std::size_t kLargestPemText = 100'000;
 constexpr std::size_t kMostCertificates = 10;
-constexpr Duration kLocalLifetime = std::chrono::days(90);
 
 Status BadBundle(std::string why) { return {Code::kInvalidArgument, std::move(why)}; }
 

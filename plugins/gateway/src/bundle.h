@@ -11,6 +11,9 @@
 
 namespace swarm::gateway {
 
+// Of a certificate of the local authority.
+inline constexpr Duration kLocalLifetime = std::chrono::days(90);
+
 struct Bundle {
   std::string pem;                 // the certificate, its chain in order, and the key
   std::vector<std::string> names;  // in lower case, wildcards too

@@ -12,6 +12,12 @@
 namespace swarm::gateway {
 namespace {
 
+// Providers change their APIs, and the distributions' lexicon is too old for some. pipx's default
+// folders are private to root, and lexicon does not run as root.
+constexpr const char* kInstallLexicon =
+    "`apt install pipx` and `PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx install "
+    "'dns-lexicon[full]'` on every manager";
+
 std::string SearchPath() {
   const char* path = std::getenv("PATH");
   return path != nullptr ? path : "/usr/local/bin:/usr/bin:/bin";
@@ -23,7 +29,7 @@ Status CheckInstalled() {
       return Status::Ok();
   }
   return {Code::kFailedPrecondition,
-          "the leader lacks the program lexicon: run `apt install lexicon` on every manager"};
+          std::string("the leader lacks the program lexicon: run ") + kInstallLexicon};
 }
 
 base::SpawnOptions LexiconWith(const api::StoredGatewaySettings& account) {
@@ -36,8 +42,7 @@ base::SpawnOptions LexiconWith(const api::StoredGatewaySettings& account) {
     options.command.insert(options.command.end(),
                            {"--reuid=65533", "--regid=65533", "--clear-groups"});
   // It reads files of settings in its working folder.
-  options.command.insert(options.command.end(), {"env", "--chdir=/", "timeout", "120", "lexicon",
-                                                 account.settings().dns_provider()});
+  options.command.insert(options.command.end(), {"env", "--chdir=/", "timeout", "120", "lexicon"});
   for (const char* name : {"https_proxy", "HTTPS_PROXY", "no_proxy", "NO_PROXY"}) {
     if (const char* value = std::getenv(name))
       options.environment.push_back(std::string(name) + "=" + value);
@@ -47,6 +52,30 @@ base::SpawnOptions LexiconWith(const api::StoredGatewaySettings& account) {
     options.environment.push_back(
         base::Join({name.starts_with("LEXICON_") ? name : prefix + name, value}, "="));
   return options;
+}
+
+struct LexiconOutcome {
+  bool succeeded = false;
+  std::string last_line;
+};
+
+Result<LexiconOutcome> RunLexicon(const AcmeSession& session,
+                                  const std::vector<std::string>& arguments) {
+  const base::Fd output = base::MemoryFile();
+  base::SpawnOptions options = LexiconWith(session.account());
+  options.command.insert(options.command.end(), arguments.begin(), arguments.end());
+  options.descriptors = {base::kDevNull, output.get(), output.get()};
+  const pid_t child = base::Spawn(std::move(options));
+  if (child < 0)
+    return Status(Code::kUnavailable,
+                  "the leader cannot start lexicon through util-linux's setpriv");
+  int status = -1;
+  while (waitpid(child, &status, WNOHANG) == 0) {
+    if (!session.Sleep(std::chrono::milliseconds(50)).ok()) base::WaitForChild(child, {});
+  }
+  const auto lines = base::SplitNonEmpty(base::ReadMemoryFile(output, 100'000), "\n");
+  std::string last = lines.empty() ? "no output" : lines.back();
+  return LexiconOutcome{status == 0, std::move(last)};
 }
 
 }  // namespace
@@ -68,27 +97,19 @@ Status CheckDnsSettings(const api::EnableAuthorityRequest& request) {
 Status ChangeChallengeRecord(const AcmeSession& session, const std::string& action,
                              const std::string& domain, const std::string& value) {
   SWARM_RETURN_IF_ERROR(CheckInstalled());
-  const base::Fd output = base::MemoryFile();
-  base::SpawnOptions options = LexiconWith(session.account());
-  options.command.insert(
-      options.command.end(),
-      {action, domain, "TXT", "--name=_acme-challenge." + domain + ".", "--content=" + value});
-  options.descriptors = {base::kDevNull, output.get(), output.get()};
-  const pid_t child = base::Spawn(std::move(options));
-  if (child < 0)
-    return {Code::kUnavailable, "the leader cannot start lexicon through util-linux's setpriv"};
-  int status = -1;
-  while (waitpid(child, &status, WNOHANG) == 0) {
-    if (!session.Sleep(std::chrono::milliseconds(50)).ok()) base::WaitForChild(child, {});
-  }
-  const auto lines = base::SplitNonEmpty(base::ReadMemoryFile(output, 100'000), "\n");
-  std::string last = lines.empty() ? "no output" : lines.back();
-  if (status == 0 && base::Trim(last) != "False") return Status::Ok();
+  SWARM_ASSIGN_OR_RETURN(
+      LexiconOutcome changed,
+      RunLexicon(session, {session.account().settings().dns_provider(), action, domain, "TXT",
+                           "--name=_acme-challenge." + domain + ".", "--content=" + value}));
+  if (changed.succeeded && base::Trim(changed.last_line) != "False") return Status::Ok();
   for (const auto& [name, secret] : session.account().credentials().dns())
-    absl::StrReplaceAll({{secret, "***"}, {http::Escape(secret), "***"}}, &last);
+    absl::StrReplaceAll({{secret, "***"}, {http::Escape(secret), "***"}}, &changed.last_line);
+  SWARM_ASSIGN_OR_RETURN(const LexiconOutcome version, RunLexicon(session, {"--version"}));
   return {Code::kUnavailable,
           "the DNS record was not written: check --dns and --dns-credentials (" +
-              base::StatusText(last, 300) + ")"};
+              base::StatusText(changed.last_line, 300) + "). The leader has " +
+              (version.succeeded ? base::StatusText(version.last_line, 40) : "a broken lexicon") +
+              ". If the provider needs a newer one, run " + kInstallLexicon};
 }
 
 }  // namespace swarm::gateway

@@ -113,6 +113,15 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
   }
 }
 
+bool ForgetFutureOrders(Millis now, api::StoredHost* host, api::StoredGatewayState* account) {
+  // With a right clock, both buckets are full again within hours.
+  const bool of_host = host->orders().failures_refilled_at() > now + kDay;
+  const bool of_account = account->orders_refilled_at() > now + kDay;
+  if (of_host) host->clear_orders();
+  if (of_account) account->clear_orders_refilled_at();
+  return of_host || of_account;
+}
+
 void HostReached(api::StoredHost* host) {
   if (!host->orders().unreachable()) return;
   host->mutable_orders()->clear_unreachable();

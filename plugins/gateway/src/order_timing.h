@@ -40,6 +40,9 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
 
 // A probe has succeeded after one that has failed.
 void HostReached(api::StoredHost* host);
+// Forgets orders that were made while the clock was far ahead, because they would delay the next
+// order until that date. Returns whether there were any.
+bool ForgetFutureOrders(Millis now, api::StoredHost* host, api::StoredGatewayState* account);
 
 // It is renewed when a third of its time is left.
 api::StoredHost::Certificate StoredFormOf(const Bundle& bundle, Millis now);

@@ -5,6 +5,7 @@
 
 #include "pki/web_server.h"
 #include "site_routes.h"
+#include "swarm/times.h"
 
 namespace swarm::gateway {
 namespace {
@@ -22,6 +23,8 @@ constexpr Millis kProbeEvery = 30 * kSecond;
 constexpr Millis kOwnWarning = 14 * kDay;
 // The wall clock may be set, so no timer is longer.
 constexpr Millis kLongestSleep = kMinute;
+// The clocks of two leaders may differ by this much. Certificates are dated back by more.
+constexpr Millis kClockTolerance = 10 * kMinute;
 
 }  // namespace
 
@@ -120,6 +123,10 @@ void SiteKeeper::Step() {
   stepping_soon_ = false;
   timer_.reset();
   const Millis now = ToMillis(context_.Now());
+  // The clock was set back, so the planned times may lie far ahead.
+  if (std::exchange(last_step_, now) > now + kClockTolerance) {
+    for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
+  }
   for (certificates_in_step_ = 0; !unread_secrets_.empty(); ++certificates_in_step_) {
     if (certificates_in_step_ == kCertificatesPerStep) return StepSoon();
     const std::string id = unread_secrets_.extract(unread_secrets_.begin()).value();
@@ -157,6 +164,7 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   Host& host = hosts_[name];
   host.stored.set_host(name);
   host.shown.Clear();
+  if (ForgetFutureOrders(now, &host.stored, &state_)) unsaved_hosts_.insert(name);
   api::Site site;
   site.set_host(name);
   const SiteNeeds needs = AddRoutes(*context_.Read(), claims->second, &site);
@@ -244,14 +252,21 @@ const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::
 }
 
 Status SiteKeeper::RenewLocal(Host* host, Millis now) {
-  if (now < host->stored.local().renew_at()) return Status::Ok();
+  const api::StoredHost::Certificate& local = host->stored.local();
+  const Millis signed_at = local.ends_at() - ToMillis(WallTime(kLocalLifetime));
+  // A certificate that was signed while the clock was ahead is not valid yet.
+  if (now < local.renew_at() && signed_at <= now + kClockTolerance) return Status::Ok();
   ++certificates_in_step_;
   if (!root_ && state_.root_key().empty()) {
     if (IsUnreadable(*context_.Read(), kStateRecord, ""))
       return {Code::kDataLoss, "its record cannot be read: see `swarmctl problem ls`"};
     // Browsers confuse roots of one name, and a user may trust those of several clusters.
     const std::string name = "swarmd local authority " + context_.NewId().substr(0, 8);
-    SWARM_ASSIGN_OR_RETURN(root_, pki::RootCa::Create(context_.Now(), name));
+    // Users install the root, so it must stay valid if the clock turns out to be ahead now.
+    WallTime begin = context_.Now();
+    if (const auto cluster = context_.Read()->Get<pb::Cluster>(context_.host().node().cluster_id))
+      begin = std::min(begin, ToWallTime(cluster->meta().created_at()));
+    SWARM_ASSIGN_OR_RETURN(root_, pki::RootCa::Create(begin, name));
     state_.set_root_certificate(root_->roots_pem());
     state_.set_root_key(root_->KeyPem());
   } else if (!root_) {

@@ -122,6 +122,7 @@ class SiteKeeper final : public ComponentLogic {
         Write(std::move(done));
       }};
 
+  Millis last_step_ = 0;
   bool stepping_soon_ = false;
   std::unique_ptr<Timer> timer_;
   SiteFeed feed_;

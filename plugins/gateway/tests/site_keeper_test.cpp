@@ -245,6 +245,22 @@ TEST_F(SiteKeeperTest, ALocalCertificateOutlivesTheLeaderAndIsRenewed) {
   EXPECT_EQ(world_.view()->Count(Table::kSecret), 1u);
 }
 
+TEST_F(SiteKeeperTest, AClockThatWasAheadLeavesNoFutureCertificateAndDelaysNoOrder) {
+  world_.AddCluster();
+  world_.context().node_info.cluster_id = "cluster";
+  ASSERT_TRUE(Enable().ok());
+  world_.machine().JumpClock(365 * 24h);
+  Serve("web", "shop.test:80");
+  End({.error = "the authority's certificate has ended already"});
+  world_.machine().JumpClock(-365 * 24h);
+  Pass(61s);
+  const auto leaf =
+      pki::ParseCertificates(EncodePem(pki::DecodePem(Served("shop.test")).blocks[0]));
+  EXPECT_EQ(pki::VerifyChain(*leaf, *pki::ParseCertificates(keeper_->local_root()), Now()).status(),
+            Status::Ok());
+  EXPECT_EQ(authority_.orders, 2);
+}
+
 TEST_F(SiteKeeperTest, TheOlderServiceKeepsADomain) {
   Serve("old", "shop.test:80", "a");
   Serve("new", "shop.test:80", "b");

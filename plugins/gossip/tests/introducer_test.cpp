@@ -7,9 +7,12 @@
 
 #include <map>
 
+#include "backup/restore_record.h"
+#include "constraint/needs.h"
 #include "fakes/world.h"
 #include "gossip/address.h"
 #include "gossip/frame.h"
+#include "gossip/manager_notice.h"
 
 namespace swarm::gossip {
 namespace {
@@ -73,6 +76,7 @@ class Engines final {
   }
 
   std::map<std::string, Engine> all;
+  std::vector<std::string> packets;  // "address: text"
   int joins = 0;
   int asked = 0;
   bool deaf = false;
@@ -112,6 +116,9 @@ class TableDialer final : public Dialer {
     loop_.Post([answers = std::move(answers), done = std::move(done)]() mutable {
       done(std::move(answers));
     });
+  }
+  void Send(const Question& packet) noexcept override {
+    engines_.packets.push_back(packet.address + ": " + packet.frame);
   }
 
  private:
@@ -159,6 +166,74 @@ TEST_F(IntroducerTest, EnginesLearnOfEachOther) {
   EXPECT_TRUE(world_.Until([this] { return engines_.AllKnowEachOther(); }, 2s));
   // With their attachments, so that networks need not wait for a second meeting.
   EXPECT_FALSE(engines_.told_attachments.empty());
+}
+
+class AbsentWorkerTest : public IntroducerTest {
+ protected:
+  AbsentWorkerTest() {
+    world_.context().node_info.node_id = "10.1.0.1";
+    world_.context().node_info.advertise_address = "10.1.0.1:4242";
+    for (const char* address : {"10.1.0.1", "10.1.0.2", "10.1.0.3"}) AddEngine(address);
+    Start();
+    SetState("10.1.0.2", pb::NodeStatus::DOWN);
+  }
+  void SetState(const std::string& id, pb::NodeStatus::State state) {
+    world_.sim().RunFor(1s);
+    world_.EditNode(id, [state](pb::Node& node) {
+      node.mutable_status()->set_state(state);
+      auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
+      labels[std::string(constraint::kAgentVersionLabel)] = "1";
+    });
+    world_.sim().RunFor(1s);
+  }
+  std::vector<std::string> NextPackets() {
+    engines_.packets.clear();
+    world_.sim().RunFor(10s);
+    return engines_.packets;
+  }
+};
+
+TEST_F(AbsentWorkerTest, ItIsToldTheLeadersAddressUntilItReturns) {
+  EXPECT_EQ(NextPackets(),
+            std::vector<std::string>{"10.1.0.2: swarmd-manager 10.1.0.2 10.1.0.1:4242"});
+  SetState("10.1.0.2", pb::NodeStatus::READY);
+  EXPECT_TRUE(NextPackets().empty());
+}
+
+TEST_F(AbsentWorkerTest, ALeaderThatMayBeACopyCallsNobody) {
+  SetState("10.1.0.3", pb::NodeStatus::DOWN);
+  AddEngine("10.1.0.4");
+  EXPECT_TRUE(NextPackets().empty());
+  SetState("10.1.0.3", pb::NodeStatus::READY);
+  EXPECT_EQ(NextPackets().size(), 1U);
+}
+
+TEST_F(AbsentWorkerTest, ARestoredLeaderCallsNobodyUntilAFormerNodeFollowsIt) {
+  world_.Write([](Transaction& tx) {
+    auto kind = std::make_shared<pb::Extension>();
+    kind->set_id(backup::kRestoreId);
+    kind->mutable_annotations()->set_name(backup::kRestoreKind);
+    SWARM_RETURN_IF_ERROR(tx.Create(std::move(kind)));
+    auto record = std::make_shared<pb::Resource>();
+    record->set_id(backup::kRestoreId);
+    record->set_kind(backup::kRestoreKind);
+    record->mutable_annotations()->set_name("restore");
+    return tx.Create(std::move(record));
+  });
+  world_.sim().RunFor(1s);
+  AddEngine("10.1.0.4");
+  SetState("10.1.0.3", pb::NodeStatus::DOWN);
+  EXPECT_TRUE(NextPackets().empty());
+  SetState("10.1.0.3", pb::NodeStatus::READY);
+  EXPECT_EQ(NextPackets().size(), 1U);
+}
+
+TEST(ManagerNoticeTest, OnlyAWholeNoticeIsRead) {
+  EXPECT_EQ(ManagerNotice::Decode(ManagerNotice{"id", "[2001:db8::1]:4242"}.Encode())->address,
+            "[2001:db8::1]:4242");
+  for (const char* bad :
+       {"", "swarmd-manager ", "swarmd-manager id", "swarmd-manager id unix:///a"})
+    EXPECT_FALSE(ManagerNotice::Decode(bad)) << bad;
 }
 
 TEST_F(IntroducerTest, ALateEngineIsIntroducedWhenItBecomesReady) {

@@ -100,10 +100,7 @@ class WorkerTest(ProblemRig):
         self.cure("node/silent", "n2")
 
     def move_the_manager(self):
-        self.kill_node(1)
-        shell("ip='ip -n h1'; $ip addr flush dev eth0; $ip addr add 10.77.0.11/24 dev eth0;"
-              "$ip route add default via 10.77.0.254")
-        self.start_node(1)
+        self.renumber({1: "10.77.0.11"})
         self.cure("node/down", "address has changed", "now uses the manager at 10.77.0.11")
 
     def clone(self):
@@ -123,6 +120,40 @@ class WorkerTest(ProblemRig):
             step()
         self.await_no_problems()
         self.clone()
+
+
+class AddressesTest(ProblemRig):
+    def drop_large_packets(self):
+        for number in 1, 2, 3:
+            shell(f"ip -n h{number} link set eth0 gso_max_segs 1")
+            self.drop(number, "meta length gt 1300")
+        self.ctl("config", "create", "large", "-", data=os.urandom(100_000))
+        for number in 1, 2, 3:
+            self.assertIn("large", self.ctl("config", "ls", at=number))
+            self.drop_nothing(number)
+
+    def move_the_managers_while_the_worker_is_off(self):
+        self.cut_power(4)
+        for number in 1, 2, 3:
+            self.renumber({number: f"10.77.0.1{number}"})
+            until(lambda: all(f"10.77.0.1{number}:" in Path(f"n{each}/state.json").read_text()
+                              for each in (1, 2, 3)))
+        self.restore_power(4)
+        until(lambda: "10.77.0.13:" in Path("n4/state.json").read_text())
+
+    def move_all_managers_at_once(self):
+        self.renumber({number: f"10.77.0.2{number}" for number in (1, 2, 3)})
+        until(lambda: "run `swarmctl join ADDRESS`" in Path("n4.log").read_text())
+        self.cure("cluster/missing", "n1 has changed from 10.77.0.11:4242 to 10.77.0.21:4242", "level=",
+                  fix=lambda: self.renumber({number: f"10.77.0.1{number}" for number in (1, 2, 3)}))
+
+    def test(self):
+        self.make_cluster(4)
+        for step in (self.drop_large_packets, self.move_the_managers_while_the_worker_is_off,
+                     self.move_all_managers_at_once):
+            self.await_no_problems()
+            step()
+        self.await_no_problems()
 
 
 class ManagersTest(ProblemRig):
@@ -211,6 +242,7 @@ class MachineTest(ProblemRig):
     def use_up_the_memory(self):
         Path("meminfo").write_text("MemTotal: 2000000 kB\nMemFree: 20000 kB\nMemAvailable: 50000 kB\n")
         shell("mount --bind meminfo /proc/meminfo")
+        self.await_problem("node/low-memory", "uses the most memory", 150)
         self.cure("node/low-memory", "only 48 of 1953 MiB", "shop_web",
                   fix=lambda: shell("umount -l /proc/meminfo"))
 

@@ -19,6 +19,7 @@ NOTICES = {
     "lib/policy/automation/src/author.cpp": [WRITE, WRITE],
     "plugins/agent/src/connecting.cpp": [NO_LEADER],
     "plugins/agent/src/log_reader.cpp": ["a client reads logs too slowly, and is told so"],
+    "plugins/agent/src/manager_search.cpp": [NO_LEADER],
     "plugins/agent/src/node_monitor.cpp": ["the condition is a problem itself"],
     "plugins/agent/src/worker_restarts.cpp": [NO_LEADER, NO_LEADER],
     "plugins/ca/src/authority.cpp": [CLIENT],

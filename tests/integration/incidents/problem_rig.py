@@ -50,6 +50,15 @@ class ProblemRig(IncidentRig):
         self.kill_node(number)
         self.start_node(number, *flags)
 
+    def renumber(self, addresses):
+        """Restarts these nodes together, each with its new address."""
+        for number, address in addresses.items():
+            self.kill_node(number)
+            shell(f"ip='ip -n h{number}'; $ip addr flush dev eth0; $ip addr add {address}/24 dev eth0;"
+                  "$ip route add default via 10.77.0.254")
+        for number in addresses:
+            self.start_node(number)
+
     def configure(self, number, plugins):
         """Restarts the node with these entries beside its executor."""
         executor = {"use": "oci", "cgroup_parent": f"{self.home.name}-{number}",

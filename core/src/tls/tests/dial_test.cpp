@@ -1,6 +1,7 @@
 #include "tls/dial.h"
 
 #include <gtest/gtest.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 
 #include <future>
@@ -53,6 +54,18 @@ class DialTest : public testing::Test {
   std::list<tcp::acceptor> listeners_;
   std::list<tcp::socket> fillers_;
 };
+
+TEST(ListenTest, AListenerThatOtherMachinesReachAsksForSmallPackets) {
+  const auto segment_size = [](const std::string& host) {
+    const Result<Fd> listener = ListenTcp({host, "0"});
+    int size = 0;
+    socklen_t length = sizeof size;
+    getsockopt(listener->get(), IPPROTO_TCP, TCP_MAXSEG, &size, &length);
+    return size;
+  };
+  EXPECT_EQ(segment_size("0.0.0.0"), 1220);
+  EXPECT_NE(segment_size("127.0.0.1"), 1220);
+}
 
 TEST_F(DialTest, SilentAndRefusingAddressesArePassedOver) {
   const tcp::endpoint working = Listening();

@@ -8,6 +8,7 @@
 #include <charconv>
 #include <cstdlib>
 
+#include "base/oom_score.h"
 #include "base/open_files.h"
 #include "base/strings.h"
 #include "supervisor/proc_stat.h"
@@ -185,7 +186,7 @@ Status SetUpIdentity(const pb::ContainerSpec& container, const NodeRules& rules,
 Status SetUpLimits(const pb::Task& task, const NodeRules& rules, Plan* plan) {
   const pb::ContainerSpec& container = task.spec().container();
   const pb::ResourceRequirements& resources = task.spec().resources();
-  plan->oom_score_adjustment = container.oom_score_adj();
+  plan->oom_score_adjustment = base::TaskOomScore(container.oom_score_adj());
   ResourceLimits limits;
   limits.memory = resources.limits().memory_bytes();
   limits.nano_cpus = resources.limits().nano_cpus();

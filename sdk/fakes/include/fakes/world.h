@@ -31,6 +31,7 @@ class World {
 
   Simulation& sim() { return sim_; }
   Runtime& runtime() { return machine_.runtime(); }
+  Machine& machine() { return machine_; }
   ReferenceStore& store() { return store_; }
   ViewPtr view() { return store_.Read(); }
 

@@ -1,0 +1,56 @@
+#include "base/oom_score.h"
+
+#include <fcntl.h>
+
+#include <algorithm>
+#include <cstdlib>
+#include <string>
+
+#include "base/fd.h"
+#include "base/strings.h"
+
+namespace swarm::base {
+namespace {
+
+// With this lead, swarmd is killed before a task only if it has half of the memory. The packaged
+// unit has the same number.
+constexpr std::int64_t kLead = 500;
+constexpr std::int64_t kHighest = 1000;
+
+std::string ReadOfProcess(const std::string& process, const std::string& file) {
+  const Fd in(open(("/proc/" + process + "/" + file).c_str(), O_RDONLY | O_CLOEXEC));
+  return in ? ReadAll(in.get()) : "";
+}
+
+std::int64_t OwnOomScore() {
+  return std::strtoll(ReadOfProcess("self", "oom_score_adj").c_str(), nullptr, 10);
+}
+
+void SetOomScore(const std::string& process, std::int64_t score) {
+  const Fd out(open(("/proc/" + process + "/oom_score_adj").c_str(), O_WRONLY | O_CLOEXEC));
+  if (out) (void)WriteAll(out.get(), std::to_string(score));
+}
+
+// The parent comes first, so a child that the list lacks has inherited the new value.
+void SetOomScoreOfTree(const std::string& process, std::int64_t score) {
+  SetOomScore(process, score);
+  const std::string children = ReadOfProcess(process, "task/" + process + "/children");
+  for (const std::string& child : SplitNonEmpty(children, " ")) SetOomScoreOfTree(child, score);
+}
+
+}  // namespace
+
+void ProtectFromOomKiller() {
+  if (OwnOomScore() == 0) SetOomScore("self", -kLead);
+}
+
+std::int64_t TaskOomScore(std::int64_t requested) {
+  if (requested < -kHighest || requested > kHighest) return requested;  // the kernel refuses it
+  return std::min(requested + std::max<std::int64_t>(OwnOomScore() + kLead, 0), kHighest);
+}
+
+void UnprotectFromOomKiller(pid_t child) {
+  if (child > 0) SetOomScoreOfTree(std::to_string(child), TaskOomScore(0));
+}
+
+}  // namespace swarm::base
