@@ -235,12 +235,13 @@ TEST_F(VolumeStoreTest, AFolderThatIsGoneIsListedOnlyInTmp) {
   EXPECT_TRUE(store().List().contains("/tmp/no/such/folder"));
 }
 
+// The executor sweeps its own folder when it starts, so this test has another one.
 TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
-  EXPECT_EQ(Sh("mkdir -p uploads volumes/.swarm-tmp-{a,b}/sub; touch uploads/file\n"
-               "mount --bind uploads volumes/.swarm-tmp-a/sub\n" +
+  EXPECT_EQ(Sh("mkdir -p uploads store/.swarm-tmp-{a,b}/sub; touch uploads/file\n"
+               "mount --bind uploads store/.swarm-tmp-a/sub\n" +
                test::BuildDirectory() +
-               "/bin/swarm-volume sweep volumes 3>&1 | cat\n"
-               "umount volumes/.swarm-tmp-a/sub; ls uploads; ls -A volumes"),
+               "/bin/swarm-volume sweep store 3>&1 | cat\n"
+               "umount store/.swarm-tmp-a/sub; ls uploads; ls -A store"),
             "file\n.swarm-tmp-a\n");
 }
 

@@ -248,6 +248,7 @@ TEST_F(SiteKeeperTest, ALocalCertificateOutlivesTheLeaderAndIsRenewed) {
 TEST_F(SiteKeeperTest, AClockThatWasAheadLeavesNoFutureCertificateAndDelaysNoOrder) {
   world_.AddCluster();
   world_.context().node_info.cluster_id = "cluster";
+  Lead();
   ASSERT_TRUE(Enable().ok());
   world_.machine().JumpClock(365 * 24h);
   Serve("web", "shop.test:80");
