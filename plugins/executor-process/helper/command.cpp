@@ -32,7 +32,9 @@ std::string Settle(const Surroundings& around) {
   if (std::string why = EnterDirectory(around); !why.empty()) return why;
   if (std::string why = SetLimits(plan.limits); !why.empty()) return why;
   const std::string score = std::to_string(plan.oom_score_adjustment);
-  if (!WriteFile("/proc/self/oom_score_adj", score) && plan.oom_score_adjustment != 0) {
+  // Ordinary tasks have a score too, and must also start where /proc is read-only.
+  const bool required = plan.oom_score_adjustment < 0 || plan.oom_score_adjustment > 1000;
+  if (!WriteFile("/proc/self/oom_score_adj", score) && required) {
     return WithErrno("cannot set oom_score_adj to " + score);
   }
   return BecomeIdentity(plan, around.identity);
