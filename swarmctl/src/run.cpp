@@ -18,6 +18,7 @@
 #include "machines/install_commands.h"
 #include "machines/upgrade_command.h"
 #include "monitoring/usage.h"
+#include "nodes/retire_command.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
 #include "run/run_command.h"
@@ -85,6 +86,7 @@ Command CompiledCommands(const std::string& program) {
       {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
       {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
   AddCommand(GroupOf(root, "node"), NodeAddCommand());
+  AddCommand(GroupOf(root, "node"), NodeRetireCommand());
   AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
   AddCompiledCommands(root);
   return root;

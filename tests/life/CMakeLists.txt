@@ -69,6 +69,8 @@ life_suite(life_passwords_test faults --machines mmmw PLAY ${passwords})
 life_suite(life_backups_test faults --machines mmm PLAY open_shop keep_backups:shorten:kill_swarmd:n1
   keep_backups:remove:power_cut:n2 keep_backups:leave_out:no_space:n3 keep_backups:foreign_reader:reboot:n1
   keep_backups:remove_with_volumes:cut_link:n2)
+life_suite(life_replacements_test faults --machines mmm PLAY open_shop replace_manager:n1:alive replace_manager:n2:dead
+  replace_manager:n3:reinstalled)
 life_suite(life_chat_test faults --machines mmm PLAY open_shop busy_minutes:30)
 life_suite(life_races_test faults --machines mmm PLAY open_shop race:1 race:2 race:3 race:4 race:5 race:6)
 function(life_sweep victim role machines)

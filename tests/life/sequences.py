@@ -11,6 +11,7 @@ import faults  # noqa: F401
 import outages  # noqa: F401
 import passwords  # noqa: F401
 import races  # noqa: F401
+import replacements  # noqa: F401
 import writer_steps
 from steps import NODE, STEPS, Kind, Step
 

@@ -341,6 +341,14 @@ void Node::Life::OnUnknownAuthority(const Status& why) {
 void Node::Life::OnExpelled() {
   // A manager whose group works hears of its removal from that.
   if (HasLeader() || role_.expelled) return;
+  // A manager that starts after its removal has no log to go on with, so it frees its machine.
+  if (identity_.role == pb::MANAGER && !service_.ready() && !config_.node.safe_mode) {
+    logger_.Warn(
+        "this node was removed from its cluster, and leaves it now. It keeps its volumes, and "
+        "`swarmctl join` lets it join again");
+    return Submit(std::make_shared<MembershipRequest>(
+        MembershipRequest{MembershipRequest::kLeave, [](const Status&) {}}));
+  }
   const Status why(
       Code::kFailedPrecondition,
       "this node was removed from its cluster, which gives it no more tasks. A restore does that "

@@ -135,6 +135,7 @@ class Node::Life final : public AgentEvents, public std::enable_shared_from_this
   bool IsRecorded(const pb::Node& node) const;
   void OnUnknownAuthority(const Status& why);
   void OnExpelled();
+  bool WasTakenOutOfGroup(const Status& why) const;
 
   // managing.cpp carries out what role.h decides.
   void OnRole(const RoleEvent& event);

@@ -137,6 +137,9 @@ void Node::Life::OnManagerStarted(const Status& status) {
   const Status why = status.WithContext("manager stopped");
   // A manager that may have become a member of a group keeps its data.
   if (first && HasLog() && !config_.join.address.empty()) return Fail(why);
+  // A manager that was taken out of its group keeps its certificate until it gets a worker's. It
+  // has to run, or nobody could tell it to leave or to join.
+  const bool stays_as_worker = first && WasTakenOutOfGroup(status);
   if (first && state_.enters_new_cluster())
     logger_.Error("this node could not enter the cluster", {{"error", why.message()}});
   // The root's key is only in memory, so these certificates could found no usable cluster later.
@@ -145,17 +148,27 @@ void Node::Life::OnManagerStarted(const Status& status) {
     if (!removed.ok())
       logger_.Warn("the certificates of the failed start stay", {{"error", removed.message()}});
   }
-  if (first) return OnMembership({MembershipEvent::kManagerFailed, why});
+  if (first && !stays_as_worker) return OnMembership({MembershipEvent::kManagerFailed, why});
   if (state_.restarting) {
     addresses_.Load();
     const std::string hint = "\nhint: the new cluster is tried again, with the former addresses";
     OnMembership({MembershipEvent::kManagerFailed, {why.code(), why.message() + hint}});
   }
   OnRole({RoleEvent::kNotStarted});
+  if (first) StartExecutors(0);
   if (role_.phase != RolePhase::kRetrying) return;
   logger_.Error("this node cannot become a manager yet; it works on as a worker",
                 {{"error", status.message()},
                  {"retry_in_s", std::to_string(PhaseLimit(role_) / std::chrono::seconds(1))}});
+}
+
+// `why` is the reason why the manager has not started.
+bool Node::Life::WasTakenOutOfGroup(const Status& why) const {
+  if (just_joined_ || config_.node.safe_mode || HasLog()) return false;
+  if (why.cause() == Cause::kNodeRemoved) return true;
+  // The managers that it knows may be gone too.
+  const bool unanswered = why.code() == Code::kUnavailable || why.code() == Code::kDeadlineExceeded;
+  return unanswered && !departure_.KeptLogs().empty();
 }
 
 // The control socket stays, to tell callers that no manager runs here.

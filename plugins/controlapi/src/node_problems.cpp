@@ -90,10 +90,7 @@ class NodeReview {
       detail +=
           ". Its machine answers, so its swarmd is stopped or cannot connect to " + facts_.address;
     }
-    detail += ". If the machine is gone for good, run ";
-    if (node_.spec().desired_role() == pb::MANAGER)
-      detail += "`swarmctl node demote " + argument_ + "`, then ";
-    detail += "`swarmctl node remove " + argument_ + "`";
+    detail += ". If the machine is gone for good, run `swarmctl node retire " + argument_ + "`";
     AdviseReconnecting(Add(ProblemKey("node", node_.id(), "down"), "is down", std::move(detail),
                            "is ready again"));
   }

@@ -112,7 +112,7 @@ void MembershipService::Join(std::string node_id, const std::string& remote_addr
 
 // It has to be reached where it says, or the group would get a member that never answers.
 void MembershipService::CheckJoiner(std::shared_ptr<Joiner> joiner) {
-  Result<std::shared_ptr<Channel>> channel = parts_->dial(joiner->address);
+  Result<std::shared_ptr<Channel>> channel = parts_->dial(joiner->address, joiner->node_id);
   const auto refuse = [self = shared_from_this(), joiner](const Status& why) {
     self->Refuse(
         joiner,

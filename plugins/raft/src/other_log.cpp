@@ -19,7 +19,7 @@ Status CannotReturn(const std::string& why, const consensus::Options& options) {
 
 void IdentifyLog(const PeerParts& parts, const std::string& address,
                  Function<void(const Result<LogIdentity>&)> done) {
-  const Result<std::shared_ptr<Channel>> channel = parts.dial(address);
+  const Result<std::shared_ptr<Channel>> channel = parts.dial(address, kAnyManager);
   if (!channel.ok()) return done(channel.status());
   CallOptions options;
   options.timeout = std::chrono::seconds(3);

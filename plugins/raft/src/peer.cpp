@@ -25,6 +25,7 @@ constexpr Duration kPieceTimeout = std::chrono::seconds(30);
 // For a whole snapshot in one message.
 constexpr Duration kWholeTimeout = std::chrono::minutes(4);
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
+constexpr Duration kQuestionPause = std::chrono::seconds(5);
 constexpr std::size_t kMaxQueued = 4096;
 // What appends are joined up to; well below what peers take.
 constexpr std::size_t kMaxJoinedBytes = 1 << 20;
@@ -132,9 +133,11 @@ class SnapshotStream : public std::enable_shared_from_this<SnapshotStream> {
   Function<void(Status)> done_;
 };
 
-Result<std::shared_ptr<Channel>> DialManager(Network& network, const std::string& address) {
+Result<std::shared_ptr<Channel>> DialManager(Network& network, const std::string& address,
+                                             const std::string& node_id) {
   DialOptions options;
-  options.server_name = "swarm-manager";
+  // Every certificate has its node's ID among its names, also that of a Docker Engine.
+  options.server_name = node_id.empty() ? "swarm-manager" : node_id;
   return network.Dial(address, std::move(options));
 }
 
@@ -143,14 +146,18 @@ void Enqueue(std::deque<Message>& queue, Message message) {
   queue.push_back(std::move(message));
 }
 
-Peer::Peer(RaftId id, std::string address, std::shared_ptr<PeerParts> parts)
-    : id_(id), parts_(std::move(parts)), address_(std::move(address)) {}
+Peer::Peer(RaftId id, std::string address, std::string node_id, std::shared_ptr<PeerParts> parts)
+    : id_(id),
+      parts_(std::move(parts)),
+      address_(std::move(address)),
+      node_id_(std::move(node_id)) {}
 
-void Peer::SetAddress(std::string address) {
+void Peer::SetAddress(std::string address, std::string node_id) {
   std::shared_ptr<Channel> dropped;  // its end may call back
   const std::lock_guard lock(mutex_);
-  if (address == address_) return;
+  if (address == address_ && node_id == node_id_) return;
   address_ = std::move(address);
+  node_id_ = std::move(node_id);
   dropped.swap(channel_);
 }
 
@@ -162,10 +169,11 @@ void Peer::Stop() {
 Result<std::shared_ptr<Channel>> Peer::Connect(std::unique_lock<std::mutex>& lock) {
   if (channel_) return channel_;
   const std::string address = address_;
+  const std::string node_id = node_id_;
   lock.unlock();
-  Result<std::shared_ptr<Channel>> dialled = parts_->dial(address);
+  Result<std::shared_ptr<Channel>> dialled = parts_->dial(address, node_id);
   lock.lock();
-  if (dialled.ok() && address == address_) channel_ = *dialled;
+  if (dialled.ok() && address == address_ && node_id == node_id_) channel_ = *dialled;
   return dialled;
 }
 
@@ -173,6 +181,15 @@ std::shared_ptr<Channel> Peer::channel() {
   std::unique_lock lock(mutex_);
   const Result<std::shared_ptr<Channel>> connected = Connect(lock);
   return connected.ok() ? *connected : nullptr;
+}
+
+std::shared_ptr<Channel> Peer::NewChannel() {
+  std::unique_lock lock(mutex_);
+  const std::string address = address_;
+  const std::string node_id = node_id_;
+  lock.unlock();
+  const Result<std::shared_ptr<Channel>> dialled = parts_->dial(address, node_id);
+  return dialled.ok() ? *dialled : nullptr;
 }
 
 std::string Peer::address() {
@@ -183,6 +200,7 @@ std::string Peer::address() {
 // Heartbeats are sent all the time, so they also notice a snapshot that stands still.
 void Peer::Send(Message message) {
   if (message.type == MessageType::kSnapshot) return SendSnapshot(std::move(message));
+  AskWhoeverIsThere(message);
   if (message.type == MessageType::kPreVote) RedialIfRefused();
   std::unique_lock lock(mutex_);
   if (stopped_) return;
@@ -226,8 +244,36 @@ void Peer::SendUnary(const std::shared_ptr<Channel>& channel, Message message) {
       });
 }
 
+// Another manager at the member's address may be the only one left that can tell this manager of
+// its removal, or of a restore. Its answer says nothing about whether the member is reachable.
+void Peer::AskWhoeverIsThere(const Message& message) {
+  if (message.type != MessageType::kHeartbeat && message.type != MessageType::kPreVote &&
+      message.type != MessageType::kVote)
+    return;
+  const SteadyTime now = parts_->clock->SteadyNow();
+  {
+    const std::lock_guard lock(mutex_);
+    if (stopped_ || !wrong_node_possible_ || node_id_.empty() || now < next_question_) return;
+    next_question_ = now + kQuestionPause;
+  }
+  const Result<std::shared_ptr<Channel>> channel = parts_->dial(address(), kAnyManager);
+  if (!channel.ok()) return;
+  pb::ProcessRaftMessageRequest request;
+  *request.mutable_message() = ToWire(message);
+  CallOptions options;
+  options.timeout = kSendTimeout;
+  CallUnary<pb::ProcessRaftMessageResponse>(
+      **channel, kProcess, std::move(options), std::move(request),
+      [self = shared_from_this(), held = *channel](auto reply) {
+        if (SaysRemoved(reply.status()) || IsOtherLog(reply.status())) self->Tell(reply.status());
+      });
+}
+
 // [mutex_]
-void Peer::Note(const Status& outcome) { last_try_ = outcome.code(); }
+void Peer::Note(const Status& outcome) {
+  last_try_ = outcome.code();
+  wrong_node_possible_ = last_try_ == Code::kUnavailable && outcome.cause() == Cause::kNotConnected;
+}
 
 void Peer::Heard() {
   std::shared_ptr<Channel> dropped;  // its end may call back

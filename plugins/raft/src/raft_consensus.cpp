@@ -61,8 +61,8 @@ RaftConsensus::RaftConsensus(Runtime& runtime, MemberOptions options, Logger log
   if (around_->network == nullptr) return;
   peers_ = std::make_shared<PeerParts>();
   peers_->events = EventsFor(driver_);
-  peers_->dial = [around = around_](const std::string& address) {
-    return DialManager(*around->network, address);
+  peers_->dial = [around = around_](const std::string& address, const std::string& node_id) {
+    return DialManager(*around->network, address, node_id);
   };
   peers_->clock = &runtime.clock();
   transport_ = std::make_shared<RpcTransport>(peers_, options_.log.join_address);
@@ -175,7 +175,7 @@ Status RaftConsensus::AskToJoin(Router* router, const std::string& manager,
             "attempted to join raft cluster without knowing own address\nset listen.advertise to "
             "host:port as the other managers reach it"};
   }
-  SWARM_ASSIGN_OR_RETURN(std::shared_ptr<Channel> channel, peers_->dial(manager));
+  SWARM_ASSIGN_OR_RETURN(std::shared_ptr<Channel> channel, peers_->dial(manager, kAnyManager));
   return joining_->Begin(
       router, std::move(channel), options_.log.address,
       [this, done = std::move(done)](Result<JoinResponse> response) mutable {

@@ -257,6 +257,11 @@ void Receiver::Process(const CallContext& context, raftpb::Message wire,
   if (RaftId(wire.to()) != table.self() && table.log_id() != 0 && !table.IsMember(from))
     return done(AnswerFormerGroup(wire));
   if (table.IsRemoved(from)) return done(MemberRemoved());
+  // The sender would take an OK for a sign that the other member lives.
+  if (RaftId(wire.to()) != table.self() && table.self() != kNobody) {
+    return done(Status(Code::kFailedPrecondition,
+                       "this manager is not the raft member " + base::FormatHex(wire.to())));
+  }
   std::optional<Message> message = FromWire(std::move(wire));
   // Forwarded proposals are never taken: a leader would not know whom to tell.
   if (!message || message->type == MessageType::kProposal || message->to != table.self()) {

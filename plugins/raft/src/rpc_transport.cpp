@@ -12,7 +12,7 @@ constexpr std::size_t kMaxStrangers = 16;
 
 void RpcTransport::SetMembers(const std::vector<docker::swarmkit::v1::RaftMember>& members) {
   std::map<RaftId, std::shared_ptr<Peer>> gone;
-  std::vector<std::pair<std::shared_ptr<Peer>, std::string>> kept;
+  std::vector<std::pair<std::shared_ptr<Peer>, const docker::swarmkit::v1::RaftMember*>> kept;
   std::vector<RaftId> added;
   {
     const std::lock_guard lock(mutex_);
@@ -26,12 +26,13 @@ void RpcTransport::SetMembers(const std::vector<docker::swarmkit::v1::RaftMember
         added.push_back(id);
       }
       std::shared_ptr<Peer> peer =
-          before.empty() ? std::make_shared<Peer>(id, member.addr(), parts_) : before.mapped();
-      kept.emplace_back(peer, member.addr());
+          before.empty() ? std::make_shared<Peer>(id, member.addr(), member.node_id(), parts_)
+                         : before.mapped();
+      kept.emplace_back(peer, &member);
       peers_[id] = std::move(peer);
     }
   }
-  for (auto& [peer, address] : kept) peer->SetAddress(std::move(address));
+  for (auto& [peer, member] : kept) peer->SetAddress(member->addr(), member->node_id());
   for (auto& [id, peer] : gone) peer->Stop();
   Probe(added);
 }
@@ -50,18 +51,23 @@ void RpcTransport::Send(Message message) {
 }
 
 void RpcTransport::SendToStranger(Message message) {
-  std::vector<AddressFinder::Asked> managers;
+  std::vector<std::shared_ptr<Peer>> peers;
   {
     const std::lock_guard lock(mutex_);
     if (stopped_) return;
-    for (const auto& [id, peer] : peers_) managers.push_back([peer] { return peer->channel(); });
+    for (const auto& [id, peer] : peers_) peers.push_back(peer);
   }
-  if (!manager_.empty()) {
-    managers.push_back([parts = parts_, manager = manager_]() -> std::shared_ptr<Channel> {
-      auto channel = parts->dial(manager);
-      return channel.ok() ? *std::move(channel) : nullptr;
-    });
-  }
+  // The members that this manager knows may have been replaced at their addresses.
+  std::vector<AddressFinder::Asked> managers;
+  const auto ask_at = [&](std::string address) {
+    managers.push_back(
+        [parts = parts_, address = std::move(address)]() -> std::shared_ptr<Channel> {
+          auto channel = parts->dial(address, kAnyManager);
+          return channel.ok() ? *std::move(channel) : nullptr;
+        });
+  };
+  for (const auto& peer : peers) ask_at(peer->address());
+  if (!manager_.empty()) ask_at(manager_);
   const RaftId id = message.to;
   finder_->Find(id, std::move(managers),
                 [weak = weak_from_this(), id, message = std::move(message)](std::string address) {
@@ -75,7 +81,7 @@ void RpcTransport::Meet(RaftId id, std::string address, Message message) {
     if (stopped_) return;
     if (!peers_.contains(id)) {
       if (strangers_.size() >= kMaxStrangers) strangers_.clear();
-      strangers_[id] = std::make_shared<Peer>(id, std::move(address), parts_);
+      strangers_[id] = std::make_shared<Peer>(id, std::move(address), kAnyManager, parts_);
     }
   }
   if (const std::shared_ptr<Peer> peer = Find(id)) peer->Send(std::move(message));
@@ -104,9 +110,7 @@ std::shared_ptr<Channel> RpcTransport::ChannelTo(RaftId id) {
 
 std::shared_ptr<Channel> RpcTransport::NewChannel(RaftId member) {
   const std::shared_ptr<Peer> peer = Find(member);
-  if (!peer) return nullptr;
-  Result<std::shared_ptr<Channel>> channel = parts_->dial(peer->address());
-  return channel.ok() ? *std::move(channel) : nullptr;
+  return peer ? peer->NewChannel() : nullptr;
 }
 
 void RpcTransport::Stop() {

@@ -108,6 +108,16 @@ TEST_F(ReceiverTest, TheMembersOfASnapshotAreThoseOfItsDataAlsoAfterARestart) {
   }
 }
 
+TEST_F(ReceiverTest, AMessageForAnotherMemberIsRefused) {
+  docker::swarmkit::v1::StreamRaftMessageRequest request;
+  *request.mutable_message() =
+      ToWire({.type = MessageType::kHeartbeat, .to = RaftId(8), .from = RaftId(9), .term = Term(9)});
+  stream_->Bring(::swarm::Payload::Of(std::move(request)));
+  stream_->Bring(std::nullopt);
+  ASSERT_TRUE(stream_->outcome);
+  EXPECT_THAT(stream_->outcome->message(), HasSubstr("not the raft member 8"));
+}
+
 TEST_F(ReceiverTest, LargeFramesAreParsedElsewhere) {
   stream_->Bring(::swarm::Payload::FromBytes(std::string(100'000, '\xff')));
   EXPECT_EQ(stream_->outcome, std::nullopt);

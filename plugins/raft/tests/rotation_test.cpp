@@ -81,7 +81,7 @@ TEST_F(RotationTest, TheWayToAManagerOutlivesTheCertificatesItBeganWith) {
   const tls::TestCa after("after");
   Own(before.Issue("m1", "swarm-manager"));
   ASSERT_NO_FATAL_FAILURE(Serve(before.Issue("m2", "swarm-manager")));
-  const Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_);
+  const Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_, kAnyManager);
   ASSERT_TRUE(way.ok()) << way.status();
   ASSERT_EQ(Ask(*way), Status::Ok());
 
@@ -96,13 +96,23 @@ TEST_F(RotationTest, TheWayToAManagerOutlivesTheCertificatesItBeganWith) {
   EXPECT_EQ(outcome, Status::Ok());
 }
 
+TEST_F(RotationTest, AnotherManagerAtAMembersAddressIsNotThatMember) {
+  const tls::TestCa ca("ours");
+  Own(ca.Issue("m1", "swarm-manager"));
+  ASSERT_NO_FATAL_FAILURE(Serve(ca.Issue("m4", "swarm-manager")));
+  EXPECT_EQ(Ask(*DialManager(*network_, address_, "m4")), Status::Ok());
+  const Status outcome = Ask(*DialManager(*network_, address_, "m3"));
+  EXPECT_EQ(outcome.cause(), Cause::kNotConnected);
+  EXPECT_THAT(outcome.message(), ::testing::HasSubstr("not valid for the name m3"));
+}
+
 // Waiting does not help, so it is told at once, and what to do.
 TEST_F(RotationTest, AManagerWithCertificatesOfAnotherClusterIsToldSo) {
   const tls::TestCa ours("ours");
   const tls::TestCa other("other");
   Own(other.Issue("m1", "swarm-manager"));
   ASSERT_NO_FATAL_FAILURE(Serve(ours.Issue("m2", "swarm-manager")));
-  Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_);
+  Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_, kAnyManager);
   ASSERT_TRUE(way.ok()) << way.status();
   const auto joining = std::make_shared<Joining>();
   std::promise<Status> outcome;

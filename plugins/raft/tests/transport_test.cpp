@@ -124,13 +124,15 @@ class PeerTest : public ::testing::Test {
     parts_->events->activity = [this](RaftId, bool active) { active_ = active; };
     parts_->events->removed = [this](RaftId) { ++removed_; };
     parts_->clock = &machine_.runtime().clock();
-    parts_->dial = [this](const std::string& address) -> Result<std::shared_ptr<Channel>> {
+    parts_->dial = [this](const std::string& address,
+                          const std::string& node_id) -> Result<std::shared_ptr<Channel>> {
       dialled_.push_back(address);
+      expected_nodes_.push_back(node_id);
       channel_ = std::make_shared<FakeChannel>();
       channels_.push_back(channel_);
       return std::shared_ptr<Channel>(channel_);
     };
-    peer_ = std::make_shared<Peer>(RaftId(2), "m2:4242", parts_);
+    peer_ = std::make_shared<Peer>(RaftId(2), "m2:4242", "node-2", parts_);
   }
   // A real channel ends its calls when it goes; these keep what nobody has answered.
   ~PeerTest() override {
@@ -156,6 +158,7 @@ class PeerTest : public ::testing::Test {
 
   Simulation simulation_{1};
   Machine& machine_ = simulation_.AddMachine("m1");
+  std::vector<std::string> expected_nodes_;
   std::shared_ptr<PeerParts> parts_ = std::make_shared<PeerParts>();
   std::vector<std::shared_ptr<FakeChannel>> channels_;
   std::shared_ptr<FakeChannel> channel_;
@@ -293,10 +296,27 @@ TEST_F(PeerTest, ANodeThatLeftTheClusterIsToldSoToo) {
   EXPECT_EQ(removed_, 1);
 }
 
+TEST_F(PeerTest, AnotherManagerAtItsAddressMayTellOfARemovalButIsNotTheMember) {
+  const Status other_node(Code::kUnavailable, "another certificate", Cause::kNotConnected);
+  peer_->Send(Vote(1));
+  channel_->Answer(other_node);
+  peer_->Send(Vote(2));
+  ASSERT_EQ(expected_nodes_, (std::vector<std::string>{"node-2", kAnyManager}));
+  channels_[0]->Answer(other_node);
+  channels_[1]->Ok();
+  EXPECT_EQ(active_, false);
+
+  simulation_.RunFor(std::chrono::seconds(5));
+  peer_->Send(Vote(3));
+  ASSERT_EQ(channels_.size(), 3u);
+  channels_[2]->Answer(Status(Code::kNotFound, "removed", Cause::kMemberRemoved));
+  EXPECT_EQ(removed_, 1);
+}
+
 TEST_F(PeerTest, ANewAddressCountsAtOnce) {
   peer_->Send(Vote(1));
   channel_->Ok();
-  peer_->SetAddress("m2:5353");
+  peer_->SetAddress("m2:5353", "node-2");
   peer_->Send(Vote(2));
   EXPECT_EQ(dialled_, (std::vector<std::string>{"m2:4242", "m2:5353"}));
 }

@@ -97,6 +97,25 @@ start() {
   if [ -d /run/systemd/system ]; then systemctl start swarmd; else /opt/swarmd/current/service start; fi
 }
 
+# uninstall_node archive|packages: the volumes stay. The certificate goes last, because it tells a second run which node
+# this machine is.
+uninstall_node() {
+  state=$(setting state_dir)
+  state=${state:-/var/lib/swarmd}
+  trap '' HUP PIPE
+  said=$(
+    case $1 in
+      archive) /opt/swarmd/current/uninstall --force ;;
+      packages) DEBIAN_FRONTEND=noninteractive apt-get remove -y -q -o DPkg::Lock::Timeout=300 swarmd ;;
+    esac 2>&1
+  ) || { echo "$said" | tail -n 15; return 1; }
+  # With the file `left`, a later installation removes the rest of the membership, and starts without a cluster.
+  : > "$state/left"
+  rm -rf "$state/raft" "$state/state.json" "$state/certificates"
+  echo "swarmd is uninstalled. /etc/swarmd and $state stay."
+  [ ! -d "$state/replaced" ] || echo "Delete $state/replaced before you give the machine away: it has the cluster's keys and secrets."
+}
+
 # allow USER
 allow() {
   if id -Gn "$1" | tr ' ' '\n' | grep -qx swarmd; then return; fi

@@ -4,6 +4,7 @@
 
 #include <algorithm>
 #include <chrono>
+#include <filesystem>
 #include <set>
 #include <string>
 
@@ -60,13 +61,45 @@ bool GoesAlongWithDrain(const LocalVolume& copy) {
          (!copy.claims().empty() || !copy.services().empty());
 }
 
-// The hostname if it names this node alone, and else the ID.
-std::string NodeForHint(Client& client, const pb::Node& node) {
-  pb::ListNodesRequest request;
-  request.mutable_filters()->add_names(node.description().hostname());
-  const auto found = client.Call<pb::ListNodesResponse>("ListNodes", request);
-  return found.ok() && found->nodes_size() == 1 ? Escaped(node.description().hostname())
-                                                : node.id();
+// Each node has its own copy for a global service, and the leader lists no slots for a service
+// whose volumes are disposable.
+bool IsOnlyOfUseOnItsNode(const LocalVolume& copy) {
+  return !copy.claims().empty() &&
+         std::ranges::all_of(copy.claims(), [&copy](const LocalVolume::Claim& claim) {
+           return std::ranges::count(copy.services(), claim.service()) > 0 &&
+                  (claim.global() ||
+                   (!claim.job() && claim.slots().empty() && claim.departed_slots().empty()));
+         });
+}
+
+// `written`: the paths that services mount writable.
+bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written, bool is_up) {
+  const NodeVolume& volume = copy.volume();
+  if (copy.state() == LocalVolume::SET_ASIDE || IsOnlyOfUseOnItsNode(copy) ||
+      !volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
+      (volume.has_slot() && volumes::IsScratchTarget(volume.slot().target())))
+    return false;
+  // The tasks of a node that is down may have written since its last report.
+  const swarmd::v1::FolderProbe& probe = volume.probe();
+  if (is_up && probe.state() == swarmd::v1::FolderProbe::FOLDER && !probe.has_files()) return false;
+  if (volume.kind() != NodeVolume::FOLDER) return true;
+  // Paths such as /etc/localtime belong to the machine.
+  return !probe.shared() && (!volume.preexisting() || written.contains(volume.name()));
+}
+
+Result<std::set<std::string>> WritableBindSources(Client& client) {
+  SWARM_ASSIGN_OR_RETURN(const auto found, client.Call<pb::ListServicesResponse>(
+                                               "ListServices", pb::ListServicesRequest()));
+  std::set<std::string> sources;
+  for (const pb::Service& service : found.services()) {
+    for (const pb::Mount& mount : service.spec().task().container().mounts()) {
+      if (mount.type() != pb::Mount::BIND || mount.readonly()) continue;
+      std::string path = std::filesystem::path(mount.source()).lexically_normal();
+      if (path.size() > 1 && path.ends_with('/')) path.pop_back();
+      sources.insert(std::move(path));
+    }
+  }
+  return sources;
 }
 
 // Returns false if none is left. Each call lists anew, because a move takes other volumes along.
@@ -101,6 +134,37 @@ Result<bool> MoveNextVolume(Invocation& run, const pb::Node& node, std::set<std:
 }
 
 }  // namespace
+
+std::string NodeForHint(Client& client, const pb::Node& node) {
+  pb::ListNodesRequest request;
+  request.mutable_filters()->add_names(node.description().hostname());
+  const auto found = client.Call<pb::ListNodesResponse>("ListNodes", request);
+  return found.ok() && found->nodes_size() == 1 ? Escaped(node.description().hostname())
+                                                : node.id();
+}
+
+Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node) {
+  const bool is_up = node.status().state() == pb::NodeStatus::READY;
+  const auto found = ListDataOnNode(client, node, is_up);
+  DataToRetire data;
+  if (found.status().code() == Code::kUnimplemented) {
+    data.doubts.push_back(found.status().message());
+    return data;
+  }
+  SWARM_RETURN_IF_ERROR(found.status());
+  data.doubts.assign(found->warnings().begin(), found->warnings().end());
+  SWARM_ASSIGN_OR_RETURN(const auto written, WritableBindSources(client));
+  for (const LocalVolume& copy : ExistingCopies(*found)) {
+    const bool can_move = is_up && copy.immovable().empty();
+    if (can_move && HoldsDataOfSlot(copy) && !IsSlotVolumeWithoutData(copy)) {
+      data.movable.push_back(copy);
+    } else if (HasDataToLose(copy, written, is_up)) {
+      auto& stranded = !is_up && copy.has_backed_up_at() ? data.backed_up : data.only_copies;
+      (can_move ? data.movable : stranded).push_back(copy);
+    }
+  }
+  return data;
+}
 
 // The node is not paused meanwhile. A task that crashes, or whose move fails, could not start there
 // again, and with earlier defaults it might start elsewhere without its data.

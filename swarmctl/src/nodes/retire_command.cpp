@@ -1,0 +1,366 @@
+#include "nodes/retire_command.h"
+
+#include <absl/strings/str_cat.h>
+
+#include <algorithm>
+#include <functional>
+#include <optional>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+
+#include "cli/errors.h"
+#include "cluster/join_command.h"
+#include "machines/remote_machine.h"
+#include "machines/saved_machines.h"
+#include "manager/resolve.h"
+#include "nodes/node_data.h"
+#include "output/words.h"
+#include "storage/volume_transfers.h"
+#include "swarmd/v1/membership.pb.h"
+#include "wait/drain.h"
+#include "wait/pacer.h"
+
+namespace swarm::ctl {
+namespace {
+
+Status RetirementRefused(std::string why) { return {Code::kFailedPrecondition, std::move(why)}; }
+
+bool IsReachableManager(const pb::Node& node) {
+  return node.manager_status().reachability() == pb::RaftMemberStatus::REACHABLE;
+}
+
+// It stores no progress. Each step looks at the cluster, and does nothing if it is done already.
+// The removal comes last, so that a second run still finds the node.
+class Retirement {
+ public:
+  Retirement(Invocation& run, pb::Node node)
+      : run_(run), node_(std::move(node)), name_(NodeForHint(run.client, node_)) {}
+
+  Status Run() {
+    if (const Status allowed = Check(); !allowed.ok()) return allowed;
+    if (run_.flags.Bool("dry-run")) return PrintPlan();
+    if (const Status done = CarryOut(); !done.ok()) {
+      return done.WithMessage(absl::StrCat(
+          done.message(), "\nnode ", name_,
+          " is not retired yet; when you run the command again, it continues from here"));
+    }
+    PrintWhatIsLeft();
+    return SaveMachines(run_, cluster_id_, {});
+  }
+
+ private:
+  bool is_up() const { return node_.status().state() == pb::NodeStatus::READY; }
+  void Say(const std::string& text) {
+    run_.out += Escaped(text) + "\n";
+    run_.Flush();
+  }
+
+  // Reads the node again and again until `step` returns true. The leader may change meanwhile.
+  Status Until(const std::string& progress, const std::function<Result<bool>()>& step) {
+    Pacer pacer(run_, "node");
+    pacer.Describe(name_, progress);
+    for (;;) {
+      const Result<pb::Node> now = FindNode(run_.client, node_.id());
+      if (now.ok()) node_ = *now;
+      const Result<bool> done = now.ok() ? step() : Result<bool>(now.status());
+      if (done.ok() && *done) return {};
+      if (done.ok() || done.status().cause() == Cause::kSequenceConflict) {
+        pacer.Answered();
+      } else {
+        SWARM_RETURN_IF_ERROR(pacer.Tolerate(done.status()));
+      }
+      SWARM_RETURN_IF_ERROR(pacer.Rest(kPollInterval, Duration::zero()));
+    }
+  }
+
+  Status WriteSpec(const pb::NodeSpec& spec) {
+    pb::UpdateNodeRequest request;
+    request.set_node_id(node_.id());
+    *request.mutable_node_version() = node_.meta().version();
+    *request.mutable_spec() = spec;
+    return run_.client.Call<pb::UpdateNodeResponse>("UpdateNode", request).status();
+  }
+
+  // Changes nothing.
+  Status Check() {
+    SWARM_ASSIGN_OR_RETURN(const pb::Cluster cluster, TheCluster(run_.client));
+    if (cluster.root_ca().join_tokens().worker().empty())
+      return {Code::kPermissionDenied, "only the role admin may retire a node"};
+    cluster_id_ = cluster.id();
+    // A new leader has yet to hear from the nodes. A node without a description has never reported.
+    SWARM_RETURN_IF_ERROR(Until("the leader does not know yet whether it is up", [this] {
+      return is_up() || node_.status().state() == pb::NodeStatus::DOWN || !node_.has_description();
+    }));
+    SWARM_RETURN_IF_ERROR(CheckManagers());
+    SWARM_RETURN_IF_ERROR(ReadData());
+    return FindMachine();
+  }
+
+  // The leader refuses such a demotion too, but only after the node was drained.
+  Status CheckManagers() {
+    if (!node_.has_manager_status()) return {};
+    SWARM_ASSIGN_OR_RETURN(const auto all, run_.client.Call<pb::ListNodesResponse>(
+                                               "ListNodes", pb::ListNodesRequest()));
+    std::vector<std::string> unreachable;
+    for (const pb::Node& other : all.nodes()) {
+      if (!other.has_manager_status() || other.id() == node_.id()) continue;
+      ++other_managers_;
+      if (!IsReachableManager(other)) unreachable.push_back(NodeForHint(run_.client, other));
+    }
+    if (other_managers_ == 0) {
+      return RetirementRefused("node " + name_ +
+                               " is the only manager\nhint: first add another manager, or promote "
+                               "a worker with `swarmctl node promote NODE`");
+    }
+    if (IsReachableManager(node_) && other_managers_ - unreachable.size() <= other_managers_ / 2) {
+      return RetirementRefused(
+          absl::StrCat("the managers would lose their majority without node ", name_,
+                       ", because these are unreachable: ", Join(unreachable, ", "),
+                       "\nhint: bring them back, or retire them first with `swarmctl node retire ",
+                       unreachable.front(), "`"));
+    }
+    if (!IsOnlyWayToCluster()) return {};
+    return RetirementRefused(
+        "this command reaches the cluster only through node " + name_ +
+        ", which answers no commands once it is demoted\nhint: run the command on another manager, "
+        "or name another manager with --socket");
+  }
+
+  bool IsOnlyWayToCluster() {
+    const std::string socket = run_.flags.String("socket");
+    if (Split(socket, ',').size() > 1) return false;
+    const auto there = run_.client.CallService<swarmd::v1::MembershipResponse>(
+        "/swarmd.v1.Membership/GetMembership", swarmd::v1::GetMembershipRequest());
+    // Only a control socket answers that call.
+    return there.ok() ? there->node_id() == node_.id()
+                      : socket == "tcp://" + node_.manager_status().addr();
+  }
+
+  Status ReadData() {
+    SWARM_ASSIGN_OR_RETURN(data_, FindDataToRetire(run_.client, node_));
+    if (run_.flags.Bool("leave-data")) return {};
+    const std::string other_way = ". To retire the node without that data, add --leave-data";
+    if (!data_.doubts.empty()) {
+      return RetirementRefused(
+          absl::StrCat("cannot tell which data is on node ", name_, ": ", data_.doubts.front(),
+                       "\nhint: try again, or copy its data yourself", other_way));
+    }
+    if (data_.only_copies.empty()) return {};
+    NameDataLeft(run_, "No other node has this data:", data_.only_copies);
+    if (!is_up()) {
+      return RetirementRefused("node " + name_ +
+                               " is down, and has the only copy of data without a backup\nhint: "
+                               "start the node, so that its volumes can move" +
+                               other_way);
+    }
+    const LocalVolume& first = data_.only_copies.front();
+    return RetirementRefused(absl::StrCat(first.volume().name(), " cannot move from node ", name_,
+                                          ": ", first.immovable(),
+                                          "\nhint: copy the data elsewhere first", other_way));
+  }
+
+  // A new machine may have the node's address by now, so only the certificate counts.
+  Status LogIn(const std::string& address) {
+    std::string password;
+    SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run_, address, &password));
+    const MachineFacts& facts = machine.facts();
+    is_uninstalled_ = facts.kind == MachineFacts::Kind::kEmpty && facts.node_id.empty();
+    if (is_uninstalled_) return {};
+    if (facts.node_id != node_.id())
+      return machine.Error("this machine does not have the certificate of node " + name_);
+    if (facts.kind == MachineFacts::Kind::kOther)
+      return machine.Error("its swarmd comes from neither the archive nor the Debian packages");
+    machine_ = std::move(machine);
+    return {};
+  }
+
+  Status FindMachine() {
+    if (run_.flags.Bool("keep-installed")) return {};
+    const bool is_given = run_.arguments.size() > 1;
+    SWARM_ASSIGN_OR_RETURN(auto saved, SavedMachines(run_.environment, cluster_id_));
+    const std::string address = is_given ? run_.arguments[1] : saved[node_.id()];
+    const Status status = address.empty() ? Status() : LogIn(address);
+    if (status.ok()) return status;
+    if (is_given || is_up()) {
+      return RetirementRefused(
+          absl::StrCat("cannot uninstall swarmd: ", status.message(),
+                       "\nhint: name the machine, as in `swarmctl node retire ", name_,
+                       " ssh://USER@HOST`, or add --keep-installed and name no machine"));
+    }
+    run_.Warn("swarmd is not uninstalled: " + Split(status.message(), '\n').front());
+    return {};
+  }
+
+  Status PrintPlan() {
+    for (const LocalVolume& copy : data_.movable)
+      Say("Would move volume " + copy.volume().name() + " to another node");
+    if (is_up()) Say("Would drain node " + name_);
+    if (node_.has_manager_status()) Say("Would demote node " + name_);
+    if (machine_) Say("Would uninstall swarmd at " + machine_->address());
+    Say("Would remove node " + name_ + (is_up() ? "" : ", which is down"));
+    PrintDataLeft();
+    return {};
+  }
+
+  Status CarryOut() {
+    const bool was_up = is_up();
+    if (was_up) {
+      SWARM_RETURN_IF_ERROR(MoveVolumes());
+      SWARM_RETURN_IF_ERROR(Drain());
+      // A task may have come to the node, with a new volume, before the drain began.
+      SWARM_RETURN_IF_ERROR(ReadData());
+      SWARM_RETURN_IF_ERROR(MoveVolumes());
+    }
+    SWARM_RETURN_IF_ERROR(Demote());
+    if (machine_) {
+      const MachineFacts::Kind kind = machine_->facts().kind;
+      SWARM_RETURN_IF_ERROR(
+          machine_->Run({"uninstall_node", kind == MachineFacts::Kind::kArchive    ? "archive"
+                                           : kind == MachineFacts::Kind::kPackages ? "packages"
+                                                                                   : "nothing"}));
+    }
+    // Without force, the leader refuses a node that has come back with its data.
+    return Remove(was_up);
+  }
+
+  // The list is read anew after each move, because a move takes other volumes along.
+  Status MoveVolumes() {
+    for (std::set<std::string> tried;;) {
+      const auto next = std::ranges::find_if(data_.movable, [&tried](const LocalVolume& copy) {
+        return !tried.contains(copy.volume().name());
+      });
+      if (next == data_.movable.end()) break;
+      swarmd::v1::MoveLocalVolumeRequest request;
+      request.set_name(next->volume().name());
+      request.set_node_id(node_.id());
+      tried.insert(request.name());
+      const Status moved = MoveLocalVolume(run_, request);
+      const bool is_refused =
+          moved.code() == Code::kFailedPrecondition || moved.code() == Code::kAlreadyExists;
+      if (!moved.ok() && !is_refused) return moved;
+      if (is_refused && !run_.flags.Bool("leave-data")) {
+        return moved.WithMessage(
+            moved.message() + "\nhint: to retire the node without that volume, add --leave-data");
+      }
+      if (is_refused) run_.Warn(OneLine(moved.message()));
+      SWARM_RETURN_IF_ERROR(ReadData());
+    }
+    if (data_.movable.empty() || run_.flags.Bool("leave-data")) return {};
+    return RetirementRefused("volume " + data_.movable.front().volume().name() +
+                             " was moved, but the node has a volume of that name again");
+  }
+
+  Status Drain() {
+    SWARM_RETURN_IF_ERROR(Until("it is not drained yet", [this]() -> Result<bool> {
+      if (node_.spec().availability() == pb::NodeSpec::DRAIN) return true;
+      pb::NodeSpec spec = node_.spec();
+      spec.set_availability(pb::NodeSpec::DRAIN);
+      SWARM_RETURN_IF_ERROR(WriteSpec(spec));
+      return true;
+    }));
+    WarnOfWaitingProjects(run_, node_);
+    return AwaitDrain(run_, node_.id());
+  }
+
+  Status Demote() {
+    bool was_manager = false;
+    SWARM_RETURN_IF_ERROR(Until("it is still a manager", [&]() -> Result<bool> {
+      if (!node_.has_manager_status()) return true;
+      was_manager = true;
+      if (node_.spec().desired_role() == pb::WORKER) return false;
+      pb::NodeSpec spec = node_.spec();
+      spec.set_desired_role(pb::WORKER);
+      SWARM_RETURN_IF_ERROR(WriteSpec(spec));
+      return false;
+    }));
+    if (was_manager) Say("Demoted node " + name_);
+    return {};
+  }
+
+  Status Remove(bool force) {
+    pb::RemoveNodeRequest request;
+    request.set_node_id(node_.id());
+    request.set_force(force);
+    const Status status = Until("it is not removed yet", [&]() -> Result<bool> {
+      SWARM_RETURN_IF_ERROR(
+          run_.client.Call<pb::RemoveNodeResponse>("RemoveNode", request).status());
+      return true;
+    });
+    // A call whose answer was lost may have removed it.
+    if (!status.ok() && status.code() != Code::kNotFound) return status;
+    Say("Removed node " + name_);
+    return {};
+  }
+
+  void PrintDataLeft() {
+    for (const std::string& doubt : data_.doubts) run_.Warn(doubt);
+    for (const LocalVolume& copy : data_.backed_up) {
+      const std::string& name = copy.volume().name();
+      Say(absl::StrCat("Volume ", name, " stays on the machine. Its last backup was made ",
+                       RelativeTime(copy.backed_up_at(), run_.now),
+                       "; after the removal, restore it with `swarmctl backup restore ", name,
+                       "`"));
+    }
+    if (!run_.flags.Bool("dry-run")) return;
+    NameDataLeft(run_, "Warning: this data would stay on the machine:", data_.only_copies);
+  }
+
+  void PrintWhatIsLeft() {
+    PrintDataLeft();
+    std::vector<LocalVolume> left = data_.only_copies;
+    left.insert(left.end(), data_.movable.begin(), data_.movable.end());
+    WarnOfRemovedData(run_, left);
+    if (is_up() && !machine_ && !is_uninstalled_) {
+      Say("swarmd still runs on the machine. Run `swarmctl leave --force` there, and then "
+          "uninstall swarmd or join a cluster.");
+    }
+    if (other_managers_ == 1 || other_managers_ == 2) {
+      run_.Warn(
+          "the cluster has fewer than three managers, so it takes no changes if a manager fails; "
+          "add a manager with `swarmctl node add --role manager ssh://USER@HOST`");
+    }
+  }
+
+  Invocation& run_;
+  pb::Node node_;
+  const std::string name_;
+  std::string cluster_id_;
+  std::size_t other_managers_ = 0;  // 0 for a worker
+  DataToRetire data_;
+  std::optional<RemoteMachine> machine_;  // if swarmd is to be uninstalled
+  bool is_uninstalled_ = false;
+};
+
+Status RetireNode(Invocation& run) {
+  if (run.arguments.empty()) return run.Misused("name the node to retire");
+  const bool names_machine = run.arguments.size() > 1;
+  if (run.arguments.size() > 2 || (names_machine && !run.arguments[1].starts_with(kSshScheme)))
+    return run.Misused("retire takes one node at a time, and optionally its ssh://USER@HOST");
+  if (names_machine && run.flags.Bool("keep-installed"))
+    return run.Misused("give either a machine to uninstall, or --keep-installed");
+  SWARM_ASSIGN_OR_RETURN(pb::Node node, FindNode(run.client, run.arguments[0]));
+  return Retirement(run, std::move(node)).Run();
+}
+
+}  // namespace
+
+Command NodeRetireCommand() {
+  return {"retire",
+          {},
+          "<node name or ID> [ssh://USER@HOST]",
+          "Move a node's volumes and tasks, remove it, and uninstall swarmd",
+          {{"dry-run", 0, FlagKind::kBool, "", "Print the steps, and change nothing"},
+           {"keep-installed", 0, FlagKind::kBool, "", "Do not log in to uninstall swarmd"},
+           {"leave-data", 0, FlagKind::kBool, "",
+            "Retire the node even if it keeps the only copy of data"}},
+          {},
+          RetireNode,
+          Completes::kNodes,
+          "The node may be a worker or a manager, and may be down. The command refuses to lose\n"
+          "the managers' majority or the only copy of data. It uninstalls swarmd if you name the\n"
+          "machine, or if your context knows it. If it is interrupted, run it again."};
+}
+
+}  // namespace swarm::ctl
