@@ -112,6 +112,38 @@ TEST_F(LocalVolumesTest, AClusterVolumeComesFirstAndForceDeletesNoLocalOne) {
   EXPECT_THAT(removed_, ElementsAre("data"));
 }
 
+TEST_F(LocalVolumesTest, RetireRefusesToLoseTheOnlyCopyOfData) {
+  Answer("ListClusters", Make<pb::ListClustersResponse>(
+                             "clusters { root_ca { join_tokens { worker: 'token' } } }"));
+  Answer("ListServices",
+         Make<pb::ListServicesResponse>("services { spec { task { container { mounts { type: BIND "
+                                        "source: '/written/' } } } } }"));
+  const auto retires = [this](const std::string& state, const std::string& name,
+                              const std::string& fields) {
+    Answer("GetNode",
+           Make<pb::GetNodeResponse>(
+               "node { id: 'n1' description { hostname: 'w1' } status { state: " + state + " } }"));
+    copies_.clear();
+    Add(name, fields);
+    EXPECT_EQ(Run({"node", "retire", "n1", "--dry-run", "--leave-data"}).exit_code, 0);
+    return Run({"node", "retire", "n1", "--dry-run"}).exit_code == 0;
+  };
+  const std::string database = kOfDatabase;
+  const std::string folder = "immovable: 'a folder' volume { kind: FOLDER preexisting: true } ";
+  EXPECT_TRUE(retires("READY", "data", database));
+  EXPECT_TRUE(retires("READY", "/read", folder + database));
+  EXPECT_FALSE(retires("READY", "/written", folder + database));
+  EXPECT_FALSE(retires("READY", "/written", folder + database + " backed_up_at {}"));
+  EXPECT_FALSE(retires("READY", "/unused", folder));
+  EXPECT_FALSE(retires("DOWN", "data", database));
+  EXPECT_FALSE(retires("DOWN", "unused", ""));
+  EXPECT_FALSE(retires("DOWN", "once-empty", database + " volume { probe { state: FOLDER } }"));
+  EXPECT_TRUE(retires("DOWN", "data", database + " backed_up_at {}"));
+  EXPECT_TRUE(retires("DOWN", "data", "state: SET_ASIDE"));
+  EXPECT_TRUE(retires("DOWN", "data", "services: 'log' claims { service: 'log' global: true }"));
+  EXPECT_EQ(manager_->calls["UpdateNode"] + manager_->calls["RemoveNode"], 0);
+}
+
 TEST_F(LocalVolumesTest, CreateKeepsMountOptionsTogether) {
   Answer("CreateLocalVolume", LocalVolume());
   EXPECT_EQ(Run({"volume", "create", "v", "-o", "o=addr=a,rw,vers=4", "-o", "type=nfs"}).out,

@@ -21,6 +21,7 @@ swarm_add_script_test(rolling_reboot_test package try-rolling-reboot "${release}
 swarm_add_script_test(release_install_test package try-install "${release}")
 swarm_add_script_test(database_test package try-database "${release}")
 swarm_add_script_test(database_edits_test package try-database-edits "${release}")
+swarm_add_script_test(retire_test package try-retire "${release}")
 swarm_add_script_test(archive_test package try-archive "${release}")
 swarm_add_script_test(ssh_test package try-ssh "${release}")
 swarm_add_script_test(ssh_upgrade_test upgrade try-ssh "${release} ${earlier}")

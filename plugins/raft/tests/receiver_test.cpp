@@ -110,8 +110,8 @@ TEST_F(ReceiverTest, TheMembersOfASnapshotAreThoseOfItsDataAlsoAfterARestart) {
 
 TEST_F(ReceiverTest, AMessageForAnotherMemberIsRefused) {
   docker::swarmkit::v1::StreamRaftMessageRequest request;
-  *request.mutable_message() =
-      ToWire({.type = MessageType::kHeartbeat, .to = RaftId(8), .from = RaftId(9), .term = Term(9)});
+  *request.mutable_message() = ToWire(
+      {.type = MessageType::kHeartbeat, .to = RaftId(8), .from = RaftId(9), .term = Term(9)});
   stream_->Bring(::swarm::Payload::Of(std::move(request)));
   stream_->Bring(std::nullopt);
   ASSERT_TRUE(stream_->outcome);

@@ -83,8 +83,9 @@ bool HasDataToLose(const LocalVolume& copy, const std::set<std::string>& written
   const swarmd::v1::FolderProbe& probe = volume.probe();
   if (is_up && probe.state() == swarmd::v1::FolderProbe::FOLDER && !probe.has_files()) return false;
   if (volume.kind() != NodeVolume::FOLDER) return true;
-  // Paths such as /etc/localtime belong to the machine.
-  return !probe.shared() && (!volume.preexisting() || written.contains(volume.name()));
+  // A path that its services only read, such as /etc/localtime, belongs to the machine.
+  const bool is_only_read = !copy.services().empty() && !written.contains(volume.name());
+  return !probe.shared() && !(volume.preexisting() && is_only_read);
 }
 
 Result<std::set<std::string>> WritableBindSources(Client& client) {

@@ -3,6 +3,7 @@
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
+#include <chrono>
 #include <functional>
 #include <optional>
 #include <set>
@@ -16,6 +17,7 @@
 #include "machines/saved_machines.h"
 #include "manager/resolve.h"
 #include "nodes/node_data.h"
+#include "nodes/node_summary.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
 #include "swarmd/v1/membership.pb.h"
@@ -24,6 +26,10 @@
 
 namespace swarm::ctl {
 namespace {
+
+constexpr int kSilentLooks = 10;
+// Longer than the leader takes to notice that a node is down.
+constexpr Duration kDownNoticedWithin = std::chrono::seconds(30);
 
 Status RetirementRefused(std::string why) { return {Code::kFailedPrecondition, std::move(why)}; }
 
@@ -39,7 +45,7 @@ class Retirement {
       : run_(run), node_(std::move(node)), name_(NodeForHint(run.client, node_)) {}
 
   Status Run() {
-    if (const Status allowed = Check(); !allowed.ok()) return allowed;
+    SWARM_RETURN_IF_ERROR(Check());
     if (run_.flags.Bool("dry-run")) return PrintPlan();
     if (const Status done = CarryOut(); !done.ok()) {
       return done.WithMessage(absl::StrCat(
@@ -61,7 +67,11 @@ class Retirement {
   Status Until(const std::string& progress, const std::function<Result<bool>()>& step) {
     Pacer pacer(run_, "node");
     pacer.Describe(name_, progress);
-    for (;;) {
+    for (int looks = 1;; ++looks) {
+      if (looks == kSilentLooks) {
+        run_.err += Escaped(name_ + ": waiting, because " + progress) + "\n";
+        run_.Flush();
+      }
       const Result<pb::Node> now = FindNode(run_.client, node_.id());
       if (now.ok()) node_ = *now;
       const Result<bool> done = now.ok() ? step() : Result<bool>(now.status());
@@ -89,13 +99,23 @@ class Retirement {
     if (cluster.root_ca().join_tokens().worker().empty())
       return {Code::kPermissionDenied, "only the role admin may retire a node"};
     cluster_id_ = cluster.id();
-    // A new leader has yet to hear from the nodes. A node without a description has never reported.
-    SWARM_RETURN_IF_ERROR(Until("the leader does not know yet whether it is up", [this] {
-      return is_up() || node_.status().state() == pb::NodeStatus::DOWN || !node_.has_description();
-    }));
+    SWARM_RETURN_IF_ERROR(AwaitKnownState());
     SWARM_RETURN_IF_ERROR(CheckManagers());
     SWARM_RETURN_IF_ERROR(ReadData());
     return FindMachine();
+  }
+
+  // A new leader has yet to hear from the nodes, and a node that has just died still counts as up.
+  Status AwaitKnownState() {
+    const SteadyTime end = run_.environment.steady() + kDownNoticedWithin;
+    return Until("the leader does not know yet whether it is up", [&]() -> Result<bool> {
+      // A node without a description has never reported.
+      if (!is_up())
+        return node_.status().state() == pb::NodeStatus::DOWN || !node_.has_description();
+      if (SwarmdVersionOf(node_).empty() || run_.environment.steady() >= end) return true;
+      SWARM_ASSIGN_OR_RETURN(data_, FindDataToRetire(run_.client, node_));
+      return data_.doubts.empty();
+    });
   }
 
   // The leader refuses such a demotion too, but only after the node was drained.
@@ -166,13 +186,13 @@ class Retirement {
     std::string password;
     SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run_, address, &password));
     const MachineFacts& facts = machine.facts();
-    is_uninstalled_ = facts.kind == MachineFacts::Kind::kEmpty && facts.node_id.empty();
-    if (is_uninstalled_) return {};
+    // An earlier run has uninstalled it.
+    if (!is_up() && facts.kind == MachineFacts::Kind::kEmpty && facts.node_id.empty()) return {};
     if (facts.node_id != node_.id())
       return machine.Error("this machine does not have the certificate of node " + name_);
     if (facts.kind == MachineFacts::Kind::kOther)
       return machine.Error("its swarmd comes from neither the archive nor the Debian packages");
-    machine_ = std::move(machine);
+    machine_.emplace(std::move(machine));
     return {};
   }
 
@@ -298,9 +318,9 @@ class Retirement {
     for (const std::string& doubt : data_.doubts) run_.Warn(doubt);
     for (const LocalVolume& copy : data_.backed_up) {
       const std::string& name = copy.volume().name();
-      Say(absl::StrCat("Volume ", name, " stays on the machine. Its last backup was made ",
+      Say(absl::StrCat("Volume ", name, " cannot move, but was backed up ",
                        RelativeTime(copy.backed_up_at(), run_.now),
-                       "; after the removal, restore it with `swarmctl backup restore ", name,
+                       ". After the removal, restore it with `swarmctl backup restore ", name,
                        "`"));
     }
     if (!run_.flags.Bool("dry-run")) return;
@@ -312,7 +332,7 @@ class Retirement {
     std::vector<LocalVolume> left = data_.only_copies;
     left.insert(left.end(), data_.movable.begin(), data_.movable.end());
     WarnOfRemovedData(run_, left);
-    if (is_up() && !machine_ && !is_uninstalled_) {
+    if (is_up() && !machine_) {
       Say("swarmd still runs on the machine. Run `swarmctl leave --force` there, and then "
           "uninstall swarmd or join a cluster.");
     }
@@ -330,7 +350,6 @@ class Retirement {
   std::size_t other_managers_ = 0;  // 0 for a worker
   DataToRetire data_;
   std::optional<RemoteMachine> machine_;  // if swarmd is to be uninstalled
-  bool is_uninstalled_ = false;
 };
 
 Status RetireNode(Invocation& run) {

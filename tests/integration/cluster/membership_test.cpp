@@ -132,6 +132,35 @@ TEST(MembershipTest, ANodeJoinsAndLeavesInBothRoles) {
   second.GoodCtl({"--timeout", "20s", "service", "create", "--name", "db", "--image", "db"});
 }
 
+TEST(MembershipTest, ARemovedManagerStartsWithoutAClusterAndJoinsAgain) {
+  LocalNode first;
+  LocalNode second;
+  LocalNode third;
+  ASSERT_TRUE(first.Launch() && second.Launch() && third.Launch());
+  first.GoodCtl({"init"});
+  const Words join = first.JoinLine("manager");
+  second.GoodCtl(join);
+  for (const bool has_log : {true, false}) {
+    const std::string id = IdIn(third.GoodCtl(join));
+    third.process().Signal(SIGKILL);
+    third.process().Wait();
+    // A manager that hears of its removal sets its log aside, and keeps its certificate.
+    if (!has_log) {
+      std::filesystem::remove_all(third.state() + "/raft");
+      ASSERT_TRUE(std::filesystem::remove(third.state() + "/certificates/has-raft-log"));
+    }
+    ASSERT_TRUE(Eventually([&] {
+      first.Ctl({"node", "demote", id});
+      first.Ctl({"node", "remove", "--force", id});
+      return first.Ctl({"node", "inspect", id}).err.find("not found") != std::string::npos;
+    }));
+    ASSERT_TRUE(third.Launch()) << third.log();
+    ASSERT_TRUE(Eventually([&] { return third.IsOutside(); }, std::chrono::minutes(2)))
+        << third.log();
+  }
+  third.GoodCtl(join);
+}
+
 TEST(MembershipTest, AJoinThatFailsLeavesTheNodeOutside) {
   LocalNode manager;
   LocalNode node;
