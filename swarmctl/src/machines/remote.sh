@@ -102,6 +102,8 @@ start() {
 uninstall_node() {
   state=$(setting state_dir)
   state=${state:-/var/lib/swarmd}
+  ln -s $$ $lock 2> /dev/null || { echo "another command is installing or uninstalling swarmd"; return 1; }
+  trap 'rm -f $lock' EXIT
   trap '' HUP PIPE
   said=$(
     case $1 in

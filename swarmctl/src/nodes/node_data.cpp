@@ -8,6 +8,7 @@
 #include <set>
 #include <string>
 
+#include "manager/resolve.h"
 #include "output/words.h"
 #include "storage/volume_transfers.h"
 #include "volumes/ties.h"
@@ -154,6 +155,10 @@ Result<DataToRetire> FindDataToRetire(Client& client, const pb::Node& node) {
   }
   SWARM_RETURN_IF_ERROR(found.status());
   data.doubts.assign(found->warnings().begin(), found->warnings().end());
+  // The leader warns of an outdated list only while the node counts as ready.
+  SWARM_ASSIGN_OR_RETURN(const pb::Node after, FindNode(client, node.id()));
+  if (after.status().state() != node.status().state())
+    data.doubts.emplace_back("the node's state has just changed");
   SWARM_ASSIGN_OR_RETURN(const auto written, WritableBindSources(client));
   for (const LocalVolume& copy : ExistingCopies(*found)) {
     const bool can_move = is_up && copy.immovable().empty();

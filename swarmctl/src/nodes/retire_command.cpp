@@ -99,10 +99,12 @@ class Retirement {
     if (cluster.root_ca().join_tokens().worker().empty())
       return {Code::kPermissionDenied, "only the role admin may retire a node"};
     cluster_id_ = cluster.id();
+    // The login comes first, because it waits for an uninstallation that is under way.
+    const Status login = FindMachine();
     SWARM_RETURN_IF_ERROR(AwaitKnownState());
     SWARM_RETURN_IF_ERROR(CheckManagers());
     SWARM_RETURN_IF_ERROR(ReadData());
-    return FindMachine();
+    return CheckLogin(login);
   }
 
   // A new leader has yet to hear from the nodes, and a node that has just died still counts as up.
@@ -186,8 +188,8 @@ class Retirement {
     std::string password;
     SWARM_ASSIGN_OR_RETURN(RemoteMachine machine, RemoteMachine::Open(run_, address, &password));
     const MachineFacts& facts = machine.facts();
-    // An earlier run has uninstalled it.
-    if (!is_up() && facts.kind == MachineFacts::Kind::kEmpty && facts.node_id.empty()) return {};
+    if (facts.kind == MachineFacts::Kind::kEmpty && facts.node_id.empty())
+      return {Code::kNotFound, address + ": this machine has no swarmd"};
     if (facts.node_id != node_.id())
       return machine.Error("this machine does not have the certificate of node " + name_);
     if (facts.kind == MachineFacts::Kind::kOther)
@@ -198,18 +200,29 @@ class Retirement {
 
   Status FindMachine() {
     if (run_.flags.Bool("keep-installed")) return {};
-    const bool is_given = run_.arguments.size() > 1;
-    SWARM_ASSIGN_OR_RETURN(auto saved, SavedMachines(run_.environment, cluster_id_));
-    const std::string address = is_given ? run_.arguments[1] : saved[node_.id()];
-    const Status status = address.empty() ? Status() : LogIn(address);
-    if (status.ok()) return status;
-    if (is_given || is_up()) {
+    if (run_.arguments.size() > 1) return LogIn(run_.arguments[1]);
+    SWARM_ASSIGN_OR_RETURN(const auto saved, SavedMachines(run_.environment, cluster_id_));
+    if (saved.contains(node_.id())) return LogIn(saved.at(node_.id()));
+    if (!node_.has_manager_status()) return {};
+    // A context may list a manager's machine without knowing which node it is.
+    for (const std::string& address : Split(run_.flags.String("socket"), ',')) {
+      const bool is_known =
+          std::ranges::count(saved, address, &MachineAddresses::value_type::second) > 0;
+      if (address.starts_with(kSshScheme) && !is_known && LogIn(address).ok()) break;
+    }
+    return {};
+  }
+
+  Status CheckLogin(const Status& login) {
+    // An earlier run has uninstalled swarmd.
+    if (login.ok() || (!is_up() && login.code() == Code::kNotFound)) return {};
+    if (is_up() || run_.arguments.size() > 1) {
       return RetirementRefused(
-          absl::StrCat("cannot uninstall swarmd: ", status.message(),
+          absl::StrCat("cannot uninstall swarmd: ", login.message(),
                        "\nhint: name the machine, as in `swarmctl node retire ", name_,
                        " ssh://USER@HOST`, or add --keep-installed and name no machine"));
     }
-    run_.Warn("swarmd is not uninstalled: " + Split(status.message(), '\n').front());
+    run_.Warn("swarmd is not uninstalled: " + Split(login.message(), '\n').front());
     return {};
   }
 
@@ -225,6 +238,9 @@ class Retirement {
   }
 
   Status CarryOut() {
+    // A second run needs the address, and the context drops a removed node only if it knows it.
+    if (machine_)
+      SWARM_RETURN_IF_ERROR(SaveMachines(run_, cluster_id_, {{node_.id(), machine_->address()}}));
     const bool was_up = is_up();
     if (was_up) {
       SWARM_RETURN_IF_ERROR(MoveVolumes());
