@@ -16,6 +16,7 @@
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "manager/resolve.h"
+#include "nodes/engine_reasons.h"
 #include "nodes/node_data.h"
 #include "nodes/node_summary.h"
 #include "output/words.h"
@@ -168,6 +169,13 @@ class Retirement {
       return RetirementRefused(
           absl::StrCat("cannot tell which data is on node ", name_, ": ", data_.doubts.front(),
                        "\nhint: try again, or copy its data yourself", other_way));
+    }
+    if (machine_ && !data_.backed_up.empty()) {
+      return RetirementRefused(
+          "node " + name_ +
+          " is down, but its machine answers, and may have newer data than the backups\nhint: "
+          "start swarmd there, so that its volumes can move" +
+          other_way);
     }
     if (data_.only_copies.empty()) return {};
     NameDataLeft(run_, "No other node has this data:", data_.only_copies);
@@ -348,7 +356,11 @@ class Retirement {
     std::vector<LocalVolume> left = data_.only_copies;
     left.insert(left.end(), data_.movable.begin(), data_.movable.end());
     WarnOfRemovedData(run_, left);
-    if (is_up() && !machine_) {
+    if (EngineReasons(run_.client).contains(node_.id())) {
+      Say("The cluster still lists its Docker Engine. Remove it with `swarmctl engine rm`.");
+    } else if (is_up() && SwarmdVersionOf(node_).empty()) {
+      Say("If the machine is a Docker Engine, run `docker swarm leave --force` there.");
+    } else if (is_up() && !machine_) {
       Say("swarmd still runs on the machine. Run `swarmctl leave --force` there, and then "
           "uninstall swarmd or join a cluster.");
     }
