@@ -272,7 +272,7 @@ void Peer::AskWhoeverIsThere(const Message& message) {
 // [mutex_]
 void Peer::Note(const Status& outcome) {
   last_try_ = outcome.code();
-  wrong_node_possible_ = last_try_ == Code::kUnavailable && outcome.cause() == Cause::kNotConnected;
+  wrong_node_possible_ = outcome.cause() == Cause::kHandshakeFailed;
 }
 
 void Peer::Heard() {

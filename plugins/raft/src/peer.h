@@ -82,7 +82,7 @@ class Peer : public std::enable_shared_from_this<Peer> {
   std::weak_ptr<SnapshotStream> snapshot_;  // on its way
   bool probing_ = false;
   Code last_try_ = Code::kOk;
-  bool wrong_node_possible_ = false;  // the last try got no connection, and no refusal either
+  bool wrong_node_possible_ = false;  // the last try has failed in the TLS handshake
   SteadyTime next_question_{};
   bool stopped_ = false;
 };

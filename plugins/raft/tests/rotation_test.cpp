@@ -102,7 +102,7 @@ TEST_F(RotationTest, AnotherManagerAtAMembersAddressIsNotThatMember) {
   ASSERT_NO_FATAL_FAILURE(Serve(ca.Issue("m4", "swarm-manager")));
   EXPECT_EQ(Ask(*DialManager(*network_, address_, "m4")), Status::Ok());
   const Status outcome = Ask(*DialManager(*network_, address_, "m3"));
-  EXPECT_EQ(outcome.cause(), Cause::kNotConnected);
+  EXPECT_EQ(outcome.cause(), Cause::kHandshakeFailed);
   EXPECT_THAT(outcome.message(), ::testing::HasSubstr("not valid for the name m3"));
 }
 

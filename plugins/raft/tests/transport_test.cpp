@@ -297,7 +297,7 @@ TEST_F(PeerTest, ANodeThatLeftTheClusterIsToldSoToo) {
 }
 
 TEST_F(PeerTest, AnotherManagerAtItsAddressMayTellOfARemovalButIsNotTheMember) {
-  const Status other_node(Code::kUnavailable, "another certificate", Cause::kNotConnected);
+  const Status other_node(Code::kUnavailable, "another certificate", Cause::kHandshakeFailed);
   peer_->Send(Vote(1));
   channel_->Answer(other_node);
   peer_->Send(Vote(2));
