@@ -264,7 +264,7 @@ void Peer::AskWhoeverIsThere(const Message& message) {
   options.timeout = kSendTimeout;
   CallUnary<pb::ProcessRaftMessageResponse>(
       **channel, kProcess, std::move(options), std::move(request),
-      [self = shared_from_this(), held = *channel](auto reply) {
+      [self = shared_from_this(), held = *channel](const auto& reply) {
         if (SaysRemoved(reply.status()) || IsOtherLog(reply.status())) self->Tell(reply.status());
       });
 }
