@@ -1,5 +1,6 @@
 # What most features need. It is linked into each plugin, so a change of it leaves the ABI's number alone.
-add_library(swarm_kit STATIC src/caller.cpp src/manager_stream.cpp src/reconciler.cpp src/records.cpp src/text.cpp)
+add_library(swarm_kit STATIC src/caller.cpp src/every_node.cpp src/manager_stream.cpp src/reconciler.cpp src/records.cpp
+  src/stacks.cpp src/text.cpp)
 add_library(swarm::kit ALIAS swarm_kit)
 target_include_directories(swarm_kit
   PUBLIC $<BUILD_INTERFACE:${CMAKE_CURRENT_SOURCE_DIR}/include> $<INSTALL_INTERFACE:include/swarm/sdk>)
@@ -11,4 +12,4 @@ install(TARGETS swarm_kit EXPORT swarmd ARCHIVE DESTINATION ${CMAKE_INSTALL_LIBD
 install(DIRECTORY include/ DESTINATION include/swarm/sdk COMPONENT headers)
 
 swarm_add_test(kit_test LABEL unit SOURCES tests/manager_stream_test.cpp tests/reconciler_test.cpp tests/records_test.cpp
-  LINK swarm_kit swarm_fakes)
+  tests/stacks_test.cpp LINK swarm_kit swarm_fakes)

@@ -1,6 +1,6 @@
 # Complete plugins to start from. They build outside this tree against the installed package; here
 # they are only compiled into the test that holds them to their contracts.
-foreach(role executor network proxy consensus component placement admission feature)
+foreach(role executor network proxy consensus component placement admission feature every-node)
   install(DIRECTORY ${role} DESTINATION share/swarmd/templates COMPONENT headers)
   if(SWARM_TESTS)
     add_library(swarm_template_${role} OBJECT ${role}/plugin.cpp)
@@ -11,11 +11,14 @@ endforeach()
 if(SWARM_TESTS)
   swarm_generate_protocol(feature_template ${CMAKE_CURRENT_SOURCE_DIR}/feature/proto example/expiry.proto)
   target_link_libraries(swarm_template_feature PUBLIC feature_template_protocol swarm::kit)
+  swarm_generate_protocol(every_node_template ${CMAKE_CURRENT_SOURCE_DIR}/every-node/proto example/reboots.proto)
+  target_link_libraries(swarm_template_every-node PUBLIC every_node_template_protocol swarm::kit)
   swarm_add_test(templates_test LABEL conformance
     SOURCES tests/host_test.cpp tests/templates_test.cpp component/tests/component_test.cpp
     network/tests/network_test.cpp placement/tests/placement_test.cpp admission/tests/admission_test.cpp
-    feature/tests/feature_test.cpp
-    LINK swarm_template_feature swarm_template_admission swarm_template_executor swarm_template_network swarm_template_proxy swarm_template_consensus
+    feature/tests/feature_test.cpp every-node/tests/every_node_test.cpp
+    LINK swarm_template_every-node
+         swarm_template_feature swarm_template_admission swarm_template_executor swarm_template_network swarm_template_proxy swarm_template_consensus
          swarm_template_component swarm_template_placement swarm_fakes swarm_consensus_conformance
          swarm_executor_conformance swarm_network_conformance swarm_placement_conformance
          swarm_proxy_conformance swarm_core_internal)

@@ -94,7 +94,8 @@ std::optional<Wide> DurationUnit(std::string_view name, DurationSyntax syntax) {
                                     {1'000'000, "ms", "msec"},
                                     {1'000'000'000, "s", "sec secs second seconds"},
                                     {60'000'000'000, "m", "min mins minute minutes"},
-                                    {3'600'000'000'000, "h", "hour hours"}};
+                                    {3'600'000'000'000, "h", "hour hours"},
+                                    {86'400'000'000'000, "", "d day days"}};
   const auto among = [name](std::string_view names) {
     return std::ranges::count(SplitNonEmpty(names, " "), name) > 0;
   };

@@ -109,10 +109,11 @@ TEST(DurationTest, Configuration) {
                {2 * kSecond, {"2s", "2 s", "2s ", "2.s", "2sec", "2secs", "2second", "2 Seconds"}},
                {2 * kMinute, {"2m", "2M", "2min", "2mins", "2minute", "2 Minutes"}},
                {2 * kHour, {"2h", "2H", "2hour", "2 hours"}},
+               {36 * kHour, {"1.5d", "1d12h", "1 Day 12 hours", "1.5days"}},
                {90 * kMinute, {"1.5h", "1h30m", "1H 30min", "1 hour 30 minutes"}},
                {INT64_MAX, {"9223372036854775807ns"}},
                {kRefused,
-                {"", "5", "s", "-1s", " 1s", "1.s.", "1x", "1d", "9999999999h", "1..5s", "1 5s"}}});
+                {"", "5", "s", "-1s", " 1s", "1.s.", "1x", "1w", "9999999999h", "1..5s", "1 5s"}}});
 }
 
 TEST(DurationTest, LabelsOfTheSimulatedExecutor) {

@@ -141,7 +141,7 @@ TEST_F(OutsideTest, TheFeatureTemplateKeepsADeployerWithinItsStacks) {
   test::TestNode& node = cluster["n1"];
   node.GoodCtl({"expiry", "set", "blog", "1h"});
   const std::string as_ci = CtlOfGrant(node, "deployer");
-  EXPECT_THAT(Shell(as_ci + "expiry set shop 3h").output, HasSubstr("shop ends "));
+  EXPECT_THAT(Shell(as_ci + "expiry set shop 3d").output, HasSubstr("shop ends "));
   EXPECT_THAT(Shell(as_ci + "expiry set blog 1s").output, HasSubstr("stack blog is none of"));
   EXPECT_EQ(Shell(as_ci + "expiry ls -q").output, "shop\n");
   EXPECT_EQ(node.GoodCtl({"expiry", "ls", "-q"}), "blog\nshop\n");

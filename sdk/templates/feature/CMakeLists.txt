@@ -1,6 +1,6 @@
 cmake_minimum_required(VERSION 3.22)
 project(feature-template LANGUAGES CXX)
-find_package(swarmd 0.4 REQUIRED)
+find_package(swarmd 0.5 REQUIRED)
 swarm_add_plugin(feature-template PROTOCOL example/expiry.proto LINK swarm::kit)
 
 # Its test needs GoogleTest. Run it with: ctest --test-dir build

@@ -1,8 +1,8 @@
-// A whole feature: `swarmctl expiry set preview 2h` removes that stack's services in two hours.
-#include <kit/caller.h>
+// A whole feature: `swarmctl expiry set preview 2h` removes that stack in two hours.
 #include <kit/reconciler.h>
 #include <kit/records.h>
 #include <kit/served_methods.h>
+#include <kit/stacks.h>
 #include <swarm/times.h>
 
 #include "example/expiry.pb.h"
@@ -14,17 +14,10 @@ using namespace swarm;
 
 constexpr kit::Records<Expiry> kExpiries({.kind = "example.expiry", .prefix = "example.expiry."});
 
-// A transaction reads anew, because the expiry may have been put off meanwhile.
-Status RemoveIfDue(Transaction& tx, const std::string& stack, WallTime now) {
+// A transaction reads anew, because the stack may have got a new expiry meanwhile.
+Status ForgetIfDue(Transaction& tx, const std::string& stack, WallTime now) {
   const auto expiry = kExpiries.Get(tx, stack);
   if (!expiry || now < ToWallTime(expiry->ends_at())) return Status::Ok();
-  SWARM_ASSIGN_OR_RETURN(const auto services, tx.Find<pb::Service>(By::All()));
-  for (const auto& service : services) {
-    const auto& labels = service->spec().annotations().labels();
-    const auto label = labels.find(access::kStackLabel);
-    if (label != labels.end() && label->second == stack)
-      SWARM_RETURN_IF_ERROR(tx.Remove<pb::Service>(service->id()));
-  }
   return kExpiries.Remove(tx, stack);
 }
 
@@ -68,8 +61,14 @@ class Feature final : public ComponentLogic {
     const WallTime now = context_.Now();
     const WallTime end = ToWallTime(expiry->ends_at());
     if (now < end) return done(kit::Reconciled::AgainAfter(end - now));
-    context_.Update([stack, now](Transaction& tx) { return RemoveIfDue(tx, stack, now); },
-                    std::move(done));
+    // The record stays until the whole stack is gone, so that the next leader can continue.
+    kit::RemoveStack(
+        context_, stack,
+        [this, stack, now, done = std::move(done)](const kit::Reconciled& step) mutable {
+          if (!step.status.ok() || step.again_after) return done(step);
+          context_.Update([stack, now](Transaction& tx) { return ForgetIfDue(tx, stack, now); },
+                          std::move(done));
+        });
   }
 
   ComponentContext& context_;

@@ -5,6 +5,7 @@
 
 #include <algorithm>
 
+#include "base/units.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
 #include "fields/options.h"
@@ -68,8 +69,10 @@ Status SetFromText(const FieldDescriptor* field, std::string text, Message* mess
     return SetFromText(field->message_type()->map_value(), text.substr(equal + 1), entry);
   }
   if (IsDurationField(*field)) {
-    const auto duration = gotext::ParseDuration(text);
-    if (!duration.ok()) return Bad("must be a duration, such as 90s or 2h");
+    // Only Go's syntax has negative durations, and only that of settings has days.
+    auto duration = base::ParseDuration(text, base::DurationSyntax::kGo);
+    if (!duration) duration = base::ParseDuration(text, base::DurationSyntax::kConfig);
+    if (!duration) return Bad("must be a duration, such as 90s, 2h or 3d");
     google::protobuf::Duration value;
     SetDuration(*duration, &value);
     text = "{" + value.ShortDebugString() + "}";

@@ -91,16 +91,18 @@ class SettingReader {
   }
 
   static std::int64_t Scaled(const std::string& text) {
-    static constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {{"", 1},
-                                                                           {"ns", 1},
-                                                                           {"us", 1'000},
-                                                                           {"ms", 1'000'000},
-                                                                           {"s", 1'000'000'000},
-                                                                           {"m", 60'000'000'000},
-                                                                           {"h", 3'600'000'000'000},
-                                                                           {"KiB", 1 << 10},
-                                                                           {"MiB", 1 << 20},
-                                                                           {"GiB", 1 << 30}};
+    static constexpr std::pair<std::string_view, std::int64_t> kUnits[] = {
+        {"", 1},
+        {"ns", 1},
+        {"us", 1'000},
+        {"ms", 1'000'000},
+        {"s", 1'000'000'000},
+        {"m", 60'000'000'000},
+        {"h", 3'600'000'000'000},
+        {"d", 86'400'000'000'000},
+        {"KiB", 1 << 10},
+        {"MiB", 1 << 20},
+        {"GiB", 1 << 30}};
     std::size_t end = 0;
     double number = std::stod(text, &end);
     for (const auto& [unit, factor] : kUnits) {
@@ -114,7 +116,7 @@ class SettingReader {
 };
 
 // Everything public: fill in what the instance will ask for.
-class FakeContext final : public InstanceContext {
+class FakeContext : public InstanceContext {
  public:
   explicit FakeContext(Runtime& runtime) : runtime_(runtime) {}
 

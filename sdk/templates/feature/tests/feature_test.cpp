@@ -1,5 +1,4 @@
-#include <fakes/router.h>
-#include <fakes/world.h>
+#include <fakes/cluster.h>
 #include <gtest/gtest.h>
 #include <kit/caller.h>
 
@@ -10,26 +9,30 @@ extern "C" const swarm::PluginDescriptor swarm_plugin_feature_template;
 namespace swarm {
 
 TEST(Feature, AStackEndsInTimeAlsoUnderTheNextLeader) {
-  fakes::MemoryRouter router;
-  fakes::World world;
-  world.context().router_part = &router;
-  world.Start(swarm_plugin_feature_template);
-  world.AddService("web", 1, [](pb::Service& service) {
-    (*service.mutable_spec()->mutable_annotations()->mutable_labels())[access::kStackLabel] =
-        "preview";
-  });
+  fakes::FakeCluster cluster(swarm_plugin_feature_template);
+  cluster.StartLeader();
+  const auto add_service = [&cluster] {
+    cluster.AddService("web", 1, [](pb::Service& service) {
+      (*service.mutable_spec()->mutable_annotations()->mutable_labels())[access::kStackLabel] =
+          "preview";
+    });
+  };
+  add_service();
   example::SetExpiryRequest request;
   request.set_stack("preview");
   request.mutable_ttl()->set_seconds(3600);
-  router.Call(std::make_shared<fakes::MemoryCall>("/example.Expiries/SetExpiry", Identity(),
-                                                  Listener::kLocal),
-              Payload::Of(request), [](const auto& answer) { EXPECT_TRUE(answer.ok()); });
+  ASSERT_TRUE(cluster.Call<example::Expiry>("/example.Expiries/SetExpiry", request).ok());
 
-  const auto is_gone = [&world] { return !world.Service("web"); };
-  EXPECT_FALSE(world.Until(is_gone, std::chrono::minutes(59)));
-  world.Stop();
-  world.Start(swarm_plugin_feature_template);
-  EXPECT_TRUE(world.Until(is_gone, std::chrono::minutes(2)));
+  const auto is_gone = [&cluster] { return !cluster.Service("web"); };
+  EXPECT_FALSE(cluster.Until(is_gone, std::chrono::minutes(59)));
+  cluster.StartLeader();
+  EXPECT_TRUE(cluster.Until(is_gone, std::chrono::minutes(2)));
+
+  // The expiry has ended with its stack, so a later stack of that name stays.
+  cluster.sim().RunFor(std::chrono::seconds(5));
+  add_service();
+  cluster.StartLeader();
+  EXPECT_FALSE(cluster.Until(is_gone, std::chrono::hours(2)));
 }
 
 }  // namespace swarm

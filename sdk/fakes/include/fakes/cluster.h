@@ -1,0 +1,75 @@
+// A World for whole features. Its plugins can serve calls, call their node, and run on several
+// nodes.
+//
+//   fakes::FakeCluster cluster(swarm_plugin_my_feature);
+//   cluster.StartLeader();
+//   cluster.StartNode("w1", pb::WORKER);
+//   auto pins = cluster.Call<ListPinsResponse>("/example.Pins/ListPins", ListPinsRequest());
+//
+// Of the control API, it serves RemoveService, RemoveSecret, RemoveConfig and RemoveNetwork,
+// without their checks. Serve adds or replaces a method.
+#pragma once
+
+#include <map>
+#include <memory>
+#include <string>
+#include <vector>
+
+#include "fakes/gateway.h"
+#include "fakes/world.h"
+#include "swarm/rpc_typed.h"
+
+namespace swarm::fakes {
+
+// Threading: everything on the simulation's thread.
+class FakeCluster final : public World {
+ public:
+  // `settings` are those that differ from their defaults, as the YAML file would have them.
+  explicit FakeCluster(const PluginDescriptor& plugin, const SettingReader::Texts& settings = {});
+  ~FakeCluster();
+
+  // Starts the plugin's units of the scope kLeader. Calling it again is a change of the leader.
+  void StartLeader();
+  // Adds a node with a machine of its own, and starts the plugin's units for that role. Calling it
+  // again restarts the node, or changes its role. Returns the machine's clock and files.
+  Runtime& StartNode(const std::string& id, pb::NodeRole role);
+  void StopNode(const std::string& id);
+
+  // Answers a method with `serve(request, reply)`.
+  template <class Request, class Fn>
+  void Serve(const std::string& method, Fn serve) {
+    served_.erase(method);
+    const auto handle = [serve](const CallContextPtr&, const auto& request,
+                                UnaryReply reply) mutable { serve(*request, std::move(reply)); };
+    served_[method] = router_.Register(method, MakeUnaryHandler<Request>(handle)).value();
+  }
+
+  // Calls a method as a client of the control socket does, and waits for the answer.
+  template <class Response, class Request>
+  Result<Response> Call(const std::string& method, const Request& request) {
+    SWARM_ASSIGN_OR_RETURN(const Payload answer, CallWith(method, Payload::Of(request)));
+    SWARM_ASSIGN_OR_RETURN(const auto response, answer.As<Response>());
+    return *response;
+  }
+
+ private:
+  struct Unit {
+    std::unique_ptr<GatewayContext> context;
+    std::unique_ptr<Instance> instance;
+  };
+
+  Unit StartUnit(const UnitDescriptor& descriptor, const FakeContext& context);
+  void StopUnits(std::vector<Unit>& units);
+  Result<Payload> CallWith(const std::string& method, Payload request);
+  template <class Object, class Request>
+  void ServeRemoval(const std::string& method, const std::string& (Request::*id)() const);
+
+  const PluginDescriptor& plugin_;
+  MemoryRouter router_;
+  std::map<std::string, std::unique_ptr<Registration>> served_;
+  std::vector<Unit> leader_;
+  std::map<std::string, Runtime*> machines_;
+  std::map<std::string, std::vector<Unit>> nodes_;
+};
+
+}  // namespace swarm::fakes
