@@ -4,6 +4,7 @@
 
 #include "fakes/cluster.h"
 #include "kit/caller.h"
+#include "swarm/fingerprint.h"
 #include "swarmd/v1/releases.pb.h"
 #include "swarmkit/v1/control.pb.h"
 

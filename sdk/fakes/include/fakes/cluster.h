@@ -39,8 +39,10 @@ class FakeCluster final : public World {
   template <class Request, class Fn>
   void Serve(const std::string& method, Fn serve) {
     served_.erase(method);
-    const auto handle = [serve](const CallContextPtr&, const auto& request,
-                                UnaryReply reply) mutable { serve(*request, std::move(reply)); };
+    const auto handle = [serve = std::move(serve)](const CallContextPtr&, const auto& request,
+                                                   UnaryReply reply) mutable {
+      serve(*request, std::move(reply));
+    };
     served_[method] = router_.Register(method, MakeUnaryHandler<Request>(handle)).value();
   }
 
