@@ -72,8 +72,11 @@ class Feature final : public ComponentLogic {
   }
 
   ComponentContext& context_;
+  // The audit log has each refused removal, so the attempts become rare.
   kit::Reconciler reconciler_{
-      context_, {.name = "expiry"}, std::bind_front(&Feature::Reconcile, this)};
+      context_,
+      {.name = "expiry", .backoff = {std::chrono::seconds(1), std::chrono::minutes(5)}},
+      std::bind_front(&Feature::Reconcile, this)};
   kit::ServedMethods methods_;
 };
 
