@@ -99,6 +99,8 @@ class Registry:
         contents = [digest(gzip.decompress(one)) for one in layers]
         described = {"architecture": run("dpkg", "--print-architecture").strip(), "os": "linux",
                      "config": {"Env": ["PATH=/usr/sbin:/usr/bin:/sbin:/bin"], **config},
+                     # Podman builds only on an image that has a history.
+                     "history": [{"created": "2020-01-01T00:00:00Z"} for _ in layers],
                      "rootfs": {"type": "layers", "diff_ids": contents}}
         manifest = {"schemaVersion": 2, "mediaType": "application/vnd.oci.image.manifest.v1+json",
                     "config": self.push_blob(repository, json.dumps(described).encode(), "config.v1+json"),
