@@ -22,7 +22,7 @@ template <class Up, class Down>
 class NodeStreams {
  public:
   // `on_open` should send the node its whole state, because earlier messages may have been lost.
-  // The IDs come from the nodes' certificates, so a node cannot speak for another.
+  // The IDs come from the nodes' certificates, so a worker cannot speak for another node.
   NodeStreams(ComponentContext& context, Function<void(const std::string& node_id)> on_open,
               Function<void(const std::string& node_id, const Up& message)> on_message)
       : context_(context), on_open_(std::move(on_open)), on_message_(std::move(on_message)) {}
@@ -40,6 +40,7 @@ class NodeStreams {
   // Returns the IDs of the nodes that have a stream now.
   std::vector<std::string> Connected() const {
     std::vector<std::string> ids;
+    ids.reserve(streams_.size());
     for (const auto& [node_id, stream] : streams_) ids.push_back(node_id);
     return ids;
   }
