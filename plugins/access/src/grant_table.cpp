@@ -50,16 +50,13 @@ std::string ResourceName(std::string_view grant) {
 }
 
 std::optional<api::Grant> GrantIn(const pb::Resource& resource) {
-  api::Grant grant;
-  if (resource.kind() != kGrantKind || !resource.payload().UnpackTo(&grant)) return std::nullopt;
-  if (resource.annotations().name() != ResourceName(grant.name())) return std::nullopt;
-  return grant;
+  auto grant = kGrants.In(resource);
+  return grant && resource.annotations().name() == ResourceName(grant->name()) ? grant
+                                                                               : std::nullopt;
 }
 
 std::optional<api::Grant> FindGrant(const Reader& objects, std::string_view name) {
-  const auto found = objects.Find<pb::Resource>(By::Name(ResourceName(name)));
-  if (!found.ok() || found->empty()) return std::nullopt;
-  auto grant = GrantIn(*found->front());
+  auto grant = kGrants.Get(objects, std::string(name));
   return grant && grant->name() == name ? grant : std::nullopt;
 }
 

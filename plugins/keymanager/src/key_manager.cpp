@@ -13,6 +13,9 @@ namespace {
 constexpr std::uint64_t kFirstClocks = 1 << 16;
 // After keys could not be written, say because the disk is full.
 constexpr std::chrono::seconds kRetry{5};
+// The two keys of the reconciler. A rotation also completes the network keys.
+constexpr char kComplete[] = "complete";
+constexpr char kRotate[] = "rotate";
 
 // Drawn in advance: a transaction may run again, and must then write the same.
 struct Drawn {
@@ -48,40 +51,37 @@ Status Change(Transaction& tx, const Drawn& drawn, bool rotate) {
 }  // namespace
 
 KeyManager::KeyManager(ComponentContext& context, KeyManagerOptions options)
-    : context_(context), options_(options) {}
+    : context_(context),
+      options_(options),
+      reconciler_(
+          context, {.name = "network-keys", .backoff = {kRetry, kRetry}},
+          [this](const std::string& key, auto done) { Write(key == kRotate, std::move(done)); }) {}
 
 void KeyManager::Begin(const ViewPtr&) {
-  Write(false);
+  reconciler_.Enqueue(kComplete);
   ArmRotation();
 }
 
 void KeyManager::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
-    if (event.table == Table::kCluster && event.change == Change::kCreate) Write(false);
+    if (event.table == Table::kCluster && event.change == Change::kCreate)
+      reconciler_.Enqueue(kComplete);
   }
 }
 
 void KeyManager::ArmRotation() {
   rotation_ = context_.loop().After(options_.rotation, [this] {
-    Write(true);
+    reconciler_.Enqueue(kRotate);
     ArmRotation();
   });
 }
 
-void KeyManager::Write(bool rotate) {
+void KeyManager::Write(bool rotate, kit::Reconciler::Done done) {
   context_.Update([drawn = Draw(context_.random()),
                    rotate](Transaction& tx) { return Change(tx, drawn, rotate); },
-                  [this, rotate](const Status& status) {
-                    if (!status.ok()) {
-                      context_.logger().Warn("network keys not written",
-                                             {{"error", status.ToString()}});
-                      retry_ = context_.loop().After(kRetry, [this, rotate] {
-                        const auto fired = std::move(retry_);
-                        Write(rotate);
-                      });
-                    } else if (rotate) {
-                      context_.logger().Info("network keys rotated", {});
-                    }
+                  [this, rotate, done = std::move(done)](const Status& status) mutable {
+                    if (status.ok() && rotate) context_.logger().Info("network keys rotated", {});
+                    done(status);
                   });
 }
 

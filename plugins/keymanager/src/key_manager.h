@@ -5,6 +5,7 @@
 #include <string>
 #include <vector>
 
+#include "kit/reconciler.h"
 #include "swarm/component.h"
 
 namespace swarm::keymanager {
@@ -23,13 +24,13 @@ class KeyManager final : public ComponentLogic {
 
  private:
   // Completes the keys; with `rotate` also renews the oldest ones.
-  void Write(bool rotate);
+  void Write(bool rotate, kit::Reconciler::Done done);
   void ArmRotation();
 
   ComponentContext& context_;
   const KeyManagerOptions options_;
   std::unique_ptr<Timer> rotation_;
-  std::unique_ptr<Timer> retry_;
+  kit::Reconciler reconciler_;
 };
 
 }  // namespace swarm::keymanager
