@@ -54,7 +54,9 @@ std::string FieldLine(const FieldDescriptor* f) {
 
 std::string RpcLine(const MethodDescriptor* m) {
   const std::string package = m->file()->package();
-  const pb::Access& access = m->options().GetExtension(pb::access);
+  const pb::Access& access = m->options().HasExtension(pb::access)
+                                 ? m->options().GetExtension(pb::access)
+                                 : m->service()->options().GetExtension(pb::service_access);
   std::string roles = access.anonymous() ? "*" : "";
   for (const auto& role : access.roles()) roles += (roles.empty() ? "" : ",") + role;
   return "rpc " + m->service()->full_name() + "/" + m->name() + " " +

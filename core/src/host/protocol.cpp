@@ -70,7 +70,9 @@ const char* FaultOf(const proto::MethodDescriptor& method) {
     return "writes, so a VIEWER cannot call it; use DEPLOYER or ADMIN";
   if (rules.role() == sdk::Rules::DEPLOYER && !NamesStack(*method.input_type()))
     return "is for a DEPLOYER, so its request needs a string with [(swarm.sdk.field).stack = true]";
-  const auto& access = method.options().GetExtension(docker::swarmkit::v1::access);
+  if (rules.own_checks() || !rules.audit_as().empty())
+    return "has own_checks or audit_as, which are only for swarmd's own methods; remove them";
+  const auto access = rpc::AccessOf(method);
   if (access.anonymous() ||
       (rules.role() != sdk::Rules::NODE &&
        std::ranges::count(access.roles(), "swarm-manager") != access.roles_size()))

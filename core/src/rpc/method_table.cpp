@@ -16,18 +16,8 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-pb::Access AccessOf(const google::protobuf::MethodOptions& options) {
-  if (options.HasExtension(pb::access)) return options.GetExtension(pb::access);
-  pb::Access access;
-  if (options.GetExtension(sdk::rules).role() == sdk::Rules::NODE) access.add_roles("swarm-worker");
-  access.add_roles("swarm-manager");
-  access.set_remote(Answer::LEADER);
-  access.set_local(Answer::LEADER);
-  return access;
-}
-
 Method Describe(const google::protobuf::MethodDescriptor& from) {
-  const pb::Access access = AccessOf(from.options());
+  const pb::Access access = AccessOf(from);
   Method method;
   method.service = from.service()->full_name();
   method.short_name = from.name();
@@ -39,18 +29,13 @@ Method Describe(const google::protobuf::MethodDescriptor& from) {
   method.remote = access.remote();
   method.local = access.local();
   method.descriptor = &from;
-  if (from.options().HasExtension(sdk::rules)) {
-    const sdk::Rules& rules = from.options().GetExtension(sdk::rules);
-    method.reads = rules.effect() == sdk::Rules::READS;
-    // The refusal of a write can be stale too.
-    method.needs_confirmation = method.reads || rules.role() != sdk::Rules::NODE;
-  } else {
-    const std::string& name = method.short_name;
-    method.reads =
-        name.starts_with("Get") || (name.starts_with("List") && !name.starts_with("Listen"));
-    // The contract of the role control/1 is that it asks for the confirmation itself.
-    method.needs_confirmation = method.reads && method.service != "docker.swarmkit.v1.Control";
-  }
+  const sdk::Rules& rules = from.options().GetExtension(sdk::rules);
+  method.reads = rules.effect() == sdk::Rules::READS;
+  // The refusal of a write can be stale too.
+  const bool user_writes = rules.effect() == sdk::Rules::WRITES && rules.role() != sdk::Rules::NODE;
+  // The contract of the role control/1 is that it asks for the confirmation itself.
+  method.needs_confirmation =
+      (method.reads || user_writes) && method.service != "docker.swarmkit.v1.Control";
   return method;
 }
 
@@ -59,8 +44,7 @@ void AddMethods(const google::protobuf::FileDescriptor& file, std::vector<Method
     for (int m = 0; m < file.service(s)->method_count(); ++m) {
       const auto& method = *file.service(s)->method(m);
       // The node serves the others ahead of the table.
-      if (!method.options().HasExtension(pb::access) && !method.options().HasExtension(sdk::rules))
-        continue;
+      if (!method.options().HasExtension(sdk::rules)) continue;
       methods->push_back(Describe(method));
       methods->back().index = methods->size() - 1;
     }
@@ -89,6 +73,19 @@ MethodTables& TablesOfProcess() {
 }
 
 }  // namespace
+
+pb::Access AccessOf(const google::protobuf::MethodDescriptor& method) {
+  const google::protobuf::MethodOptions& options = method.options();
+  if (options.HasExtension(pb::access)) return options.GetExtension(pb::access);
+  if (const auto& service = method.service()->options(); service.HasExtension(pb::service_access))
+    return service.GetExtension(pb::service_access);
+  pb::Access access;
+  if (options.GetExtension(sdk::rules).role() == sdk::Rules::NODE) access.add_roles("swarm-worker");
+  access.add_roles("swarm-manager");
+  access.set_remote(Answer::LEADER);
+  access.set_local(Answer::LEADER);
+  return access;
+}
 
 const MethodTable& MethodTable::Get() { return *TablesOfProcess().newest; }
 

@@ -16,6 +16,10 @@ namespace swarm::rpc {
 
 using Answer = ::docker::swarmkit::v1::Answer;
 
+// The method's option `access`, or else its service's, or else what follows from its rules.
+SWARM_EXPORT ::docker::swarmkit::v1::Access AccessOf(
+    const google::protobuf::MethodDescriptor& method);
+
 struct Method {
   std::size_t index = 0;  // dense, from 0
   std::string name;       // "/package.Service/Method"

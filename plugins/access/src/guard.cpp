@@ -94,15 +94,14 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
 
 Result<std::optional<Payload>> Guard::Filter(const Permit& permit, const Payload& answer) const {
   SWARM_ASSIGN_OR_RETURN(ViewPtr view, table_->Read());
-  return permit.rule.filter({permit.caller, &policy_, std::move(view), permit.rule.declared},
-                            answer);
+  return permit.rule.filter({permit.caller, &policy_, std::move(view), permit.rule.method}, answer);
 }
 
 void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done) {
   const auto view = table_->Read();
   if (!view.ok()) return done(view.status());
   const bool enters = EntersTask(permit.method);
-  Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view, permit.rule.declared};
+  Viewpoint from{permit.caller, enters ? &entry_policy_ : &policy_, *view, permit.rule.method};
   if (const Status entry = enters ? CheckMayEnter(from) : Status::Ok(); !entry.ok()) {
     return done(entry);
   }

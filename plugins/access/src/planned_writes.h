@@ -1,4 +1,4 @@
-// The check of a validation: each planned write gets the check that the table has for its method.
+// The check of a validation: each planned write gets the check of its method.
 #pragma once
 
 #include "lookups.h"

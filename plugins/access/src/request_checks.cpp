@@ -1,6 +1,7 @@
 #include "request_checks.h"
 
 #include <algorithm>
+#include <map>
 #include <string>
 #include <utility>
 
@@ -9,6 +10,7 @@
 #include "constraint/one_off.h"
 #include "field_table.h"
 #include "ownership.h"
+#include "planned_writes.h"
 #include "service/payload_version.h"
 #include "service_limits.h"
 #include "swarm/store_errors.h"
@@ -433,8 +435,6 @@ Status Check(Lookups& lookups, const swarmd::v1::DataPlanRequest& request, Paylo
   return Status::Ok();
 }
 
-}  // namespace
-
 template <class Request>
 Status WithinStacks(Lookups& lookups, Payload* request) {
   SWARM_ASSIGN_OR_RETURN(const auto parsed, request->As<Request>());
@@ -443,6 +443,25 @@ Status WithinStacks(Lookups& lookups, Payload* request) {
   *request = Payload::FromMessage(parsed);
   return Check(lookups, *parsed, request);
 }
+
+template <class... Requests>
+RequestCheck CheckAmong(const google::protobuf::Descriptor& type) {
+  static const std::map<const google::protobuf::Descriptor*, RequestCheck> checks = {
+      {Requests::descriptor(), WithinStacks<Requests>}...};
+  const auto found = checks.find(&type);
+  return found != checks.end() ? found->second : nullptr;
+}
+
+// The first piece of an archive names the image, and has been checked. No later one may.
+Status CheckLaterPiece(Payload* piece) {
+  SWARM_ASSIGN_OR_RETURN(const auto parsed, piece->As<swarmd::v1::LoadImagesRequest>());
+  if (!parsed->name().empty())
+    return Denied("only the first piece of an archive may name its image");
+  *piece = Payload::FromMessage(parsed);
+  return Status::Ok();
+}
+
+}  // namespace
 
 Status CheckMayEnter(const Viewpoint& from) {
   const privileges::Asked exec{privileges::Kind::kExec, ""};
@@ -457,38 +476,25 @@ Status CheckOwnStack(const Lookups& lookups, const std::string& stack) {
   return Denied("stack " + stack + " is none of " + StacksText(lookups));
 }
 
-Status CheckLaterPiece(Payload* piece) {
-  SWARM_ASSIGN_OR_RETURN(const auto parsed, piece->As<swarmd::v1::LoadImagesRequest>());
-  if (!parsed->name().empty())
-    return Denied("only the first piece of an archive may name its image");
-  *piece = Payload::FromMessage(parsed);
-  return Status::Ok();
+RequestCheck CheckFor(const google::protobuf::Descriptor& request) {
+  if (&request == validation::Request::descriptor()) return CheckPlannedWrites;
+  return CheckAmong<pb::CreateServiceRequest, pb::UpdateServiceRequest, pb::RemoveServiceRequest,
+                    pb::ListServiceStatusesRequest, pb::RemoveTaskRequest, pb::CreateNetworkRequest,
+                    pb::RemoveNetworkRequest, pb::CreateSecretRequest, pb::UpdateSecretRequest,
+                    pb::RemoveSecretRequest, pb::CreateConfigRequest, pb::UpdateConfigRequest,
+                    pb::RemoveConfigRequest, pb::SubscribeLogsRequest,
+                    swarmd::v1::TaskStreamRequest, swarmd::v1::ListRecordsRequest,
+                    swarmd::v1::LoadImagesRequest, swarmd::v1::RemoveImageRequest,
+                    swarmd::v1::CreateLocalVolumeRequest, swarmd::v1::LocalVolumeRequest,
+                    swarmd::v1::ExportLocalVolumeRequest, swarmd::v1::ImportLocalVolumeRequest,
+                    swarmd::v1::MoveLocalVolumeRequest, swarmd::v1::CopyLocalVolumeRequest,
+                    swarmd::v1::DataPlanRequest>(request);
 }
 
-template Status WithinStacks<pb::CreateServiceRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::UpdateServiceRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::RemoveServiceRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::ListServiceStatusesRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::RemoveTaskRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::CreateNetworkRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::RemoveNetworkRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::CreateSecretRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::UpdateSecretRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::RemoveSecretRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::CreateConfigRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::UpdateConfigRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::RemoveConfigRequest>(Lookups&, Payload*);
-template Status WithinStacks<pb::SubscribeLogsRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::TaskStreamRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::ListRecordsRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::LoadImagesRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::RemoveImageRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::CreateLocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::LocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::ExportLocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::ImportLocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::MoveLocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::CopyLocalVolumeRequest>(Lookups&, Payload*);
-template Status WithinStacks<swarmd::v1::DataPlanRequest>(Lookups&, Payload*);
+LaterCheck LaterCheckFor(const google::protobuf::Descriptor& request) {
+  if (&request == swarmd::v1::LoadImagesRequest::descriptor()) return CheckLaterPiece;
+  return &request == swarmd::v1::ImportLocalVolumeRequest::descriptor() ? CheckLaterImport
+                                                                        : nullptr;
+}
 
 }  // namespace swarm::access

@@ -8,14 +8,14 @@ namespace swarm::access {
 // Returns why the request is refused. It may narrow the request instead, and may run several times.
 using RequestCheck = Status (*)(Lookups& lookups, Payload* request);
 
-// It exists for the requests that rules.cpp names.
-template <class Request>
-Status WithinStacks(Lookups& lookups, Payload* request);
+// Checks a further message of a stream whose first message was checked.
+using LaterCheck = Status (*)(Payload* message);
+
+// For methods with `own_checks`. Null if such a request names nothing that belongs to a stack.
+RequestCheck CheckFor(const google::protobuf::Descriptor& request);
+LaterCheck LaterCheckFor(const google::protobuf::Descriptor& request);
 
 Status CheckOwnStack(const Lookups& lookups, const std::string& stack);
-
-// The first piece of an archive names the image, and has been checked. No later one may.
-Status CheckLaterPiece(Payload* piece);
 
 // PermissionDenied unless the deployer has the permission `exec`.
 Status CheckMayEnter(const Viewpoint& from);

@@ -1,6 +1,7 @@
 #include "visibility.h"
 
 #include <algorithm>
+#include <map>
 #include <set>
 #include <utility>
 
@@ -341,6 +342,26 @@ Status Fill(const Viewpoint& from, const v1::VolumeTransfer& in, v1::VolumeTrans
   return Status::Ok();
 }
 
+template <class Response>
+Result<std::optional<Payload>> Visible(const Viewpoint& from, const Payload& answer) {
+  SWARM_ASSIGN_OR_RETURN(const auto whole, answer.As<Response>());
+  Response part;
+  SWARM_RETURN_IF_ERROR(Fill(from, *whole, &part));
+  // To a watcher, a message without events means that the past is over.
+  if constexpr (std::is_same_v<Response, pb::WatchMessage>) {
+    if (part.events().empty() && !whole->events().empty()) return std::optional<Payload>();
+  }
+  return std::optional(Payload::Of(std::move(part)));
+}
+
+template <class... Responses>
+AnswerFilter FilterAmong(const google::protobuf::Descriptor& type) {
+  static const std::map<const google::protobuf::Descriptor*, AnswerFilter> filters = {
+      {Responses::descriptor(), Visible<Responses>}...};
+  const auto found = filters.find(&type);
+  return found != filters.end() ? found->second : nullptr;
+}
+
 }  // namespace
 
 const std::string& StackOf(const pb::Annotations& annotations) {
@@ -360,48 +381,16 @@ bool Viewpoint::Permits(const privileges::Asked& asked, const pb::Annotations* s
          policy->PermitsGrant(caller.name, service, asked);
 }
 
-template <class Response>
-Result<std::optional<Payload>> Visible(const Viewpoint& from, const Payload& answer) {
-  SWARM_ASSIGN_OR_RETURN(const auto whole, answer.As<Response>());
-  Response part;
-  SWARM_RETURN_IF_ERROR(Fill(from, *whole, &part));
-  // To a watcher, a message without events means that the past is over.
-  if constexpr (std::is_same_v<Response, pb::WatchMessage>) {
-    if (part.events().empty() && !whole->events().empty()) return std::optional<Payload>();
-  }
-  return std::optional(Payload::Of(std::move(part)));
+AnswerFilter FilterFor(const google::protobuf::Descriptor& response) {
+  return FilterAmong<
+      pb::GetClusterResponse, pb::ListClustersResponse, pb::GetConfigResponse,
+      pb::ListConfigsResponse, pb::GetNetworkResponse, pb::ListNetworksResponse,
+      pb::GetNodeResponse, pb::ListNodesResponse, pb::GetSecretResponse, pb::ListSecretsResponse,
+      pb::GetServiceResponse, pb::ListServicesResponse, pb::GetTaskResponse, pb::ListTasksResponse,
+      pb::GetVolumeResponse, pb::ListVolumesResponse, pb::UpdateServiceResponse, pb::WatchMessage,
+      pb::SubscribeLogsMessage, v1::TaskListPart, v1::GetTaskSummaryResponse, v1::GetUsageResponse,
+      v1::ListRecordsResponse, v1::ListImagesResponse, v1::ListLocalVolumesResponse,
+      v1::ListVolumeNoticesResponse, v1::LocalVolume, v1::VolumeTransfer>(response);
 }
-
-#define SWARM_VISIBLE(Response) \
-  template Result<std::optional<Payload>> Visible<Response>(const Viewpoint&, const Payload&)
-SWARM_VISIBLE(pb::GetClusterResponse);
-SWARM_VISIBLE(pb::ListClustersResponse);
-SWARM_VISIBLE(pb::GetConfigResponse);
-SWARM_VISIBLE(pb::ListConfigsResponse);
-SWARM_VISIBLE(pb::GetNetworkResponse);
-SWARM_VISIBLE(pb::ListNetworksResponse);
-SWARM_VISIBLE(pb::GetNodeResponse);
-SWARM_VISIBLE(pb::ListNodesResponse);
-SWARM_VISIBLE(pb::GetSecretResponse);
-SWARM_VISIBLE(pb::ListSecretsResponse);
-SWARM_VISIBLE(pb::GetServiceResponse);
-SWARM_VISIBLE(pb::ListServicesResponse);
-SWARM_VISIBLE(pb::GetTaskResponse);
-SWARM_VISIBLE(pb::ListTasksResponse);
-SWARM_VISIBLE(pb::GetVolumeResponse);
-SWARM_VISIBLE(pb::ListVolumesResponse);
-SWARM_VISIBLE(pb::UpdateServiceResponse);
-SWARM_VISIBLE(pb::WatchMessage);
-SWARM_VISIBLE(pb::SubscribeLogsMessage);
-SWARM_VISIBLE(v1::TaskListPart);
-SWARM_VISIBLE(v1::GetTaskSummaryResponse);
-SWARM_VISIBLE(v1::GetUsageResponse);
-SWARM_VISIBLE(v1::ListRecordsResponse);
-SWARM_VISIBLE(v1::ListImagesResponse);
-SWARM_VISIBLE(v1::ListLocalVolumesResponse);
-SWARM_VISIBLE(v1::ListVolumeNoticesResponse);
-SWARM_VISIBLE(v1::LocalVolume);
-SWARM_VISIBLE(v1::VolumeTransfer);
-#undef SWARM_VISIBLE
 
 }  // namespace swarm::access

@@ -19,7 +19,7 @@ struct Viewpoint {
   Caller caller;
   const privileges::Policy* policy = nullptr;  // null without admission-policy
   ViewPtr view;
-  const google::protobuf::MethodDescriptor* method = nullptr;  // see Rule::declared
+  const google::protobuf::MethodDescriptor* method = nullptr;  // of the call
 
   bool Owns(const pb::Annotations& object) const { return caller.Sees(StackOf(object)); }
   // A task keeps the labels that its service had when it was made, so the service counts first.
@@ -33,8 +33,7 @@ struct Viewpoint {
 using AnswerFilter = Result<std::optional<Payload>> (*)(const Viewpoint& from,
                                                         const Payload& answer);
 
-// It exists for the responses that rules.cpp names.
-template <class Response>
-Result<std::optional<Payload>> Visible(const Viewpoint& from, const Payload& answer);
+// For methods with `own_checks`. Null if every caller may see all of such a response.
+AnswerFilter FilterFor(const google::protobuf::Descriptor& response);
 
 }  // namespace swarm::access

@@ -1,9 +1,8 @@
 // Every method of the rpc table, with every role, for the caller's stack and for another.
 #include <gmock/gmock.h>
 
-#include <set>
-
 #include "access/task_error.h"
+#include "api_files.h"
 #include "guard_fixture.h"
 #include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/images.pb.h"
@@ -20,7 +19,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-// The expectations are stated here in their own way, so that a slip in the table shows.
+// The expectations are stated here in their own way, so that a slip in an option shows.
 bool IsForNodes(const rpc::Method& method) {
   if (method.short_name == "GetRootCACertificate") return false;
   return method.local == rpc::Answer::ABSENT || method.anonymous ||
@@ -167,17 +166,19 @@ class RulesTest : public GuardTest {
   static const std::vector<rpc::Method>& Methods() { return rpc::MethodTable::Get().methods(); }
 };
 
-TEST_F(RulesTest, EveryMethodHasARuleAndEveryRuleAMethod) {
-  std::set<std::string_view> used;
-  for (const rpc::Method& method : Methods()) {
-    ASSERT_TRUE(RuleFor(method.name)) << method.name << " needs the option (swarm.sdk.rules)";
-    const Rule rule = RuleFor(method.name).value_or(Rule());
-    used.insert(rule.method);
-    EXPECT_TRUE(rule.least != Role::kDeployer || rule.check != nullptr) << method.name;
-  }
-  for (const Rule& rule : AllRules()) {
-    EXPECT_TRUE(used.contains(rule.method)) << rule.method;
-    EXPECT_FALSE(rule.least && rule.method.ends_with('/')) << "it would allow future methods";
+// The rpc table leaves out a method without rules, so the other cases would not see it.
+TEST_F(RulesTest, EveryMethodHasARule) {
+  for (const char* name : kApiFiles) {
+    const auto& file = *google::protobuf::DescriptorPool::generated_pool()->FindFileByName(name);
+    for (int s = 0; s < file.service_count(); ++s) {
+      const google::protobuf::ServiceDescriptor& service = *file.service(s);
+      // The node serves it ahead of the table.
+      if (service.full_name() == "swarmd.v1.Membership") continue;
+      for (int m = 0; m < service.method_count(); ++m) {
+        const std::string path = "/" + service.full_name() + "/" + service.method(m)->name();
+        EXPECT_TRUE(RuleFor(path)) << path << " needs the option (swarm.sdk.rules)";
+      }
+    }
   }
 }
 
@@ -242,19 +243,19 @@ TEST_F(RulesTest, AGrantSeesOnlyItsOwnRecordsOfImages) {
   const auto answer = Parsed<Answer>(R"(
     records { kind: 'image' user_kind: 'grant' user: 'ci' name: 'shop-web' }
     records { kind: 'image' user_kind: 'grant' user: 'eu' name: 'shop-eu-web' })");
-  EXPECT_THAT(
-      Visible<Answer>(from, Payload::Of(Answer(answer))).value().value_or(Payload()).Bytes(),
-      testing::AllOf(HasSubstr("shop-web"), Not(HasSubstr("shop-eu"))));
+  EXPECT_THAT(FilterFor(*Answer::descriptor())(from, Payload::Of(Answer(answer)))
+                  .value()
+                  .value_or(Payload())
+                  .Bytes(),
+              testing::AllOf(HasSubstr("shop-web"), Not(HasSubstr("shop-eu"))));
 }
 
 TEST_F(RulesTest, AnEarlierVersionIsShownLikeItsService) {
   using Answer = swarmd::v1::GetRollbackTargetResponse;
   const auto shown = [this](Role role, const std::string& stack) {
     const Rule rule = RuleFor("/swarmd.v1.Releases/GetRollbackTarget").value_or(Rule());
-    const Viewpoint from{{Caller::Kind::kGrant, "ci", "", "", role, {"shop"}},
-                         nullptr,
-                         store_.Read(),
-                         rule.declared};
+    const Viewpoint from{
+        {Caller::Kind::kGrant, "ci", "", "", role, {"shop"}}, nullptr, store_.Read(), rule.method};
     const auto answer = Parsed<Answer>("known: true spec { annotations " + Annotated("x", stack) +
                                        " task { container { env: 'KEY=VALUE' } } }");
     return rule.filter(from, Payload::Of(Answer(answer))).value().value_or(Payload()).Bytes();
@@ -268,12 +269,12 @@ TEST_F(RulesTest, CountsAndSizesOfOtherStacksStayHidden) {
   using swarmd::v1::GetTaskSummaryResponse;
   const Caller caller{Caller::Kind::kGrant, "ci", "", "", Role::kViewer, {"shop"}};
   const Viewpoint from{caller, nullptr, store_.Read()};
-  const auto summary = Visible<GetTaskSummaryResponse>(
+  const auto summary = FilterFor(*GetTaskSummaryResponse::descriptor())(
       from, Payload::Of(Parsed<GetTaskSummaryResponse>(
                 "services { stack: 'blog' } services { stack: 'shop' } nodes { running: 7 }")));
   EXPECT_EQ(summary.value().value_or(Payload()).Bytes(),
             Parsed<GetTaskSummaryResponse>("services { stack: 'shop' }").SerializeAsString());
-  const auto part = Visible<swarmd::v1::TaskListPart>(
+  const auto part = FilterFor(*swarmd::v1::TaskListPart::descriptor())(
       from, Payload::Of(Parsed<swarmd::v1::TaskListPart>("following_bytes: 9")));
   EXPECT_EQ(part.value().value_or(Payload()).Bytes(), "");
 }

@@ -6,6 +6,7 @@
 
 #include <algorithm>
 #include <memory>
+#include <mutex>
 #include <unordered_map>
 #include <utility>
 #include <vector>
@@ -15,14 +16,12 @@
 #include "field_changes.h"
 #include "fields/options.h"
 #include "fields/secret_fields.h"
+#include "swarm/check.h"
 #include "swarm/store_errors.h"
-#include "swarmd/v1/grants.pb.h"
 #include "swarmd/v1/images.pb.h"
-#include "swarmd/v1/plugins.pb.h"
 #include "swarmd/v1/task_streams.pb.h"
 #include "swarmkit/v1/ca.pb.h"
 #include "swarmkit/v1/control.pb.h"
-#include "swarmkit/v1/raft.pb.h"
 #include "validation/writes.h"
 #include "volumes/stored_copies.h"
 
@@ -37,25 +36,42 @@ struct ParsedCall {
   const Message* response;
 };
 
-struct MethodRule {
-  using Parser = MessagePtr (*)(const Payload& payload);
-  // Adds the object and its changes. Returns false if the call needs no record.
-  using Describer = bool (*)(const ParsedCall& parsed, api::AuditRecord* record);
+// How calls are described. A method's option `audit_as` selects it by its name.
+struct Describer {
+  // Which messages are parsed.
+  enum Uses : unsigned char { kNoMessage = 0, kRequest = 1, kResponse = 2, kBoth = 3 };
 
-  std::string kind;
-  Describer describe = nullptr;
-  Parser request = nullptr;
-  Parser response = nullptr;
-  std::optional<Table> table = std::nullopt;  // in which the object is before the call
+  std::string_view name;
+  // Adds the object and its changes. Returns false if the call needs no record.
+  bool (*describe)(const ParsedCall& parsed, api::AuditRecord* record) = nullptr;
+  Uses uses = kBoth;
+  bool needs_view = false;
   RecordAt when = RecordAt::kFirstAnswer;
+};
+
+struct MethodRule : Describer {
+  const google::protobuf::MethodDescriptor* method = nullptr;
 };
 
 namespace {
 
-template <class M>
-MessagePtr Parse(const Payload& payload) {
-  auto message = payload.As<M>();
-  return message.ok() ? MessagePtr(*std::move(message)) : nullptr;
+// Null if the payload is broken.
+MessagePtr Parse(const google::protobuf::Descriptor& type, const Payload& payload) {
+  // Services are created in the thousands, and As does not copy a message that is in memory.
+  if (&type == pb::CreateServiceResponse::descriptor()) {
+    const auto created = payload.As<pb::CreateServiceResponse>();
+    return created.ok() ? *created : nullptr;
+  }
+  const auto message = fields::ParseAs(type, payload);
+  return message.ok() ? *message : nullptr;
+}
+
+// Nothing if no table has objects of this kind.
+std::optional<Table> TableOfKind(std::string_view kind) {
+  for (std::size_t i = 0; i < kTableCount; ++i) {
+    if (TableName(static_cast<Table>(i)) == kind) return static_cast<Table>(i);
+  }
+  return std::nullopt;
 }
 
 // The messages of the control API have the same shape for all kinds of objects, so their fields are
@@ -112,10 +128,11 @@ MessagePtr SetStoredObject(const ParsedCall& parsed, api::AuditRecord* record) {
   const FinishedCall& call = parsed.call;
   record->set_id(TextField(parsed.request, record->kind() + "_id"));
   record->set_name(TextField(parsed.request, "name"));
-  if (!call.view) return nullptr;
-  MessagePtr stored = call.view->GetMessage(*call.rule->table, record->id());
+  const std::optional<Table> table = TableOfKind(record->kind());
+  if (!call.view || !table) return nullptr;
+  MessagePtr stored = call.view->GetMessage(*table, record->id());
   if (record->id().empty() && !record->name().empty()) {
-    (void)call.view->FindMessages(*call.rule->table, By::Name(record->name()),
+    (void)call.view->FindMessages(*table, By::Name(record->name()),
                                   [&stored](const MessagePtr& found) {
                                     stored = found;
                                     return false;
@@ -317,10 +334,8 @@ bool Named(const ParsedCall& parsed, api::AuditRecord* record) {
   return true;
 }
 
-// For a method whose .proto file says what is recorded.
+// For a method without `audit_as`.
 bool AsDeclared(const ParsedCall& parsed, api::AuditRecord* record) {
-  const sdk::Rules& rules = fields::RulesOf(*fields::MethodWithRules(parsed.call.method));
-  record->set_kind(rules.audit());
   if (parsed.request == nullptr) return true;
   const std::unique_ptr<Message> rest(parsed.request->New());
   rest->CopyFrom(*parsed.request);
@@ -334,26 +349,21 @@ bool AsDeclared(const ParsedCall& parsed, api::AuditRecord* record) {
   }
   if (const auto stacks = fields::StacksOf(*rest); !stacks.empty())
     record->set_stack(stacks.front());
-  if (rules.audit_fields()) AddChanges(nullptr, *rest, "", record);
+  if (fields::RulesOf(*parsed.call.rule->method).audit_fields())
+    AddChanges(nullptr, *rest, "", record);
   return true;
 }
 
-bool GrantCreated(const ParsedCall& parsed, api::AuditRecord* record) {
+bool GrantChanged(const ParsedCall& parsed, api::AuditRecord* record) {
   if (parsed.request == nullptr) return true;
-  api::CreateGrantRequest rights = static_cast<const api::CreateGrantRequest&>(*parsed.request);
-  record->set_name(rights.name());
-  rights.clear_name();
-  rights.clear_csr();
-  AddChanges(nullptr, rights, "", record);
-  return true;
-}
-
-bool GrantUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
-  if (parsed.request == nullptr) return true;
-  api::UpdateGrantRequest change = static_cast<const api::UpdateGrantRequest&>(*parsed.request);
-  record->set_name(change.name());
-  change.clear_name();
-  AddChanges(nullptr, change, "", record);
+  record->set_name(TextField(parsed.request, "name"));
+  const std::unique_ptr<Message> rights(parsed.request->New());
+  rights->CopyFrom(*parsed.request);
+  for (const char* name : {"name", "csr"}) {
+    if (const auto* field = rights->GetDescriptor()->FindFieldByName(name))
+      rights->GetReflection()->ClearField(rights.get(), field);
+  }
+  AddChanges(nullptr, *rights, "", record);
   return true;
 }
 
@@ -361,7 +371,8 @@ bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
   if (response == nullptr) {
     // The rule does not parse the request, because its bytes would count as a secret value.
-    record->set_name(TextField(Parse<api::LoadImagesRequest>(parsed.call.request).get(), "name"));
+    if (const auto first = parsed.call.request.As<api::LoadImagesRequest>(); first.ok())
+      record->set_name((*first)->name());
     return true;
   }
   for (const api::Image& image : response->images()) {
@@ -467,99 +478,40 @@ bool Validated(const ParsedCall& parsed, api::AuditRecord* record) {
   return false;
 }
 
-using Rules = std::unordered_map<std::string_view, MethodRule>;
+constexpr Describer kDescribers[] = {
+    {"kind_only", nullptr, Describer::kNoMessage},
+    {"named", Named, Describer::kRequest},
+    {"created", Created},
+    {"service_created", ServiceCreated},
+    {"spec_updated", SpecUpdated, Describer::kBoth, true},
+    {"labels_updated", LabelsUpdated, Describer::kBoth, true},
+    {"cluster_updated", ClusterUpdated, Describer::kBoth, true},
+    {"removed", Removed, Describer::kRequest, true},
+    {"task_removed", TaskRemoved, Describer::kRequest, true},
+    {"task_entered", TaskEntered, Describer::kRequest, true},
+    {"tokens_read", TokensRead},
+    {"unlock_key_read", UnlockKeyRead, Describer::kResponse},
+    {"certificate_issued", CertificateIssued},
+    {"manager_joined", ManagerJoined, Describer::kNoMessage},
+    {"manager_left", ManagerLeft, Describer::kRequest},
+    {"validated", Validated},
+    {"grant_changed", GrantChanged, Describer::kRequest},
+    {"images_loaded", ImagesLoaded, Describer::kResponse},
+    {"volume_used", LocalVolumeUsed, Describer::kBoth, true, RecordAt::kEnd},
+    // An export that never ends has given away data too.
+    {"volume_exported", LocalVolumeUsed, Describer::kBoth, true, RecordAt::kFirstAnswerAndEnd},
+};
 
-template <class Request, class Response>
-MethodRule Rule(const char* kind, MethodRule::Describer describe,
-                std::optional<Table> table = std::nullopt) {
-  return {kind, describe, &Parse<Request>, &Parse<Response>, table};
+Describer DescriberOf(const google::protobuf::MethodDescriptor& method) {
+  const std::string& name = fields::RulesOf(method).audit_as();
+  if (name.empty()) {
+    return {"", AsDeclared, Describer::kRequest, false,
+            method.server_streaming() ? RecordAt::kFirstAnswerAndEnd : RecordAt::kFirstAnswer};
+  }
+  const Describer* found = std::ranges::find(kDescribers, name, &Describer::name);
+  SWARM_CHECK(found != std::end(kDescribers), "audit_as names one of kDescribers");
+  return *found;
 }
-
-template <class Request, class Response>
-MethodRule VolumeRule(RecordAt when = RecordAt::kEnd) {
-  return {"volume", LocalVolumeUsed, &Parse<Request>, &Parse<Response>, Table::kResource, when};
-}
-
-#define SWARM_CONTROL_RULE(method, ...)    \
-  {"/docker.swarmkit.v1.Control/" #method, \
-   Rule<pb::method##Request, pb::method##Response>(__VA_ARGS__)}
-
-Rules MakeRules() {
-  const MethodRule task_stream{"task", TaskEntered, &Parse<api::TaskStreamRequest>, nullptr,
-                               Table::kTask};
-  const MethodRule validated =
-      Rule<validation::Request, validation::Response>("service", Validated);
-  return {
-      SWARM_CONTROL_RULE(CreateService, "service", ServiceCreated),
-      SWARM_CONTROL_RULE(UpdateService, "service", SpecUpdated, Table::kService),
-      SWARM_CONTROL_RULE(RemoveService, "service", Removed, Table::kService),
-      SWARM_CONTROL_RULE(RemoveTask, "task", TaskRemoved, Table::kTask),
-      SWARM_CONTROL_RULE(UpdateNode, "node", SpecUpdated, Table::kNode),
-      SWARM_CONTROL_RULE(RemoveNode, "node", Removed, Table::kNode),
-      SWARM_CONTROL_RULE(CreateNetwork, "network", Created),
-      SWARM_CONTROL_RULE(RemoveNetwork, "network", Removed, Table::kNetwork),
-      SWARM_CONTROL_RULE(CreateSecret, "secret", Created),
-      SWARM_CONTROL_RULE(UpdateSecret, "secret", LabelsUpdated, Table::kSecret),
-      SWARM_CONTROL_RULE(RemoveSecret, "secret", Removed, Table::kSecret),
-      SWARM_CONTROL_RULE(CreateConfig, "config", Created),
-      SWARM_CONTROL_RULE(UpdateConfig, "config", LabelsUpdated, Table::kConfig),
-      SWARM_CONTROL_RULE(RemoveConfig, "config", Removed, Table::kConfig),
-      SWARM_CONTROL_RULE(CreateVolume, "volume", Created),
-      SWARM_CONTROL_RULE(UpdateVolume, "volume", SpecUpdated, Table::kVolume),
-      SWARM_CONTROL_RULE(RemoveVolume, "volume", Removed, Table::kVolume),
-      SWARM_CONTROL_RULE(CreateExtension, "extension", Created),
-      SWARM_CONTROL_RULE(RemoveExtension, "extension", Removed, Table::kExtension),
-      SWARM_CONTROL_RULE(CreateResource, "resource", Created),
-      SWARM_CONTROL_RULE(UpdateResource, "resource", LabelsUpdated, Table::kResource),
-      SWARM_CONTROL_RULE(RemoveResource, "resource", Removed, Table::kResource),
-      SWARM_CONTROL_RULE(UpdateCluster, "cluster", ClusterUpdated, Table::kCluster),
-      SWARM_CONTROL_RULE(GetCluster, "cluster", TokensRead),
-      SWARM_CONTROL_RULE(ListClusters, "cluster", TokensRead),
-      {"/docker.swarmkit.v1.CA/GetUnlockKey",
-       {"cluster", UnlockKeyRead, nullptr, &Parse<pb::GetUnlockKeyResponse>}},
-      {"/docker.swarmkit.v1.NodeCA/IssueNodeCertificate",
-       Rule<pb::IssueNodeCertificateRequest, pb::IssueNodeCertificateResponse>("node",
-                                                                               CertificateIssued)},
-      {"/docker.swarmkit.v1.RaftMembership/Join", {"node", ManagerJoined}},
-      {"/docker.swarmkit.v1.RaftMembership/Leave", {"node", ManagerLeft, &Parse<pb::LeaveRequest>}},
-      {"/swarmd.v1.TaskStreams/Exec", task_stream},
-      {"/swarmd.v1.TaskStreams/CopyIn", task_stream},
-      {"/swarmd.v1.TaskStreams/CopyOut", task_stream},
-      {"/swarmd.v1.TaskStreams/Forward", task_stream},
-      {validation::kValidateDeployment, validated},
-      {validation::kCheckRights, validated},
-      {"/swarmd.v1.Grants/CreateGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
-      {"/swarmd.v1.Grants/RenewGrant", {"grant", GrantCreated, &Parse<api::CreateGrantRequest>}},
-      {"/swarmd.v1.Grants/UpdateGrant", {"grant", GrantUpdated, &Parse<api::UpdateGrantRequest>}},
-      {"/swarmd.v1.Grants/RevokeGrant", {"grant", Named, &Parse<api::RevokeGrantRequest>}},
-      {"/swarmd.v1.Images/LoadImages",
-       {"image", ImagesLoaded, nullptr, &Parse<api::LoadImagesResponse>}},
-      {"/swarmd.v1.Images/RemoveImage", {"image", Named, &Parse<api::RemoveImageRequest>}},
-      {"/swarmd.v1.Images/PruneImages", {"image"}},
-      {"/swarmd.v1.LocalVolumes/CreateLocalVolume",
-       VolumeRule<api::CreateLocalVolumeRequest, api::LocalVolume>()},
-      {"/swarmd.v1.LocalVolumes/RemoveLocalVolume",
-       VolumeRule<api::LocalVolumeRequest, api::LocalVolume>()},
-      {"/swarmd.v1.LocalVolumes/ForgetLocalVolume",
-       VolumeRule<api::LocalVolumeRequest, api::LocalVolume>()},
-      {"/swarmd.v1.LocalVolumes/ImportLocalVolume",
-       VolumeRule<api::ImportLocalVolumeRequest, api::VolumeTransfer>()},
-      {"/swarmd.v1.LocalVolumes/MoveLocalVolume",
-       VolumeRule<api::MoveLocalVolumeRequest, api::VolumeTransfer>()},
-      {"/swarmd.v1.LocalVolumes/CopyLocalVolume",
-       VolumeRule<api::CopyLocalVolumeRequest, api::VolumeTransfer>()},
-      // An export that never ends has given away data too.
-      {"/swarmd.v1.LocalVolumes/ExportLocalVolume",
-       VolumeRule<api::ExportLocalVolumeRequest, api::VolumeTransfer>(
-           RecordAt::kFirstAnswerAndEnd)},
-      {"/swarmd.v1.Plugins/RestartPlugin", {"plugin", Named, &Parse<api::RestartPluginRequest>}},
-      {"/swarmd.v1.Backups/CreateBackup", {"cluster"}},
-      {"/swarmd.v1.Backups/CreateLocalBackup", {"cluster"}},
-      {"/swarmd.v1.WebView/GetLink", {"web-token"}},
-  };
-}
-
-#undef SWARM_CONTROL_RULE
 
 // An error about a request's content may quote it in any form, so it is left out if the request has
 // secret values. Other errors at most repeat a value as it is.
@@ -586,19 +538,19 @@ std::string ErrorText(const Status& status, const Message* request) {
 }  // namespace
 
 const MethodRule* FindRule(std::string_view method) {
-  static const Rules rules = MakeRules();
-  const auto found = rules.find(method);
-  if (found != rules.end()) return &found->second;
   const auto* declared = fields::MethodWithRules(method);
-  const std::string kind = declared != nullptr ? fields::RulesOf(*declared).audit() : "";
+  if (declared == nullptr) return nullptr;
+  const std::string& kind = fields::RulesOf(*declared).audit();
   if (kind.empty() || kind == "none") return nullptr;
-  static const MethodRule call{"", AsDeclared};
-  static const MethodRule stream{
-      .kind = "", .describe = AsDeclared, .when = RecordAt::kFirstAnswerAndEnd};
-  return declared->server_streaming() ? &stream : &call;
+  static std::mutex mutex;  // guards `rules`
+  static std::unordered_map<const void*, MethodRule> rules;
+  const std::lock_guard lock(mutex);
+  const auto [entry, is_new] = rules.try_emplace(declared);
+  if (is_new) entry->second = {DescriberOf(*declared), declared};
+  return &entry->second;
 }
 
-bool NeedsView(const MethodRule& rule) { return rule.table.has_value(); }
+bool NeedsView(const MethodRule& rule) { return rule.needs_view; }
 
 bool ReadsTokens(const MethodRule& rule) { return rule.describe == TokensRead; }
 
@@ -629,17 +581,15 @@ std::optional<api::AuditRecord> RecordOf(const FinishedCall& call) {
   record.set_outcome(ok ? kOk : refused ? kRefused : kFailed);
   MessagePtr request;
   if (const MethodRule* rule = call.rule) {
-    record.set_kind(rule->kind);
-    const MessagePtr response = ok && rule->response ? rule->response(call.response) : nullptr;
+    record.set_kind(fields::RulesOf(*rule->method).audit());
+    const MessagePtr response = ok && (rule->uses & Describer::kResponse) != 0
+                                    ? Parse(*rule->method->output_type(), call.response)
+                                    : nullptr;
     // The answer says all about a new object, and parsing is most of the cost of a record.
     const bool needed =
         !response || (rule->describe != Created && rule->describe != ServiceCreated);
-    if (needed && rule->request) request = rule->request(call.request);
-    if (rule->describe == AsDeclared) {
-      const auto parsed =
-          fields::ParseAs(*fields::MethodWithRules(call.method)->input_type(), call.request);
-      if (parsed.ok()) request = *parsed;
-    }
+    if (needed && (rule->uses & Describer::kRequest) != 0)
+      request = Parse(*rule->method->input_type(), call.request);
     if (rule->describe && !rule->describe({call, request.get(), response.get()}, &record)) {
       return std::nullopt;
     }

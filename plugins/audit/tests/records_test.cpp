@@ -253,7 +253,7 @@ TEST(MethodsTest, EveryMethodIsRecordedOrKnownNotToBe) {
     EXPECT_TRUE(FindRule(method.name) != nullptr || name.starts_with("Get") ||
                 name.starts_with("List") || reads.contains(name) ||
                 between_nodes.contains(method.service.substr(method.service.rfind('.') + 1)))
-        << method.name << " needs a rule in plugins/audit/src/methods.cpp, or a place in this test";
+        << method.name << " needs `audit` in its option (swarm.sdk.rules), or a place in this test";
   }
 }
 

@@ -25,7 +25,7 @@ class WatchClientTest : public testing::Test {
         Execute({"protoc", "-I", protos, "--python_out", generated_.path(),
                  protos + "/swarmkit/v1/access.proto", protos + "/swarmkit/v1/objects.proto",
                  protos + "/swarmkit/v1/specs.proto", protos + "/swarmkit/v1/types.proto",
-                 protos + "/swarmkit/v1/watch.proto"});
+                 protos + "/swarmkit/v1/watch.proto", protos + "/sdk/v1/options.proto"});
     ASSERT_EQ(made.code, 0) << made.err;
     ASSERT_TRUE(manager_.Start()) << manager_.log();
   }

@@ -9,7 +9,8 @@ namespace {
 using testing::HasSubstr;
 
 std::string RefusalOf(const std::string& rules, const std::string& field = "",
-                      const std::string& file = "name: 'a.proto' package: 'a'") {
+                      const std::string& file = "name: 'a.proto' package: 'a'",
+                      const std::string& of_service = "") {
   google::protobuf::FileDescriptorSet files;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(
       file +
@@ -18,7 +19,7 @@ std::string RefusalOf(const std::string& rules, const std::string& field = "",
           field +
           " } } service { name: 'Gateway' method { name: 'Do' input_type: 'M' output_type: 'M' "
           "options { [swarm.sdk.rules] { " +
-          rules + " } } } }",
+          rules + " } } } options { " + of_service + " } }",
       files.add_file()));
   return CheckProtocol(files).message();
 }
@@ -30,6 +31,8 @@ TEST(Protocol, EachMethodNeedsItsRules) {
     EXPECT_THAT(RefusalOf(rules), HasSubstr("a.proto: the method a.Gateway.Do does not say who"));
   EXPECT_THAT(RefusalOf("role: ADMIN effect: WRITES"), HasSubstr("need audit"));
   EXPECT_THAT(RefusalOf("role: VIEWER effect: WRITES audit: 'm'"), HasSubstr("VIEWER cannot"));
+  for (const std::string own : {"own_checks: true", "audit_as: 'created'"})
+    EXPECT_THAT(RefusalOf("role: ADMIN effect: READS " + own), HasSubstr("swarmd's own methods"));
 }
 
 TEST(Protocol, ADeployersRequestNamesOneStack) {
@@ -38,6 +41,12 @@ TEST(Protocol, ADeployersRequestNamesOneStack) {
   EXPECT_THAT(RefusalOf(rules), HasSubstr("request needs a string"));
   EXPECT_EQ(RefusalOf(rules, stack), "");
   EXPECT_THAT(RefusalOf(rules, stack + " label: LABEL_REPEATED"), HasSubstr("must be one string"));
+}
+
+TEST(Protocol, AServiceCannotAllowMoreCallersThanTheRole) {
+  EXPECT_THAT(RefusalOf("role: ADMIN effect: READS", "", "name: 'a.proto' package: 'a'",
+                        "[docker.swarmkit.v1.service_access] { anonymous: true }"),
+              HasSubstr("allows more callers"));
 }
 
 TEST(Protocol, NoNameIsTakenTwice) {
