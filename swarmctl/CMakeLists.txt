@@ -7,9 +7,10 @@ string(REGEX REPLACE "([^/]+)/cli;?" "namespace \\1_cli { void AddCommands(Comma
 string(REGEX REPLACE "([^/]+)/cli;?" "  \\1_cli::AddCommands(root);\n" calls "${ids}")
 file(CONFIGURE OUTPUT compiled_commands.h CONTENT "#pragma once\nnamespace swarm::ctl {\nstruct Command;
 ${declarations}inline void AddCompiledCommands(Command& root) {\n${calls}}\n}\n")
-set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/machines/remote.sh)
+set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/machines/remote.sh src/machines/remote_plugins.sh)
 file(READ src/machines/remote.sh script)
-file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@)sh\"\n" @ONLY)
+file(READ src/machines/remote_plugins.sh plugins_script)
+file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@@plugins_script@)sh\"\n" @ONLY)
 add_library(swarm_ctl STATIC src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})

@@ -16,10 +16,12 @@
 #include "contexts/contexts.h"
 #include "described/commands.h"
 #include "machines/install_commands.h"
+#include "machines/plugin_installation.h"
 #include "machines/upgrade_command.h"
 #include "monitoring/usage.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
+#include "plugins/plugin_records.h"
 #include "run/run_command.h"
 #include "streams/stream_commands.h"
 #include "web/web_command.h"
@@ -86,6 +88,9 @@ Command CompiledCommands(const std::string& program) {
       {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
   AddCommand(GroupOf(root, "node"), NodeAddCommand());
   AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
+  for (Command& command :
+       std::vector{PluginInstallCommand(), PluginRemoveCommand(), PluginRecordsCommands()})
+    AddCommand(GroupOf(root, "plugin"), std::move(command));
   AddCompiledCommands(root);
   return root;
 }

@@ -103,6 +103,7 @@ std::string UnknownFlag(const CLI::App& app, int argc, char** argv) {
     for (const std::string& name : option->get_lnames()) names.push_back(name);
   }
   if (app.got_subcommand("check")) names.emplace_back("clock");
+  if (app.got_subcommand("plugins")) names.emplace_back("folder");
   for (int i = 1; i < argc; ++i) {
     const std::string_view argument = argv[i];
     if (!argument.starts_with("--") || argument.size() == 2) continue;
@@ -145,6 +146,9 @@ Parsed ParseFlags(int argc, char** argv) {
 
   auto* plugins =
       app.add_subcommand("plugins", "List the available plugins and whether each is used");
+  plugins->add_flag(
+      "--folder", flags.builds_folder,
+      "Print only the folder in which `swarmctl plugin install` puts builds for this release");
   auto* config = app.add_subcommand("config", "Print or check a configuration");
   auto* print =
       config->add_subcommand("default", "Print the complete default configuration with comments");

@@ -16,6 +16,7 @@ struct Flags {
   std::string config_file;               // --config; empty: the built-in configuration
   std::string check_file;                // of `config check`
   std::int64_t clock = 0;                // of `check`
+  bool builds_folder = false;            // of `plugins`
   std::vector<std::string> plugin_path;  // --plugin-path
   std::vector<config::Override> overrides;
 };

@@ -12,6 +12,7 @@
 #include <fstream>
 #include <iostream>
 #include <iterator>
+#include <set>
 #include <string_view>
 #include <utility>
 
@@ -19,6 +20,7 @@
 #include "base/open_files.h"
 #include "default_executor.h"
 #include "flags.h"
+#include "host/installed.h"
 #include "inspect.h"
 #include "machine.h"
 #include "plugin_finder.h"
@@ -41,6 +43,25 @@ Result<std::string> ReadConfig(const std::string& file) {
   std::string text{std::istreambuf_iterator<char>(in), std::istreambuf_iterator<char>()};
   if (in.bad()) return refuse(std::strerror(errno));
   return text;
+}
+
+Result<std::vector<config::AddedPlugin>> ReadAddedPlugins(const std::string& config_file) {
+  namespace fs = std::filesystem;
+  std::vector<config::AddedPlugin> added;
+  if (config_file.empty()) return added;
+  const fs::path folder = fs::path(config_file).replace_filename(host::kAddedPluginsFolder);
+  std::set<fs::path> files;
+  std::error_code error;
+  for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {
+    if (at->path().extension() == ".yaml") files.insert(at->path());
+  }
+  if (error && error != std::errc::no_such_file_or_directory)
+    return Status(Code::kNotFound, folder.string() + " cannot be read: " + error.message());
+  for (const fs::path& file : files) {
+    SWARM_ASSIGN_OR_RETURN(std::string settings, ReadConfig(file));
+    added.push_back({file.stem(), file, std::move(settings)});
+  }
+  return added;
 }
 
 // What this machine lacks of what the configuration names. The file may be meant for another
@@ -68,6 +89,10 @@ class Program {
       : flags_(std::move(flags)), plugins_(flags_.plugin_path), executor_(flags_) {}
 
   int Run() {
+    if (flags_.builds_folder) {
+      std::cout << OwnBuildsFolder() << "\n";
+      return 0;
+    }
     if (flags_.command == Flags::Command::kConfigDefault)
       return PrintDefaultConfig(plugins_.registry(), plugins_.Path({}));
     const bool check = flags_.command == Flags::Command::kConfigCheck;
@@ -108,9 +133,14 @@ class Program {
       }
       text = std::move(*read);
     }
+    const auto added = ReadAddedPlugins(file);
+    if (!added.ok()) {
+      std::cerr << ErrorLines(added.status().message());
+      return false;
+    }
     config::LoadResult loaded = config::Load(
         text, file.empty() ? "built-in configuration" : file, flags_.overrides, Finder(),
-        [this](const std::string& state_dir) { return executor_.Choose(state_dir); });
+        [this](const std::string& state_dir) { return executor_.Choose(state_dir); }, *added);
     for (const std::string& error : loaded.errors) std::cerr << ErrorLines(error);
     *out = std::move(loaded.config);
     return loaded.errors.empty();

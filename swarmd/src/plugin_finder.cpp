@@ -5,6 +5,9 @@
 #include <filesystem>
 #include <utility>
 
+#include "host/installed.h"
+#include "swarm/fingerprint.h"
+
 namespace swarm::daemon {
 namespace {
 
@@ -49,11 +52,15 @@ std::string FolderFault(const std::string& folder) {
 
 }  // namespace
 
+std::string OwnBuildsFolder() { return host::BuildsFolder(kAbiVersion, kFingerprint); }
+
 PluginFinder::PluginFinder(Folders from_flags)
     : from_flags_(std::move(from_flags)), shipped_(ShippedFolders()) {}
 
 PluginFinder::Folders PluginFinder::UserFolders(const Folders& configured) const {
   Folders out = from_flags_;
+  // It precedes plugins.path, which may still have the build for an earlier release.
+  if (FolderFault(OwnBuildsFolder()).empty()) out.push_back(OwnBuildsFolder());
   out.insert(out.end(), configured.begin(), configured.end());
   // The shipped folder stays last, also if the user lists it.
   std::erase_if(out, [this](const std::string& folder) {

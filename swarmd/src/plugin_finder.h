@@ -13,6 +13,9 @@
 
 namespace swarm::daemon {
 
+// Where `swarmctl plugin install` puts the builds that fit this program. It is a user's folder.
+std::string OwnBuildsFolder();
+
 // In all functions, `configured` is the value of plugins.path.
 class PluginFinder {
  public:

@@ -24,6 +24,8 @@ swarm_add_script_test(database_edits_test package try-database-edits "${release}
 swarm_add_script_test(archive_test package try-archive "${release}")
 swarm_add_script_test(ssh_test package try-ssh "${release}")
 swarm_add_script_test(ssh_upgrade_test upgrade try-ssh "${release} ${earlier}")
+swarm_add_script_test(plugin_install_test package try-plugins "${release}")
+swarm_add_script_test(plugin_upgrade_test upgrade try-plugins "${release} ${earlier}")
 swarm_add_script_test(upgrade_test upgrade try-packages "${release} ${earlier}")
 swarm_add_script_test(rolling_upgrade_test upgrade try-upgrade "${earlier} ${release}")
 swarm_add_script_test(volume_upgrade_test upgrade try-volume-upgrade "${earlier} ${release}")

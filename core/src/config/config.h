@@ -76,6 +76,13 @@ using FindPlugin = std::function<Result<const PluginDescriptor*>(
 // Names the executor for which `use: auto` stands on a node with this state folder.
 using ChooseExecutor = std::function<Result<std::string>(const std::string& state_dir)>;
 
+// A file that adds one plugin to a configuration, in the section that fits its roles.
+struct AddedPlugin {
+  std::string name;
+  std::string file;      // its name in messages
+  std::string settings;  // a YAML map; may be empty
+};
+
 struct LoadResult {
   NodeConfig config;                // of use only without errors
   std::vector<std::string> errors;  // in order of their place
@@ -84,7 +91,8 @@ struct LoadResult {
 // `text`: the file's content; `file`: its name in messages. Without `choose`, auto is oci.
 SWARM_EXPORT LoadResult Load(std::string_view text, std::string_view file,
                              const std::vector<Override>& overrides, const FindPlugin& find,
-                             const ChooseExecutor& choose = nullptr);
+                             const ChooseExecutor& choose = nullptr,
+                             const std::vector<AddedPlugin>& added = {});
 
 // What runs when no file is named: a single manager. A YAML text for Load.
 SWARM_EXPORT std::string_view BuiltInConfig();

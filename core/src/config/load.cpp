@@ -34,8 +34,9 @@ std::string RolesOf(const PluginDescriptor& descriptor) {
 
 class Loader {
  public:
-  Loader(const FindPlugin& find, NodeConfig& config, Errors& errors)
-      : find_(find), config_(config), errors_(errors) {}
+  Loader(const FindPlugin& find, const std::vector<AddedPlugin>& added, NodeConfig& config,
+         Errors& errors)
+      : find_(find), added_(added), config_(config), errors_(errors) {}
 
   void Load(const Node& root) {
     if (root.kind != Node::Kind::kMap && root.kind != Node::Kind::kNull) {
@@ -51,13 +52,17 @@ class Loader {
   }
 
  private:
-  void LoadPlugins(const Node& plugins) {
+  void LoadPlugins(Node plugins) {
     std::vector<std::string> known = {PluginPathSetting().key};
     for (const PluginSection& section : PluginSections()) known.emplace_back(section.key);
     CheckKeys(plugins, known, "plugins", errors_);
     if (const Node* path = plugins.Find(PluginPathSetting().key)) {
       const auto value = CheckValue(*path, PluginPathSetting(), "plugins.path", errors_);
       if (value) config_.plugin_path = std::get<std::vector<std::string>>(*value);
+    }
+    for (const AddedPlugin& added : added_) {
+      if (const Status status = AddEntry(added, plugins); !status.ok())
+        errors_.Add({added.file}, status.message());
     }
     for (const PluginSection& section : PluginSections()) {
       // One executor may run under several names.
@@ -78,6 +83,37 @@ class Loader {
       }
     }
     ChooseDefaultExecutor();
+  }
+
+  // If `plugins` has an entry for the plugin already, that entry gets the settings.
+  Status AddEntry(const AddedPlugin& added, Node& plugins) {
+    SWARM_ASSIGN_OR_RETURN(const PluginDescriptor* descriptor,
+                           find_(added.name, config_.plugin_path));
+    SWARM_ASSIGN_OR_RETURN(const Node settings, ParseYaml(added.settings, added.file));
+    if (settings.kind != Node::Kind::kMap && settings.kind != Node::Kind::kNull)
+      return {Code::kInvalidArgument, "expected a map of settings, got " + Describe(settings)};
+    const PluginSection& section = SectionFor(*descriptor);
+    if (!section.list) {
+      return {Code::kInvalidArgument, added.name +
+                                          " replaces a part of the node, so name it in plugins." +
+                                          std::string(section.key) + " of the configuration file"};
+    }
+    Node* list = plugins.Find(section.key);
+    if (list == nullptr) return {};  // `plugins` is no map, which is reported
+    if (list->kind == Node::Kind::kNull) list->kind = Node::Kind::kList;
+    Node use;
+    use.kind = Node::Kind::kScalar;
+    use.place = {added.file};
+    use.scalar = UseOf(section, *descriptor);
+    Node* entry = FindPluginEntry(*list, use.scalar);
+    if (entry == nullptr) {
+      entry = &list->items.emplace_back();
+      entry->kind = Node::Kind::kMap;
+      entry->place = use.place;
+      entry->entries.push_back({"use", use.place, use});
+    }
+    entry->entries.insert(entry->entries.end(), settings.entries.begin(), settings.entries.end());
+    return {};
   }
 
   Result<const PluginDescriptor*> FindUsed(const PluginSection& section, const std::string& used) {
@@ -181,6 +217,7 @@ class Loader {
   }
 
   const FindPlugin& find_;
+  const std::vector<AddedPlugin>& added_;
   NodeConfig& config_;
   Errors& errors_;
   std::set<const PluginDescriptor*> named_by_file_;
@@ -191,7 +228,7 @@ class Loader {
 
 LoadResult Load(std::string_view text, std::string_view file,
                 const std::vector<Override>& overrides, const FindPlugin& find,
-                const ChooseExecutor& choose) {
+                const ChooseExecutor& choose, const std::vector<AddedPlugin>& added) {
   LoadResult result;
   Result<Node> root = ParseYaml(text, file);
   if (!root.ok()) {
@@ -205,7 +242,7 @@ LoadResult Load(std::string_view text, std::string_view file,
   ApplyOverrides(ResolveAuto(*root, overrides, choose, errors), *root, errors);
   AddImagesForOci(*root);
   if (result.config.version >= 2) ShareEngineWithDockerApi(*root);
-  Loader(find, result.config, errors).Load(*root);
+  Loader(find, added, result.config, errors).Load(*root);
   result.errors = errors.Lines();
   return result;
 }

@@ -157,7 +157,7 @@ class DefaultPrinter {
       printed.push_back(descriptor);
     }
     for (const PluginDescriptor* other : available_) {
-      if (!FitsOnlyHere(section, *other)) continue;
+      if (SectionFor(*other).key != section.key) continue;
       if (std::find(printed.begin(), printed.end(), other) != printed.end()) continue;
       out_.SetOff(true);
       if (!section.list) out_.Line(1, std::string(section.key) + ":");
@@ -183,26 +183,6 @@ class DefaultPrinter {
       const SettingDescriptor& setting = used.descriptor->settings[i];
       out_.Setting(inner, setting, used.entry != nullptr ? used.entry->Find(setting.key) : nullptr);
     }
-  }
-
-  // The section a plugin is printed in: the first that wants one of its roles, else components.
-  static bool FitsOnlyHere(const PluginSection& section, const PluginDescriptor& descriptor) {
-    for (const PluginSection& candidate : PluginSections()) {
-      const std::vector<std::string> roles = host::SplitList(candidate.roles);
-      bool fits = roles.empty();
-      for (std::size_t u = 0; u < descriptor.unit_count && !fits; ++u) {
-        const std::string_view role = descriptor.units[u].role;
-        fits = std::find(roles.begin(), roles.end(), role.substr(0, role.find('/'))) != roles.end();
-      }
-      if (fits) return candidate.key == section.key;
-    }
-    return false;
-  }
-
-  static std::string UseOf(const PluginSection& section, const PluginDescriptor& descriptor) {
-    const std::string_view name = descriptor.name;
-    const std::string_view prefix = PluginPrefix(section.key);
-    return std::string(name.starts_with(prefix) ? name.substr(prefix.size()) : name);
   }
 
   const FindPlugin& find_;

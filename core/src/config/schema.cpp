@@ -4,6 +4,7 @@
 
 #include "base/host_port.h"
 #include "config/values.h"
+#include "host/plan.h"
 
 namespace swarm::config {
 namespace {
@@ -241,6 +242,23 @@ std::string_view PluginPrefix(std::string_view section) {
 std::string PluginName(std::string_view section, std::string_view use) {
   const std::string_view prefix = PluginPrefix(section);
   return std::string(use.starts_with(prefix) ? "" : prefix) + std::string(use);
+}
+
+std::string UseOf(const PluginSection& section, const PluginDescriptor& descriptor) {
+  const std::string_view name = descriptor.name;
+  const std::string_view prefix = PluginPrefix(section.key);
+  return std::string(name.starts_with(prefix) ? name.substr(prefix.size()) : name);
+}
+
+const PluginSection& SectionFor(const PluginDescriptor& descriptor) {
+  for (const PluginSection& section : kPluginSections) {
+    const std::vector<std::string> roles = host::SplitList(section.roles);
+    for (std::size_t u = 0; u < descriptor.unit_count; ++u) {
+      const std::string_view role = descriptor.units[u].role;
+      if (std::ranges::count(roles, role.substr(0, role.find('/'))) > 0) return section;
+    }
+  }
+  return kPluginSections.back();
 }
 
 Node* FindPluginEntry(Node& list, std::string_view name) {

@@ -39,6 +39,10 @@ SWARM_EXPORT std::span<const PluginSection> PluginSections();
 std::string_view PluginPrefix(std::string_view section);
 // "executor-sim" for `use: sim` of an executor.
 std::string PluginName(std::string_view section, std::string_view use);
+// The reverse: the shortest value of `use` for the plugin.
+std::string UseOf(const PluginSection& section, const PluginDescriptor& descriptor);
+// The first section that wants one of the plugin's roles, or else `components`.
+const PluginSection& SectionFor(const PluginDescriptor& descriptor);
 
 // The entry of a list of plugins with that `name`, or without one with that `use`; null if there is
 // none.

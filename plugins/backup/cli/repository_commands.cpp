@@ -11,6 +11,7 @@
 #include "cli/programs.h"
 #include "cluster/recovery.h"
 #include "kit/text.h"
+#include "plugins/lost_plugins.h"
 #include "storage/archive_output.h"
 
 namespace swarm::ctl {
@@ -219,6 +220,7 @@ Result<swarmd::v1::RecoverySource> RecoverySourceOf(Invocation& run) {
 }
 
 Status AwaitRecovery(Invocation& run) {
+  WarnOfLostPlugins(run);
   BackupDisplay display(run);
   swarmd::v1::Recovery recovery;
   while (!recovery.tried()) {

@@ -17,8 +17,6 @@
 namespace swarm::ctl {
 namespace {
 
-constexpr std::size_t kMaxProgramOutput = 1 << 20;
-
 Status CannotRun(const Program& program, int error) {
   if (error == ENOENT) return {Code::kNotFound, program.command[0] + " is not installed"};
   return {Code::kFailedPrecondition,
@@ -84,8 +82,8 @@ ProgramOutput CaptureProgram(Invocation& run, const Program& program, bool show_
   const auto child = StartProgram(run, program, out.get(), show_errors ? STDERR_FILENO : err.get());
   if (!child.ok()) return {child.status(), "", ""};
   Status status = FinishProgram(run, program, *child);
-  return {std::move(status), base::ReadMemoryFile(out, kMaxProgramOutput),
-          base::ReadMemoryFile(err, kMaxProgramOutput)};
+  return {std::move(status), base::ReadMemoryFile(out, program.max_output),
+          base::ReadMemoryFile(err, program.max_output)};
 }
 
 std::string EnvironmentVariable(const std::string& name) {

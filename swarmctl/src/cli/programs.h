@@ -18,6 +18,7 @@ struct Program {
   std::string input = {};                   // its standard input
   std::optional<Duration> timeout = {};     // --timeout applies too
   std::string input_file = {};              // in place of `input`
+  std::size_t max_output = 1 << 20;         // for CaptureProgram
 };
 
 // Starts the program with these descriptors as its standard output and error. Returns NotFound if
@@ -31,7 +32,7 @@ struct ProgramOutput {
   std::string out;
   std::string err;
 };
-// Runs it and keeps the first megabyte of what it prints. With `show_errors`, its standard error is
+// Runs it and keeps the beginning of what it prints. With `show_errors`, its standard error is
 // that of swarmctl.
 ProgramOutput CaptureProgram(Invocation& run, const Program& program, bool show_errors = false);
 

@@ -12,6 +12,7 @@
 #include "cluster/join_command.h"
 #include "cluster/membership_commands.h"
 #include "contexts/contexts.h"
+#include "machines/plugin_installation.h"
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
@@ -219,6 +220,7 @@ Status AddMachines(Invocation& run) {
   }
   for (RemoteMachine& machine : machines) {
     SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
+    SWARM_RETURN_IF_ERROR(BringPlugins(run, machine, password));
     SWARM_RETURN_IF_ERROR(
         AddMachine(run, machine, role == "manager" ? tokens.manager() : tokens.worker()));
   }

@@ -72,7 +72,7 @@ install_packages() {
   runs_installed_files || systemctl restart swarmd
 }
 
-# install_release archive|packages FOLDER UNIX-SECONDS UNLOCK-KEY
+# install_release archive|packages|plugins FOLDER UNIX-SECONDS UNLOCK-KEY
 install_release() {
   offset=$(($3 - $(date +%s)))
   until ln -s $$ $lock 2> /dev/null; do
@@ -82,7 +82,7 @@ install_release() {
   [ -d "$2" ] || { rm $lock; echo "another command has just installed it; run this one again when that has ended"; return 1; }
   trap '' HUP PIPE
   set +e
-  said=$(exec 2>&1; set -e; cd "$2"; "install_$1" $offset; [ -z "$4" ] || await_ready "$4")
+  said=$(exec 2>&1; set -e; cd "$2"; "install_$1" $offset "$4"; [ -z "$4" ] || await_ready "$4")
   code=$?
   rm -rf "$2" $lock
   echo "$said"

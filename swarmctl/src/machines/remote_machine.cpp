@@ -16,8 +16,6 @@ namespace {
 constexpr const char* kRemoteScript =
 #include "remote_script.inc"
     ;
-// In the user's home, where nobody else can replace the files.
-constexpr const char* kUploadFolder = ".swarmd-upload";
 // Tells a command that has failed from a connection that has. Login scripts may print before it.
 constexpr std::string_view kBeginMark = "swarmctl-begins\n";
 constexpr std::string_view kEndMark = "swarmctl-ends-with-";
@@ -62,6 +60,7 @@ Result<std::string> RemoteMachine::Ssh(const std::string& command, Program progr
       SshCommand(ssh_, {"-oClearAllForwardings=yes"},
                  absl::StrCat("sh -c 'echo ", Trim(std::string(kBeginMark)), "; (", command,
                               ") 2>&1; echo ", std::string(kEndMark), "$?'"));
+  program.max_output = std::size_t{256} << 20;  // it may print a plugin's file
   const ProgramOutput done = CaptureProgram(*run_, program);
   if (done.status.code() == Code::kNotFound)
     return Bad("ssh is not installed\ninstall the package openssh-client");
@@ -177,6 +176,17 @@ Status RemoteMachine::Upload(const ReleaseFiles& files) {
                                            name, " || { rm -rf ", kUploadFolder, "; false; }"),
                               {.command = {}, .input_file = path})
                               .status());
+  }
+  return {};
+}
+
+Status RemoteMachine::Upload(const std::map<std::string, std::string>& contents) {
+  std::string prepare =
+      absl::StrCat("rm -rf ", kUploadFolder, " && mkdir -m 700 ", kUploadFolder, " && ");
+  for (const auto& [name, bytes] : contents) {
+    const std::string command =
+        absl::StrCat(std::exchange(prepare, ""), "cat > ", kUploadFolder, "/", name);
+    SWARM_RETURN_IF_ERROR(Ssh(command, {.command = {}, .input = bytes}).status());
   }
   return {};
 }

@@ -1,6 +1,7 @@
 // Installs and controls swarmd on another machine, through the user's ssh and sudo.
 #pragma once
 
+#include <map>
 #include <set>
 #include <string>
 #include <utility>
@@ -11,6 +12,9 @@
 #include "manager/ssh_tunnel.h"
 
 namespace swarm::ctl {
+
+// In the user's home, where nobody else can replace the files.
+inline constexpr const char* kUploadFolder = ".swarmd-upload";
 
 struct MachineFacts {
   enum class Kind : unsigned char { kEmpty, kArchive, kPackages, kOther };
@@ -42,6 +46,8 @@ class RemoteMachine {
   // The files that fit this machine, and the way in which swarmd is installed there.
   Result<ReleaseFiles> FilesIn(ReleaseFolder& folder) const;
   Status Upload(const ReleaseFiles& files);
+  // The same for contents, by their file names.
+  Status Upload(const std::map<std::string, std::string>& contents);
   // Checks the machine, installs what was uploaded, and starts or restarts swarmd.
   // It unlocks a manager also if the connection is lost, because the key may exist nowhere else.
   Status Install(const ReleaseFiles& files, const std::string& unlock_key = "");
@@ -49,6 +55,8 @@ class RemoteMachine {
   Status Start();
   // Lets the user reach the control socket without sudo, as a context needs it.
   Status AllowUser();
+  // Runs a function of remote.sh, and returns what it prints.
+  Result<std::string> Call(const std::vector<std::string>& call) const;
   // Runs a function of remote.sh, and shows what it prints.
   Status Run(const std::vector<std::string>& call);
 
@@ -61,7 +69,6 @@ class RemoteMachine {
 
   // The login shell reads `command`, so it must be valid in any shell.
   Result<std::string> Ssh(const std::string& command, Program program) const;
-  Result<std::string> Call(const std::vector<std::string>& call) const;
   Status BecomeRoot(std::string* password);
   std::string Clock() const;
 

@@ -117,7 +117,7 @@ Command PluginCommands() {
   return {"plugin",
           {},
           "",
-          "List plugins, and restart those that are programs of their own",
+          "Install, list and remove plugins",
           {},
           {{"ls",
             {},

@@ -90,6 +90,27 @@ TEST_F(ConfigTest, TheControlSocketAcceptsPlaintextFromVersion3On) {
       Good(plugins + "version: 3\nlisten: {control: {plaintext: false}}").listen.control.plaintext);
 }
 
+TEST_F(ConfigTest, AnAddedPluginGoesIntoTheSectionOfItsRole) {
+  const auto load = [this](const std::string& name, const std::string& settings) {
+    return Load("", "f.yaml", {}, plugins_.find(), nullptr, {{name, "added.yaml", settings}});
+  };
+  const LoadResult sim = load("executor-sim", "cpus: 8");
+  ASSERT_THAT(sim.errors, IsEmpty());
+  EXPECT_EQ(Plugin(sim.config, "sim").settings.GetInteger("cpus"), 8);
+  EXPECT_TRUE(Plugin(sim.config, "process").is_default);
+  // A plugin that runs already only gets the settings.
+  const LoadResult scheduler = load("scheduler", "max_per_node: 3");
+  EXPECT_EQ(Names(scheduler.config), Names(Good("")));
+  EXPECT_EQ(Plugin(scheduler.config, "scheduler").settings.GetInteger("max_per_node"), 3);
+
+  EXPECT_THAT(load("executor-sim", "cpu: 8").errors,
+              ElementsAre(HasSubstr("added.yaml:1:1: unknown key")));
+  EXPECT_THAT(load("executor-sim", "[]").errors,
+              ElementsAre(HasSubstr("added.yaml: expected a map")));
+  EXPECT_THAT(load("paxos", "").errors, ElementsAre(HasSubstr("name it in plugins.consensus")));
+  EXPECT_THAT(load("lost", "").errors, ElementsAre(HasSubstr("added.yaml: ")));
+}
+
 TEST_F(ConfigTest, EveryKeyOfTheFileArrives) {
   const NodeConfig config = Good(R"(
 node: {hostname: m1, state_dir: /s, on_stop: leave, force_new_cluster: true, auto_lock: true,

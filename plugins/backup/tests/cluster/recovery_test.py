@@ -50,6 +50,12 @@ class RecoveryTest(BackupRig):
 
     def test(self):
         self.make_cluster(3)
+        self.kill_node(3)
+        Path("plugins.d").mkdir()
+        Path("plugins.d/placement-classic.yaml").touch()
+        self.start_node(3)
+        until(lambda: "placement-classic" in self.ctl("plugin", "ls", "--cluster"))
+        shutil.rmtree("plugins.d")
         self.serve_s3()
         Path("uploads").mkdir()
         Path("uploads/photo").write_text("photo")
@@ -76,7 +82,8 @@ class RecoveryTest(BackupRig):
         self.assertIn("key does not open", self.ctl(*init, "password", code=255))
         recovered = self.attempt(*init, "swarm-backup.key")
         self.assertIn(b"SWMKEY", recovered.stdout, recovered.stderr)
-        self.assertEqual(recovered.stderr.count(b"Warning"), 2, recovered.stderr)
+        self.assertEqual(recovered.stderr.count(b"Warning"), 3, recovered.stderr)
+        self.assertIn(b"lacks plugins that the backup's managers ran: placement-classic.", recovered.stderr)
         self.assertIn(b"no node meets its constraints (node.labels.disk==fast)", recovered.stderr)
         self.assertIn(b"no node can take the place of volume shop_p", recovered.stderr)
         self.assertEqual(site(5), before)

@@ -1,0 +1,46 @@
+// Tells from its bytes which plugin a file is, and which release and CPU it fits. No code of the
+// plugin runs, so this works for the builds of any release.
+#pragma once
+
+#include <map>
+#include <string>
+#include <vector>
+#include "machines/machine_plugins.h"
+
+namespace swarm::ctl {
+
+struct PluginBuild {
+  bool Fits(const RemoteMachine& machine, const std::string& release_folder) const {
+    return architecture == machine.facts().architecture && folder == release_folder;
+  }
+
+  std::string name;
+  std::string architecture;
+  std::string folder;  // on a node; equal for all builds that one release accepts
+  std::string path;    // the file in that folder
+  std::string origin;  // for messages
+  std::string bytes;
+  std::string digest;
+};
+
+// Owns the builds, and reads each only once. Threading: [blocking].
+class PluginBuilds {
+ public:
+  explicit PluginBuilds(Invocation& run) : run_(run) {}
+
+  // Files of this machine. Two for the same plugin, release and CPU are an error.
+  Result<std::vector<const PluginBuild*>> ReadFiles(const std::vector<std::string>& paths);
+  // Null if the file is no plugin.
+  Result<const PluginBuild*> Fetch(const RemoteMachine& machine, const RemoteFile& file);
+  // The `folder` of the builds that the release accepts.
+  Result<std::string> FolderOfRelease(const ReleaseFiles& files);
+
+ private:
+  Result<const PluginBuild*> Add(std::string bytes, const std::string& origin);
+
+  Invocation& run_;
+  std::map<std::string, PluginBuild> by_digest_;
+  std::map<std::string, std::string> folders_;  // by the path of a release's file
+};
+
+}  // namespace swarm::ctl

@@ -1,0 +1,226 @@
+#include "machines/plugin_installation.h"
+
+#include <algorithm>
+#include <optional>
+#include <set>
+#include <utility>
+#include <vector>
+#include "cli/errors.h"
+#include "machines/machine_plugins.h"
+#include "machines/plugin_builds.h"
+#include "machines/rolling_change.h"
+#include "output/words.h"
+#include "plugin_list/plugin_list.h"
+
+namespace swarm::ctl {
+namespace {
+
+std::vector<std::string> ArgumentsThatAre(const Invocation& run, bool addresses) {
+  std::vector<std::string> words = run.arguments;
+  std::erase_if(words, [addresses](const std::string& word) {
+    return word.starts_with(kSshScheme) != addresses;
+  });
+  return words;
+}
+
+NodeStep PluginStep(RemoteMachine& machine, std::string text, const FileChanges& changes) {
+  return {std::move(text), [&machine, changes] { return SendChanges(machine, changes); },
+          [&machine](const std::string& key) { return RestartWithChanges(machine, key); }};
+}
+
+// Adds to `changes` what the machine lacks. The builds are those of one plugin. Without `settings`,
+// the plugin keeps those that it has.
+Status PlanInstallation(const RemoteMachine& machine, MachinePlugins& present,
+                        const std::string& name, const std::vector<const PluginBuild*>& builds,
+                        const std::optional<std::string>& settings, FileChanges* changes) {
+  if (present.folder.empty())
+    return Bad("its swarmd is older than 0.5.0\nhint: run `swarmctl cluster upgrade` first");
+  const MachinePlugin& plugin = present.plugins[name];
+  bool fits = false;
+  for (const PluginBuild* build : builds) {
+    if (build->architecture != machine.facts().architecture) continue;
+    fits = fits || build->folder == present.folder;
+    const auto installed = plugin.builds.find(build->path);
+    if (installed == plugin.builds.end() || installed->second != build->digest)
+      (*changes)[build->path] = build->bytes;
+  }
+  if (!fits) {
+    return Bad("no build of " + name + " fits its swarmd " + machine.facts().release +
+               "\nhint: build the plugin for " + machine.facts().architecture +
+               " with the SDK of that release");
+  }
+  if (!plugin.section.empty() && settings) {
+    return Bad("its /etc/swarmd/swarmd.yaml has the settings of " + name +
+               "\nhint: remove the entry there, or leave out --settings");
+  }
+  if (plugin.section.empty() && (settings ? settings != plugin.settings : !plugin.settings))
+    (*changes)[SettingsPathOf(name)] = settings.value_or("");
+  return {};
+}
+
+Status InstallPlugin(Invocation& run) {
+  PluginBuilds reader(run);
+  SWARM_ASSIGN_OR_RETURN(const auto builds, reader.ReadFiles(ArgumentsThatAre(run, false)));
+  if (builds.empty()) return run.Misused("name the plugin's file, libswarm_NAME.so");
+  const std::string& name = builds[0]->name;
+  if (builds.size() !=
+      static_cast<std::size_t>(std::ranges::count(builds, name, &PluginBuild::name)))
+    return run.Misused("the files are builds of different plugins; install one plugin at a time");
+  std::optional<std::string> settings;
+  if (run.flags.Given("settings")) {
+    SWARM_ASSIGN_OR_RETURN(settings, run.environment.read(run.flags.String("settings")));
+  }
+  const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
+    SWARM_ASSIGN_OR_RETURN(MachinePlugins present, ReadMachinePlugins(machine, node));
+    FileChanges changes;
+    SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
+    const MachinePlugin& plugin = present.plugins[name];
+    if (!changes.empty())
+      return PluginStep(machine, (plugin.IsUsersAndNeeded() ? "updates " : "installs ") + name,
+                        changes);
+    if (present.restart_due || !machine.facts().runs_release ||
+        (plugin_list::Of(node) && !plugin.runs))
+      return PluginStep(machine, "restarts with " + name, changes);
+    return NodeStep{"has this build of " + name + " already"};
+  };
+  RollingChange change(run, "change");
+  SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
+  return change.Apply();
+}
+
+Status RemovePlugin(Invocation& run) {
+  const std::vector<std::string> names = ArgumentsThatAre(run, false);
+  if (names.size() != 1) return run.Misused("name one plugin");
+  const std::string& name = names[0];
+  const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
+    SWARM_ASSIGN_OR_RETURN(MachinePlugins present, ReadMachinePlugins(machine, node));
+    const MachinePlugin& plugin = present.plugins[name];
+    if (!plugin.section.empty()) {
+      return Bad("its /etc/swarmd/swarmd.yaml names " + name + " in plugins." + plugin.section +
+                 "\nhint: remove that entry on each node, and run this command again");
+    }
+    FileChanges changes;
+    if (plugin.settings) changes[SettingsPathOf(name)] = std::nullopt;
+    for (const auto& [path, digest] : plugin.builds) changes[path] = std::nullopt;
+    if (!changes.empty() || present.restart_due || plugin.IsUsersAndNeeded())
+      return PluginStep(machine, "removes " + name, changes);
+    return NodeStep{plugin.runs ? "keeps " + name + ", which comes with swarmd"
+                                : "has no plugin " + name};
+  };
+  RollingChange change(run, "change");
+  SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
+  SWARM_RETURN_IF_ERROR(change.Apply());
+  if (!run.flags.Bool("dry-run") && !change.AllAreCurrent())
+    run.out +=
+        "The plugin's records stay in the cluster. `swarmctl plugin records ls` lists them.\n";
+  return {};
+}
+
+// Reads from the leader's machine what `machine` needs to run the same plugins.
+Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
+                                    const RemoteMachine& machine, MachinePlugins present,
+                                    const std::string& password) {
+  RollingChange cluster(run, "change");
+  SWARM_ASSIGN_OR_RETURN(const RemoteMachine* source, cluster.MachineOf(leader, password));
+  SWARM_ASSIGN_OR_RETURN(const MachinePlugins wanted, ReadMachinePlugins(*source, leader));
+  PluginBuilds reader(run);
+  FileChanges changes;
+  for (const auto& [name, plugin] : wanted.plugins) {
+    // An executor or a network that was installed by hand may suit only that machine.
+    if (!plugin.IsUsersAndNeeded() || plugin.section == "executor" || plugin.section == "network" ||
+        !present.plugins[name].section.empty())
+      continue;
+    // For the same release, the later file wins, as it does on the leader.
+    std::vector<RemoteFile> files;
+    if (plugin.own_file) files.push_back(*plugin.own_file);
+    for (const auto& [path, digest] : plugin.builds) files.push_back({path, digest});
+    std::vector<const PluginBuild*> builds;
+    for (const RemoteFile& file : files) {
+      SWARM_ASSIGN_OR_RETURN(const PluginBuild* build, reader.Fetch(*source, file));
+      if (build != nullptr) builds.push_back(build);
+    }
+    SWARM_RETURN_IF_ERROR(PlanInstallation(
+        machine, present, name, builds, plugin.settings.value_or(plugin.own_settings), &changes));
+    machine.Say("It gets the plugin " + name + " from " + plugin_list::NameOf(leader) + ".");
+  }
+  return changes;
+}
+
+}  // namespace
+
+Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password) {
+  if (!machine.facts().cluster_id.empty()) return {};
+  SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
+                                               "ListNodes", pb::ListNodesRequest()));
+  const auto leader = std::ranges::find_if(
+      found.nodes(), [](const pb::Node& node) { return node.manager_status().leader(); });
+  const auto running = leader == found.nodes().end() ? std::nullopt : plugin_list::Of(*leader);
+  if (!running) return {};
+  // A cluster that runs only shipped plugins needs no login to its leader.
+  SWARM_ASSIGN_OR_RETURN(const std::string listed, machine.Call({"plugin_names"}));
+  const std::vector<std::string> available = Split(listed, '\n');
+  std::vector<std::string> own;
+  for (const auto& [name, plugin] : running->plugins) {
+    if (!plugin.version.empty() || std::ranges::count(available, name) == 0) own.push_back(name);
+  }
+  if (own.empty()) return {};
+  SWARM_ASSIGN_OR_RETURN(const MachinePlugins present, ReadMachinePlugins(machine, {}));
+  std::erase_if(own, [&present](const std::string& name) {
+    return present.plugins.contains(name) && !present.plugins.at(name).section.empty();
+  });
+  if (own.empty()) return {};
+  const auto changes = PluginsOfLeader(run, *leader, machine, present, password);
+  Status status = changes.status();
+  if (changes.ok() && (!changes->empty() || present.restart_due)) {
+    SWARM_RETURN_IF_ERROR(SendChanges(machine, *changes));
+    status = RestartWithChanges(machine, "");
+    if (status.code() == Code::kAborted) return status;
+  }
+  if (status.ok()) return {};
+  const std::string text = "cannot copy the cluster's plugins (" + Join(own, ", ") + ") to " +
+                           machine.host() + ": " + status.message();
+  if (run.flags.String("role") == "manager") {
+    return {
+        Code::kFailedPrecondition,
+        text +
+            "\nhint: a manager needs them, so it has not joined. You can also add it as a worker, "
+            "run `swarmctl plugin install FILE`, and promote it"};
+  }
+  run.Warn(OneLine(Join(Split(text, '\n'), "; ")) +
+           ". It joins without them; `swarmctl plugin install FILE` adds a plugin");
+  return {};
+}
+
+Command PluginInstallCommand() {
+  std::vector<FlagSpec> flags = RollingChangeFlags();
+  flags.push_back({.name = "settings",
+                   .default_text = "",
+                   .help = "YAML file with the plugin's settings (default: those that it has)",
+                   .completes = Completes::kFiles});
+  return {
+      "install",
+      {"upgrade"},
+      "FILE... [ssh://USER@HOST...]",
+      "Install or upgrade a plugin on one node after the other",
+      std::move(flags),
+      {},
+      InstallPlugin,
+      Completes::kFiles,
+      "The files are builds of one plugin: one for each CPU and release in the cluster. Each node\n"
+      "restarts as in `swarmctl cluster upgrade`, and tasks keep running. A second run finishes "
+      "the first."};
+}
+
+Command PluginRemoveCommand() {
+  return {"remove",
+          {"rm"},
+          "NAME [ssh://USER@HOST...]",
+          "Remove a plugin from one node after the other",
+          RollingChangeFlags(),
+          {},
+          RemovePlugin,
+          Completes::kNothing,
+          "Each node restarts as in `swarmctl cluster upgrade`. The plugin's records stay."};
+}
+
+}  // namespace swarm::ctl

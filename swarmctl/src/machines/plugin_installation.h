@@ -1,0 +1,16 @@
+// Puts the user's plugins onto the cluster's machines, and takes them off.
+#pragma once
+
+#include <string>
+#include "machines/remote_machine.h"
+
+namespace swarm::ctl {
+
+Command PluginInstallCommand();
+Command PluginRemoveCommand();
+
+// Copies the leader's plugins to a machine that `node add` is about to join. If that is not
+// possible, a manager must not join, and a worker gets a warning. `password` is for sudo.
+Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password);
+
+}  // namespace swarm::ctl

@@ -1,0 +1,73 @@
+// Changes and restarts the nodes of a cluster over ssh, one at a time. It keeps the managers'
+// majority, checks that tasks survive, and stops at the first failure.
+#pragma once
+
+#include <functional>
+#include <map>
+#include <set>
+#include <string>
+#include <utility>
+#include <vector>
+#include "machines/remote_machine.h"
+#include "machines/saved_machines.h"
+
+namespace swarm::ctl {
+
+struct NodeStep {
+  std::string text;  // the node's line of the plan
+  // Both are null if the node needs no change. `send` must leave the running swarmd alone.
+  std::function<Status()> send = nullptr;
+  std::function<Status(const std::string& unlock_key)> restart = nullptr;
+};
+
+std::vector<FlagSpec> RollingChangeFlags();
+
+// Threading: [blocking].
+class RollingChange {
+ public:
+  // It must change nothing. The machine lives as long as this object.
+  using Planner = std::function<Result<NodeStep>(const pb::Node&, RemoteMachine&)>;
+
+  // `word` is "upgrade" or "change", for messages.
+  RollingChange(Invocation& run, std::string word) : run_(run), word_(std::move(word)) {}
+
+  // Logs in to each node, and prints the plan. `addresses` are those that the user has given.
+  Status Plan(const std::vector<std::string>& addresses, const Planner& planner);
+  bool AllAreCurrent() const { return due_.empty() && !current_.empty(); }
+  // Takes a backup, and carries the plan out. It does nothing with --dry-run.
+  Status Apply();
+
+  // Logs in to one node without a plan. `password` is tried first if sudo needs one.
+  Result<RemoteMachine*> MachineOf(const pb::Node& node, const std::string& password);
+
+ private:
+  Status ReadCluster();
+  Status Retry(const std::function<Status()>& attempt);
+  Status ReadNodes();
+  Result<pb::Node> NodeWithId(const std::string& id) const;
+  Status LogIn(const std::string& address);
+  std::vector<std::string> AddressesToTry(const pb::Node& node) const;
+  Status Reach(const pb::Node& node);
+  std::string LeaveOut(const pb::Node& node);
+  Result<std::string> PlanNode(const pb::Node& node, const Planner& planner);
+  Status TakeBackup();
+  Status ReadRunningTasks(const std::string& node_id, std::set<std::string>* ids);
+  Status AwaitReturn(const std::string& id);
+  Status ChangeNext();
+
+  Invocation& run_;
+  const std::string word_;
+  pb::Cluster cluster_;
+  std::vector<pb::Node> nodes_;  // in the order of their restarts
+  std::vector<std::string> left_out_;
+  std::string password_;
+  std::string unlock_key_;
+  std::map<std::string, Status> logins_;  // by address
+  // These are by the ids of nodes.
+  MachineAddresses addresses_;
+  std::map<std::string, RemoteMachine> machines_;
+  std::map<std::string, NodeStep> due_;
+  std::vector<std::string> current_;
+};
+
+}  // namespace swarm::ctl

@@ -1,0 +1,143 @@
+#include "plugins/plugin_records.h"
+
+#include <google/protobuf/descriptor.pb.h>
+#include <map>
+#include <string>
+#include <vector>
+#include "output/listing.h"
+#include "sdk/v1/commands.pb.h"
+#include "sdk/v1/options.pb.h"
+
+namespace swarm::ctl {
+namespace {
+
+// Grants, volumes and the like have their own commands, which check what a removal would break.
+bool IsKindOfProduct(const std::string& kind) {
+  return kind.starts_with("swarmd.") || kind.starts_with("swarm.") || kind.starts_with("swarm-") ||
+         kind == "image" || kind == "engine";
+}
+
+// All kinds if `kind` is empty.
+Result<pb::ListResourcesResponse> ReadPluginRecords(Invocation& run, const std::string& kind) {
+  if (IsKindOfProduct(kind))
+    return Status(Code::kFailedPrecondition,
+                  "records of the kind " + kind + " belong to swarmd itself");
+  pb::ListResourcesRequest request;
+  request.mutable_filters()->set_kind(kind);
+  SWARM_ASSIGN_OR_RETURN(auto found,
+                         run.client.Call<pb::ListResourcesResponse>("ListResources", request));
+  pb::ListResourcesResponse out;
+  for (pb::Resource& record : *found.mutable_resources()) {
+    if (!IsKindOfProduct(record.kind())) *out.add_resources() = std::move(record);
+  }
+  SortByName(out.mutable_resources(), [](const pb::Resource& record) {
+    return record.kind() + " " + record.annotations().name();
+  });
+  return out;
+}
+
+// The store does not say who wrote a record. But the leader describes the commands of its plugins,
+// and a record's type tells its protobuf package.
+class RecordOwners {
+ public:
+  Status Read(Invocation& run) {
+    SWARM_ASSIGN_OR_RETURN(const auto described,
+                           run.client.CallService<sdk::ListCommandsResponse>(
+                               "/swarm.sdk.Commands/ListCommands", sdk::ListCommandsRequest()));
+    for (const std::string& bytes : described.files()) {
+      google::protobuf::FileDescriptorProto file;
+      if (!file.ParseFromString(bytes)) continue;
+      for (const auto& service : file.service()) {
+        const std::string& plugin = service.options().GetExtension(sdk::commands).plugin();
+        for (const auto& type : file.message_type())
+          by_type_["type.googleapis.com/" + file.package() + "." + type.name()] =
+              plugin.empty() ? service.name() : plugin;
+      }
+    }
+    return {};
+  }
+  std::string Of(const pb::Resource& record) const {
+    const auto found = by_type_.find(record.payload().type_url());
+    return found == by_type_.end() ? "" : found->second;
+  }
+
+ private:
+  std::map<std::string, std::string> by_type_;
+};
+
+Status ListPluginRecords(Invocation& run) {
+  if (run.arguments.size() > 1) return run.Misused("ls takes at most one kind");
+  SWARM_ASSIGN_OR_RETURN(const Form form, WantedForm(run));
+  SWARM_ASSIGN_OR_RETURN(const auto found,
+                         ReadPluginRecords(run, run.arguments.empty() ? "" : run.arguments[0]));
+  RecordOwners owners;
+  SWARM_RETURN_IF_ERROR(owners.Read(run));
+  ShowObjects(run, form, found.resources(), ListTable(), {"Kind", "Name", "Plugin", "Updated"},
+              [&](const pb::Resource& record) {
+                const std::string owner = owners.Of(record);
+                return std::vector<std::string>{OneLine(record.kind()),
+                                                OneLine(record.annotations().name()),
+                                                owner.empty() ? "none found" : OneLine(owner),
+                                                RelativeTime(record.meta().updated_at(), run.now)};
+              });
+  return {};
+}
+
+Status RemovePluginRecords(Invocation& run) {
+  SWARM_ASSIGN_OR_RETURN(const std::string kind,
+                         run.OneArgument("name a kind of records", "remove takes one kind"));
+  SWARM_RETURN_IF_ERROR(CheckNotBlank("the kind", kind));
+  SWARM_ASSIGN_OR_RETURN(const auto found, ReadPluginRecords(run, kind));
+  if (found.resources().empty())
+    return {Code::kNotFound,
+            "no record has the kind " + kind + "\nhint: `swarmctl plugin records ls` lists them"};
+  RecordOwners owners;
+  SWARM_RETURN_IF_ERROR(owners.Read(run));
+  if (const std::string owner = owners.Of(found.resources(0)); !owner.empty())
+    return {Code::kFailedPrecondition,
+            "the plugin " + owner + " still uses the records of the kind " + kind +
+                "\nhint: run `swarmctl plugin remove " + owner + "` first"};
+  if (!run.flags.Bool("force")) {
+    return {Code::kFailedPrecondition, "this would delete all records of the kind " + kind + " (" +
+                                           std::to_string(found.resources_size()) +
+                                           ")\nhint: check with `swarmctl plugin ls --cluster` "
+                                           "that their plugin is gone, and add --force"};
+  }
+  for (const pb::Resource& record : found.resources()) {
+    pb::RemoveResourceRequest request;
+    request.set_resource_id(record.id());
+    SWARM_RETURN_IF_ERROR(
+        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", request).status());
+    run.out += OneLine(record.annotations().name()) + "\n";
+  }
+  return {};
+}
+
+}  // namespace
+
+Command PluginRecordsCommands() {
+  return {"records",
+          {},
+          "",
+          "List and delete the records that your plugins have stored",
+          {},
+          {{"ls",
+            {},
+            "[KIND]",
+            "List the records, each with its running plugin",
+            ListFlags(""),
+            {},
+            ListPluginRecords,
+            Completes::kNothing,
+            "A plugin is found only if it has commands. Secret records are not listed."},
+           {"remove",
+            {"rm"},
+            "KIND",
+            "Delete the records of a plugin that is gone",
+            {{"force", 'f', FlagKind::kBool, "", "Confirm that no plugin needs them"}},
+            {},
+            RemovePluginRecords}},
+          nullptr};
+}
+
+}  // namespace swarm::ctl
