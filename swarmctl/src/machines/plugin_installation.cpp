@@ -102,8 +102,10 @@ Status RemovePlugin(Invocation& run) {
     FileChanges changes;
     if (plugin.settings) changes[SettingsPathOf(name)] = std::nullopt;
     for (const auto& [path, digest] : plugin.builds) changes[path] = std::nullopt;
+    const std::string kept =
+        plugin.own_file ? ", but keeps your file " + plugin.own_file->path : "";
     if (!changes.empty() || present.restart_due || plugin.IsUsersAndNeeded())
-      return PluginStep(machine, "removes " + name, changes);
+      return PluginStep(machine, "removes " + name + kept, changes);
     return NodeStep{plugin.runs ? "keeps " + name + ", which comes with swarmd"
                                 : "has no plugin " + name};
   };

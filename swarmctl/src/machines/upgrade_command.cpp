@@ -75,7 +75,8 @@ class ClusterUpgrade {
       const auto given = std::ranges::find_if(given_, [&](const PluginBuild* build) {
         return build->name == name && build->Fits(machine, folder);
       });
-      if (given != given_.end()) {
+      // A build that the running release would load needs the checks of `plugin install`.
+      if (given != given_.end() && folder != present.folder) {
         sent_.insert(*given);
         changes[(*given)->path] = (*given)->bytes;
         *text += ", with the new build of " + name;
