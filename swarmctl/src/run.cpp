@@ -294,7 +294,9 @@ class Session {
     // meant.
     const std::string socket = flags->String("socket");
     const bool several = IsRemoteAddress(socket) && socket.find(',') != std::string::npos;
-    if (kOfMachine.contains(command) && (several || check)) {
+    const bool of_cluster = command == "plugin" && path_.size() > 2 && path_[2]->name != "ls" &&
+                            path_[2]->name != "restart";
+    if (kOfMachine.contains(command) && !of_cluster && (several || check)) {
       // The table of `plugin ls` has a part for the whole cluster.
       if (path_.back()->name == "ls") {
         std::vector<std::string> whole = {"--cluster"};
