@@ -71,7 +71,7 @@ install_plugins() {
   done > $trial/undo
   : > $restart_due
   if change_files changes "" && restart_node "$2"; then rm $restart_due && return; fi
-  if [ -d /run/systemd/system ]; then journalctl --no-pager --output cat --unit swarmd --lines 8 || true; fi
+  if [ -d /run/systemd/system ]; then journalctl --no-pager --output cat --identifier swarmd --lines 5 || true; fi
   change_files $trial/undo ""
   echo "swarmd did not come back with the change, so this node has its former plugins again"
   restart_node "$2" && rm $restart_due
