@@ -16,11 +16,13 @@
 #include "contexts/contexts.h"
 #include "described/commands.h"
 #include "machines/install_commands.h"
+#include "machines/plugin_installation.h"
 #include "machines/upgrade_command.h"
 #include "monitoring/usage.h"
 #include "nodes/retire_command.h"
 #include "output/words.h"
 #include "plugins/plugin_commands.h"
+#include "plugins/plugin_records.h"
 #include "run/run_command.h"
 #include "streams/stream_commands.h"
 #include "web/web_command.h"
@@ -88,6 +90,9 @@ Command CompiledCommands(const std::string& program) {
   AddCommand(GroupOf(root, "node"), NodeAddCommand());
   AddCommand(GroupOf(root, "node"), NodeRetireCommand());
   AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
+  for (Command& command :
+       std::vector{PluginInstallCommand(), PluginRemoveCommand(), PluginRecordsCommands()})
+    AddCommand(GroupOf(root, "plugin"), std::move(command));
   AddCompiledCommands(root);
   return root;
 }
@@ -291,7 +296,9 @@ class Session {
     // meant.
     const std::string socket = flags->String("socket");
     const bool several = IsRemoteAddress(socket) && socket.find(',') != std::string::npos;
-    if (kOfMachine.contains(command) && (several || check)) {
+    const bool of_cluster = command == "plugin" && path_.size() > 2 && path_[2]->name != "ls" &&
+                            path_[2]->name != "restart";
+    if (kOfMachine.contains(command) && !of_cluster && (several || check)) {
       // The table of `plugin ls` has a part for the whole cluster.
       if (path_.back()->name == "ls") {
         std::vector<std::string> whole = {"--cluster"};

@@ -16,6 +16,7 @@
 #include "contexts/contexts.h"
 #include "machines/closed_ports.h"
 #include "machines/newcomer.h"
+#include "machines/plugin_installation.h"
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
 #include "nodes/node_summary.h"
@@ -258,6 +259,7 @@ Status AddMachines(Invocation& run) {
   }
   for (RemoteMachine& machine : machines) {
     SWARM_RETURN_IF_ERROR(InstallOrStart(machine, folder));
+    SWARM_RETURN_IF_ERROR(BringPlugins(run, machine, password));
     SWARM_RETURN_IF_ERROR(AddMachine(run, machine, plans[machine.address()],
                                      role == "manager" ? tokens.manager() : tokens.worker()));
   }
