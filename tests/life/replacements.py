@@ -42,7 +42,7 @@ def reachable_managers(life: Life) -> set[str]:
 
 def command_of_status(life: Life) -> list[str]:
     problems = json.loads(life.cluster.attempt("status", "--format", "json").stdout or "[]")
-    commands = re.findall(r"`swarmctl (node retire \w+)`", str(problems))
+    commands = re.findall(r"`swarmctl (node retire \w+ --if-down)`", str(problems))
     check(len(commands) == 1, f"status names no node to retire: {problems}")
     return str(commands[0]).split()
 

@@ -91,7 +91,8 @@ class NodeReview {
       detail +=
           ". Its machine answers, so its swarmd is stopped or cannot connect to " + facts_.address;
     }
-    detail += ". If the machine is gone for good, run `swarmctl node retire " + argument_ + "`";
+    detail +=
+        ". If the machine is gone for good, run `swarmctl node retire " + argument_ + " --if-down`";
     AdviseReconnecting(Add(ProblemKey("node", node_.id(), "down"), "is down", std::move(detail),
                            "is ready again"));
   }

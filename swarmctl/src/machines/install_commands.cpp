@@ -202,7 +202,8 @@ Status AddMachine(Invocation& run, RemoteMachine& machine, const Newcomer& plan,
       run.Warn(machine.host() + " had joined already, so --" + flag.name + " changes nothing now");
   }
   if (!is_member && run.flags.Bool("replace") && plan.replaces.empty())
-    run.Warn(machine.host() + " has replaced no node, because none that is down has its name");
+    run.Warn(machine.host() +
+             " has replaced no node, because none that is down has its name or address");
   if (run.flags.Given("role") && role != run.flags.String("role"))
     run.Warn(machine.host() +
              " keeps its role; change it with `swarmctl node promote` or `demote`");
@@ -293,7 +294,7 @@ Command NodeAddCommand() {
                    .help = "worker or manager",
                    .choices = {"worker", "manager"}});
   flags.push_back({"replace", 0, FlagKind::kBool, "",
-                   "Replace a node that is down and has the machine's name"});
+                   "Replace a node that is down and has the machine's name or address"});
   flags.push_back(ReleaseFolderFlag());
   return {
       "add",

@@ -92,6 +92,34 @@ Status NeedsConsent(Invocation& run, const RemoteMachine& machine, const pb::Nod
       "good, add --replace. To keep it, choose another name with --name");
 }
 
+// Another machine may have got the address of a node that is only switched off, and several nodes
+// behind one NAT have the same address.
+Status CheckAddressSuffices(Invocation& run, const RemoteMachine& machine,
+                            const std::vector<pb::Node>& holders) {
+  if (holders.empty() || run.flags.Bool("replace")) return {};
+  const pb::Node& dead = holders.front();
+  const auto refuse = [&](const std::string& why, const std::string& hint) {
+    return machine.Error(absl::StrCat(
+        "it has the address of the node ", dead.description().hostname(), " (", dead.id(),
+        "), which is down. ", why, ", so nothing was changed\nhint: ", hint));
+  };
+  if (holders.size() > 1) {
+    return refuse("Other nodes that are down have that address too",
+                  "if all of them are gone for good, add --replace");
+  }
+  SWARM_ASSIGN_OR_RETURN(DataToRetire data, FindDataToRetire(run.client, dead));
+  data.only_copies.insert(data.only_copies.end(), data.backed_up.begin(), data.backed_up.end());
+  if (!data.only_copies.empty() || !data.doubts.empty()) {
+    NameDataLeft(run, "Warning: unless this machine has it, the cluster would lose this data:",
+                 data.only_copies);
+    return refuse("That node may return with its data",
+                  "if this is that node's machine, or the node is gone for good, add --replace");
+  }
+  if (!dead.has_manager_status() || run.flags.Given("role")) return {};
+  return refuse("That node is a manager",
+                "add --role manager, or --role worker to have one manager less");
+}
+
 // The leader takes a demoted manager out of the majority a moment later.
 Status DemoteDeadManager(Invocation& run, const std::string& id) {
   Pacer pacer(run, "the demotion of node");
@@ -136,6 +164,7 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
       taken.insert(name);
     }
   }
+  SWARM_RETURN_IF_ERROR(CheckAddressSuffices(run, machine, plan.replaces));
   // Tasks get their data back only on a machine that has it and joins under the former name.
   for (const pb::Node& node : plan.replaces) {
     const std::string& name = node.description().hostname();
@@ -166,6 +195,9 @@ Result<Newcomer> PlanNewcomer(Invocation& run, const RemoteMachine& machine,
 
 Status ReplaceNode(Invocation& run, const RemoteMachine& machine, const pb::Node& dead) {
   const std::string& name = dead.description().hostname();
+  // The plan was made before the installation, and the leader removes a node of unknown state.
+  if (const Result<pb::Node> now = FindNode(run.client, dead.id()); now.ok() && !IsDeadNode(*now))
+    return machine.Error("it cannot replace the node " + name + ", which is no longer down");
   const bool manager = dead.has_manager_status() || dead.spec().desired_role() == pb::MANAGER;
   const std::vector<LocalVolume> data = DataOnNode(run, dead, false);
   machine.Say(absl::StrCat(

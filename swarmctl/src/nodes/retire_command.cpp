@@ -103,6 +103,8 @@ class Retirement {
     // The login comes first, because it waits for an uninstallation that is under way.
     const Status login = FindMachine();
     SWARM_RETURN_IF_ERROR(AwaitKnownState());
+    if (is_up() && run_.flags.Bool("if-down"))
+      return RetirementRefused("node " + name_ + " is up, so nothing was changed");
     SWARM_RETURN_IF_ERROR(CheckManagers());
     SWARM_RETURN_IF_ERROR(ReadData());
     return CheckLogin(login);
@@ -170,7 +172,7 @@ class Retirement {
           absl::StrCat("cannot tell which data is on node ", name_, ": ", data_.doubts.front(),
                        "\nhint: try again, or copy its data yourself", other_way));
     }
-    if (machine_ && !data_.backed_up.empty()) {
+    if (machine_answers_ && !data_.backed_up.empty()) {
       return RetirementRefused(
           "node " + name_ +
           " is down, but its machine answers, and may have newer data than the backups\nhint: "
@@ -200,6 +202,7 @@ class Retirement {
       return {Code::kNotFound, address + ": this machine has no swarmd"};
     if (facts.node_id != node_.id())
       return machine.Error("this machine does not have the certificate of node " + name_);
+    machine_answers_ = true;
     if (facts.kind == MachineFacts::Kind::kOther)
       return machine.Error("its swarmd comes from neither the archive nor the Debian packages");
     machine_.emplace(std::move(machine));
@@ -258,6 +261,7 @@ class Retirement {
       SWARM_RETURN_IF_ERROR(MoveVolumes());
     }
     SWARM_RETURN_IF_ERROR(Demote());
+    if (!was_up && is_up()) return RetirementRefused("node " + name_ + " has come back");
     if (machine_) {
       const MachineFacts::Kind kind = machine_->facts().kind;
       SWARM_RETURN_IF_ERROR(
@@ -377,6 +381,7 @@ class Retirement {
   std::string cluster_id_;
   std::size_t other_managers_ = 0;  // 0 for a worker
   DataToRetire data_;
+  bool machine_answers_ = false;
   std::optional<RemoteMachine> machine_;  // if swarmd is to be uninstalled
 };
 
@@ -399,6 +404,7 @@ Command NodeRetireCommand() {
           "<node name or ID> [ssh://USER@HOST]",
           "Move a node's volumes and tasks, remove it, and uninstall swarmd",
           {{"dry-run", 0, FlagKind::kBool, "", "Print the steps, and change nothing"},
+           {"if-down", 0, FlagKind::kBool, "", "Refuse if the node is up"},
            {"keep-installed", 0, FlagKind::kBool, "", "Do not log in to uninstall swarmd"},
            {"leave-data", 0, FlagKind::kBool, "",
             "Retire the node even if it keeps the only copy of data"}},
