@@ -4,6 +4,7 @@
 // 3 a part that ran could not go on, as when the disk under the log failed (tasks keep running;
 // start again once it is mended), 128 + n ended at once by a second signal n.
 #include <grp.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include <cerrno>
@@ -50,6 +51,12 @@ Result<std::vector<config::AddedPlugin>> ReadAddedPlugins(const std::string& con
   std::vector<config::AddedPlugin> added;
   if (config_file.empty()) return added;
   const fs::path folder = fs::path(config_file).replace_filename(host::kAddedPluginsFolder);
+  // The configuration may lie in a folder that all users can write to, such as /tmp.
+  struct stat info{};
+  if (stat(folder.c_str(), &info) == 0 && info.st_uid != 0 && info.st_uid != geteuid()) {
+    std::cerr << "Warning: " << folder.string() << " is not read, because another user owns it\n";
+    return added;
+  }
   std::set<fs::path> files;
   std::error_code error;
   for (fs::directory_iterator at(folder, error), end; !error && at != end; at.increment(error)) {

@@ -1,9 +1,12 @@
 // A whole feature: `swarmctl expiry set preview 2h` removes that stack in two hours.
+#include <kit/caller.h>
 #include <kit/reconciler.h>
 #include <kit/records.h>
 #include <kit/served_methods.h>
 #include <kit/stacks.h>
 #include <swarm/times.h>
+
+#include <algorithm>
 
 #include "example/expiry.pb.h"
 
@@ -19,6 +22,16 @@ Status ForgetIfDue(Transaction& tx, const std::string& stack, WallTime now) {
   const auto expiry = kExpiries.Get(tx, stack);
   if (!expiry || now < ToWallTime(expiry->ends_at())) return Status::Ok();
   return kExpiries.Remove(tx, stack);
+}
+
+bool HasServiceNewerThan(const View& view, const std::string& stack, WallTime time) {
+  const auto services = view.Find<pb::Service>(By::All());
+  return services.ok() && std::ranges::any_of(*services, [&](const auto& service) {
+           const auto& labels = service->spec().annotations().labels();
+           const auto label = labels.find(access::kStackLabel);
+           return label != labels.end() && label->second == stack &&
+                  ToWallTime(service->meta().created_at()) > time;
+         });
 }
 
 class Feature final : public ComponentLogic {
@@ -61,14 +74,16 @@ class Feature final : public ComponentLogic {
     const WallTime now = context_.Now();
     const WallTime end = ToWallTime(expiry->ends_at());
     if (now < end) return done(kit::Reconciled::AgainAfter(end - now));
+    const auto forget = [stack, now](Transaction& tx) { return ForgetIfDue(tx, stack, now); };
+    // A stack that was deployed again after its end is a new one.
+    if (HasServiceNewerThan(*context_.Read(), stack, end))
+      return context_.Update(forget, std::move(done));
     // The record stays until the whole stack is gone, so that the next leader can continue.
-    kit::RemoveStack(
-        context_, stack,
-        [this, stack, now, done = std::move(done)](const kit::Reconciled& step) mutable {
-          if (!step.status.ok() || step.again_after) return done(step);
-          context_.Update([stack, now](Transaction& tx) { return ForgetIfDue(tx, stack, now); },
-                          std::move(done));
-        });
+    kit::RemoveStack(context_, stack,
+                     [this, forget, done = std::move(done)](const kit::Reconciled& step) mutable {
+                       if (!step.status.ok() || step.again_after) return done(step);
+                       context_.Update(forget, std::move(done));
+                     });
   }
 
   ComponentContext& context_;

@@ -5,7 +5,9 @@
 #include <set>
 #include <utility>
 #include <vector>
+#include "base/plugin_faults.h"
 #include "cli/errors.h"
+#include "conditions/labels.h"
 #include "machines/machine_plugins.h"
 #include "machines/plugin_builds.h"
 #include "machines/rolling_change.h"
@@ -26,6 +28,21 @@ std::vector<std::string> ArgumentsThatAre(const Invocation& run, bool addresses)
 NodeStep PluginStep(RemoteMachine& machine, std::string text, const FileChanges& changes) {
   return {std::move(text), [&machine, changes] { return SendChanges(machine, changes); },
           [&machine](const std::string& key) { return RestartWithChanges(machine, key); }};
+}
+
+// A node is ready also while an optional plugin keeps failing, so its report has to be read.
+NodeStep StoppingIfPluginFails(NodeStep step, const RemoteMachine& machine,
+                               const std::string& name) {
+  step.check = [&machine, name](const pb::Node& node) {
+    const auto& labels = node.description().engine().labels();
+    const auto fault = labels.find(std::string(conditions::kLoggedPrefix) +
+                                   std::string(base::kFailedPluginModule) + name);
+    if (fault == labels.end()) return Status::Ok();
+    return machine.Error(
+        Escaped(fault->second) +
+        "\nhint: the remaining nodes are unchanged. Install a corrected build, or the former one");
+  };
+  return step;
 }
 
 // Adds to `changes` what the machine lacks. The builds are those of one plugin. Without `settings`,
@@ -58,6 +75,11 @@ Status PlanInstallation(const RemoteMachine& machine, MachinePlugins& present,
   return {};
 }
 
+bool HasSettings(const MachinePlugin& plugin) {
+  const std::string text = plugin.settings.value_or(plugin.own_settings);
+  return text.find_first_not_of("{} \n") != std::string::npos;
+}
+
 Status InstallPlugin(Invocation& run) {
   PluginBuilds reader(run);
   SWARM_ASSIGN_OR_RETURN(const auto builds, reader.ReadFiles(ArgumentsThatAre(run, false)));
@@ -70,14 +92,19 @@ Status InstallPlugin(Invocation& run) {
   if (run.flags.Given("settings")) {
     SWARM_ASSIGN_OR_RETURN(settings, run.environment.read(run.flags.String("settings")));
   }
+  bool one_has_settings = false;
+  bool one_gets_defaults = false;
   const auto plan = [&](const pb::Node& node, RemoteMachine& machine) -> Result<NodeStep> {
     SWARM_ASSIGN_OR_RETURN(MachinePlugins present, ReadMachinePlugins(machine, node));
     FileChanges changes;
     SWARM_RETURN_IF_ERROR(PlanInstallation(machine, present, name, builds, settings, &changes));
     const MachinePlugin& plugin = present.plugins[name];
-    if (!changes.empty())
-      return PluginStep(machine, (plugin.IsUsersAndNeeded() ? "updates " : "installs ") + name,
-                        changes);
+    one_has_settings = one_has_settings || HasSettings(plugin);
+    one_gets_defaults = one_gets_defaults || (!settings && changes.contains(SettingsPathOf(name)));
+    if (!changes.empty()) {
+      const std::string verb = plugin.IsUsersAndNeeded() ? "updates " : "installs ";
+      return StoppingIfPluginFails(PluginStep(machine, verb + name, changes), machine, name);
+    }
     if (present.restart_due || !machine.facts().runs_release ||
         (plugin_list::Of(node) && !plugin.runs))
       return PluginStep(machine, "restarts with " + name, changes);
@@ -85,6 +112,11 @@ Status InstallPlugin(Invocation& run) {
   };
   RollingChange change(run, "change");
   SWARM_RETURN_IF_ERROR(change.Plan(ArgumentsThatAre(run, true), plan));
+  if (one_has_settings && one_gets_defaults) {
+    return Bad("some nodes have settings for " + name +
+               ", and others would get its defaults, so nothing was changed\nhint: give the "
+               "settings with --settings FILE");
+  }
   return change.Apply();
 }
 
@@ -118,20 +150,27 @@ Status RemovePlugin(Invocation& run) {
   return {};
 }
 
-// Reads from the leader's machine what `machine` needs to run the same plugins.
+// Reads from the leader's machine what `machine` needs to run the same plugins. It takes the names
+// of those that it copies out of `lacking`.
 Result<FileChanges> PluginsOfLeader(Invocation& run, const pb::Node& leader,
                                     const RemoteMachine& machine, MachinePlugins present,
-                                    const std::string& password) {
+                                    const std::string& password,
+                                    std::vector<std::string>* lacking) {
   RollingChange cluster(run, "change");
   SWARM_ASSIGN_OR_RETURN(const RemoteMachine* source, cluster.MachineOf(leader, password));
   SWARM_ASSIGN_OR_RETURN(const MachinePlugins wanted, ReadMachinePlugins(*source, leader));
   PluginBuilds reader(run);
   FileChanges changes;
   for (const auto& [name, plugin] : wanted.plugins) {
-    // An executor or a network that was installed by hand may suit only that machine.
-    if (!plugin.IsUsersAndNeeded() || plugin.section == "executor" || plugin.section == "network" ||
-        !present.plugins[name].section.empty())
+    if (!plugin.IsUsersAndNeeded() || !present.plugins[name].section.empty()) continue;
+    // plugins.d cannot replace a part of the node. Settings that the operator has written for the
+    // managers may have passwords that workers must not get.
+    const bool is_added =
+        plugin.section.empty() || plugin.section == "components" || plugin.section == "control";
+    if (!is_added ||
+        (!plugin.section.empty() && HasSettings(plugin) && run.flags.String("role") != "manager"))
       continue;
+    std::erase(*lacking, name);
     // For the same release, the later file wins, as it does on the leader.
     std::vector<RemoteFile> files;
     if (plugin.own_file) files.push_back(*plugin.own_file);
@@ -163,7 +202,9 @@ Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& 
   const std::vector<std::string> available = Split(listed, '\n');
   std::vector<std::string> own;
   for (const auto& [name, plugin] : running->plugins) {
-    if (!plugin.version.empty() || std::ranges::count(available, name) == 0) own.push_back(name);
+    // An executor or a network may suit only its machine.
+    if (!plugin.of_machine && (!plugin.version.empty() || std::ranges::count(available, name) == 0))
+      own.push_back(name);
   }
   if (own.empty()) return {};
   SWARM_ASSIGN_OR_RETURN(const MachinePlugins present, ReadMachinePlugins(machine, {}));
@@ -171,7 +212,12 @@ Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& 
     return present.plugins.contains(name) && !present.plugins.at(name).section.empty();
   });
   if (own.empty()) return {};
-  const auto changes = PluginsOfLeader(run, *leader, machine, present, password);
+  std::vector<std::string> lacking = own;
+  const auto changes = PluginsOfLeader(run, *leader, machine, present, password, &lacking);
+  if (changes.ok() && !lacking.empty()) {
+    run.Warn(machine.host() + " does not get these plugins of the leader: " + Join(lacking, ", ") +
+             ". If it needs them, set them up there as on the leader");
+  }
   Status status = changes.status();
   if (changes.ok() && (!changes->empty() || present.restart_due)) {
     SWARM_RETURN_IF_ERROR(SendChanges(machine, *changes));

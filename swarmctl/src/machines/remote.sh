@@ -130,6 +130,8 @@ uninstall_node() {
   ) || { echo "$said" | tail -n 15; return 1; }
   # With the file `left`, a later installation removes the rest of the membership, and starts without a cluster.
   : > "$state/left"
+  # The next cluster may have other plugins, or another release that refuses these.
+  [ ! -d /etc/swarmd/plugins.d ] || mv /etc/swarmd/plugins.d "/etc/swarmd/plugins.d.$(date +%s)"
   rm -rf "$state/raft" "$state/state.json" "$state/certificates"
   echo "swarmd is uninstalled. /etc/swarmd and $state stay."
   [ ! -d "$state/replaced" ] || echo "Delete $state/replaced before you give the machine away: it has the cluster's keys and secrets."

@@ -283,6 +283,10 @@ Status RollingChange::ChangeNext() {
   }));
   SWARM_RETURN_IF_ERROR(step.restart(unlock_key));
   SWARM_RETURN_IF_ERROR(AwaitReturn(id));
+  if (step.check) {
+    SWARM_ASSIGN_OR_RETURN(const pb::Node returned, NodeWithId(id));
+    SWARM_RETURN_IF_ERROR(step.check(returned));
+  }
   std::set<std::string> after;
   SWARM_RETURN_IF_ERROR(Retry([&] { return ReadRunningTasks(id, &after); }));
   for (const std::string& task : before) {

@@ -18,6 +18,8 @@ struct NodeStep {
   // Both are null if the node needs no change. `send` must leave the running swarmd alone.
   std::function<Status()> send = nullptr;
   std::function<Status(const std::string& unlock_key)> restart = nullptr;
+  // May be null. It gets the node once that is ready again.
+  std::function<Status(const pb::Node& node)> check = nullptr;
 };
 
 std::vector<FlagSpec> RollingChangeFlags();
