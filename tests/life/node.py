@@ -73,8 +73,7 @@ class Node(machines.Machine):
         init = [machines.HERE + "/own-groups", self.group, Path(__file__).with_name("init")]
         super().__init__(self.name, self.address, [*init, self.name, self.disk], self.log)
         self.is_on = True
-        self.type(f"ip link set eth0 address 02:00:00:00:00:0{self.number} && "
-                  f"ip route add default via {machines.BRIDGE} && echo 'version: 3' > /run/swarmd.yaml")
+        self.type(f"ip route add default via {machines.BRIDGE} && echo 'version: 3' > /run/swarmd.yaml")
 
     def power_off(self):
         self.is_on, self.swarmd, self.was_silent = False, None, True

@@ -133,6 +133,16 @@ void OnSignal(int number, siginfo_t* info, void* /*context*/) {
   (void)raise(number);
 }
 
+// A full disk must not keep a crash from being counted.
+void ReserveCrashFile(const std::string& state_dir, const char* plugin) {
+  constexpr off_t kReservedBytes = 4096;
+  mkdir(NotesFolder(state_dir).c_str(), 0700);
+  const int fd = open(CrashFile(state_dir, plugin).c_str(), O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
+  if (fd < 0) return;
+  [[maybe_unused]] const int reserved = fallocate(fd, FALLOC_FL_KEEP_SIZE, 0, kReservedBytes);
+  close(fd);
+}
+
 class SignalStack {
  public:
   SignalStack() {
@@ -166,6 +176,7 @@ void ReportCrashes(const std::vector<host::ConfiguredPlugin>& plugins, const std
     const char* name = plugin.descriptor->name;
     Dl_info file{};
     dladdr(plugin.descriptor, &file);
+    if (!plugin.users_file.empty()) ReserveCrashFile(state_dir, name);
     reporter->plugins.push_back(
         {name, file.dli_fbase, plugin.users_file.empty() ? "" : CrashFile(state_dir, name)});
   }

@@ -313,9 +313,9 @@ class RefusingFilter final : public CallFilter {
 }  // namespace
 
 Status RefuseUnchecked(const Status& why) {
-  return {Code::kFailedPrecondition,
-          "this request cannot be checked, because " + why.message() +
-              "\nhint: `swarmctl status` names the node on which the plugin fails"};
+  return {Code::kFailedPrecondition, "this request cannot be checked, because " + why.message() +
+                                         "\nhint: an administrator can correct the plugin, or take "
+                                         "it out of the nodes' configuration"};
 }
 
 std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,

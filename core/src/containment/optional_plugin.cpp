@@ -290,6 +290,9 @@ OptionalPlugin::OptionalPlugin(const host::Environment& environment,
     Report(
         "is left out, because it has crashed swarmd twice. Install a corrected build or delete " +
         crash_file + ", then restart swarmd");
+  } else if (HasJustCrashed(environment.runtime->files(), crash_file,
+                            environment.runtime->clock().Now())) {
+    Report("has crashed swarmd. The log has a backtrace");
   }
 }
 

@@ -25,6 +25,15 @@ std::string CrashFile(const std::string& state_dir, std::string_view plugin) {
   return NotesFolder(state_dir) + "/" + std::string(plugin) + ".crashes";
 }
 
+bool HasJustCrashed(FileSystem& files, const std::string& crash_file, WallTime now) {
+  const std::vector<std::string> lines = LinesOf(files, crash_file);
+  std::int64_t last = 0;
+  return !lines.empty() && absl::SimpleAtoi(lines.back(), &last) &&
+         std::chrono::floor<std::chrono::seconds>(now - std::chrono::minutes(10))
+                 .time_since_epoch()
+                 .count() < last;
+}
+
 bool HasCrashedRepeatedly(FileSystem& files, const std::string& crash_file,
                           const std::string& plugin_file) {
   const std::vector<std::string> lines = LinesOf(files, crash_file);

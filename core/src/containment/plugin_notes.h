@@ -9,6 +9,7 @@
 #include <vector>
 
 #include "swarm/files.h"
+#include "swarm/runtime.h"
 #include "swarm/status.h"
 
 namespace swarm::containment {
@@ -16,6 +17,8 @@ namespace swarm::containment {
 std::string NotesFolder(const std::string& state_dir);
 // Each crash adds a line with its time, in seconds since 1970.
 std::string CrashFile(const std::string& state_dir, std::string_view plugin);
+// Whether the last crash was within ten minutes before `now`.
+bool HasJustCrashed(FileSystem& files, const std::string& crash_file, WallTime now);
 // Whether the last two crashes were within an hour, and `plugin_file` has not been replaced since.
 bool HasCrashedRepeatedly(FileSystem& files, const std::string& crash_file,
                           const std::string& plugin_file);

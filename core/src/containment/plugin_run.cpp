@@ -141,11 +141,9 @@ void PluginRun::Post(Lane lane, Function<void()> fn) {
 
 // A busy machine must not make a plugin look blocked. So time counts only while the plugin's thread
 // sleeps or uses the CPU, and a pause of the whole process counts as one slice.
-Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
+Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter, bool had_failed) {
   const Activity& activity = *lane_activities_.at(static_cast<std::size_t>(lane));
   const auto has_ended = [&waiter] { return waiter.state != Waiter::State::kWaiting; };
-  // An instance that has failed is still waited for while it stops.
-  const bool had_failed = !failure().empty();
   std::optional<Duration> cpu_before;
   Duration spent{};
   while (spent < limit) {
@@ -168,12 +166,14 @@ Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter) {
 }
 
 bool PluginRun::Wait(Lane lane, Duration limit, Function<void(Done)> step) {
+  // An instance that has failed is still waited for while it stops.
+  const bool had_failed = !failure().empty();
   const auto waiter = std::make_shared<Waiter>();
   Post(lane, [this, waiter, step = std::move(step)]() mutable {
     Function<void()> call = [&] { step([waiter] { waiter->End(Waiter::State::kDone); }); };
     if (!Call(call)) waiter->End(Waiter::State::kFailed);
   });
-  Await(lane, limit, *waiter);
+  Await(lane, limit, *waiter, had_failed);
   return waiter->End(Waiter::State::kTimedOut) == Waiter::State::kDone;
 }
 
@@ -190,7 +190,7 @@ Status PluginRun::Ask(Lane lane, Duration limit, Function<void()> fn) {
     const auto outcome = returned ? Waiter::State::kDone : Waiter::State::kFailed;
     if (waiter->End(outcome) == Waiter::State::kTimedOut && is_urgent) --overdue_;
   });
-  const Duration waited = Await(lane, limit, *waiter);
+  const Duration waited = Await(lane, limit, *waiter, false);
   const Waiter::State outcome = waiter->End(Waiter::State::kTimedOut);
   if (is_urgent && outcome == Waiter::State::kTimedOut) ++overdue_;
   if (is_urgent && Duration(recent_waits_ += waited.count()) > kMostRecentWaits)

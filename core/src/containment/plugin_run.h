@@ -85,7 +85,7 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
 
   std::vector<std::shared_ptr<Activity>> Activities() const;
   // Returns for how long the plugin has kept the caller waiting.
-  Duration Await(Lane lane, Duration limit, Waiter& waiter);
+  Duration Await(Lane lane, Duration limit, Waiter& waiter, bool had_failed);
 
   const char* const plugin_;
   Runtime& host_;

@@ -165,9 +165,12 @@ Status JoinThroughSsh(Invocation& run, RemoteMachine& machine, const Newcomer& p
       call.push_back("--" + flag.name + "=" + run.flags.String(flag.name));
   }
   if (const Status joined = machine.Run(call); !joined.ok()) {
-    if (renamed && inherits)
-      run.Warn("the former node is removed; to keep its name, repeat with --name " + plan.name);
-    return ExplainFailedJoin(run, machine, joined);
+    const Status error = ExplainFailedJoin(run, machine, joined);
+    if (!renamed || !inherits) return error;
+    return error.WithMessage(
+        error.message() +
+        "\nhint: the former node is removed already. When you repeat the command, add --name " +
+        plan.name + ", or its tasks will not find their data");
   }
   return machine.ReadFacts();
 }

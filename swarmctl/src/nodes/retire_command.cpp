@@ -287,7 +287,12 @@ class Retirement {
       const Status moved = MoveLocalVolume(run_, request);
       const bool is_refused =
           moved.code() == Code::kFailedPrecondition || moved.code() == Code::kAlreadyExists;
-      if (!moved.ok() && !is_refused) return moved;
+      if (!moved.ok() && !is_refused) {
+        return moved.WithMessage(
+            moved.message() +
+            "\nhint: to choose the other node yourself, run `swarmctl volume move " +
+            request.name() + " NODE` first");
+      }
       if (is_refused && !run_.flags.Bool("leave-data")) {
         return moved.WithMessage(
             moved.message() + "\nhint: to retire the node without that volume, add --leave-data");

@@ -83,14 +83,34 @@ Status ListPluginRecords(Invocation& run) {
   return {};
 }
 
+Status RemoveRecord(Invocation& run, const pb::Resource& record) {
+  pb::RemoveResourceRequest request;
+  request.set_resource_id(record.id());
+  SWARM_RETURN_IF_ERROR(
+      run.client.Call<pb::RemoveResourceResponse>("RemoveResource", request).status());
+  run.out += OneLine(record.annotations().name()) + "\n";
+  return {};
+}
+
+// The plugin may still be installed, because this is the way to remove a record that makes it fail.
+Status RemoveRecordByName(Invocation& run, const std::string& name) {
+  SWARM_ASSIGN_OR_RETURN(const auto all, ReadPluginRecords(run, ""));
+  for (const pb::Resource& record : all.resources()) {
+    if (record.annotations().name() != name) continue;
+    if (run.flags.Bool("force")) return RemoveRecord(run, record);
+    return {Code::kFailedPrecondition,
+            "its plugin may still need the record " + name + "\nhint: to delete it, add --force"};
+  }
+  return {Code::kNotFound, "no record has the kind or the name " + name +
+                               "\nhint: `swarmctl plugin records ls` lists them"};
+}
+
 Status RemovePluginRecords(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const std::string kind,
                          run.OneArgument("name a kind of records", "remove takes one kind"));
   SWARM_RETURN_IF_ERROR(CheckNotBlank("the kind", kind));
   SWARM_ASSIGN_OR_RETURN(const auto found, ReadPluginRecords(run, kind));
-  if (found.resources().empty())
-    return {Code::kNotFound,
-            "no record has the kind " + kind + "\nhint: `swarmctl plugin records ls` lists them"};
+  if (found.resources().empty()) return RemoveRecordByName(run, kind);
   RecordOwners owners;
   SWARM_RETURN_IF_ERROR(owners.Read(run));
   if (const std::string owner = owners.Of(found.resources(0)); !owner.empty())
@@ -103,13 +123,8 @@ Status RemovePluginRecords(Invocation& run) {
                                            ")\nhint: check with `swarmctl plugin ls --cluster` "
                                            "that their plugin is gone, and add --force"};
   }
-  for (const pb::Resource& record : found.resources()) {
-    pb::RemoveResourceRequest request;
-    request.set_resource_id(record.id());
-    SWARM_RETURN_IF_ERROR(
-        run.client.Call<pb::RemoveResourceResponse>("RemoveResource", request).status());
-    run.out += OneLine(record.annotations().name()) + "\n";
-  }
+  for (const pb::Resource& record : found.resources())
+    SWARM_RETURN_IF_ERROR(RemoveRecord(run, record));
   return {};
 }
 
@@ -132,8 +147,8 @@ Command PluginRecordsCommands() {
             "A plugin is found only if it has commands. Secret records are not listed."},
            {"remove",
             {"rm"},
-            "KIND",
-            "Delete the records of a plugin that is gone",
+            "KIND|NAME",
+            "Delete the records of a plugin that is gone, or one record",
             {{"force", 'f', FlagKind::kBool, "", "Confirm that no plugin needs them"}},
             {},
             RemovePluginRecords}},

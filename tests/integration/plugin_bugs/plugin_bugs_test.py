@@ -188,6 +188,9 @@ class CrashesTest(OnOneCore):
             self.restart(1) if place in AT_START else self.provoke(place)
             self.await_crash(1)
             Path("bug").unlink()
+            if bug == "overflows":
+                self.restart(1)
+                self.await_problem("has crashed swarmd")
             Path("n1/optional-plugins/mishap.crashes").unlink()
             self.restart(1)
             until(lambda: self.attempt("secret", "ls").returncode == 0)
