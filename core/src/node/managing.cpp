@@ -163,7 +163,9 @@ void Node::Life::OnManagerStarted(const Status& status) {
 
 // `why` is the reason why the manager has not started.
 bool Node::Life::WasTakenOutOfGroup(const Status& why) const {
-  if (just_joined_ || config_.node.safe_mode || HasLog()) return false;
+  // The logs that a new member keeps are those of an earlier cluster.
+  const bool is_new = just_joined_ || state_.enters_new_cluster() || !info_.root_key_pem.empty();
+  if (is_new || config_.node.safe_mode || HasLog()) return false;
   if (why.cause() == Cause::kNodeRemoved) return true;
   // The managers that it knows may be gone too.
   const bool unanswered = why.code() == Code::kUnavailable || why.code() == Code::kDeadlineExceeded;
