@@ -347,7 +347,7 @@ void Node::Life::OnExpelled() {
   // A manager whose group works hears of its removal from that.
   if (HasLeader() || role_.expelled) return;
   // A manager that starts after its removal has no log to go on with, so it frees its machine.
-  if (identity_.role == pb::MANAGER && !HasLog() && !service_.ready() && !config_.node.safe_mode) {
+  if (identity_.role == pb::MANAGER && !service_.ready() && !config_.node.safe_mode) {
     logger_.Warn(
         "this node was removed from its cluster, and leaves it now. It keeps its volumes, and "
         "`swarmctl join` lets it join again");
