@@ -331,7 +331,7 @@ std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
 }
 
 std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
-                                               Status why) {
+                                               const Status& why) {
   return std::make_shared<RefusingFilter>(std::move(methods), RefuseUnchecked(why));
 }
 

@@ -27,6 +27,6 @@ std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
 
 // Stands in for the filters of a plugin that does not run, and refuses what they would have seen.
 std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
-                                               Status why);
+                                               const Status& why);
 
 }  // namespace swarm::containment

@@ -26,7 +26,7 @@ thread_local Duration time_in_switches{};
 
 // Returns `fn(role)`, which runs on the plugin's thread and must own all that it uses.
 template <class Role, class Fn, class Value = std::invoke_result_t<Fn, Role&>>
-Result<std::shared_ptr<Value>> Ask(const RoleGuard::Provider& provider, Fn fn,
+Result<std::shared_ptr<Value>> Ask(const RoleGuard::Provider& provider, const Fn& fn,
                                    Lane lane = Lane::kCallbacks, Duration limit = kAnswerTimeout) {
   struct Answer {
     std::shared_ptr<Value> value;

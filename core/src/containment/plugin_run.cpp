@@ -193,7 +193,8 @@ Status PluginRun::Ask(Lane lane, Duration limit, Function<void()> fn) {
   const Duration waited = Await(lane, limit, *waiter, false);
   const Waiter::State outcome = waiter->End(Waiter::State::kTimedOut);
   if (is_urgent && outcome == Waiter::State::kTimedOut) ++overdue_;
-  if (is_urgent && Duration(recent_waits_ += waited.count()) > kMostRecentWaits)
+  if (is_urgent) recent_waits_ += waited.count();
+  if (Duration(recent_waits_.load()) > kMostRecentWaits)
     Fail("is too slow in its transactions, admission or placement");
   if (outcome == Waiter::State::kDone) return Status::Ok();
   const Status health = Health();

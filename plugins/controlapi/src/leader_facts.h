@@ -10,6 +10,7 @@
 #include "attachment/paths.h"
 #include "swarm/consensus.h"
 #include "swarm/settings.h"
+#include "swarm/store.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::controlapi {
