@@ -269,8 +269,10 @@ class MachineTest(ProblemRig):
         Path("hang").touch()
         self.await_problem("plugin/hung", "faulty")
         self.assertIn(b"Not checked: whatever the plugin faulty", self.attempt("status").stdout)
-        self.cure("plugin/hung", "faulty", "faulty", fix=lambda: self.cure(
-            "node/plugin-", "faulty is blocked", "faulty", fix=Path("hang").unlink))
+
+        def unblock():
+            self.cure("node/plugin-", "faulty is blocked", "faulty", fix=Path("hang").unlink)
+        self.cure("plugin/hung", "faulty", "faulty", fix=unblock)
 
     def test(self):
         shell("mkdir -p -m 700 n1 n1/executor-oci;"

@@ -149,6 +149,10 @@ struct Plain : Provides<Role> {
   }
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
+
+ private:
+  Plain() = default;
+  friend Self;
 };
 
 struct Policy final : Plain<Admission, Policy> {

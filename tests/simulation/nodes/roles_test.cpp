@@ -205,12 +205,14 @@ TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
   // ... and one that was removed as a new node.
   nodes_.PowerOn(kM2);
   EXPECT_TRUE(Eventually([&] {
-    return nodes_.log(kM2).find("remove certificates, raft and state.json") != std::string::npos;
+    return nodes_.log(kM2).find("and leaves it now") != std::string::npos;
   })) << nodes_.log(kM2);
   EXPECT_FALSE(nodes_.ready(kM2)) << "a node that was removed does not get ready";
+  EXPECT_TRUE(Eventually([&] {
+    return nodes_.log(kM2).find("remove /state/left and start it again") != std::string::npos;
+  })) << nodes_.log(kM2);
   nodes_.PowerOff(kM2);
-  for (const char* path : {"/state/certificates", "/state/raft", "/state/state.json"})
-    ASSERT_EQ(files(kM2).RemoveAll(path), Status::Ok());
+  ASSERT_EQ(files(kM2).RemoveAll("/state/left"), Status::Ok());
   Join(kM2);
   Join(kM4);
   for (const int at : {kM2, kM3, kM4}) EXPECT_EQ(Count(at), 1) << NameOf(at);
