@@ -192,9 +192,9 @@ class ContainerWorkload final : public supervisor::Workload {
 
   // In a forked process: becomes the runtime, with a command about this container.
   [[noreturn]] void Execute(std::vector<std::string> words, Streams streams) const {
-    // crun applies the score only to a container's first process. Commands and health checks
-    // would inherit the protection of the supervisor.
-    if (words.front() == "exec")
+    // crun applies the score only to a container's first process, and only if it is not 0. The
+    // others would inherit the protection of the supervisor.
+    if (words.front() == "exec" || words.front() == "create" || words.front() == "run")
       supervisor::WriteFile("/proc/self/oom_score_adj", std::to_string(plan_.oom_score_adjustment));
     words.insert(words.begin(), {container_.runtime, "--root", container_.runtime_root});
     words.push_back(container_.id);

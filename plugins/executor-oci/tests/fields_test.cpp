@@ -95,6 +95,10 @@ TEST_P(FieldsTest, LimitsAndSysctlsApply) {
       "100\n200\n" + std::to_string(base::TaskOomScore(300)) + "\n77\n0\n50\n");
 }
 
+TEST_P(FieldsTest, ATaskDoesNotInheritTheSupervisorsOomScore) {
+  EXPECT_EQ(OutputOf("cat /proc/self/oom_score_adj"), std::to_string(base::TaskOomScore(0)) + "\n");
+}
+
 TEST_P(FieldsTest, UsageComesFromTheControlGroups) {
   task_.mutable_spec()->mutable_resources()->mutable_limits()->set_memory_bytes(64 << 20);
   // Only a control group counts these 16 MiB, because no process has them.
