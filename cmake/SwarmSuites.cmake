@@ -1,11 +1,11 @@
 # The programs of this tree's suites, and the targets that the stages of ./test build.
 
-# The stage `memory`. g++ 12 compiles some coroutines wrongly (plugins/dockerapi/src/async.h), which clang's
+# The stage `memory`. g++ 12 compiles some coroutines wrongly (see lib/common/coroutines), which clang's
 # sanitizers cannot show. The other suites are those of the libraries that these two plugins need anyway.
 set(SWARM_MEMORY_SUITES
   dockerapi_test dockerapi_attach_test dockerapi_engines_test dockerapi_membership_test dockerapi_tasks_test
   executor_docker_test executor_docker_conformance_test executor_docker_parts_test
-  engine_client_test forwarding_test grpc_wire_test host_test http_test loopback_test registry_test
+  coroutines_test engine_client_test forwarding_test grpc_wire_test host_test http_test loopback_test registry_test
   runtime_test wal_fuzz_test)
 
 # The stage `arm64` runs these under qemu-user: parsers, images and the log, where the sign of `char`, alignment

@@ -6,7 +6,7 @@ set(tasks src/tasks/archive.cpp src/tasks/container_events.cpp src/tasks/contain
 set(images src/images/image_names.cpp src/images/image_routes.cpp src/images/image_transfers.cpp
   src/images/image_views.cpp src/images/stored_image.cpp)
 swarm_add_plugin(dockerapi
-  SOURCES src/api.cpp src/api_server.cpp src/async.cpp src/event_lines.cpp src/filters.cpp
+  SOURCES src/api.cpp src/api_server.cpp src/event_lines.cpp src/filters.cpp
           src/json_message.cpp src/json_writer.cpp src/manager.cpp src/request.cpp src/responses.cpp
           src/units.cpp src/wire_message.cpp
           src/swarm/cluster.cpp src/swarm/events.cpp src/swarm/logs.cpp src/swarm/networks.cpp
@@ -20,10 +20,10 @@ swarm_add_plugin(dockerapi
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
        swarm_cluster_defaults swarm_images_role
        swarm_spec swarm_volume_roles PkgConfig::absl_strings
-       swarm_constraint swarm_own_tasks swarm_task_io swarm_task_link)
+       swarm_constraint swarm_coroutines swarm_own_tasks swarm_task_io swarm_task_link)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 # What every request passes, and the routes for services and tasks.
-swarm_optimise_sources(dockerapi_lib src/api*.cpp src/async.cpp src/filters.cpp src/json_*.cpp src/manager.cpp
+swarm_optimise_sources(dockerapi_lib src/api*.cpp src/filters.cpp src/json_*.cpp src/manager.cpp
   src/request.cpp src/responses.cpp src/wire_message.cpp src/swarm/service*.cpp src/swarm/shapes.cpp
   src/swarm/task*.cpp)
 add_subdirectory(src/engines)
@@ -36,7 +36,7 @@ if(SWARM_TESTS)
     PUBLIC dockerapi_lib swarm_core_internal PRIVATE swarm_fake_engine swarm_warnings)
 endif()
 swarm_add_test(dockerapi_test LABEL unit TSAN
-  SOURCES tests/async_test.cpp tests/json_message_test.cpp tests/request_test.cpp tests/routes_test.cpp
+  SOURCES tests/json_message_test.cpp tests/request_test.cpp tests/routes_test.cpp
     tests/swarm_routes_test.cpp
   LINK dockerapi_rig dockerapi_lib swarm_core_internal swarm_fake_engine swarm_spec_fields)
 swarm_add_test(dockerapi_membership_test LABEL unit SOURCES tests/membership_routes_test.cpp

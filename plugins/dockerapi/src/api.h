@@ -10,7 +10,7 @@
 #include <string_view>
 #include <vector>
 
-#include "async.h"
+#include "coroutines/async.h"
 #include "manager.h"
 #include "request.h"
 #include "responses.h"

@@ -6,7 +6,7 @@
 #include <string_view>
 #include <utility>
 
-#include "async.h"
+#include "coroutines/async.h"
 #include "kit/caller.h"
 #include "swarm/rpc.h"
 #include "swarm/settings.h"

@@ -16,9 +16,9 @@
 #include <string>
 #include <vector>
 
-#include "async.h"
 #include "attach/container_json.h"
 #include "attach/node_tasks.h"
+#include "coroutines/async.h"
 #include "swarm/backoff.h"
 
 namespace swarm::dockerapi {

@@ -8,7 +8,7 @@
 #include <string>
 #include <string_view>
 
-#include "async.h"
+#include "coroutines/async.h"
 #include "engine_client/client.h"
 #include "engines/engine_endpoint.h"
 #include "json_message.h"

@@ -5,7 +5,7 @@
 #include <string>
 #include <vector>
 
-#include "async.h"
+#include "coroutines/async.h"
 #include "registry/client.h"
 #include "registry/node_settings.h"
 #include "swarm/log.h"

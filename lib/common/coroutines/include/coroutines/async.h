@@ -27,7 +27,7 @@
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 
-namespace swarm::dockerapi {
+namespace swarm {
 
 template <class T>
 class Async;
@@ -196,7 +196,7 @@ class [[nodiscard]] Future {
 // Suspends the coroutine for `duration`. The result is always OK.
 Async<Status> Pause(AsyncScope& scope, Duration duration);
 
-}  // namespace swarm::dockerapi
+}  // namespace swarm
 
 // SWARM_RETURN_IF_ERROR and SWARM_ASSIGN_OR_RETURN for coroutines. `expression` may have a
 // co_await.

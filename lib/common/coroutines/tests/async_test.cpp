@@ -1,4 +1,4 @@
-#include "async.h"
+#include "coroutines/async.h"
 
 #include <gtest/gtest.h>
 
@@ -8,7 +8,7 @@
 
 #include "runtime/production.h"
 
-namespace swarm::dockerapi {
+namespace swarm {
 namespace {
 
 class AsyncTest : public testing::Test {
@@ -94,4 +94,4 @@ TEST_F(AsyncTest, CallsThatNeverSuspendNeedNoStack) {
 }
 
 }  // namespace
-}  // namespace swarm::dockerapi
+}  // namespace swarm

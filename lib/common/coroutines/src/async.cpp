@@ -1,8 +1,8 @@
-#include "async.h"
+#include "coroutines/async.h"
 
 #include "swarm/bind.h"
 
-namespace swarm::dockerapi {
+namespace swarm {
 
 AsyncScope::AsyncScope(std::shared_ptr<Loop> loop, Logger logger)
     : loop_(std::move(loop)), logger_(std::move(logger)), spawned_(std::make_shared<Spawned>()) {}
@@ -41,4 +41,4 @@ Async<Status> Pause(AsyncScope& scope, Duration duration) {
   co_return co_await over;
 }
 
-}  // namespace swarm::dockerapi
+}  // namespace swarm
