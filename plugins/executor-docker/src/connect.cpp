@@ -1,6 +1,4 @@
 // Connects a running container to its task's networks before its program starts.
-#include <coroutine>
-#include <memory>
 #include <utility>
 
 #include "attachment/start_gate.h"
@@ -15,38 +13,6 @@ namespace {
 constexpr Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
 // A busy engine may report a container as running for this long after its process has exited.
 constexpr Duration kEngineLag = std::chrono::seconds(10);
-
-// An awaitable for TaskNetworks::Connect: co_await Connecting(networks, loop, request).
-class Connecting {
- public:
-  Connecting(TaskNetworks& networks, std::shared_ptr<Loop> loop, ConnectRequest request)
-      : networks_(networks), loop_(std::move(loop)), request_(std::move(request)) {}
-  bool await_ready() noexcept { return false; }
-  void await_suspend(std::coroutine_handle<> waiting) {
-    target_ = std::make_shared<Target>();
-    target_->waiting = waiting;
-    networks_.Connect(std::move(request_), [loop = loop_, weak = std::weak_ptr(target_)](
-                                               Result<ConnectedTask> connected) {
-      loop->Post([weak, connected = std::move(connected)]() mutable {
-        const auto target = weak.lock();
-        if (!target) return;
-        target->connected = std::move(connected);
-        target->waiting.resume();
-      });
-    });
-  }
-  Result<ConnectedTask> await_resume() { return std::move(target_->connected); }
-
- private:
-  struct Target {
-    std::coroutine_handle<> waiting;
-    Result<ConnectedTask> connected = Status(Code::kUnknown, "not connected");
-  };
-  TaskNetworks& networks_;
-  const std::shared_ptr<Loop> loop_;
-  ConnectRequest request_;
-  std::shared_ptr<Target> target_;  // destroyed with the flow
-};
 
 bool SameStart(const Look& look, const ContainerView& before) {
   return look.view && look.view->state == RunState::kRunning &&
@@ -72,7 +38,7 @@ bool Core::HasBegun(const Handle& handle, const ContainerView& container) const 
 
 // Connects the container once per container start and swarmd run, even if its program is already
 // running, because the node's networks may have been restarted too.
-Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
+Async<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
   auto connected = co_await ConnectNamespace(handle, container);
   Status status = connected.status();
   for (Backoff pauses = kGatePauses; status.ok();) {
@@ -85,7 +51,7 @@ Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& con
       co_return StepResult::Ok();
     }
     if (!opened.ok()) break;
-    co_await link_->Sleep(pauses.Next());
+    (void)co_await Pause(scope_, pauses.Next());
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
     if (!SameStart(look, container)) co_return StepResult::Ok();
@@ -99,7 +65,7 @@ Flow<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& con
     if (!SameStart(look, container)) co_return StepResult::Ok();
     if (waited >= kEngineLag || attachment::CheckProcess(ProcessOf(container), container.id).ok())
       break;
-    co_await link_->Sleep(pause);
+    (void)co_await Pause(scope_, pause);
     waited += pause;
   }
   co_return co_await NotConnected(handle, container, status);
@@ -109,7 +75,8 @@ std::string Core::ProcessOf(const ContainerView& container) const {
   return parts_.machine.proc + "/" + std::to_string(container.pid);
 }
 
-Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const ContainerView& container) {
+Async<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle,
+                                                    const ContainerView& container) {
   if (!parts_.machine.networks || !parts_.machine.payloads) {
     co_return Status(Code::kFailedPrecondition,
                      "the node has no networks for containers any more; see its configuration");
@@ -119,7 +86,9 @@ Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const Contain
   constexpr std::size_t kShortId = 12;
   ConnectRequest request{*handle.task, process + "/ns/net", {container.id.substr(0, kShortId)}};
   if (container.hostname != request.names.front()) request.names.push_back(container.hostname);
-  auto connected = co_await Connecting(*parts_.machine.networks, loop_, std::move(request));
+  const Future<Result<ConnectedTask>> answer;
+  parts_.machine.networks->Connect(std::move(request), answer.Callback());
+  auto connected = co_await answer;
   if (!connected.ok()) co_return connected;
   // The PID may have been reused meanwhile.
   if (Status seen = attachment::CheckProcess(process, container.id); !seen.ok()) co_return seen;
@@ -129,7 +98,8 @@ Flow<Result<ConnectedTask>> Core::ConnectNamespace(Handle& handle, const Contain
 
 // Handles a failure to connect. A container whose program runs is left alone. A container that
 // waits at the gate is stopped, unless the networks are only temporarily unavailable.
-Flow<StepResult> Core::NotConnected(Handle& handle, const ContainerView& container, Status status) {
+Async<StepResult> Core::NotConnected(Handle& handle, const ContainerView& container,
+                                     Status status) {
   status = status.WithContext("connecting the container to its networks failed");
   if (status.code() == Code::kUnavailable || HasBegun(handle, container)) {
     co_return StepResult::Retry({Code::kAborted, status.message()});

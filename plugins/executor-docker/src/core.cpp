@@ -30,34 +30,28 @@ StepResult LookFailure(const engine::Reply& reply) {
   return out;
 }
 
-struct Core::Describing {
-  FlowSlot flow;
-  std::unique_ptr<Timer> end;
-};
-
 Core::Core(Parts parts)
     : parts_(std::move(parts)),
       random_(parts_.runtime.NewRandom()),
       loop_(parts_.runtime.NewLoop("executor-docker", LoopKind::kShared)),
+      scope_(loop_, parts_.log),
       pump_(parts_.runtime) {}
 
 Core::~Core() { Stop(); }
 
 void Core::Start(engine::Client& client) {
-  link_ = std::make_unique<Link>(client, *loop_);
+  link_ = std::make_unique<Link>(client, scope_);
   volumes_ = std::make_unique<EngineVolumes>(parts_.runtime, loop_, pump_, *link_,
                                              parts_.options.engine.address.local(),
                                              parts_.machine.state_dir);
-  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, loop_,
-                                     parts_.machine.registries);
+  puller_ = std::make_unique<Puller>(*link_, parts_.log, parts_.options, parts_.machine.registries);
   if (parts_.machine.archives != nullptr) {
-    loader_ =
-        std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, loop_, parts_.runtime);
+    loader_ = std::make_unique<ImageLoader>(*parts_.machine.archives, *link_, parts_.runtime);
   }
   events_ = std::make_unique<EventStream>(EventStream::Parts{
       *link_, parts_.log, parts_.options, *random_,
       [this](const std::string& task_id, const std::string& action) { OnChanged(task_id, action); },
-      [this] { OnConnected(); }, [this] { compare_.Run<bool>(CompareAll(), [](bool) {}); }});
+      [this] { OnConnected(); }, [this] { compare_.Run(CompareAll(), [](bool) {}); }});
   loop_->Post([this] { events_->Begin(); });
 }
 
@@ -65,15 +59,14 @@ void Core::Stop() {
   loop_->Stop();
   pump_.Stop();
   if (events_) events_->End();
-  if (volumes_) volumes_->End();
-  clean_up_.End();
-  compare_.End();
-  late_sweep_.End();
+  scope_.Close();
+  clean_up_.Cancel();
+  compare_.Cancel();
+  late_sweep_.Cancel();
   compare_timer_.reset();
-  describing_.clear();
   for (auto& [id, handle] : std::exchange(handles_, {})) {
-    handle->flow.End();
-    handle->stopping_again.End();
+    handle->operation.Cancel();
+    handle->stopping_again.Cancel();
   }
   loader_.reset();
 }
@@ -104,7 +97,7 @@ void Core::Forget(Handle& handle) {
   const auto found = std::find_if(
       first, last, [&handle](const auto& entry) { return entry.second.get() == &handle; });
   if (found == last) return;
-  handle.stopping_again.End();
+  handle.stopping_again.Cancel();
   if (handle.removal == Removal::kBegun) unfinished_[handle.task_id] = found->second;
   handles_.erase(found);
   BeginCleanUp();
@@ -112,7 +105,7 @@ void Core::Forget(Handle& handle) {
 
 // --- operations ---
 
-Flow<StepResult> Core::Persist(Handle& handle, Step step, Patience patience) {
+Async<StepResult> Core::Persist(Handle& handle, Step step, Patience patience) {
   handle.ended = false;
   while (true) {
     StepResult result = co_await (this->*step)(handle);
@@ -137,7 +130,7 @@ Flow<StepResult> Core::Persist(Handle& handle, Step step, Patience patience) {
   }
 }
 
-Flow<Look> Core::Inspect(Handle& handle) {
+Async<Look> Core::Inspect(Handle& handle) {
   Look look;
   if (handle.container_id.empty()) {
     engine::Request list = engine::Request::Get("/containers/json");
@@ -188,7 +181,7 @@ Flow<Look> Core::Inspect(Handle& handle) {
 // An engine that shuts down ends its containers first, so that their replacements come just then.
 // On the connections it has it would go on making containers, fail to start them, which would count
 // against the task, and leave them half made. To new connections it is away.
-Flow<engine::Reply> Core::Make(engine::Request request) {
+Async<engine::Reply> Core::Make(engine::Request request) {
   request.fresh = true;
   engine::Reply reply = co_await link_->Ask(std::move(request));
   if (reply.failure != engine::Failure::kServerError || reply.engine_down()) co_return reply;
@@ -222,7 +215,7 @@ void Core::OnConnected() {
 
 // --- the node ---
 
-Flow<Result<pb::NodeDescription>> Core::AskDescription() {
+Async<Result<pb::NodeDescription>> Core::AskDescription() {
   engine::Request ask_info = engine::Request::Get("/info");
   ask_info.timeout = kDescribeTimeout;
   const engine::Reply info = co_await link_->Ask(std::move(ask_info));
@@ -259,18 +252,7 @@ Flow<Result<pb::NodeDescription>> Core::AskDescription() {
 }
 
 void Core::Describe(Function<void(Result<pb::NodeDescription>)> done) {
-  const std::uint64_t number = next_description_++;
-  auto& slot = *(describing_[number] = std::make_unique<Describing>());
-  slot.flow.Run<Result<pb::NodeDescription>>(
-      AskDescription(),
-      [this, number, &slot, done = std::move(done)](Result<pb::NodeDescription> described) mutable {
-        // The flow is still on the stack.
-        slot.end = loop_->After(Duration::zero(), [this, number] {
-          auto ended = describing_.extract(number);
-          loop_->Post([ended = std::move(ended)] {});
-        });
-        done(std::move(described));
-      });
+  scope_.Spawn(AskDescription(), std::move(done));
 }
 
 }  // namespace swarm::executor_docker

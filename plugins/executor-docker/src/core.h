@@ -1,4 +1,4 @@
-// The operations on one engine's containers, each a flow on one loop, and what they share: the
+// The operations on one engine's containers, each a coroutine on one loop, and what they share: the
 // event stream, pulls, and the knowledge which containers belong to a task.
 //
 // A container is found by the label that names its task, never by what this process remembers, so
@@ -15,9 +15,9 @@
 #include <vector>
 
 #include "access.h"
+#include "coroutines/async.h"
 #include "engine_volumes.h"
 #include "event_stream.h"
-#include "flow.h"
 #include "handle.h"
 #include "image_loader.h"
 #include "inspect.h"
@@ -80,6 +80,7 @@ class Core : public std::enable_shared_from_this<Core> {
   void Stop();
   // [any]
   const std::shared_ptr<Loop>& loop() const { return loop_; }
+  AsyncScope& scope() { return scope_; }
   const DockerOptions& options() const { return parts_.options; }
   task_io::Pump& pump() { return pump_; }
   // After Start.
@@ -100,22 +101,22 @@ class Core : public std::enable_shared_from_this<Core> {
   void Retain(std::set<std::string> tasks);
 
   // An operation on a task's container.
-  using Step = Flow<StepResult> (Core::*)(Handle&);
+  using Step = Async<StepResult> (Core::*)(Handle&);
   // What an operation does while the engine is away.
   enum class Patience : std::uint8_t {
     kNone,   // says so each time
     kTells,  // says so once, then waits
     kWaits,  // waits: nothing is wrong with the task
   };
-  Flow<StepResult> Persist(Handle& handle, Step step, Patience patience);
-  Flow<StepResult> Prepare(Handle& handle);
-  Flow<StepResult> Begin(Handle& handle);
-  Flow<StepResult> Wait(Handle& handle);
-  Flow<StepResult> Shutdown(Handle& handle);
-  Flow<StepResult> Terminate(Handle& handle);
-  Flow<StepResult> Remove(Handle& handle);
+  Async<StepResult> Persist(Handle& handle, Step step, Patience patience);
+  Async<StepResult> Prepare(Handle& handle);
+  Async<StepResult> Begin(Handle& handle);
+  Async<StepResult> Wait(Handle& handle);
+  Async<StepResult> Shutdown(Handle& handle);
+  Async<StepResult> Terminate(Handle& handle);
+  Async<StepResult> Remove(Handle& handle);
   // The task's container as it is now; also of a handle that was never added.
-  Flow<Look> Find(Handle& handle) { return Inspect(handle); }
+  Async<Look> Find(Handle& handle) { return Inspect(handle); }
 
   // The task's container as it was last seen, if it was in `state` then.
   Result<RunningContainer> Running(const Handle& handle, RunState state = RunState::kRunning);
@@ -123,51 +124,49 @@ class Core : public std::enable_shared_from_this<Core> {
   void Describe(Function<void(Result<pb::NodeDescription>)> done);
 
  private:
-  struct Describing;
-
-  Flow<Look> Inspect(Handle& handle);
+  Async<Look> Inspect(Handle& handle);
   // For what makes or starts something: never of an engine that is shutting down.
-  Flow<engine::Reply> Make(engine::Request request);
+  Async<engine::Reply> Make(engine::Request request);
   // Of Prepare.
-  Flow<StepResult> Create(Handle& handle);
+  Async<StepResult> Create(Handle& handle);
   // Null if the engine does not describe the image.
-  Flow<nlohmann::json> DescribeImage(std::string image);
-  Flow<swarmd::v1::PinImageResponse> AskForPin(swarmd::v1::PinImageRequest request);
-  Flow<ImageChoice> ChooseImage(Handle& handle);
+  Async<nlohmann::json> DescribeImage(std::string image);
+  Async<swarmd::v1::PinImageResponse> AskForPin(swarmd::v1::PinImageRequest request);
+  Async<ImageChoice> ChooseImage(Handle& handle);
   // Returns false if the leader has pinned the task's tag to another image meanwhile.
-  Flow<bool> OfferImage(Handle& handle, std::string image);
+  Async<bool> OfferImage(Handle& handle, std::string image);
   // Returns false if it is to be tried again.
-  Flow<bool> AdoptImage(Handle& handle, std::string image_id);
-  Flow<StepResult> EnsureVolumes(Handle& handle);
+  Async<bool> AdoptImage(Handle& handle, std::string image_id);
+  Async<StepResult> EnsureVolumes(Handle& handle);
   bool MayPull(const std::string& image) const;
-  Flow<bool> NeedsPull(std::string image);
-  Flow<bool> HasImage(std::string image);
-  Flow<StepResult> CreateFromCluster(Handle& handle, std::string id, Status pulled);
+  Async<bool> NeedsPull(std::string image);
+  Async<bool> HasImage(std::string image);
+  Async<StepResult> CreateFromCluster(Handle& handle, std::string id, Status pulled);
   // `image`: the name that the engine has for the task's image.
-  Flow<StepResult> SendCreate(Handle& handle, std::string image, Status pulled);
-  Flow<StepResult> Upload(Handle& handle);
-  Flow<Result<CreateContext>> ContextOf(Handle& handle);
+  Async<StepResult> SendCreate(Handle& handle, std::string image, Status pulled);
+  Async<StepResult> Upload(Handle& handle);
+  Async<Result<CreateContext>> ContextOf(Handle& handle);
   static StepResult NotCreated(const engine::Reply& reply, const Status& pulled,
                                const pb::Task& task);
-  Flow<Result<FileAccess>> AskFileAccess();
+  Async<Result<FileAccess>> AskFileAccess();
   // Of Begin.
   Status CheckSlotIsFree(const pb::Task& task) const;
-  Flow<StepResult> SendStart(Handle& handle);
-  Flow<StepResult> AwaitHealth(Handle& handle);
+  Async<StepResult> SendStart(Handle& handle);
+  Async<StepResult> AwaitHealth(Handle& handle);
   // connect.cpp: of containers whose networks the node has.
   bool Connects(const pb::Task& task) const;
   static bool NeedsConnection(const Handle& handle, const ContainerView& container);
   bool HasBegun(const Handle& handle, const ContainerView& container) const;
-  Flow<StepResult> ConnectContainer(Handle& handle, const ContainerView& container);
+  Async<StepResult> ConnectContainer(Handle& handle, const ContainerView& container);
   std::string ProcessOf(const ContainerView& container) const;  // its folder in /proc
-  Flow<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
-  Flow<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
+  Async<Result<ConnectedTask>> ConnectNamespace(Handle& handle, const ContainerView& container);
+  Async<StepResult> NotConnected(Handle& handle, const ContainerView& container, Status status);
   // Of the others.
-  Flow<StepResult> Unhealthy(Handle& handle, const ContainerView& container);
-  Flow<StepResult> SendStop(std::string container, std::chrono::seconds grace);
+  Async<StepResult> Unhealthy(Handle& handle, const ContainerView& container);
+  Async<StepResult> SendStop(std::string container, std::chrono::seconds grace);
   // Somebody has started the container of a task that has ended.
   void StopAgain(Handle& handle, const std::string& container);
-  Flow<StepResult> SendRemove(std::string container);
+  Async<StepResult> SendRemove(std::string container);
 
   // networks.cpp: networks that the engine has.
   std::vector<TaskNetwork> EngineNetworksOf(const pb::Task& task) const;
@@ -175,35 +174,36 @@ class Core : public std::enable_shared_from_this<Core> {
     engine::Reply reply;
     std::vector<NetworkRow> rows;
   };
-  Flow<NetworkLook> ListNetworks(std::string filter, std::string value);
-  Flow<StepResult> EnsureNetworks(Handle& handle);
-  Flow<StepResult> EnsureNetwork(const TaskNetwork& network);
-  Flow<StepResult> ReplaceNetwork(const NetworkRow& old);
-  Flow<engine::Reply> DeleteNetwork(std::string id);
-  Flow<StepResult> ConnectNetworks(Handle& handle, std::set<std::string> connected);
+  Async<NetworkLook> ListNetworks(std::string filter, std::string value);
+  Async<StepResult> EnsureNetworks(Handle& handle);
+  Async<StepResult> EnsureNetwork(const TaskNetwork& network);
+  Async<StepResult> ReplaceNetwork(const NetworkRow& old);
+  Async<engine::Reply> DeleteNetwork(std::string id);
+  Async<StepResult> ConnectNetworks(Handle& handle, std::set<std::string> connected);
   bool NeedsNetwork(const std::string& cluster_id) const;
-  Flow<bool> RemoveNetworks(Handle& handle);
-  Flow<bool> SweepNetworks();
-  Flow<bool> SweepLateNetworks();
-  Flow<bool> RemoveUnneeded(const NetworkRow& network);
+  Async<bool> RemoveNetworks(Handle& handle);
+  Async<bool> SweepNetworks();
+  Async<bool> SweepLateNetworks();
+  Async<bool> RemoveUnneeded(const NetworkRow& network);
 
   // Removes what is left behind, if there is anything and the engine is there.
   void BeginCleanUp();
-  Flow<bool> CleanUp();
-  Flow<bool> FinishRemovals();
-  Flow<bool> Sweep();
-  Flow<bool> CompareAll();
+  Async<bool> CleanUp();
+  Async<bool> FinishRemovals();
+  Async<bool> Sweep();
+  Async<bool> CompareAll();
   // One comparison serves all reasons that come together.
   void CompareSoon();
   void OnConnected();
   void OnChanged(const std::string& task_id, const std::string& action);
-  Flow<Result<pb::NodeDescription>> AskDescription();
+  Async<Result<pb::NodeDescription>> AskDescription();
   // reservations.cpp
-  Flow<Reserved> AskOthers();
+  Async<Reserved> AskOthers();
 
   Parts parts_;
   const std::unique_ptr<Random> random_;
   const std::shared_ptr<Loop> loop_;
+  AsyncScope scope_;
   task_io::Pump pump_;
   std::unique_ptr<Link> link_;
   std::unique_ptr<EngineVolumes> volumes_;
@@ -218,12 +218,10 @@ class Core : public std::enable_shared_from_this<Core> {
   // Networks made here that bear no label of ours: the cluster's id of each, and the engine's.
   std::map<std::string, std::string> unmarked_networks_;
   std::optional<std::set<std::string>> retained_;  // since the last sweep that worked: nothing
-  FlowSlot clean_up_;
-  FlowSlot compare_;
-  FlowSlot late_sweep_;
+  AsyncSlot clean_up_{scope_};
+  AsyncSlot compare_{scope_};
+  AsyncSlot late_sweep_{scope_};
   std::unique_ptr<Timer> compare_timer_;
-  std::map<std::uint64_t, std::unique_ptr<Describing>> describing_;
-  std::uint64_t next_description_ = 0;
 };
 
 // --- shared by the operations ---

@@ -23,19 +23,18 @@ DockerController::DockerController(std::shared_ptr<Core> core, HandlePtr handle)
       task_(handle_->task) {}
 
 void DockerController::Run(Core::Step step, Core::Patience patience) {
-  handle_->flow.Run<StepResult>(
-      core_->Persist(*handle_, step, patience), [this](StepResult result) {
-        SetStatus(handle_->status, handle_->ports);
-        if (const auto& client = handle_->client; client && handle_->ended) {
-          if (result.exit_code) client->SetOutcome(*result.exit_code);
-          if (!result.status.ok()) client->SetOutcome(result.status);
-        }
-        End(std::move(result));
-      });
+  handle_->operation.Run(core_->Persist(*handle_, step, patience), [this](StepResult result) {
+    SetStatus(handle_->status, handle_->ports);
+    if (const auto& client = handle_->client; client && handle_->ended) {
+      if (result.exit_code) client->SetOutcome(*result.exit_code);
+      if (!result.status.ok()) client->SetOutcome(result.status);
+    }
+    End(std::move(result));
+  });
 }
 
 void DockerController::OnInterrupt() {
-  handle_->flow.End();
+  handle_->operation.Cancel();
   SetStatus(handle_->status, handle_->ports);
 }
 
@@ -51,9 +50,9 @@ Status DockerController::Update(const pb::Task& task) noexcept {
 // of a container that was taken over.
 void DockerController::Cancel() noexcept {
   Post([this] {
-    if (handle_->looked || !handle_->flow.busy()) return Interrupt();
-    handle_->flow.Run<Look>(core_->Find(*handle_), [this](const Look&) {
-      // The flow is still on the stack.
+    if (handle_->looked || !handle_->operation.busy()) return Interrupt();
+    handle_->operation.Run(core_->Find(*handle_), [this](const Look&) {
+      // The coroutine is still on the stack.
       SetTimer(Duration::zero(), [this] { Interrupt(); });
     });
     SetTimer(kGlance, [this] { Interrupt(); });

@@ -1,4 +1,4 @@
-// One task on the engine: each operation is a flow of the core.
+// One task on the engine: each operation is a coroutine of the core.
 #pragma once
 
 #include <memory>

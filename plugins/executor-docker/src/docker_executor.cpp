@@ -115,7 +115,7 @@ Result<std::unique_ptr<Controller>> DockerExecutor::NewController(
   SWARM_RETURN_IF_ERROR(CheckTask(task));
   SWARM_RETURN_IF_ERROR(allowance_.Check(task));
   SWARM_RETURN_IF_ERROR(CheckNetworks(task));
-  auto handle = std::make_shared<Handle>(*core_->loop(), std::make_shared<const pb::Task>(task),
+  auto handle = std::make_shared<Handle>(core_->scope(), std::make_shared<const pb::Task>(task),
                                          std::move(dependencies));
   core_->loop()->Post([core = core_, handle] { core->Add(handle); });
   return std::unique_ptr<Controller>(std::make_unique<DockerController>(core_, std::move(handle)));

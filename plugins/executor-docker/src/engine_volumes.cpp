@@ -9,7 +9,6 @@
 #include <utility>
 
 #include "access.h"
-#include "gate.h"
 #include "json_read.h"
 #include "names.h"
 #include "volumes/task_mounts.h"
@@ -85,43 +84,33 @@ EngineVolumes::EngineVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_
       link_(link),
       local_(local) {}
 
-template <class T>
-void EngineVolumes::Launch(Flow<T> flow, Function<void(T)> done) {
-  const auto slot = flows_.emplace(flows_.end());
-  slot->template Run<T>(std::move(flow), [this, slot, done = std::move(done)](T result) mutable {
-    // Erase the slot later, because the flow is still on the stack.
-    link_.loop().Post([this, slot] { flows_.erase(slot); });
-    done(std::move(result));
-  });
-}
-
-void EngineVolumes::List(Listed done) { Launch(AskList(), std::move(done)); }
+void EngineVolumes::List(Listed done) { link_.scope().Spawn(AskList(), std::move(done)); }
 
 void EngineVolumes::Find(const std::string& name, Found done) {
-  Launch(AskVolume(name), std::move(done));
+  link_.scope().Spawn(AskVolume(name), std::move(done));
 }
 
 void EngineVolumes::Create(const NodeVolume& volume, Done done) {
-  Launch(SendCreate(volume), std::move(done));
+  link_.scope().Spawn(SendCreate(volume), std::move(done));
 }
 
 void EngineVolumes::Remove(const std::string& name, Done done) {
-  Launch(SendRemove(name), std::move(done));
+  link_.scope().Spawn(SendRemove(name), std::move(done));
 }
 
 void EngineVolumes::PlaceImport(const std::string& name, Function<void(Result<ImportPlace>)> done) {
-  Launch(AskPlace(name), std::move(done));
+  link_.scope().Spawn(AskPlace(name), std::move(done));
 }
 
 void EngineVolumes::RegisterImport(const NodeVolume& volume, Done done) {
-  Launch(Register(volume), std::move(done));
+  link_.scope().Spawn(Register(volume), std::move(done));
 }
 
 void EngineVolumes::NameWriters(const std::vector<std::string>& paths,
                                 std::vector<FolderProbe> probes, Probed done) {
   if (std::ranges::count(probes, FolderProbe::FOLDER, &FolderProbe::state) == 0)
     return done(std::move(probes));
-  Launch(AskWriters(paths, std::move(probes)), std::move(done));
+  link_.scope().Spawn(AskWriters(paths, std::move(probes)), std::move(done));
 }
 
 NodeVolume EngineVolumes::Parse(const nlohmann::json& described) const {
@@ -171,13 +160,13 @@ bool EngineVolumes::NoteIgnoredOptions(const nlohmann::json& body, const engine:
   return true;
 }
 
-Flow<Result<nlohmann::json>> EngineVolumes::AskJson(engine::Request request) {
+Async<Result<nlohmann::json>> EngineVolumes::AskJson(engine::Request request) {
   const engine::Reply reply = co_await link_.Ask(std::move(request));
   if (!reply.ok()) co_return AccessFailure(reply);
   co_return reply.Json();
 }
 
-Flow<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
+Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
   engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
@@ -212,7 +201,7 @@ Flow<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
   co_return out;
 }
 
-Flow<Result<NodeVolume>> EngineVolumes::AskVolume(std::string name) {
+Async<Result<NodeVolume>> EngineVolumes::AskVolume(std::string name) {
   engine::Request request = engine::Request::Get("/volumes/" + engine::Escape(name));
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
@@ -225,7 +214,7 @@ Flow<Result<NodeVolume>> EngineVolumes::AskVolume(std::string name) {
   co_return volume;
 }
 
-Flow<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string name) {
+Async<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string name) {
   engine::Request request = ContainersWithVolume(name);
   auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
@@ -238,8 +227,8 @@ Flow<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string name
 // Improves the kernel's list of writers with the engine's containers. The kernel cannot tell tasks
 // from other containers, and misses a container that is about to be restarted. If the engine does
 // not answer, the kernel's list is kept.
-Flow<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string> paths,
-                                                         std::vector<FolderProbe> probes) {
+Async<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string> paths,
+                                                          std::vector<FolderProbe> probes) {
   engine::Request request = engine::Request::Get("/containers/json").Within(kWritersTimeout);
   const auto running = co_await AskJson(std::move(request));
   if (!running.ok()) co_return probes;
@@ -266,7 +255,7 @@ Flow<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string
 }
 
 // A new volume has no Mountpoint yet, because it is created only after all its files are imported.
-Flow<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string name) {
+Async<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string name) {
   if (!local_) co_return OnAnotherMachine(name);
   engine::Request request = engine::Request::Get("/info");
   const auto info = co_await AskJson(std::move(request));
@@ -279,13 +268,13 @@ Flow<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string nam
   co_return place;
 }
 
-Flow<Status> EngineVolumes::SendCreate(NodeVolume volume) {
+Async<Status> EngineVolumes::SendCreate(NodeVolume volume) {
   engine::Request request = CreationOfVolume(volume);
   const auto created = co_await AskJson(std::move(request));
   co_return created.status();
 }
 
-Flow<Status> EngineVolumes::Register(NodeVolume volume) {
+Async<Status> EngineVolumes::Register(NodeVolume volume) {
   const auto old = co_await AskVolume(volume.name());
   // The agent holds back only tasks, so another container may have started meanwhile.
   if (old.ok() && old->in_use()) co_return UsedByContainer(volume.name());
@@ -294,7 +283,7 @@ Flow<Status> EngineVolumes::Register(NodeVolume volume) {
 }
 
 // Removes the containers of exited tasks first, because the engine keeps a volume that they mount.
-Flow<Status> EngineVolumes::SendRemove(std::string name) {
+Async<Status> EngineVolumes::SendRemove(std::string name) {
   const auto users = co_await AskUsers(name);
   if (!users.ok()) co_return users.status();
   std::vector<engine::Request> requests;
@@ -313,15 +302,10 @@ Flow<Status> EngineVolumes::SendRemove(std::string name) {
   co_return Status::Ok();
 }
 
-Flow<Status> EngineVolumes::AwaitNotedFolders(std::vector<volumes::BindFolder> folders) {
-  const auto gate = std::make_shared<Gate>(link_.loop());
-  const auto outcome = std::make_shared<std::optional<Status>>();
-  NoteFolders(folders, [gate, outcome](const Status& status) {
-    *outcome = status;
-    gate->Open();
-  });
-  if (!*outcome) co_await gate->Next();
-  co_return **outcome;
+Future<Status> EngineVolumes::AwaitNotedFolders(const std::vector<volumes::BindFolder>& folders) {
+  Future<Status> noted;
+  NoteFolders(folders, noted.Callback());
+  return noted;
 }
 
 }  // namespace swarm::executor_docker

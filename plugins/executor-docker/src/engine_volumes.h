@@ -2,14 +2,13 @@
 // engine on this machine. Threading: [loop].
 #pragma once
 
-#include <list>
 #include <map>
 #include <memory>
 #include <set>
 #include <string>
 #include <vector>
 
-#include "flow.h"
+#include "coroutines/async.h"
 #include "inspect.h"
 #include "link.h"
 #include "volumes/disk_volumes.h"
@@ -25,14 +24,12 @@ class EngineVolumes final : public volumes::DiskVolumes {
   EngineVolumes(Runtime& runtime, std::shared_ptr<Loop> loop, task_io::Pump& pump, Link& link,
                 bool local, const std::string& state_dir);
 
-  // Cancels the calls in progress. Call it after the loop has stopped.
-  void End() { flows_.clear(); }
   void SetNode(const std::string& id) { node_id_ = id; }
   // Notes the anonymous volumes that the task mounts by name. Only such anonymous volumes are
   // listed.
   void NoteMounts(const pb::Task& task);
-  // Calls NoteFolders, in a form that a flow can await.
-  Flow<Status> AwaitNotedFolders(std::vector<volumes::BindFolder> folders);
+  // Calls NoteFolders, in a form that a coroutine can await.
+  Future<Status> AwaitNotedFolders(const std::vector<volumes::BindFolder>& folders);
   // Examines a request to POST /volumes/create and its reply. Returns whether the engine has
   // ignored the options and kept those of an existing volume. The volume's description then says
   // so.
@@ -48,20 +45,18 @@ class EngineVolumes final : public volumes::DiskVolumes {
   void NameWriters(const std::vector<std::string>& paths, std::vector<FolderProbe> probes,
                    Probed done) override;
 
-  template <class T>
-  void Launch(Flow<T> flow, Function<void(T)> done);
-  Flow<Result<nlohmann::json>> AskJson(engine::Request request);
-  Flow<Result<std::vector<NodeVolume>>> AskList();
-  Flow<Result<NodeVolume>> AskVolume(std::string name);
+  Async<Result<nlohmann::json>> AskJson(engine::Request request);
+  Async<Result<std::vector<NodeVolume>>> AskList();
+  Async<Result<NodeVolume>> AskVolume(std::string name);
   // Returns the containers that mount the volume, in any state. Only this node's containers have a
   // task id.
-  Flow<Result<std::vector<ContainerRow>>> AskUsers(std::string name);
-  Flow<std::vector<FolderProbe>> AskWriters(std::vector<std::string> paths,
-                                            std::vector<FolderProbe> probes);
-  Flow<Result<ImportPlace>> AskPlace(std::string name);
-  Flow<Status> SendCreate(NodeVolume volume);
-  Flow<Status> SendRemove(std::string name);
-  Flow<Status> Register(NodeVolume volume);
+  Async<Result<std::vector<ContainerRow>>> AskUsers(std::string name);
+  Async<std::vector<FolderProbe>> AskWriters(std::vector<std::string> paths,
+                                             std::vector<FolderProbe> probes);
+  Async<Result<ImportPlace>> AskPlace(std::string name);
+  Async<Status> SendCreate(NodeVolume volume);
+  Async<Status> SendRemove(std::string name);
+  Async<Status> Register(NodeVolume volume);
   bool IsOwn(const nlohmann::json& container) const;
   NodeVolume Parse(const nlohmann::json& described) const;
 
@@ -72,7 +67,6 @@ class EngineVolumes final : public volumes::DiskVolumes {
   std::map<std::string, std::string> paths_;  // the paths in the last list, by volume name
   bool swept_ = false;
   std::set<std::string> ignored_options_;  // names of volumes
-  std::list<FlowSlot> flows_;
 };
 
 }  // namespace swarm::executor_docker

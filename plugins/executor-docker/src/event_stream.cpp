@@ -33,7 +33,7 @@ engine::Request Subscription() {
 
 }  // namespace
 
-EventStream::EventStream(Parts parts) : parts_(std::move(parts)), came_back_(parts_.link.loop()) {}
+EventStream::EventStream(Parts parts) : parts_(std::move(parts)) {}
 
 void EventStream::Begin() {
   Connect();
@@ -93,9 +93,9 @@ void EventStream::Distrust() {
   OnEnded({Code::kUnavailable, "the engine does not answer"});
 }
 
-Flow<bool> EventStream::Reachable() {
+Async<bool> EventStream::Reachable() {
   if (connected_) {
-    co_await parts_.link.Sleep(kSecondTry);
+    (void)co_await Pause(parts_.link.scope(), kSecondTry);
   } else {
     co_await came_back_.Next();
   }

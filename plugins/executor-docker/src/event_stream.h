@@ -5,7 +5,7 @@
 #include <memory>
 #include <string>
 
-#include "flow.h"
+#include "coroutines/async.h"
 #include "gate.h"
 #include "link.h"
 #include "options.h"
@@ -38,7 +38,7 @@ class EventStream {
   // The engine does not answer other calls: the stream is not to be believed either.
   void Distrust();
   // Ends when a call to the engine is worth trying again.
-  Flow<bool> Reachable();
+  Async<bool> Reachable();
 
  private:
   void Connect();

@@ -1,66 +1,43 @@
-// Where flows wait for something to happen. Threading: [loop].
+// Lets coroutines wait for an event that can happen many times. Threading: [loop].
 #pragma once
 
-#include <coroutine>
-#include <memory>
-#include <set>
+#include <absl/cleanup/cleanup.h>
 
-#include "swarm/runtime.h"
+#include <list>
+
+#include "coroutines/async.h"
+#include "swarm/function.h"
 
 namespace swarm::executor_docker {
 
-// Everybody who waits goes on when it opens; who comes later waits for the next time.
+// Wakes all waiting coroutines each time it opens. The gate must outlive those coroutines.
 class Gate {
  public:
-  explicit Gate(Loop& loop) : loop_(loop) {}
-  Gate(const Gate&) = delete;
-  Gate& operator=(const Gate&) = delete;
+  // Waits for the next call of Open.
+  Async<bool> Next() {
+    const Future<bool> opened;
+    const auto entry = waiting_.emplace(waiting_.end(), opened.Callback());
+    const absl::Cleanup leave = [this, entry] { waiting_.erase(entry); };
+    co_return co_await opened;
+  }
 
-  // co_await gate.Next(). The gate outlives the wait.
-  class Waiting {
-   public:
-    explicit Waiting(Gate& gate) : gate_(gate) {}
-    Waiting(const Waiting&) = delete;
-    Waiting& operator=(const Waiting&) = delete;
-    ~Waiting() { gate_.waiting_.erase(this); }
-    bool await_ready() noexcept { return false; }
-    void await_suspend(std::coroutine_handle<> waiting) {
-      flow_ = waiting;
-      gate_.waiting_.insert(this);
-    }
-    void await_resume() noexcept {}
-
-   private:
-    friend class Gate;
-    Gate& gate_;
-    std::coroutine_handle<> flow_;
-    // Goes with the flow, so a flow that is ended meanwhile is not resumed.
-    std::unique_ptr<Timer> wake_;
-  };
-  Waiting Next() { return Waiting(*this); }
-
+  // The coroutines resume in a later turn of the loop.
   void Open() {
-    for (Waiting* one : waiting_) {
-      one->wake_ = loop_.After(Duration::zero(), [flow = one->flow_] { flow.resume(); });
-    }
-    waiting_.clear();
+    for (Function<void(bool)>& wake : waiting_) wake(true);
   }
 
  private:
-  Loop& loop_;
-  std::set<Waiting*> waiting_;
+  std::list<Function<void(bool)>> waiting_;
 };
 
-// For one who looks, then waits until it is worth looking again: nothing raised between the two
-// is missed.
+// A gate that remembers that it has opened. A coroutine calls Clear, reads some state, and waits
+// only if the signal was not raised meanwhile, so it misses no change.
 class Signal {
  public:
-  explicit Signal(Loop& loop) : gate_(loop) {}
   void Raise() {
     raised_ = true;
     gate_.Open();
   }
-  // Before looking.
   void Clear() { raised_ = false; }
   bool raised() const { return raised_; }
   Gate& gate() { return gate_; }

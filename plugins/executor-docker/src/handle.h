@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "attached_client.h"
-#include "flow.h"
+#include "coroutines/async.h"
 #include "gate.h"
 #include "inspect.h"
 #include "swarm/executor.h"
@@ -29,12 +29,13 @@ struct ImageChoice {
 
 // Threading: [loop].
 struct Handle {
-  Handle(Loop& loop, std::shared_ptr<const pb::Task> its_task,
+  Handle(AsyncScope& scope, std::shared_ptr<const pb::Task> its_task,
          std::shared_ptr<const Dependencies> its_dependencies)
       : task_id(its_task->id()),
         dependencies(std::move(its_dependencies)),
         task(std::move(its_task)),
-        changed(loop) {}
+        operation(scope),
+        stopping_again(scope) {}
 
   // Says in the task's status what is going on.
   void Report(std::string text) {
@@ -83,8 +84,8 @@ struct Handle {
   std::optional<pb::PortStatus> ports;
 
   // The operation under way. It goes before everything it uses.
-  FlowSlot flow;
-  FlowSlot stopping_again;
+  AsyncSlot operation;
+  AsyncSlot stopping_again;
 };
 using HandlePtr = std::shared_ptr<Handle>;
 

@@ -9,7 +9,6 @@
 #include <mutex>
 #include <utility>
 
-#include "awaited.h"
 #include "json_read.h"
 #include "puller.h"
 #include "registry/reference.h"
@@ -95,15 +94,15 @@ std::string EngineTagOf(const std::string& image) {
   return reference->FamiliarName() + ":" + reference->digest_or_tag();
 }
 
-Flow<std::optional<images::KnownImage>> ImageLoader::Find(Handle& handle) {
-  const auto found = std::make_shared<Awaited<Result<images::KnownImage>>>(link_.loop());
-  archives_.Find(ImageRequestOf(handle), SetterOf(loop_, found));
-  while (!found->value) co_await found->gate.Next();
-  if (!found->value->ok()) co_return std::nullopt;
-  co_return found->value->value();
+Async<std::optional<images::KnownImage>> ImageLoader::Find(Handle& handle) {
+  const Future<Result<images::KnownImage>> answer;
+  archives_.Find(ImageRequestOf(handle), answer.Callback());
+  const Result<images::KnownImage> found = co_await answer;
+  if (!found.ok()) co_return std::nullopt;
+  co_return *found;
 }
 
-Flow<Status> ImageLoader::Load(Handle& handle, std::string id) {
+Async<Status> ImageLoader::Load(Handle& handle, std::string id) {
   const std::string image = handle.image.name;
   const std::string tag = EngineTagOf(image);
   if (loading_.contains(tag)) handle.Report("waiting for image " + image);
@@ -132,7 +131,7 @@ Flow<Status> ImageLoader::Load(Handle& handle, std::string id) {
   co_return after.status();
 }
 
-Flow<Result<std::string>> ImageLoader::EngineId(std::string tag) {
+Async<Result<std::string>> ImageLoader::EngineId(std::string tag) {
   engine::Request ask = engine::Request::Get("/images/" + engine::Escape(tag) + "/json");
   const engine::Reply found = co_await link_.Ask(std::move(ask));
   if (found.failure == engine::Failure::kNotFound) co_return std::string();
@@ -142,19 +141,20 @@ Flow<Result<std::string>> ImageLoader::EngineId(std::string tag) {
   co_return Text(At(*described, "Id"));
 }
 
-Flow<Result<images::Archive>> ImageLoader::Export(Handle& handle, std::string tag) {
-  const auto made = std::make_shared<Awaited<Result<images::Archive>>>(link_.loop());
+Async<Result<images::Archive>> ImageLoader::Export(Handle& handle, std::string tag) {
+  const Future<Result<images::Archive>> made;
+  const auto alive = std::make_shared<bool>();  // expires when this coroutine ends
   const std::shared_ptr<void> exporting =
       archives_.Export(ImageRequestOf(handle), std::move(tag),
-                       Bind(loop_, std::weak_ptr(made),
+                       Bind(link_.scope().loop(), std::weak_ptr(alive),
                             [&handle](std::string text) { handle.Report(std::move(text)); }),
-                       SetterOf(loop_, made));
-  while (!made->value) co_await made->gate.Next();
-  co_return *std::move(made->value);
+                       made.Callback());
+  co_return co_await made;
 }
 
-Flow<Status> ImageLoader::Send(std::shared_ptr<File> archive) {
-  const auto ended = std::make_shared<Awaited<engine::Reply>>(link_.loop());
+Async<Status> ImageLoader::Send(std::shared_ptr<File> archive) {
+  const Future<engine::Reply> ended;
+  const auto alive = std::make_shared<bool>();  // expires when this coroutine ends
   std::string error;
   LinkCallPtr call;
   engine::Request request = engine::Request::Post("/images/load");
@@ -163,15 +163,15 @@ Flow<Status> ImageLoader::Send(std::shared_ptr<File> archive) {
   request.timeout = kLoadTimeout;
   request.source = std::make_unique<FileBody>(
       std::move(archive), disk_,
-      Bind(loop_, std::weak_ptr(ended), [&call] { call->ResumeUpload(); }));
+      Bind(link_.scope().loop(), std::weak_ptr(alive), [&call] { call->ResumeUpload(); }));
   call = link_.StreamJson(
       std::move(request), nullptr,
       [&error](const nlohmann::json& line) {
         if (error.empty()) error = ErrorIn(line);
       },
-      [&ended](engine::Reply reply) { ended->Set(std::move(reply)); });
-  while (!ended->value) co_await ended->gate.Next();
-  co_return OutcomeOfStream(*ended->value, error);
+      ended.Callback());
+  const engine::Reply reply = co_await ended;
+  co_return OutcomeOfStream(reply, error);
 }
 
 }  // namespace swarm::executor_docker

@@ -7,7 +7,7 @@
 #include <set>
 #include <string>
 
-#include "flow.h"
+#include "coroutines/async.h"
 #include "gate.h"
 #include "handle.h"
 #include "images/archives.h"
@@ -22,19 +22,17 @@ std::string EngineTagOf(const std::string& image);
 // Threading: [loop], but the destructor is [blocking].
 class ImageLoader {
  public:
-  ImageLoader(images::Archives& archives, Link& link, std::weak_ptr<Loop> loop, Runtime& runtime)
+  ImageLoader(images::Archives& archives, Link& link, Runtime& runtime)
       : archives_(archives),
         link_(link),
-        loop_(std::move(loop)),
-        disk_(runtime.NewLoop("docker-images", LoopKind::kBlocking)),
-        load_ended_(link.loop()) {}
+        disk_(runtime.NewLoop("docker-images", LoopKind::kBlocking)) {}
   ~ImageLoader() { disk_->Stop(); }
 
   // Returns the cluster's image with the name of the task's image, if there is one.
-  Flow<std::optional<images::KnownImage>> Find(Handle& handle);
+  Async<std::optional<images::KnownImage>> Find(Handle& handle);
   // Loads the image into the engine under EngineTagOf. Tasks that need the same image share one
   // load. Fails with Unavailable if the engine is unreachable.
-  Flow<Status> Load(Handle& handle, std::string id);
+  Async<Status> Load(Handle& handle, std::string id);
 
  private:
   // The same image's ID in the cluster and in the engine. They differ if the engine keeps its
@@ -45,13 +43,12 @@ class ImageLoader {
   };
 
   // Returns the engine's ID of the image, or "" if the engine has no such image.
-  Flow<Result<std::string>> EngineId(std::string tag);
-  Flow<Result<images::Archive>> Export(Handle& handle, std::string tag);
-  Flow<Status> Send(std::shared_ptr<File> archive);
+  Async<Result<std::string>> EngineId(std::string tag);
+  Async<Result<images::Archive>> Export(Handle& handle, std::string tag);
+  Async<Status> Send(std::shared_ptr<File> archive);
 
   images::Archives& archives_;
   Link& link_;
-  const std::weak_ptr<Loop> loop_;
   const std::shared_ptr<Loop> disk_;
   std::set<std::string> loading_;  // tags
   Gate load_ended_;

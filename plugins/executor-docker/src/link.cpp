@@ -1,5 +1,7 @@
 #include "link.h"
 
+#include <utility>
+
 namespace swarm::executor_docker {
 namespace {
 
@@ -35,8 +37,14 @@ LinkCallPtr Link::Send(engine::Request request, Function<void(engine::Reply)> do
   auto target = std::make_shared<Target>();
   target->done = std::move(done);
   auto held = std::make_unique<Held>(target);
-  held->Set(client_.Send(std::move(request), Done(loop_, target)));
+  held->Set(client_.Send(std::move(request), Done(loop(), target)));
   return held;
+}
+
+Async<engine::Reply> Link::Ask(engine::Request request) {
+  const Future<engine::Reply> answered;
+  const LinkCallPtr call = Send(std::move(request), answered.Callback());
+  co_return co_await answered;
 }
 
 LinkCallPtr Link::StreamJson(engine::Request request, Function<void()> started,
@@ -48,17 +56,17 @@ LinkCallPtr Link::StreamJson(engine::Request request, Function<void()> started,
   target->done = std::move(done);
   auto held = std::make_unique<Held>(target);
   engine::JsonStream stream;
-  stream.started = [&loop = loop_, weak = std::weak_ptr(target)] {
+  stream.started = [&loop = *scope_.loop(), weak = std::weak_ptr(target)] {
     loop.Post([weak] {
       if (auto target = weak.lock(); target && target->started) target->started();
     });
   };
-  stream.object = [&loop = loop_, weak = std::weak_ptr(target)](nlohmann::json& object) {
+  stream.object = [&loop = *scope_.loop(), weak = std::weak_ptr(target)](nlohmann::json& object) {
     loop.Post([weak, object = std::move(object)]() mutable {
       if (auto target = weak.lock()) target->object(std::move(object));
     });
   };
-  stream.done = Done(loop_, target);
+  stream.done = Done(loop(), target);
   held->Set(client_.Stream(std::move(request), std::move(stream)));
   return held;
 }

@@ -31,19 +31,20 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
   LogReader(std::shared_ptr<Core> core, std::shared_ptr<const pb::Task> task, LogRequest request,
             Function<void(LogLine)> line, Function<void(Status)> done)
       : core_(std::move(core)),
-        probe_(*core_->loop(), std::move(task), nullptr),
+        probe_(core_->scope(), std::move(task), nullptr),
         request_(request),
         line_(std::move(line)),
-        done_(std::move(done)) {}
+        done_(std::move(done)),
+        finding_(core_->scope()) {}
 
   void Begin() {
     if (stopped_) return;
-    finding_.Run<Look>(core_->Find(probe_), [this](const Look& look) { OnFound(look); });
+    finding_.Run(core_->Find(probe_), [this](const Look& look) { OnFound(look); });
   }
   // [any] Lines and the end are not told any more.
   void Quiet() { stopped_ = true; }
   void Stop() {
-    finding_.End();
+    finding_.Cancel();
     call_.reset();
   }
 
@@ -87,7 +88,7 @@ class LogReader : public std::enable_shared_from_this<LogReader> {
   Function<void(LogLine)> line_;
   Function<void(Status)> done_;
   std::atomic<bool> stopped_ = false;
-  FlowSlot finding_;
+  AsyncSlot finding_;
   std::unique_ptr<LogLines> lines_;
   engine::CallHandle call_;
 };

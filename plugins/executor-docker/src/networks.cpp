@@ -13,7 +13,7 @@ std::vector<TaskNetwork> Core::EngineNetworksOf(const pb::Task& task) const {
   return Connects(task) ? NetworksBeside(*parts_.machine.networks, task) : NetworksOf(task);
 }
 
-Flow<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value) {
+Async<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value) {
   engine::Request list = engine::Request::Get("/networks");
   list.query.emplace_back("filters", engine::Filters({{filter, {value}}}));
   NetworkLook look;
@@ -35,7 +35,7 @@ Flow<Core::NetworkLook> Core::ListNetworks(std::string filter, std::string value
   co_return look;
 }
 
-Flow<StepResult> Core::EnsureNetworks(Handle& handle) {
+Async<StepResult> Core::EnsureNetworks(Handle& handle) {
   const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (const TaskNetwork& network : networks) {
     if (network.predefined) continue;
@@ -48,7 +48,7 @@ Flow<StepResult> Core::EnsureNetworks(Handle& handle) {
 }
 
 // The engine's lookup by name also matches ID prefixes, so this compares the names itself.
-Flow<StepResult> Core::EnsureNetwork(const TaskNetwork& network) {
+Async<StepResult> Core::EnsureNetwork(const TaskNetwork& network) {
   engine::Reply made;
   for (bool again = false;; again = true) {
     NetworkLook look = co_await ListNetworks("name", network.name);
@@ -83,7 +83,7 @@ Flow<StepResult> Core::EnsureNetwork(const TaskNetwork& network) {
 
 // Removes an outdated local network. The cluster has replaced its network by another of the same
 // name, perhaps with other settings, while containers of removed tasks may still be stopping.
-Flow<StepResult> Core::ReplaceNetwork(const NetworkRow& old) {
+Async<StepResult> Core::ReplaceNetwork(const NetworkRow& old) {
   const engine::Reply removed = co_await DeleteNetwork(old.id);
   if (removed.ok() || removed.failure == engine::Failure::kNotFound) co_return StepResult::Ok();
   if (removed.engine_down()) co_return FailureOf(removed, "");
@@ -92,7 +92,7 @@ Flow<StepResult> Core::ReplaceNetwork(const NetworkRow& old) {
                            "; the task waits until the containers on it have stopped"});
 }
 
-Flow<engine::Reply> Core::DeleteNetwork(std::string id) {
+Async<engine::Reply> Core::DeleteNetwork(std::string id) {
   engine::Request remove = engine::Request::Delete("/networks/" + engine::Escape(id));
   engine::Reply reply = co_await link_->Ask(std::move(remove));
   if (reply.ok() || reply.failure == engine::Failure::kNotFound) {
@@ -101,7 +101,7 @@ Flow<engine::Reply> Core::DeleteNetwork(std::string id) {
   co_return reply;
 }
 
-Flow<StepResult> Core::ConnectNetworks(Handle& handle, std::set<std::string> connected) {
+Async<StepResult> Core::ConnectNetworks(Handle& handle, std::set<std::string> connected) {
   const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (std::size_t i = 1; i < networks.size(); ++i) {
     const TaskNetwork& network = networks[i];
@@ -130,7 +130,7 @@ bool Core::NeedsNetwork(const std::string& cluster_id) const {
   return false;
 }
 
-Flow<bool> Core::RemoveNetworks(Handle& handle) {
+Async<bool> Core::RemoveNetworks(Handle& handle) {
   const std::vector<TaskNetwork> networks = EngineNetworksOf(*handle.task);
   for (const TaskNetwork& network : networks) {
     if (network.predefined) continue;
@@ -139,21 +139,21 @@ Flow<bool> Core::RemoveNetworks(Handle& handle) {
       if (row.cluster_id == network.id) co_await RemoveUnneeded(row);
     }
   }
-  if (handle.networks_pending) late_sweep_.Run<bool>(SweepLateNetworks(), [](bool) {});
+  if (handle.networks_pending) late_sweep_.Run(SweepLateNetworks(), [](bool) {});
   co_return true;
 }
 
 // The engine completes a cancelled creation, so a network may appear after its task is gone.
-Flow<bool> Core::SweepLateNetworks() {
+Async<bool> Core::SweepLateNetworks() {
   for (Duration pause = std::chrono::seconds(1); pause < std::chrono::minutes(1); pause *= 2) {
-    co_await link_->Sleep(pause);
+    (void)co_await Pause(scope_, pause);
     (void)co_await SweepNetworks();
   }
   co_return true;
 }
 
 // Removes the unneeded networks that this node has created, also before a restart.
-Flow<bool> Core::SweepNetworks() {
+Async<bool> Core::SweepNetworks() {
   NetworkLook look = co_await ListNetworks("label", std::string(kLabelNodeId) + "=" + node_id_);
   if (!look.reply.ok()) co_return false;
   for (const auto& [cluster_id, id] : unmarked_networks_) look.rows.push_back({id, id, cluster_id});
@@ -162,7 +162,7 @@ Flow<bool> Core::SweepNetworks() {
 }
 
 // A failure is harmless: the next task on the network tries the removal again.
-Flow<bool> Core::RemoveUnneeded(const NetworkRow& network) {
+Async<bool> Core::RemoveUnneeded(const NetworkRow& network) {
   if (network.cluster_id.empty() || NeedsNetwork(network.cluster_id)) co_return false;
   const engine::Reply removed = co_await DeleteNetwork(network.id);
   const bool in_use = removed.failure == engine::Failure::kForbidden;

@@ -3,7 +3,6 @@
 #include <string>
 #include <utility>
 
-#include "awaited.h"
 #include "core.h"
 #include "json_read.h"
 #include "registry/reference.h"
@@ -36,7 +35,7 @@ PinImageRequest DescribeForPin(const Handle& handle, const nlohmann::json& image
 
 }  // namespace
 
-Flow<nlohmann::json> Core::DescribeImage(std::string image) {
+Async<nlohmann::json> Core::DescribeImage(std::string image) {
   engine::Request ask = engine::Request::Get("/images/" + engine::Escape(image) + "/json");
   const engine::Reply found = co_await link_->Ask(std::move(ask));
   if (!found.ok()) co_return nlohmann::json();
@@ -44,15 +43,14 @@ Flow<nlohmann::json> Core::DescribeImage(std::string image) {
   co_return described.ok() ? *std::move(described) : nlohmann::json();
 }
 
-Flow<PinImageResponse> Core::AskForPin(PinImageRequest request) {
-  const auto answer = std::make_shared<Awaited<PinImageResponse>>(link_->loop());
+Async<PinImageResponse> Core::AskForPin(PinImageRequest request) {
+  const Future<PinImageResponse> answer;
   const std::shared_ptr<void> asking =
-      parts_.machine.archives->Pin(std::move(request), SetterOf(loop_, answer));
-  while (!answer->value) co_await answer->gate.Next();
-  co_return *std::move(answer->value);
+      parts_.machine.archives->Pin(std::move(request), answer.Callback());
+  co_return co_await answer;
 }
 
-Flow<ImageChoice> Core::ChooseImage(Handle& handle) {
+Async<ImageChoice> Core::ChooseImage(Handle& handle) {
   const std::string tag = handle.task->spec().container().image();
   ImageChoice choice{.name = tag};
   if (!loader_ || !registry::IsMovableTag(tag)) co_return choice;
@@ -71,7 +69,7 @@ Flow<ImageChoice> Core::ChooseImage(Handle& handle) {
   co_return choice;
 }
 
-Flow<bool> Core::OfferImage(Handle& handle, std::string image) {
+Async<bool> Core::OfferImage(Handle& handle, std::string image) {
   const nlohmann::json described = co_await DescribeImage(std::move(image));
   PinImageRequest found = DescribeForPin(handle, described);
   // Go on without a pin. Creating the container will report what is wrong.
@@ -83,7 +81,7 @@ Flow<bool> Core::OfferImage(Handle& handle, std::string image) {
   co_return is_accepted;
 }
 
-Flow<bool> Core::AdoptImage(Handle& handle, std::string image_id) {
+Async<bool> Core::AdoptImage(Handle& handle, std::string image_id) {
   if (!loader_ || !registry::IsMovableTag(handle.task->spec().container().image())) co_return true;
   const nlohmann::json described = co_await DescribeImage(std::move(image_id));
   PinImageRequest found = DescribeForPin(handle, described);

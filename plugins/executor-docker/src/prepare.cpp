@@ -65,7 +65,7 @@ void AddEarlyChecks(const nlohmann::json& of_image, pb::Task* task) {
 
 }  // namespace
 
-Flow<StepResult> Core::Prepare(Handle& handle) {
+Async<StepResult> Core::Prepare(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) {
@@ -86,7 +86,7 @@ Flow<StepResult> Core::Prepare(Handle& handle) {
   co_return co_await Upload(handle);
 }
 
-Flow<StepResult> Core::Create(Handle& handle) {
+Async<StepResult> Core::Create(Handle& handle) {
   StepResult networks = co_await EnsureNetworks(handle);
   if (!networks.status.ok()) co_return networks;
   StepResult volumes = co_await EnsureVolumes(handle);
@@ -127,7 +127,7 @@ Flow<StepResult> Core::Create(Handle& handle) {
   co_return co_await SendCreate(handle, image, pulled);
 }
 
-Flow<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status pulled) {
+Async<StepResult> Core::CreateFromCluster(Handle& handle, std::string id, Status pulled) {
   const std::string image = handle.image.name;
   const Status loaded = co_await loader_->Load(handle, std::move(id));
   if (loaded.code() == Code::kUnavailable) co_return StepResult::Retry(loaded);
@@ -146,7 +146,7 @@ bool Core::MayPull(const std::string& image) const {
 }
 
 // A digest names content that cannot change, so what is there needs no registry.
-Flow<bool> Core::NeedsPull(std::string image) {
+Async<bool> Core::NeedsPull(std::string image) {
   if (!MayPull(image)) co_return false;
   if (registry::WithoutDigest(image) == image && parts_.options.pull == PullPolicy::kAlways)
     co_return true;
@@ -154,12 +154,12 @@ Flow<bool> Core::NeedsPull(std::string image) {
   co_return !has;
 }
 
-Flow<bool> Core::HasImage(std::string image) {
+Async<bool> Core::HasImage(std::string image) {
   const nlohmann::json described = co_await DescribeImage(std::move(image));
   co_return !described.is_null();
 }
 
-Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
+Async<StepResult> Core::EnsureVolumes(Handle& handle) {
   const std::vector<nlohmann::json> bodies = VolumeBodies(handle.task->spec().container());
   for (const nlohmann::json& body : bodies) {
     engine::Request make = engine::Request::PostJson("/volumes/create", body);
@@ -172,14 +172,14 @@ Flow<StepResult> Core::EnsureVolumes(Handle& handle) {
           {{"task.id", handle.task_id}, {"volume", Text(body["Name"])}});
     }
   }
-  std::vector<volumes::BindFolder> folders = volumes::BindFoldersOf(*handle.task);
-  const Status noted = co_await volumes_->AwaitNotedFolders(std::move(folders));
+  const std::vector<volumes::BindFolder> folders = volumes::BindFoldersOf(*handle.task);
+  const Status noted = co_await volumes_->AwaitNotedFolders(folders);
   if (!noted.ok()) co_return StepResult::Failed(noted);
   co_return StepResult::Ok();
 }
 
 // Asked each time: the engine may have been started again with other settings.
-Flow<Result<FileAccess>> Core::AskFileAccess() {
+Async<Result<FileAccess>> Core::AskFileAccess() {
   engine::Request ask = engine::Request::Get("/info");
   const engine::Reply info = co_await link_->Ask(std::move(ask));
   if (info.engine_down()) co_return Status(Code::kUnavailable, info.status.message());
@@ -189,7 +189,7 @@ Flow<Result<FileAccess>> Core::AskFileAccess() {
   co_return FileAccessOf(*body, parts_.options.engine.address.path);
 }
 
-Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
+Async<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   CreateContext context;
   auto socket = privileges::SocketOfTask(*handle.task, parts_.machine.docker_socket);
   if (!socket.ok()) co_return socket.status();
@@ -239,7 +239,7 @@ Flow<Result<CreateContext>> Core::ContextOf(Handle& handle) {
   co_return context;
 }
 
-Flow<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pulled) {
+Async<StepResult> Core::SendCreate(Handle& handle, std::string image, Status pulled) {
   if (handle.image.needs_pin) {
     const bool accepted = co_await OfferImage(handle, image);
     if (!accepted)
@@ -298,7 +298,7 @@ StepResult Core::NotCreated(const engine::Reply& reply, const Status& pulled,
 }
 
 // Again each time until it is started: an earlier attempt may have been cut short.
-Flow<StepResult> Core::Upload(Handle& handle) {
+Async<StepResult> Core::Upload(Handle& handle) {
   if (parts_.machine.payloads) co_return StepResult::Ok();
   auto files = PayloadsOf(*handle.task, handle.dependencies.get());
   if (!files.ok()) co_return StepResult::Failed(files.status());

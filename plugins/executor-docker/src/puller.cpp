@@ -1,6 +1,5 @@
 #include "puller.h"
 
-#include "awaited.h"
 #include "base/foreign_texts.h"
 #include "base/json.h"
 #include "json_read.h"
@@ -32,10 +31,8 @@ Status OutcomeOfStream(const engine::Reply& reply, const std::string& error) {
           own.empty() ? reply.status.message() : own};
 }
 
-// Owned by the flows that wait for it.
+// Owned by the coroutines that wait for it.
 struct Puller::Pulling {
-  explicit Pulling(Loop& loop) : news(loop) {}
-
   // Some engines repeat a layer's line several times a second, whether bytes came or not.
   bool IsNews(const nlohmann::json& progress) {
     if (lines.size() > kMostLayers) lines.clear();
@@ -99,7 +96,7 @@ struct Puller::Pulling {
   Gate news;  // opens for each report, and at the end
 };
 
-Flow<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
+Async<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
   // The engine would show any login to the image's registry.
   if (registry::LoginFor(auth, image).empty()) auth.clear();
   const Status first = co_await PullWith(handle, image, std::move(auth));
@@ -109,10 +106,9 @@ Flow<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
     co_return first;
   }
   const std::string host = services::RegistryOf(image);
-  const auto found = std::make_shared<Awaited<Result<registry::Login>>>(link_.loop());
-  registries_->options().find_login(host, SetterOf(loop_, found));
-  co_await found->gate.Next();
-  const Result<registry::Login>& login = *found->value;
+  const Future<Result<registry::Login>> found;
+  registries_->options().find_login(host, found.Callback());
+  const Result<registry::Login> login = co_await found;
   if (!login.ok()) {
     co_return Status(first.code(),
                      first.message() + "; this node has no login: " + login.status().message());
@@ -123,7 +119,7 @@ Flow<Status> Puller::Pull(Handle& handle, std::string image, std::string auth) {
   co_return second.WithContext(first.message() + "; with this node's login");
 }
 
-Flow<Status> Puller::PullWith(Handle& handle, std::string image, std::string auth) {
+Async<Status> Puller::PullWith(Handle& handle, std::string image, std::string auth) {
   const std::shared_ptr<Pulling> pulling = Join(image, auth);
   while (!pulling->ended) {
     co_await pulling->news.Next();
@@ -136,7 +132,7 @@ std::shared_ptr<Puller::Pulling> Puller::Join(const std::string& image, const st
   std::erase_if(pulls_, [](const auto& entry) { return entry.second.expired(); });
   auto& slot = pulls_[{image, auth}];
   if (auto running = slot.lock(); running && !running->ended) return running;
-  auto pulling = std::make_shared<Pulling>(link_.loop());
+  auto pulling = std::make_shared<Pulling>();
   pulling->image = image;
   slot = pulling;
   Begin(pulling, auth);

@@ -6,7 +6,7 @@
 #include <string>
 #include <utility>
 
-#include "flow.h"
+#include "coroutines/async.h"
 #include "gate.h"
 #include "handle.h"
 #include "link.h"
@@ -28,22 +28,18 @@ Status OutcomeOfStream(const engine::Reply& reply, const std::string& error);
 class Puller {
  public:
   // `registries` may be null.
-  Puller(Link& link, Logger log, const DockerOptions& options, std::weak_ptr<Loop> loop,
+  Puller(Link& link, Logger log, const DockerOptions& options,
          const registry::NodeSettings* registries)
-      : link_(link),
-        log_(std::move(log)),
-        options_(options),
-        loop_(std::move(loop)),
-        registries_(registries) {}
+      : link_(link), log_(std::move(log)), options_(options), registries_(registries) {}
 
   // `image` is a valid reference. `auth` is the registry's, as the service's author gave it. The
   // pull ends when nobody waits for it any more. Unavailable if the engine is away: pull again
   // later. Progress goes to `handle`. A pull that fails is repeated with the node's own login.
-  Flow<Status> Pull(Handle& handle, std::string image, std::string auth);
+  Async<Status> Pull(Handle& handle, std::string image, std::string auth);
 
  private:
   struct Pulling;
-  Flow<Status> PullWith(Handle& handle, std::string image, std::string auth);
+  Async<Status> PullWith(Handle& handle, std::string image, std::string auth);
   std::shared_ptr<Pulling> Join(const std::string& image, const std::string& auth);
   void Begin(const std::shared_ptr<Pulling>& pulling, const std::string& auth);
   void Watch(const std::shared_ptr<Pulling>& pulling);
@@ -51,7 +47,6 @@ class Puller {
   Link& link_;
   const Logger log_;
   const DockerOptions& options_;
-  const std::weak_ptr<Loop> loop_;
   const registry::NodeSettings* const registries_;
   std::map<std::pair<std::string, std::string>, std::weak_ptr<Pulling>> pulls_;
 };

@@ -58,7 +58,7 @@ void Reduce(const Reserved& others, std::int64_t overcommit, pb::Resources* reso
 }
 
 // Sums the limits of the other containers. A container that exits meanwhile is skipped.
-Flow<Reserved> Core::AskOthers() {
+Async<Reserved> Core::AskOthers() {
   Reserved all;
   engine::Request list = engine::Request::Get("/containers/json");
   list.timeout = kDescribeTimeout;

@@ -106,7 +106,7 @@ Status Core::CheckSlotIsFree(const pb::Task& task) const {
   return Status::Ok();
 }
 
-Flow<StepResult> Core::Begin(Handle& handle) {
+Async<StepResult> Core::Begin(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) co_return Fail(kDestroyed);
@@ -133,7 +133,7 @@ Flow<StepResult> Core::Begin(Handle& handle) {
   co_return StepResult::Ok();
 }
 
-Flow<StepResult> Core::SendStart(Handle& handle) {
+Async<StepResult> Core::SendStart(Handle& handle) {
   for (bool again = false;; again = true) {
     engine::Request request =
         engine::Request::Post("/containers/" + engine::Escape(handle.container_id) + "/start");
@@ -155,7 +155,7 @@ Flow<StepResult> Core::SendStart(Handle& handle) {
 }
 
 // Ends at once for a container that has no way to tell its health.
-Flow<StepResult> Core::AwaitHealth(Handle& handle) {
+Async<StepResult> Core::AwaitHealth(Handle& handle) {
   while (true) {
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
@@ -176,7 +176,7 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
       co_return StepResult::Ok();
     }
     if (IsExcused(handle, *look.view)) {
-      co_await link_->Sleep(kExcusedPoll);
+      (void)co_await Pause(scope_, kExcusedPoll);
       continue;
     }
     if (look.view->health == Health::kUnhealthy) {
@@ -189,7 +189,7 @@ Flow<StepResult> Core::AwaitHealth(Handle& handle) {
   }
 }
 
-Flow<StepResult> Core::Wait(Handle& handle) {
+Async<StepResult> Core::Wait(Handle& handle) {
   while (true) {
     const Look look = co_await Inspect(handle);
     if (!look.ok()) co_return LookFailure(look.reply);
@@ -224,7 +224,7 @@ Flow<StepResult> Core::Wait(Handle& handle) {
       continue;
     }
     if (IsExcused(handle, *look.view)) {
-      co_await link_->Sleep(kExcusedPoll);
+      (void)co_await Pause(scope_, kExcusedPoll);
       continue;
     }
     if (look.view->health == Health::kUnhealthy) co_return co_await Unhealthy(handle, *look.view);
@@ -233,7 +233,7 @@ Flow<StepResult> Core::Wait(Handle& handle) {
 }
 
 // Stops it. If the engine goes away meanwhile, the next look finds it stopped.
-Flow<StepResult> Core::Unhealthy(Handle& handle, const ContainerView& container) {
+Async<StepResult> Core::Unhealthy(Handle& handle, const ContainerView& container) {
   handle.unhealthy = task_io::WithHealthOutput(kUnhealthy, container.health_output);
   StepResult stopped = co_await Shutdown(handle);
   if (stopped.temporary) co_return stopped;

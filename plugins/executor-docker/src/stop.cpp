@@ -17,7 +17,7 @@ constexpr int kRemovalLooks = 60;
 
 }  // namespace
 
-Flow<StepResult> Core::SendStop(std::string container, std::chrono::seconds grace) {
+Async<StepResult> Core::SendStop(std::string container, std::chrono::seconds grace) {
   engine::Request request =
       engine::Request::Post("/containers/" + engine::Escape(container) + "/stop");
   request.query.emplace_back("t", std::to_string(grace.count()));
@@ -30,7 +30,7 @@ Flow<StepResult> Core::SendStop(std::string container, std::chrono::seconds grac
   co_return failed;
 }
 
-Flow<StepResult> Core::Shutdown(Handle& handle) {
+Async<StepResult> Core::Shutdown(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view) co_return StepResult::Ok();
@@ -53,11 +53,10 @@ void Core::StopAgain(Handle& handle, const std::string& container) {
   parts_.log.Info("stopping a container that runs although its task has ended",
                   {{"container.id", container}, {"task.id", handle.task_id}});
   // After a failure, the next regular look finds the container again.
-  handle.stopping_again.Run<StepResult>(SendStop(container, GraceOf(*handle.task)),
-                                        [](const StepResult&) {});
+  handle.stopping_again.Run(SendStop(container, GraceOf(*handle.task)), [](const StepResult&) {});
 }
 
-Flow<StepResult> Core::Terminate(Handle& handle) {
+Async<StepResult> Core::Terminate(Handle& handle) {
   Look look = co_await Inspect(handle);
   if (!look.ok()) co_return LookFailure(look.reply);
   if (!look.view || look.view->state != RunState::kRunning) co_return StepResult::Ok();
@@ -76,7 +75,7 @@ Flow<StepResult> Core::Terminate(Handle& handle) {
   }
 }
 
-Flow<StepResult> Core::SendRemove(std::string container) {
+Async<StepResult> Core::SendRemove(std::string container) {
   for (int looks = 0; looks < kRemovalLooks; ++looks) {
     engine::Request request = engine::Request::Delete("/containers/" + engine::Escape(container));
     request.query.emplace_back("v", "1");
@@ -88,13 +87,13 @@ Flow<StepResult> Core::SendRemove(std::string container) {
     if (reply.failure != engine::Failure::kConflict) {
       co_return FailureOf(reply, "removing the container failed");
     }
-    co_await link_->Sleep(kRemovalPause);
+    (void)co_await Pause(scope_, kRemovalPause);
   }
   co_return Fail("removing the container does not finish");
 }
 
 // The container first: what it still uses cannot go before.
-Flow<StepResult> Core::Remove(Handle& handle) {
+Async<StepResult> Core::Remove(Handle& handle) {
   handle.removal = Removal::kBegun;
   to_start_again_.erase(handle.task_id);
   Look look = co_await Inspect(handle);

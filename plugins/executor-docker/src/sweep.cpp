@@ -34,17 +34,17 @@ void Core::Retain(std::set<std::string> tasks) {
 
 void Core::BeginCleanUp() {
   if (!events_ || !events_->connected() || clean_up_.busy()) return;
-  if (retained_ || !unfinished_.empty()) clean_up_.Run<bool>(CleanUp(), [](bool) {});
+  if (retained_ || !unfinished_.empty()) clean_up_.Run(CleanUp(), [](bool) {});
 }
 
-Flow<bool> Core::CleanUp() {
+Async<bool> Core::CleanUp() {
   const bool finished = co_await FinishRemovals();
   if (!finished || !retained_) co_return finished;
   co_return co_await Sweep();
 }
 
 // The agent tries a few times only, and an engine that restarts takes longer.
-Flow<bool> Core::FinishRemovals() {
+Async<bool> Core::FinishRemovals() {
   const std::map<std::string, HandlePtr> begun = unfinished_;
   for (const auto& [id, handle] : begun) {
     // Otherwise the node was given the task once more.
@@ -64,7 +64,7 @@ Flow<bool> Core::FinishRemovals() {
 
 // Only containers with this node's label count, so those of other nodes and clusters on the same
 // engine are safe, and so is what its users run.
-Flow<bool> Core::Sweep() {
+Async<bool> Core::Sweep() {
   if (node_id_.empty()) co_return false;
   const std::set<std::string> owned = *retained_;
   engine::Request list = ListOf(node_id_);
@@ -97,11 +97,11 @@ void Core::CompareSoon() {
   if (compare_timer_) return;
   compare_timer_ = loop_->After(kBeforeComparing, [this] {
     auto fired = std::move(compare_timer_);
-    if (events_->connected()) compare_.Run<bool>(CompareAll(), [](bool) {});
+    if (events_->connected()) compare_.Run(CompareAll(), [](bool) {});
   });
 }
 
-Flow<bool> Core::CompareAll() {
+Async<bool> Core::CompareAll() {
   if (node_id_.empty()) co_return false;
   engine::Request list = ListOf(node_id_);
   const engine::Reply reply = co_await link_->Ask(std::move(list));

@@ -5,6 +5,7 @@
 #include <future>
 #include <stdexcept>
 #include <thread>
+#include <vector>
 
 #include "runtime/production.h"
 
@@ -46,6 +47,11 @@ Async<Status> Deliver(Future<int> input, std::shared_ptr<int> alive, std::promis
   co_return Status::Ok();
 }
 
+Async<int> Echo(Future<int> input, std::shared_ptr<int> alive) {
+  *alive = co_await input;
+  co_return *alive;
+}
+
 Async<Status> CountTo(int count, std::promise<int>* out) {
   int sum = 0;
   for (int i = 0; i < count; ++i) {
@@ -85,6 +91,44 @@ TEST_F(AsyncTest, CloseEndsSuspendedCoroutinesAndLaterCallbacksDoNothing) {
   EXPECT_EQ(alive.use_count(), 1);
   OnLoop([] {});
   EXPECT_EQ(*alive, 7);
+}
+
+TEST_F(AsyncTest, SpawnPassesTheResultToItsCallback) {
+  std::promise<int> result;
+  Future<int> input;
+  const auto callback = input.Callback();
+  OnLoop([&] {
+    scope_.Spawn(Echo(std::move(input), std::make_shared<int>()),
+                 [&result](int value) { result.set_value(value); });
+  });
+  callback(3);
+  EXPECT_EQ(result.get_future().get(), 3);
+  OnLoop([] {});
+}
+
+TEST_F(AsyncTest, ASlotFinishesOnlyTheCoroutineThatWasNeitherReplacedNorCancelled) {
+  AsyncSlot slot(scope_);
+  std::vector<int> results;
+  const auto alive = std::make_shared<int>();
+  // The coroutine's value arrives at once, but the loop resumes the coroutine only later.
+  const auto run = [&](int value) {
+    Future<int> input;
+    const auto callback = input.Callback();
+    slot.Run(Echo(std::move(input), alive), [&results](int got) { results.push_back(got); });
+    callback(value);
+  };
+  OnLoop([&] {
+    run(1);
+    slot.Cancel();
+    EXPECT_FALSE(slot.busy());
+    EXPECT_EQ(alive.use_count(), 1);
+    run(2);
+    run(3);
+    EXPECT_TRUE(slot.busy());
+    EXPECT_EQ(alive.use_count(), 2);
+  });
+  OnLoop([&] { EXPECT_FALSE(slot.busy()); });
+  EXPECT_EQ(results, std::vector{3});
 }
 
 TEST_F(AsyncTest, CallsThatNeverSuspendNeedNoStack) {

@@ -1,9 +1,16 @@
-// Coroutines on the plugin's loop, so that a route reads as sequential code and blocks no thread.
+// Coroutines on a loop, so that a sequence of calls reads as one function and blocks no thread.
 //
-//   Async<Result<std::string>> NameOf(Api& api, const std::string& id) {
-//     SWARM_CO_ASSIGN_OR_RETURN(const auto service, co_await Find<Services>(api.manager, id));
-//     co_return service->spec().annotations().name();
+//   Async<Result<std::string>> NameOf(Client& client, std::string id) {
+//     const Future<Result<Service>> found;
+//     const auto call = client.Find(id, found.Callback());  // destroying `call` cancels it
+//     SWARM_CO_ASSIGN_OR_RETURN(const Service service, co_await found);
+//     co_return service.name();
 //   }
+//   scope.Spawn(NameOf(client, id), [](Result<std::string> name) { ... });
+//
+// Async is a coroutine, and Future is how a coroutine awaits a callback. An AsyncScope or an
+// AsyncSlot owns each coroutine that no other coroutine awaits. To cancel a coroutine, its owner
+// destroys it with its local variables, so a coroutine never checks for cancellation.
 //
 // g++ 12 destroys some temporaries of a statement with co_await twice. Such a statement must
 // therefore have one co_await, and no lambda, no braced initializer, no temporary of an aggregate
@@ -11,8 +18,8 @@
 // co_await in the condition of an `if` or a loop either.
 //
 // A coroutine may take references if it is awaited in the statement that calls it. Otherwise its
-// arguments must outlive it. A lambda with captures must not be a coroutine. Other routes run at
-// each co_await, so iterators and pointers into shared state are invalid afterwards.
+// arguments must outlive it. A lambda with captures must not be a coroutine. Other callbacks run
+// at each co_await, so iterators and pointers into shared state are invalid afterwards.
 #pragma once
 
 #include <coroutine>
@@ -21,8 +28,10 @@
 #include <memory>
 #include <mutex>
 #include <optional>
+#include <type_traits>
 #include <utility>
 
+#include "swarm/function.h"
 #include "swarm/log.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
@@ -31,6 +40,15 @@ namespace swarm {
 
 template <class T>
 class Async;
+
+// A callback for the result of an Async<T>. A lambda can be passed, because T is not deduced here.
+template <class T>
+using AsyncDone = std::type_identity_t<Function<void(T)>>;
+
+// Awaits `work`, and passes its result to `done`. An exception ends the program, because the owner
+// of `done` would otherwise wait for ever.
+template <class T>
+Async<Status> AwaitAndCall(Async<T> work, AsyncDone<T> done);
 
 // Runs coroutines on one loop, and owns those that nobody awaits. Threading: [loop].
 class AsyncScope {
@@ -45,6 +63,9 @@ class AsyncScope {
   const std::shared_ptr<Loop>& loop() const { return loop_; }
   // Runs `work` up to its first suspension, and keeps it until it ends. An error is logged.
   void Spawn(Async<Status> work);
+  // Like the overload above, but passes the result to `done`.
+  template <class T>
+  void Spawn(Async<T> work, AsyncDone<T> done);
   // Destroys the suspended coroutines with their local variables. None of them is resumed.
   void Close();
 
@@ -91,6 +112,8 @@ class [[nodiscard]] Async {
     if (std::exchange(handle_.promise().scope_, &scope) == nullptr) handle_.resume();
   }
 
+  bool ended() const { return handle_.done(); }
+
   auto operator co_await() const noexcept { return Awaiter(handle_); }
 
  private:
@@ -126,6 +149,27 @@ class [[nodiscard]] Async {
   explicit Async(Handle handle) : handle_(handle) {}
 
   Handle handle_;
+};
+
+// Owns at most one coroutine, which can be cancelled or replaced. The coroutine and its `done` must
+// not destroy the slot, or call Run or Cancel. Threading: [loop].
+class AsyncSlot {
+ public:
+  // The coroutine runs on the loop of `scope`, but closing the scope does not cancel it.
+  explicit AsyncSlot(AsyncScope& scope) : scope_(scope) {}
+
+  // Cancels the previous coroutine, and runs `work` up to its first suspension.
+  template <class T>
+  void Run(Async<T> work, AsyncDone<T> done) {
+    running_.emplace(AwaitAndCall(std::move(work), std::move(done))).Start(scope_);
+  }
+  // Destroys the coroutine without calling its `done`.
+  void Cancel() { running_.reset(); }
+  bool busy() const { return running_ && !running_->ended(); }
+
+ private:
+  AsyncScope& scope_;
+  std::optional<Async<Status>> running_;
 };
 
 // The argument of a callback, for a coroutine to await once:
@@ -195,6 +239,22 @@ class [[nodiscard]] Future {
 
 // Suspends the coroutine for `duration`. The result is always OK.
 Async<Status> Pause(AsyncScope& scope, Duration duration);
+
+template <class T>
+Async<Status> AwaitAndCall(Async<T> work, AsyncDone<T> done) {
+  try {
+    T result = co_await work;
+    done(std::move(result));
+  } catch (...) {
+    std::terminate();
+  }
+  co_return Status::Ok();
+}
+
+template <class T>
+void AsyncScope::Spawn(Async<T> work, AsyncDone<T> done) {
+  Spawn(AwaitAndCall(std::move(work), std::move(done)));
+}
 
 }  // namespace swarm
 
