@@ -27,13 +27,7 @@ Result<Payload> ListClusters(const Backend& backend, const pb::ListClustersReque
                     .Or(f.name_prefixes(), By::NamePrefix)
                     .Or(f.id_prefixes(), By::IdPrefix)
                     .Done();
-  const auto fits = [&f](const pb::Cluster& cluster) {
-    const auto& annotations = cluster.spec().annotations();
-    return FitsAny(f.names(), annotations.name()) &&
-           FitsPrefix(f.name_prefixes(), annotations.name()) &&
-           FitsPrefix(f.id_prefixes(), cluster.id()) &&
-           FitsLabels(f.labels(), annotations.labels());
-  };
+  const auto fits = [&f](const pb::Cluster& cluster) { return FitsNameIdAndLabels(f, cluster); };
   SWARM_ASSIGN_OR_RETURN(auto found, Select<pb::Cluster>(*backend.store().Read(), by, fits));
   for (auto& cluster : found) cluster = Redact(*cluster);
   return AnswerWithAll<pb::ListClustersResponse, pb::Cluster>(

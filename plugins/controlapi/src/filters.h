@@ -21,6 +21,16 @@ bool FitsAny(const Strings& wanted, std::string_view text);
 bool FitsPrefix(const Strings& prefixes, std::string_view text);
 // Every key must be there; a non-empty value must be equal.
 bool FitsLabels(const Labels& wanted, const Labels& labels);
+// Checks the criteria that most kinds of objects share: names, prefixes of names and IDs, and
+// labels.
+template <class Filters, class Object>
+bool FitsNameIdAndLabels(const Filters& filters, const Object& object) {
+  const auto& annotations = object.spec().annotations();
+  return FitsAny(filters.names(), annotations.name()) &&
+         FitsPrefix(filters.name_prefixes(), annotations.name()) &&
+         FitsPrefix(filters.id_prefixes(), object.id()) &&
+         FitsLabels(filters.labels(), annotations.labels());
+}
 template <class Enum>
 bool FitsEnum(const google::protobuf::RepeatedField<int>& wanted, Enum value) {
   if (wanted.empty()) return true;

@@ -84,13 +84,7 @@ Result<Payload> ListNetworks(const Backend& backend, const pb::ListNetworksReque
                     .Or(f.name_prefixes(), By::NamePrefix)
                     .Or(f.id_prefixes(), By::IdPrefix)
                     .Done();
-  const auto fits = [&f](const pb::Network& network) {
-    const auto& annotations = network.spec().annotations();
-    return FitsAny(f.names(), annotations.name()) &&
-           FitsPrefix(f.name_prefixes(), annotations.name()) &&
-           FitsPrefix(f.id_prefixes(), network.id()) &&
-           FitsLabels(f.labels(), annotations.labels());
-  };
+  const auto fits = [&f](const pb::Network& network) { return FitsNameIdAndLabels(f, network); };
   const ViewPtr view = backend.store().Read();
   SWARM_ASSIGN_OR_RETURN(auto found, Select<pb::Network>(*view, by, fits));
   for (auto& network : found) {

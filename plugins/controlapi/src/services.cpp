@@ -118,11 +118,7 @@ Result<Payload> ListServices(const Backend& backend, const pb::ListServicesReque
                     .Or(f.runtimes(), By::Runtime)
                     .Done();
   const auto fits = [&f](const pb::Service& service) {
-    const auto& annotations = service.spec().annotations();
-    return FitsAny(f.names(), annotations.name()) &&
-           FitsPrefix(f.name_prefixes(), annotations.name()) &&
-           FitsPrefix(f.id_prefixes(), service.id()) &&
-           FitsLabels(f.labels(), annotations.labels()) &&
+    return FitsNameIdAndLabels(f, service) &&
            (f.runtimes().empty() || FitsAny(f.runtimes(), RuntimeOf(service)));
   };
   SWARM_ASSIGN_OR_RETURN(auto found, Select<pb::Service>(*backend.store().Read(), by, fits));

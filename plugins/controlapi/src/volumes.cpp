@@ -139,11 +139,8 @@ Result<Payload> ListVolumes(const Backend& backend, const pb::ListVolumesRequest
                     .Done();
   const auto fits = [&f](const pb::Volume& volume) {
     const pb::VolumeSpec& spec = volume.spec();
-    return FitsAny(f.names(), spec.annotations().name()) &&
-           FitsPrefix(f.name_prefixes(), spec.annotations().name()) &&
-           FitsPrefix(f.id_prefixes(), volume.id()) &&
-           FitsLabels(f.labels(), spec.annotations().labels()) &&
-           FitsAny(f.groups(), spec.group()) && FitsAny(f.drivers(), spec.driver().name());
+    return FitsNameIdAndLabels(f, volume) && FitsAny(f.groups(), spec.group()) &&
+           FitsAny(f.drivers(), spec.driver().name());
   };
   SWARM_ASSIGN_OR_RETURN(auto found, Select<pb::Volume>(*backend.store().Read(), by, fits));
   return AnswerWithAll<pb::ListVolumesResponse, pb::Volume>(

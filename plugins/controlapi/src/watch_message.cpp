@@ -7,6 +7,7 @@
 #include "secret_redaction.h"
 #include "stored_object.h"
 #include "swarmkit/v1/watch.pb.h"
+#include "watch_selector.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -17,18 +18,6 @@ struct Borrowing {
   google::protobuf::Arena arena;
   std::vector<Event> events;
 };
-
-pb::WatchActionKind ActionOf(Change change) {
-  switch (change) {
-    case Change::kCreate:
-      return pb::WATCH_ACTION_CREATE;
-    case Change::kUpdate:
-      return pb::WATCH_ACTION_UPDATE;
-    case Change::kRemove:
-      break;
-  }
-  return pb::WATCH_ACTION_REMOVE;
-}
 
 // Returns a copy of the task without the parts that it shares with other tasks.
 Task OwnParts(const Task& task) {

@@ -64,18 +64,6 @@ std::uint32_t PartsOf(Case by, Table table) {
   return 0;
 }
 
-std::uint32_t SelectorActionOf(Change change) {
-  switch (change) {
-    case Change::kCreate:
-      return pb::WATCH_ACTION_CREATE;
-    case Change::kUpdate:
-      return pb::WATCH_ACTION_UPDATE;
-    case Change::kRemove:
-      break;
-  }
-  return pb::WATCH_ACTION_REMOVE;
-}
-
 // The fields that filters can check in objects of every kind.
 struct Common {
   std::string_view id;
@@ -201,6 +189,18 @@ bool FitsAll(const std::vector<pb::SelectBy>& filters, const Object& object) {
 
 }  // namespace
 
+pb::WatchActionKind ActionOf(Change change) {
+  switch (change) {
+    case Change::kCreate:
+      return pb::WATCH_ACTION_CREATE;
+    case Change::kUpdate:
+      return pb::WATCH_ACTION_UPDATE;
+    case Change::kRemove:
+      break;
+  }
+  return pb::WATCH_ACTION_REMOVE;
+}
+
 Result<WatchSelector::Entry> WatchSelector::Read(const pb::WatchRequest::WatchEntry& entry) {
   if (entry.kind().empty()) return Invalid("no kind of object specified");
   Entry out;
@@ -233,7 +233,8 @@ Result<WatchSelector> WatchSelector::From(const pb::WatchRequest& request) {
 
 bool WatchSelector::Fits(const Event& event) const {
   return std::ranges::any_of(entries_, [&event](const Entry& entry) {
-    if (entry.table != event.table || (entry.actions & SelectorActionOf(event.change)) == 0)
+    if (entry.table != event.table ||
+        (entry.actions & static_cast<std::uint32_t>(ActionOf(event.change))) == 0)
       return false;
     if (event.table == Table::kTask) return FitsAll(entry.filters, *event.task);
     return WithType(event.table, *event.object, [&entry](const auto& object) {

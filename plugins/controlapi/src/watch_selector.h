@@ -11,6 +11,8 @@
 
 namespace swarm::controlapi {
 
+pb::WatchActionKind ActionOf(Change change);
+
 // An event fits if it matches all filters of at least one entry of the request. A filter that does
 // not apply to an entry's kind is ignored.
 class WatchSelector {
