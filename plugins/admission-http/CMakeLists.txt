@@ -1,5 +1,4 @@
 swarm_add_plugin(admission-http
-  PROTOCOL swarmd/v1/admission.proto
   SOURCES src/admission_http.cpp src/leader_filter.cpp src/messages.cpp src/server_queue.cpp
           src/stored_servers.cpp
   LINK swarm_access_roles swarm_admission_servers swarm_base swarm_http swarm_pki swarm_registry)

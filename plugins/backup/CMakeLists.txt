@@ -1,5 +1,4 @@
 swarm_add_plugin(backup
-  PROTOCOL swarmd/v1/backup_repository.proto
   SOURCES src/backups.cpp src/restore.cpp src/restored_store.cpp src/store_pieces.cpp
           src/administration.cpp src/backup_choice.cpp src/coverage.cpp src/history.cpp src/images.cpp src/job.cpp src/node_calls.cpp
           src/policy.cpp src/problems.cpp src/recovery.cpp src/repository.cpp src/repository_service.cpp

@@ -1,5 +1,4 @@
 swarm_add_plugin(releases
-  PROTOCOL swarmd/v1/releases.proto
   SOURCES src/authors.cpp src/recorder.cpp src/records.cpp src/release_service.cpp src/slow_releases.cpp src/specs.cpp
           src/versions.cpp src/migration_rules.cpp src/progress_feed.cpp src/rollout_requests.cpp src/rollouts.cpp
           src/stack_state.cpp

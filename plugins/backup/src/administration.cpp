@@ -47,7 +47,7 @@ Result<bool> TryRepository(Job& job, bool may_create, bool moves, api::BackupSet
     settings->set_generation(NewestGeneration(all));
     settings->clear_superseded_at();
   }
-  if (IsOnStandby(*job.Read())) return false;
+  if (kit::IsOnStandby(*job.Read())) return false;
   SWARM_RETURN_IF_ERROR(repository.TryToWrite());
   // The cluster that wrote the repository's last generation may still be running.
   if (moves && settings->generation() > 0)

@@ -54,7 +54,7 @@ void FindProblems(const View& view, WallTime now, std::vector<Problem>* out) {
                     .since = faults.since,
                     .command = "swarmctl backup " + command});
   };
-  if (IsOnStandby(view)) {
+  if (kit::IsOnStandby(view)) {
     return add("", ProblemKey("backup", "", "standby"),
                "makes no backups and runs no scheduled jobs", "makes backups again",
                {{"it was recovered from a backup; once the former cluster is gone, run `swarmctl "

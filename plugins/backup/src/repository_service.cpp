@@ -206,14 +206,14 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
            (!node || node->status().state() != pb::NodeStatus::UNKNOWN) &&
            context_.SteadyNow() >= settled_at_;
   };
-  const bool may_write = !IsOnStandby(*view) && !settings->has_superseded_at();
+  const bool may_write = !kit::IsOnStandby(*view) && !settings->has_superseded_at();
   if (has_own_job_ || context_.SteadyNow() < rests_until_) {
     // The next poll looks again.
   } else if (recovery && IsRecoveryDue(*view, *recovery)) {
     StartJob(nullptr, Needs::kWriting, ContinueRecovery);
   } else if (may_write && std::ranges::any_of(items, is_due)) {
     StartJob(nullptr, Needs::kWriting, RunSchedule);
-  } else if (!IsOnStandby(*view) && !std::exchange(knows_generation_, true)) {
+  } else if (!kit::IsOnStandby(*view) && !std::exchange(knows_generation_, true)) {
     StartJob(nullptr, Needs::kNoLock, CheckGeneration);
   } else if (running_.empty() && HasScratch(*view)) {
     StartJob(nullptr, Needs::kWriting, RemoveScratch);

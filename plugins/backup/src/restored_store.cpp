@@ -120,10 +120,10 @@ void RecordRecovery(const FetchedState& fetched, const std::string& own,
     settings->clear_superseded_at();
     secret.mutable_spec()->set_data(settings->SerializeAsString());
   }
-  PutObject(kRecoveryId, header, now, objects->mutable_extensions())
+  PutObject(kit::kRecoveryId, header, now, objects->mutable_extensions())
       .mutable_annotations()
       ->set_name(kRecoveryKind.kind);
-  pb::Resource& record = PutObject(kRecoveryId, header, now, objects->mutable_resources());
+  pb::Resource& record = PutObject(kit::kRecoveryId, header, now, objects->mutable_resources());
   record.mutable_annotations()->set_name(std::string(kRecoveryKind.prefix) + kOnlyKey);
   record.set_kind(kRecoveryKind.kind);
   record.mutable_payload()->PackFrom(recovery);

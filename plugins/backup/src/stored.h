@@ -2,7 +2,9 @@
 #pragma once
 
 #include <string>
+
 #include "backup/records.h"
+#include "kit/standby.h"
 
 namespace swarm::backup {
 
@@ -21,7 +23,7 @@ inline constexpr kit::RecordKind kRecoveryKind = {
     .kind = "swarmd.recovery",
     .prefix = "swarm-recovery-",
     .description = "See `swarmctl backup resume`.",
-    .id_of_kind = [](const std::string&) { return std::string(kRecoveryId); }};
+    .id_of_kind = [](const std::string&) { return std::string(kit::kRecoveryId); }};
 inline constexpr kit::Records<api::Recovery> kRecovery(kRecoveryKind);
 
 // Keyed by the DerivedId of the volume's name.
@@ -38,7 +40,7 @@ inline Result<api::BackupSettings> SettingsOf(const Reader& store) {
 }
 
 inline Status CheckNotOnStandby(const Reader& store) {
-  if (!IsOnStandby(store)) return Status::Ok();
+  if (!kit::IsOnStandby(store)) return Status::Ok();
   return {Code::kFailedPrecondition,
           "this cluster was recovered, and does not write to the repository yet\nhint: once the "
           "former cluster is gone, run `swarmctl backup resume`"};

@@ -4,7 +4,7 @@
 #include <memory>
 #include <utility>
 
-#include "backup/records.h"
+#include "kit/standby.h"
 #include "record.h"
 #include "run.h"
 #include "schedule.h"
@@ -58,7 +58,7 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   const auto first = wanted.times.Next(record.settled, wanted.zone);
   const bool due = first && *first <= second;
   if (due) record.settled = second;
-  if ((due || record.queued) && backup::IsOnStandby(tx)) {
+  if ((due || record.queued) && kit::IsOnStandby(tx)) {
     out.action = Action::kSkippedStandby;
   } else if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, second, options)) {
     out.action = Action::kSkippedMissed;

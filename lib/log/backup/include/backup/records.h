@@ -4,7 +4,6 @@
 #include <string>
 
 #include "kit/records.h"
-#include "kit/standby.h"
 #include "swarmd/v1/backup_repository.pb.h"
 
 namespace swarm::backup {
@@ -27,8 +26,5 @@ inline swarmd::v1::BackupStatus StatusOf(const Reader& store, const std::string&
   if (!status) status = kStatuses.Get(store, StatusKey(name, ""));
   return status.value_or(swarmd::v1::BackupStatus());
 }
-
-using kit::IsOnStandby;
-using kit::kRecoveryId;
 
 }  // namespace swarm::backup
