@@ -29,11 +29,16 @@ add_subdirectory(api)
 add_subdirectory(core)
 add_subdirectory(sdk/kit)
 add_subdirectory(lib)
+# The command swarm-executor-conformance needs GoogleTest in a build without tests too.
+find_package(GTest)
 add_subdirectory(sdk)
 add_subdirectory(plugins)
 swarm_optimise(swarm_simulation swarm_consensus swarm_constraint swarm_raft_core swarm_basics swarm_wal swarm_task_counts
   allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib usage_lib)
 swarm_optimise_for_tests(swarm_base swarm_basics swarm_fakes swarm_raft_core swarm_simulation swarm_task_wire store_lib)
+if(TARGET GTest::gmock)
+  add_subdirectory(executor-conformance)
+endif()
 add_subdirectory(swarmd)
 add_subdirectory(swarmctl)
 swarm_use_wide_headers(swarm_ctl swarmctl swarm_engine_client swarm_image_store swarm_registry access_lib audit_lib

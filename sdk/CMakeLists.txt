@@ -1,6 +1,3 @@
-# The command swarm-executor-conformance needs GoogleTest in a build without tests too.
-find_package(GTest)
-
 if(SWARM_TESTS)
   add_subdirectory(fakes)
 else()
@@ -14,9 +11,6 @@ add_subdirectory(conformance/executor)
 add_subdirectory(conformance/network)
 add_subdirectory(conformance/placement)
 add_subdirectory(conformance/proxy)
-if(TARGET GTest::gmock)
-  add_subdirectory(program-conformance)
-endif()
 add_subdirectory(templates)
 add_subdirectory(compatibility)
 add_subdirectory(package)

@@ -2,7 +2,7 @@
 # installed with swarmd itself.
 swarm_add_library(swarm_program_rig SOURCES program_rig.cpp
   LINK swarm_executor_conformance_rigs swarm_core_internal executor_external_lib)
-target_include_directories(swarm_program_rig PUBLIC . ../fakes/include)
+target_include_directories(swarm_program_rig PUBLIC . ../sdk/fakes/include)
 
 # Failures quote the protocol's file.
 set(protocol ${CMAKE_SOURCE_DIR}/plugins/executor-external/proto/swarm_executor.proto)
