@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "backup/restore_record.h"
+#include "kit/standby.h"
 #include "swarm/times.h"
 #include "wal/wire.h"
 
