@@ -15,7 +15,8 @@ namespace swarm::gossip {
 
 // A copy of a sole manager's disk, or a backup that was restored as a drill, has the cluster's
 // certificates too. It must not take over the original's workers. So the leader notifies a worker
-// only if it has a follower that joined before the worker disconnected, and before any restore.
+// only if some other node is READY, and that node joined the cluster both before the worker
+// disconnected and before any restore.
 std::vector<Question> NoticesForAbsentWorkers(const View& view, const NodeInfo& leader) {
   const auto nodes = view.Find<pb::Node>(By::All());
   if (!nodes.ok() || leader.advertise_address.empty()) return {};

@@ -28,7 +28,7 @@ Json RequestOf(const Attachment& attachment, std::size_t plugin, const Json& pre
   return out;
 }
 
-// Plugins before CNI 0.4.0 know neither CHECK nor the previous result in a DEL.
+// Plugins before CNI 0.4.0 do not support CHECK, and expect no "prevResult" with DEL.
 bool HasChecks(const Configuration& configuration) {
   return !configuration.version.starts_with("0.3.");
 }
@@ -43,6 +43,7 @@ std::vector<std::string> TextsOf(const Json& object, const char* key) {
   return out;
 }
 
+// Appends the words that `list` does not have yet.
 void Append(const std::vector<std::string>& words, std::vector<std::string>* list) {
   for (const std::string& word : words) {
     if (std::find(list->begin(), list->end(), word) == list->end()) list->push_back(word);

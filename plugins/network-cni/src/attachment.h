@@ -12,7 +12,7 @@ namespace swarm::network_cni {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Holds everything that later calls need, and so is stored on disk.
+// Holds everything that CHECK and DEL need later, and so is stored on disk.
 struct Attachment {
   std::string interface;
   Configuration configuration;  // as it was when the task was connected
@@ -26,6 +26,7 @@ Result<Attachment> ReadAttachment(const Json& json);
 // Whether any of the configuration's plugins declares the capability.
 bool HasCapability(const Configuration& configuration, const std::string& capability);
 
+// Runs a CNI command (ADD, CHECK or DEL) on each plugin of an attachment.
 // Threading: [blocking].
 class Attacher {
  public:

@@ -27,6 +27,7 @@ std::string SpaceAt(FileSystem& files, const std::string& path) {
          std::to_string(info.st_ino);
 }
 
+// Lists the networks and the faults of ignored files, for an error message.
 std::string NamesOf(const Configurations& all) {
   std::string out;
   for (const auto& [name, configuration] : all.networks) out += (out.empty() ? "" : ", ") + name;

@@ -49,9 +49,9 @@ class Cabling {
   // The connections of one task.
   struct Record {
     std::string path;   // the path of the task's network namespace
-    std::string space;  // the namespace's identity; see SpaceAt
+    std::string space;  // the namespace's boot ID, device and inode
     std::vector<Attachment> attachments;
-    bool detaching = false;  // the attachments are those whose DEL has failed
+    bool detaching = false;  // if true, `attachments` holds only those whose DEL has failed
   };
 
   std::string FileOf(const std::string& task_id) const {

@@ -42,9 +42,9 @@ class CniNetworks final : public Provides<TaskNetworks> {
   // Returns the loop on which all calls for this task run in order. Plugins are slow, so there are
   // several loops, and several tasks can be connected at a time.
   Loop& LoopOf(std::string_view task_id) const;
-  // Records that the task may be connected.
+  // Adds the task to `tasks_`.
   void Note(std::string task_id);
-  // [blocking]
+  // [blocking] Reads the configuration folder again, and logs new faults.
   void Refresh();
   // Retries a failed DEL after a delay that grows with the number of `failures`.
   void RepeatLater(const std::string& task_id, int failures);

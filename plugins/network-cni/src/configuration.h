@@ -20,8 +20,8 @@ std::string TextOf(const Json& object, const char* key);
 
 struct Configuration {
   std::string name;
-  std::string version;  // of the CNI specification
-  bool checks = true;
+  std::string version;        // of the CNI specification
+  bool checks = true;         // false if "disableCheck" is set
   std::vector<Json> plugins;  // in the order of ADD; each has its "type"
 };
 

@@ -36,7 +36,8 @@ namespace {
 
 using base::Fd;
 
-// Longer than the timeout of a forwarded query.
+// How long a replaced process finishes its pending queries. Longer than the timeout of a forwarded
+// query.
 constexpr Duration kDrain = std::chrono::seconds(10);
 constexpr Duration kForever = std::chrono::years(100);
 // How long the predecessor gets to stop accepting queries. swarmd waits longer for this process.
@@ -88,7 +89,7 @@ int ServeUntil(NameServer& server, std::initializer_list<int> fds, Duration limi
   return *ready;
 }
 
-// Returns when swarmd is gone.
+// Answers queries, and applies the changes of names that swarmd sends. Returns when swarmd is gone.
 void Follow(const Fd& channel, NameServer& server, NameTable& table) {
   const auto confirm = [&] {
     server.Change([&channel](Names&) {
@@ -110,8 +111,8 @@ void Follow(const Fd& channel, NameServer& server, NameTable& table) {
   }
 }
 
-// Returns when another process has taken over, or when the switch is gone: the sockets would keep
-// the switch's namespace alive.
+// Answers queries until another process has taken over. Also returns when swarm-switch exits,
+// because the sockets would otherwise keep the switch's namespace alive.
 void AwaitSuccessor(const Fd& lock, NameServer& server, NameHandover& state) {
   const Fd holder(
       static_cast<int>(syscall(SYS_pidfd_open, LockedBy(lock.get(), LockPart::kHolder), 0)));

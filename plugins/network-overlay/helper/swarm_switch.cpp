@@ -8,7 +8,8 @@
 // gone, or on SIGTERM. Before it exits, it removes the switch's rules from the host. The kernel
 // removes the rest with the namespace.
 //
-// With a family, it also holds the host's socket at which the kernel receives ESP in UDP.
+// With the argument ipv4 or ipv6, it also holds the host's socket at which the kernel receives ESP
+// in UDP.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <netinet/in.h>
@@ -73,6 +74,7 @@ int BindForEsp(const Fd& socket, bool ipv6) {
   return bound ? ntohs(address.sin6_port) : 0;
 }
 
+// Tells swarmd the port, by locking the byte of the lock file that stands for it (see EspPortsAt).
 bool PublishEspPort(int file, bool ipv6, int port) {
   struct flock range = LockRange(LockPart::kHolder, F_WRLCK);
   range.l_start = swarm::network_overlay::EspPortsAt(ipv6) + port;
@@ -107,7 +109,8 @@ bool TasksConnected() {
   return found;
 }
 
-// Returns when there is nothing left to hold the namespace for. Then no swarmd can use the folder.
+// Returns on SIGTERM, when the lock file is gone, or when the namespace is no longer needed. In the
+// last case it keeps the owner's lock, so that no swarmd can use the folder during the cleanup.
 void Hold(const std::string& path, int lock, const std::string& ports_file,
           const swarm::links::NetworkNamespace& host) {
   sigset_t end;
@@ -129,7 +132,8 @@ void Hold(const std::string& path, int lock, const std::string& ports_file,
 
 }  // namespace
 
-// The only symbol that the links library needs of the core, which would load some sixty libraries.
+// The only symbol of the core that the links library needs. It is defined here, because linking the
+// core would load some sixty shared libraries.
 void swarm::CheckFailed(const char* /*condition*/, const char* /*belief*/, const char* /*file*/,
                         int /*line*/) {
   abort();
@@ -179,7 +183,7 @@ int main(int argc, char** argv) {
   told.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
   Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile, *host);
-  // A running swarmd keeps the tunnels, so their guard and their encryption must stay too.
+  // A running swarmd keeps the tunnels, so their firewall rules and IPsec states must stay too.
   if (!Lock(lock.get(), LockPart::kOwner, F_WRLCK) && StillAt(path, lock.get())) return 0;
   RemoveOwnTunnels();
   if (setns(host->fd(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);

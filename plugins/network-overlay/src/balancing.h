@@ -4,8 +4,9 @@
 // caller's address. Only the first packet of a connection passes the rules, so a task that is taken
 // out of the rules keeps its connections.
 //
-// The host passes connections to published ports to the switch, with the client's address. The
-// switch chooses a task of the service anywhere in the cluster, and reaches it as follows:
+// When a client connects to a published port, the host passes the connection to the switch (see
+// switch.h), keeping the client's address. The switch chooses a task of the service anywhere in the
+// cluster, and reaches it as follows:
 //
 //   task on this node            at its address on the gateway
 //   task on another swarmd       at its address on the ingress network, on the published port. That
@@ -32,14 +33,15 @@ namespace swarm::network_overlay {
 
 // The interface group of the bridges through which tasks leave the node.
 inline constexpr std::uint32_t kGatewayGroup = 1;
-// A network's gateway address leads to the machine, except for this port of the name server.
+// Connections to a network's gateway address go to the host. Only this port goes to the name server
+// instead.
 inline constexpr std::uint16_t kNameServerPortOnNetworks = 65053;
 
 struct VirtualIp {
   std::string address = {};
   // The addresses of the ready tasks, ordered by slot. If empty, connections are refused.
   std::vector<std::string> tasks = {};
-  // Addresses of the tasks whose connections appear to come from the virtual IP.
+  // Addresses of the tasks whose outgoing connections appear to come from the virtual IP.
   std::vector<std::string> callers = {};
 
   friend bool operator==(const VirtualIp&, const VirtualIp&) = default;
@@ -63,11 +65,12 @@ struct TaskAddresses {
 std::string TaskRules(const std::vector<VirtualIp>& virtual_ips, const TaskAddresses& addresses,
                       bool starting = false);
 std::string RemoveTaskRules(bool ipv6);
-// Replaces `before` by `after` in the rules of a task. A VirtualIp without an address means none.
-// If the rules do not have `before`, the changes fail as a whole, and all rules must be rewritten.
+// Replaces `before` by `after` in the rules of a task. To add or remove a virtual IP, pass a
+// VirtualIp without an address for the other side. If the rules do not have `before`, the changes
+// fail as a whole, and all rules must be rewritten.
 void ReplaceVirtualIp(const VirtualIp& before, const VirtualIp& after,
                       links::ElementChanges& changes);
-// Whether the task with this socket has sent anything to a virtual IP.
+// Whether a task has sent anything to a virtual IP. `task` is a socket in its namespace.
 bool HasCalledVirtualIps(const links::NftSocket& task);
 
 struct PublishedTask {
@@ -96,7 +99,8 @@ struct PublishedService {
   friend bool operator==(const PublishedService&, const PublishedService&) = default;
 };
 
-// What both sides of the uplink need to know.
+// The uplink is the veth pair between the host and the switch. These are the names and addresses
+// that the rules on both sides need.
 struct Uplink {
   std::string name;                        // names the host's interface and the tables
   std::string host_end;                    // address
@@ -114,8 +118,9 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
 std::string SwitchRules(const Uplink& uplink, const std::vector<PublishedService>& services);
 
 // Both replace `before` by `after` in the tables, and fail like ReplaceVirtualIp if the tables lack
-// `before`. A service without a published port means none. The host's rules do not mention tasks,
-// so its script is empty if only the tasks change.
+// `before`. To add or remove a service, pass a PublishedService whose `published` is 0 for the
+// other side. The host's rules do not mention tasks, so its script is empty if only the tasks
+// change.
 std::string ReplaceOnHost(const Uplink& uplink, const PublishedService& before,
                           const PublishedService& after);
 std::string ReplaceInSwitch(const Uplink& uplink, const PublishedService& before,

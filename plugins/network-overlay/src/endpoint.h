@@ -32,10 +32,10 @@ struct Endpoint {
   std::string name;     // "web.1.n7f0x..."
   std::string service;  // empty if the task has no service
   std::string service_id;
-  std::string virtual_ip;  // empty if the service has none
-  std::string address;     // without prefix length
-  std::string address6;    // this and the next are twins; empty without IPv6
-  std::string virtual_ip6;
+  std::string virtual_ip;   // empty if the service has none
+  std::string address;      // without prefix length
+  std::string address6;     // the IPv6 twin of `address` (see addresses.h); empty without IPv6
+  std::string virtual_ip6;  // the same for `virtual_ip`
   std::vector<PublishedPort> ports;     // on the ingress network only
   std::vector<std::string> aliases;     // of the service
   std::vector<std::string> task_names;  // short container id, hostname
@@ -46,13 +46,15 @@ struct Endpoint {
   // Whether the task's node runs swarmd, which needs no source translation for published ports.
   bool on_swarmd = false;
   bool starting = false;  // not ready yet, but used while no other task is ready
-  // If true, and the task is its service's only replica, its calls come from the virtual IP.
+  // If true, and the task is its service's only replica, its outgoing connections appear to come
+  // from the virtual IP.
   bool calls_as_service = false;
 
   friend bool operator==(const Endpoint&, const Endpoint&) = default;
 };
 
-// Ordered from best to worst. DNS and new connections use only a service's best-standing tasks.
+// How likely a task is to answer, from best to worst. DNS and new connections use only those tasks
+// of a service that have the best value.
 enum class Standing : std::uint8_t { kSure, kDoubtful, kStarting, kLost, kNotReady };
 
 inline Standing StandingOf(const Endpoint& endpoint) {

@@ -56,7 +56,7 @@ std::string PortText(const char* protocol, std::uint16_t port) {
 
 }  // namespace
 
-// [loop]
+// [loop] The state that lives on the exchange's loop.
 struct Exchange::Inside : gossip::ParticipantEvents {
   Inside(Runtime& runtime, Loop& loop, Logger log, Options options, std::atomic<bool>& listening,
          Events events)

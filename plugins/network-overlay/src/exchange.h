@@ -16,6 +16,7 @@
 
 namespace swarm::network_overlay {
 
+// Says that another node's record was added or changed, or with `gone`, removed.
 struct RecordNews {
   gossip::Record record;
   bool gone = false;
@@ -37,7 +38,8 @@ class Exchange {
     Function<void(RecordNews)> news;
     Function<void(gossip::KnownMember)> member;
     PortSeen seen;
-    // Another node waits until all earlier `news` are in effect. Answer with ConfirmSpread.
+    // Another node has called Spread. Call ConfirmSpread once the records of all earlier `news`
+    // calls are in effect.
     Function<void(std::uint64_t id)> spread;
     attachment::SilentMachines::Watcher silent;
     Function<void(const std::string& member)> expired;
@@ -52,6 +54,7 @@ class Exchange {
   // Whether other nodes can reach this member. False while its port is taken, for example.
   bool listening() const { return listening_; }
 
+  // The methods below are documented in gossip::Participant.
   void SetKeys(std::vector<std::string> keys);
   void Meet(std::vector<std::string> addresses);
   void ConfirmSilence(bool confirm);

@@ -39,8 +39,9 @@ bool MatchesAll(const FilterRule& rule) {
          (!rule.limited || rule.verdict == links::Verdict::kNone);
 }
 
-// Whether the rule is part of the default drop, such as a rule that logs or counts dropped packets.
-// The switch's rules must precede it, or the packets of tasks would be logged as dropped.
+// Whether the rule belongs to the final rules that drop all remaining packets, such as a rule that
+// logs or counts those packets. The switch's rules must precede it, or the packets of tasks would
+// be logged as dropped.
 bool BelongsToDefault(const FilterRule& rule) {
   return MatchesAll(rule) &&
          (rule.verdict == links::Verdict::kNone ||
@@ -65,8 +66,8 @@ class DefaultPath {
   struct End {
     bool drops = false;
     const FilterChain* chain = nullptr;
-    std::uint64_t first = 0;  // handle of the first rule of the default drop, or 0
-    bool whole_chain = false;
+    std::uint64_t first = 0;   // handle of the first rule of the default drop, or 0
+    bool whole_chain = false;  // the default drop begins at the chain's first rule
   };
 
   explicit DefaultPath(const FilterTable& table) : table_(table) {}
@@ -109,7 +110,8 @@ class DefaultPath {
 };
 
 // firewalld's first rule accepts the packets of known connections. Its second rule accepts
-// translated packets, and so all published ports, before the operator's policies are consulted.
+// translated packets, and so all published ports, before the operator's policies are consulted. So
+// jump to those policies between the two rules.
 std::vector<FirewallRule> JumpsToPolicies(const FilterTable& table) {
   const FilterChain* forward = ChainNamed(table, "filter_FORWARD");
   if (table.name != "firewalld" || !forward) return {};

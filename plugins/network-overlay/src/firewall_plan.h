@@ -1,9 +1,10 @@
-// Plans the rules that a switch needs in the tables of the host's firewall. Pure functions, with no
-// dependency on the core.
+// Plans the rules that a switch (see switch.h) needs in the tables of the host's firewall. Pure
+// functions, with no dependency on the core.
 //
 // A packet that one table accepts is still dropped by another, so each table that drops forwarded
-// packets by default needs rules of its own. They go right before that default: the policy, or the
-// first rule that drops everything. So every other rule of the operator comes first.
+// packets by default needs rules of its own. They go right before the default drop, which is the
+// chain's policy or the first rule that drops everything. So every other rule of the operator comes
+// first.
 #pragma once
 
 #include <compare>

@@ -16,7 +16,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// Half a minute with the default repair_interval.
+// How many calls skip firewall-cmd after it has failed: half a minute with the default
+// repair_interval.
 constexpr int kSkippedAfterFailure = 3;
 
 // Returns the start of a program's output, for use in a label.
@@ -114,8 +115,8 @@ std::string HostFirewall::Open(const std::string& name, bool ipv6) {
   return problem;
 }
 
-// Another program's transaction may have reassigned the rule handles. The caller calls again after
-// any such transaction, and until then the last result holds.
+// If another program changes the ruleset meanwhile, the rule handles may be stale. This function
+// then stops and returns its previous result. The caller calls again after every such change.
 std::string HostFirewall::OpenNftables(const std::string& name, bool ipv6) {
   std::uint32_t generation = ruleset_.Generation();
   const auto tables = ruleset_.ForwardingTables();

@@ -15,7 +15,8 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr int kLargestJumboFrame = 9216;
-// Nothing is sent to this port. For the tunnel port, the kernel would subtract IPsec's overhead.
+// The port to which Mtu connects its socket, without sending anything. With the tunnel port, the
+// kernel would subtract IPsec's overhead from the MTU.
 constexpr std::uint16_t kDiscardPort = 9;
 
 class KernelHostRoutes final : public HostRoutes {

@@ -9,18 +9,18 @@
 namespace swarm::network_overlay {
 namespace {
 
-// The chain `arriving` has three rules. The host's neighbours must not reach the switch directly,
-// because the switch ignores a port's address restriction. Tasks must not reach programs that
-// listen on 127.0.0.1. A packet that belongs to no connection is dropped, because the host would
-// refuse it and so reset the connection.
+// The chain `arriving` drops three kinds of packets. (1) Packets from other machines straight to
+// the switch, because the switch ignores a port's address restriction. (2) Packets from tasks to
+// programs that listen on 127.0.0.1. (3) Packets that belong to no connection, because the host
+// would refuse them and so reset the connection.
 //
 // The chain `own` refuses UDP packets that no local program receives. If the kernel refused them
 // instead, it would track their senders, and keep refusing them after their port is published. The
 // chain comes after IPVS, which needs no listening program.
 //
-// The chain `from_host` alone has the ports for domains, so no packet from outside reaches them. If
-// such a port has no task, connections must reach neither a published port nor a local program with
-// the same port number. The first rule of `own` refuses them.
+// Only the chain `from_host` matches the ports for domains, so no packet from outside reaches them.
+// If such a port has no task, connections must reach neither a published port nor a local program
+// with the same port number. The first rule of `own` refuses them.
 constexpr std::string_view kHostTable = R"(
   set internal {
     type inet_proto . inet_service
@@ -74,8 +74,9 @@ constexpr std::string_view kHostTable = R"(
   }
 )";
 
-// The switch sees only its own address as the destination, so the task that the proxy prefers is
-// encoded in a source address that no network has.
+// The domain proxy names its preferred task by connecting to 127.76.x.y. The switch sees only its
+// own address as the destination, so this rule moves x.y into the source address
+// 240.76.x.y, which no network uses.
 constexpr std::string_view kPreferredTask = R"(
   chain preferred_task {
     type nat hook postrouting priority srcnat - 1

@@ -9,8 +9,8 @@ namespace swarm::network_overlay {
 inline constexpr const char* kForwarding = "net/ipv4/ip_forward";
 inline constexpr const char* kIpv6Forwarding = "net/ipv6/conf/all/forwarding";
 
-// The kernel forwards with any value but 0. Switches write 2 and other programs write 1, so the
-// value shows who needs forwarding. It does so after a restart, and to all switches of the host.
+// The kernel forwards with any value but 0. swarmd writes 2 and other programs write 1, so the
+// value shows who needs forwarding, even to a restarted swarmd or another swarmd on this host.
 enum class IpForwarding : char { kOff = '0', kForAll = '1', kForTasks = '2' };
 
 // All functions work in the namespace of the calling thread.

@@ -28,10 +28,10 @@ namespace asio = boost::asio;
 using asio::ip::tcp;
 using boost::system::error_code;
 
-// A task on a node that is gone may not answer.
+// The timeout for connecting to the task, which never answers if its node is gone.
 constexpr std::chrono::seconds kConnectLimit(10);
 // Kernels on the path may forget a half-closed connection after two idle minutes, and the client's
-// own keepalive probes do not pass the relay.
+// own keepalive probes do not pass the relay. So the relay sends its own.
 constexpr int kHalfClosedKeepaliveSeconds = 50;
 
 // A client's connection, and the relay's connection to the task.

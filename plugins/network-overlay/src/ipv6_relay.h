@@ -14,8 +14,8 @@ namespace swarm::network_overlay {
 // Threading: [any].
 class Ipv6Relay {
  public:
-  // At this limit, further connections of the client with the most connections are refused. A
-  // connection of another client replaces that client's oldest connection.
+  // At this limit, further connections of the client with the most connections are refused. If any
+  // other client connects, the oldest connection of the client with the most is closed.
   static constexpr std::size_t kMostConnections = 1000;
 
   explicit Ipv6Relay(Runtime& runtime, Logger log = {});

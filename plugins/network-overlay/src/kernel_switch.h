@@ -23,8 +23,8 @@
 
 namespace swarm::network_overlay {
 
-// Returns the nft command that confines a task to the gateway, or lifts that. `action` is "add" or
-// "delete".
+// Returns the nft command that adds a task's address to the set `inside`, or deletes it. Tasks in
+// that set reach nothing beyond the gateway. `action` is "add" or "delete".
 std::string InsideElement(const char* action, std::uint32_t address);
 
 class KernelSwitch final : public Switch {

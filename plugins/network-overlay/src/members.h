@@ -14,17 +14,18 @@ inline constexpr const char* kSwarmdMeta = "swarmd";
 
 class Members {
  public:
-  // Returns whether IsLost or IsDoubtful has changed for the member.
+  // Stores the member's state. Returns whether IsLost or IsDoubtful has changed for it.
   bool Note(const gossip::KnownMember& member);
   bool empty() const { return known_.empty(); }
   const std::map<std::string, gossip::KnownMember>& all() const { return known_; }
+  // A member is lost if gossip has declared it dead, and doubtful if gossip suspects it.
   bool IsLost(const std::string& name) const;
   bool IsDoubtful(const std::string& name) const;
 
   // Returns the addresses of all live members, including this node: "10.0.0.1 10.0.0.2". A node
   // that is missing from the list cannot gossip, which no member can detect by itself.
   //
-  // Among the members that hear each other, only the swarmd with the first address returns a list.
+  // Among the members that hear each other, only the swarmd with the lowest address returns a list.
   // So a new member changes the description of only one node.
   std::optional<std::string> MemberListLabel(const std::string& own_address) const;
 

@@ -13,8 +13,8 @@ class MtuSearch {
   void SetCeiling(int bytes);
   // Returns the sizes of the next round's probes, in ascending order.
   std::vector<int> Probes() const;
-  // Ends a round in which some packet was answered. `largest` may be smaller than all of the
-  // probes.
+  // Ends a round in which some packet was answered. `largest` is the size of the largest answered
+  // packet, and may be smaller than all of the probes.
   void Add(int largest);
 
   // Returns 0 while the size is unknown.
@@ -24,8 +24,8 @@ class MtuSearch {
 
  private:
   struct Range {
-    int passes = 0;
-    int fails = 0;
+    int passes = 0;  // the largest size known to arrive
+    int fails = 0;   // the smallest size known to be lost
   };
 
   int Expected() const { return size_ == 0 ? ceiling_ : size_; }

@@ -12,7 +12,7 @@ namespace swarm::network_overlay {
 struct NameHandover {
   base::Fd udp;
   base::Fd tcp;
-  // At this socket in the switch, the next swarmd asks for a handover.
+  // A listening socket in the switch's namespace. The next swarmd connects to it to get a handover.
   base::Fd listener;
   // The connection to the swarm-names process that still answers, if any. SYNC tells it to stop.
   base::Fd predecessor;

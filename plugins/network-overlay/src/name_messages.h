@@ -9,7 +9,7 @@
 
 namespace swarm::network_overlay {
 
-// `id` is that of the endpoint or the asker.
+// `id` is the endpoint's ID, or the gateway address of the Asker.
 NameMessage NameMessageOf(NameMessage::Kind kind, const std::string& network = "",
                           const std::string& id = "");
 NameMessage NameMessageOf(const Endpoint& endpoint);

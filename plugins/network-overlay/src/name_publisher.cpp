@@ -27,8 +27,9 @@ constexpr int kMostUnanswered = 4;
 constexpr int kMostUnansweredIfRunnable = 30;
 constexpr int kLastChanceMilliseconds = 2000;
 
-// `call` is bind or connect. An abstract address belongs to its network namespace, so only a
-// process that can enter the switch reaches it, and it leaves no file behind.
+// Opens the unix socket for handovers. `call` is bind or connect. Its abstract address belongs to
+// its network namespace, so only a process that can enter the switch reaches it, and it leaves no
+// file behind.
 base::Fd HandoverSocket(const std::string& address, decltype(&connect) call) {
   sockaddr_un at{};
   at.sun_family = AF_UNIX;
@@ -64,7 +65,7 @@ Status NamePublisher::Open(const std::string& address) {
     state_.tcp = std::move(earlier->tcp);
     state_.listener = std::move(earlier->listener);
     state_.predecessor = std::move(predecessor);
-    // After the restore, no task is left that could need the earlier names.
+    // Once Restored has been called, all tasks are known, so the old helper's names are not needed.
     if (restored_) earlier->table.clear();
     for (auto& [key, message] : earlier->table) {
       if (state_.table.try_emplace(key, std::move(message)).second) stale_.insert(key);
@@ -246,7 +247,7 @@ bool NamePublisher::ReadReplies(bool until_sync) {
   return !until_sync && errno == EAGAIN;
 }
 
-// Supervise then starts a new helper.
+// Kills the helper. The next call of Supervise starts a new helper.
 void NamePublisher::DropHelper() {
   hung_ |= errno == EAGAIN;
   log_.Warn("The name server for tasks has exited or hangs, and is being restarted");

@@ -21,8 +21,9 @@
 namespace swarm::network_overlay {
 
 inline constexpr const char* kNamesProblemLabel = "swarm.network.problem.names";
-// Stale names expire once other nodes have had time to send all their records. That time starts
-// with their first record. If no record comes, it starts when a manager is reached.
+// Stale names expire once other nodes have had time to send all their records: kStaleAfterNews
+// after the first such record, or kStaleAfterManager after a manager is reached, whichever comes
+// first.
 inline constexpr Duration kStaleAfterNews = std::chrono::seconds(5);
 inline constexpr Duration kStaleAfterManager = std::chrono::seconds(20);
 
@@ -71,7 +72,7 @@ class NamePublisher {
   bool SendSync();
   Status Start();
   // Logs the helper's messages. With `until_sync`, waits until each SYNC is answered. Returns false
-  // if the helper is gone or, with errno EAGAIN, hangs.
+  // if the helper is gone or hangs. If it hangs, errno is EAGAIN.
   bool ReadReplies(bool until_sync);
   void DropHelper();
 

@@ -29,10 +29,10 @@ using asio::ip::tcp;
 using asio::ip::udp;
 using boost::system::error_code;
 
-// A virtual IP stays as long as its service. An address of a task may be gone at any time.
+// TTLs. A virtual IP lasts as long as its service, but a task's address may be gone at any time.
 constexpr std::uint32_t kSecondsOfVirtualIps = 600;
 constexpr std::uint32_t kSecondsOfTasks = 1;
-// Enough for any client, while avoiding heavily fragmented packets.
+// The largest answer over UDP. Enough for any client, while avoiding heavily fragmented packets.
 constexpr std::size_t kMostByUdp = 4096;
 constexpr std::size_t kForwardedAtOnce = 1024;
 constexpr std::size_t kForwardedOfOneTask = 256;

@@ -26,6 +26,7 @@ struct NamespacePath {
   std::uint64_t inode = 0;
 };
 
+// A task of this node that sends queries, and how to answer them.
 struct Asker {
   std::vector<std::string> networks;  // ids, in order
   std::vector<std::string> servers;   // upstream servers; if empty, those of the host

@@ -14,7 +14,7 @@ struct Names::Network {
 
   // What a name leads to.
   struct Target {
-    int doubt = 0;  // comes first, so that the most reliable targets sort first
+    int doubt = 0;  // a Standing; declared first, so that the best targets sort first
     std::string address;
     bool is_virtual_ip = false;
     std::string service;
@@ -23,7 +23,8 @@ struct Names::Network {
   };
   // Whether the task is lost, and its name. Another task may have the address of a lost task.
   using Pointer = std::pair<bool, std::string>;
-  // Several endpoints may give a name the same meaning, so the meanings are reference-counted.
+  // A Meaning is a Target or a Pointer. Several endpoints may give a name the same Meaning, so each
+  // is reference-counted.
   template <class Meaning>
   using Counted = std::unordered_map<std::string, std::map<Meaning, int>>;
 

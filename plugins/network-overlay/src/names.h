@@ -1,4 +1,4 @@
-// The names that tasks find each other by, with the rules of Docker Engines.
+// The DNS names by which tasks find each other. They resolve as they do on Docker Engines.
 #pragma once
 
 #include <map>
@@ -33,10 +33,10 @@ class Names {
   // Removes its endpoints, too.
   void RemoveNetwork(const std::string& id);
   // An endpoint that is not ready has no names. Its service keeps its virtual IP, which refuses
-  // connections while no task is ready. A name resolves to doubtful tasks only if it has no others,
-  // and to lost tasks only after those: they may keep running while their swarmd is down. An
-  // endpoint without an address says only that its service exists. If services share a name, those
-  // with tasks take precedence.
+  // connections while no task is ready. A name resolves only to its tasks with the best Standing.
+  // Tasks of dead nodes come last, but still count, because they may keep running while their
+  // swarmd is down. An endpoint without an address says only that its service exists. If services
+  // share a name, those with tasks take precedence.
   void Set(const Endpoint& endpoint);
   void Remove(const std::string& network, const std::string& endpoint_id);
 

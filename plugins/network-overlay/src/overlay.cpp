@@ -292,7 +292,8 @@ void Overlay::Stop(Function<void()> done) {
   if (switch_ && switch_->open()) switch_->Remove();
   if (!exchange_) return done();
   saved_.ForgetIngressRecord();
-  // `done` may hold the last reference, and the exchange must not be destroyed on its own loop.
+  // Run `done` on this loop: it may hold the last reference to this object, and the exchange must
+  // not be destroyed on the exchange's loop.
   exchange_->Leave(Bind(std::weak_ptr(parts_.loop), weak_from_this(),
                         [done = std::move(done)]() mutable { done(); }));
 }

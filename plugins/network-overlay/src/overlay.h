@@ -109,9 +109,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::map<std::string, VirtualIp> virtual_ips;
     std::vector<PublishedService> ports;      // of the ingress network
     std::map<RecordId, std::string> records;  // of other nodes
-    std::set<RecordId> recalled;              // records known only from the snapshot
+    std::set<RecordId> recalled;              // from the snapshot, and not yet resent
     // The services whose records vanished with a lost node: maps their IDs to that node's address.
-    // They are forgotten once any node answers, or the managers have given up that node's tasks.
+    // They are forgotten once any node answers, or that node's address is in `given_up_`.
     std::map<std::string, std::string> lost_services;
   };
   struct Task {
@@ -216,7 +216,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string NewRecordId();
   Status ApplyTrust();
 
-  // overlay_names.cpp: names that do not wait for a ready task
+  // overlay_names.cpp: DNS names that resolve before any task is ready
   void UseNameLists(Network& network);
   void SaveNameLists();
   void SetAsker(const Task& task);
@@ -244,7 +244,8 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void Settle(Network& network, const std::string& address);
   bool HasIngressAddress(const Task& task) const;
   void Forget(const std::string& address);
-  // With `urgent`, the rules are updated at once, however busy the node is.
+  // Schedules an update of the network's nftables rules. With `urgent`, it skips the pause that
+  // follows the previous update.
   void Changed(const Network& network, bool urgent = false);
   void ApplyChanges();
   // Runs `done` once the rules reflect everything that is known now.
@@ -268,11 +269,13 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::string address_;
   PrivateAddresses private_;
   std::string data_path_;       // if empty, tunnels use `address_`
-  std::string wanted_address_;  // the latest from the managers or the configuration
+  std::string wanted_address_;  // the latest address from the managers or the configuration
   std::string former_name_;     // this node's gossip name at an earlier address
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::string node_id_;
-  // See Participant::KeepWhileMachinesAnswer. Unset if the cluster has earlier defaults.
+  // The addresses of unreachable nodes whose tasks the managers no longer keep. Unset unless
+  // constraint::IsSilenceReversible holds for the cluster. See
+  // Participant::KeepWhileMachinesAnswer.
   std::optional<std::vector<std::string>> given_up_;
   std::unique_ptr<Timer> save_snapshot_;
   std::map<std::string, std::unique_ptr<Timer>> resync_timers_;  // by recalled member
@@ -290,13 +293,13 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::map<std::string, Network> networks_;
   std::map<std::string, Task> tasks_;
   std::set<std::string> announced_early_;  // ids of tasks that are not connected yet
-  // See attachment::TrustedTasks. The addresses are those in the rules. Each is unset while
-  // unknown.
+  // The services of attachment::TrustedTasks, and the addresses of their tasks that the nftables
+  // rules have now. Each is unset while unknown.
   std::optional<std::set<std::string>> trusted_services_;
   std::optional<std::set<std::string>> trusted_addresses_;
   Batch batch_;
-  std::set<std::string> changed_;  // networks
-  // Both wait until the rules reflect `changed_`. The records are keyed by task ID.
+  std::set<std::string> changed_;  // IDs of the networks whose nftables rules are out of date
+  // Records to send, by task ID, and callbacks to run, once the rules of `changed_` are up to date.
   std::map<std::string, std::vector<gossip::Record>> unsent_;
   std::vector<Function<void()>> after_changes_;
   bool withdrawn_ = false;  // a task is no longer ready, and the rules do not reflect that yet
@@ -307,7 +310,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> paths_watch_;
   SteadyTime tunnels_since_;    // when gossip last began
   SteadyTime heard_at_;         // when another member last answered, or none was expected to
-  std::set<std::string> gone_;  // addresses whose connections are to end
+  std::set<std::string> gone_;  // addresses whose tracked connections will be flushed
   std::unique_ptr<Timer> forget_;
   std::unique_ptr<Timer> apply_;
   std::unique_ptr<Timer> repair_;

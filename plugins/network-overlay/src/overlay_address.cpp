@@ -1,5 +1,5 @@
-// The address at which other nodes reach this one: its tunnels and its member of the gossip
-// cluster.
+// Chooses the addresses at which other nodes reach this node's tunnels and its gossip member, and
+// follows their changes.
 #include <utility>
 
 #include "addresses.h"
@@ -20,8 +20,8 @@ constexpr const char* kForTunnels = "tunnel";
 void Overlay::SetDataPathAddress(const std::string& address) {
   const std::string& configured = parts_.options.address;
   if (configured.empty()) {
-    // Only a loopback IP is dropped. The name of a vanished interface stays, and the switch refuses
-    // it.
+    // Ignore a loopback address. `address` may also be the name of an interface that no longer
+    // exists. Keep such a name, so that the switch reports it as an error.
     data_path_ = base::IpAddress::Parse(address) && IsLoopback(address) ? "" : address;
     // The node's first description must have the label, or `status` would check the wrong address.
     if (!data_path_.empty()) parts_.describe(network_report::kDataPathLabel, data_path_);
@@ -52,7 +52,8 @@ void Overlay::Begin(const std::string& address) {
 
 // Returns this machine's private address if `address` belongs to a NAT, and otherwise "". An
 // address that the machine has never had is assumed to be a NAT's. An address that it once had may
-// be a VPN's, so no other interface takes its place. `last` is kept while there is no route.
+// belong to a VPN that is down, so no other address is substituted for it. Returns `last` while
+// there is no route to `address`.
 std::string Overlay::PrivateAddress(const char* purpose, const std::string& address,
                                     const std::string& last) {
   if (IsLoopback(address) ||
@@ -123,7 +124,8 @@ void Overlay::StartExchange() {
 }
 
 // Managers may see a node with several interfaces at any of them, so the node keeps its address as
-// long as it has it. At a new address, the node is a new gossip member with new records.
+// long as one of its interfaces has it. At a new address, the node is a new gossip member with new
+// records.
 void Overlay::FollowAddress() {
   const bool named = data_path_ == address_;
   bool moved = wanted_address_ != address_ && !IsLoopback(wanted_address_) &&

@@ -1,4 +1,5 @@
-// Names that do not wait for a ready task: the leader's lists of services, and a task's own.
+// DNS names that resolve before any task is ready: the services that the leader lists, and the
+// names by which a task finds itself.
 #include <utility>
 
 #include "addresses.h"

@@ -11,7 +11,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// Records come in bursts, as when a service is updated. One change of the rules serves them all.
+// Records come in bursts, as when a service is updated. This delay lets one change of the rules
+// cover a whole burst.
 constexpr Duration kSettle = std::chrono::milliseconds(5);
 // A change costs one nftables transaction per task of the node. So after a change, the node pauses
 // for this many times as long as the change took. The next change covers all tasks that have come
@@ -21,7 +22,8 @@ constexpr Duration kLongestPause = std::chrono::milliseconds(250);
 // Flushing tracked connections is slow however few addresses are gone, so it is batched.
 constexpr Duration kForgetTogether = std::chrono::seconds(1);
 
-// By default the kernel remembers 1,024 neighbours, for all namespaces together.
+// Above this many endpoints, the limits of ARP and NDP entries are raised. By default the kernel
+// keeps only 1,024 entries, for all namespaces together.
 constexpr std::size_t kManyEndpoints = 100;
 
 constexpr int kLongerIpv6Header = 20;
@@ -130,7 +132,8 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   switch_->ForgetConnections(addresses, links::Connections::kUdp);
 }
 
-// Confirms a withdrawal only after the rules are updated: the other node then stops the task.
+// If another node has withdrawn a task, confirm only after the rules are updated, because that node
+// stops the task once all nodes have confirmed.
 void Overlay::OnSpread(std::uint64_t id) {
   auto confirm = [this, id] {
     if (exchange_) exchange_->ConfirmSpread(id);
@@ -191,7 +194,7 @@ bool Overlay::HasIngressAddress(const Task& task) const {
          !ingress->second.peers.IsOutranked(task.plan.ingress->address, "", members_);
 }
 
-// Tells the kernel where the address of a record lives, after the record has come or gone.
+// Tells the kernel which node has the address of `changed`, after its record was added or removed.
 void Overlay::Route(const Network& network, const RemotePeer& changed) {
   if (!network.installed) return;
   const auto owner = network.peers.Owner(changed.address, members_);
@@ -208,7 +211,8 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.outranked = network.peers.IsOutranked(endpoint.address, endpoint.member, members_);
   withdrawn_ |= !endpoint.ready;
   if (!network.network.ingress) names_.Set(endpoint);
-  // The name now resolves to the virtual IP. Without rules, a connection would hang or be refused.
+  // The name resolves to the virtual IP from now on. If the IP has no rules or no task yet, the
+  // update is urgent: a connection would hang or be refused.
   const auto known = network.virtual_ips.find(endpoint.virtual_ip);
   const bool new_virtual_ip =
       !network.network.ingress && !endpoint.virtual_ip.empty() &&
@@ -349,7 +353,8 @@ void Overlay::ApplyVirtualIps(Network& network) {
   }
 }
 
-// Returns the other nodes with their own ingress addresses, which are those that no task has.
+// Returns the other nodes, each with its ingress address. An address on the ingress network counts
+// as a node's if no task has it.
 std::vector<ReachPeer> Overlay::OtherNodes(const Network& ingress) const {
   std::set<std::string> tasks;
   for (const auto& [id, endpoint] : ingress.endpoints) {

@@ -11,7 +11,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// A node that starts, or whose only peer restarts, is alone for some seconds.
+// A node reports that it is alone only after this time without an answer. Shorter gaps are normal
+// when it starts, or when its only peer restarts.
 constexpr Duration kAloneAfter = std::chrono::seconds(15);
 // After a restart, it takes some seconds until nodes whose swarmd is stopped appear as peers.
 constexpr Duration kPeersKnownAfter = std::chrono::seconds(10);
@@ -124,8 +125,8 @@ bool Overlay::NoteWhetherAlone() {
   const auto is_other = [this](const std::string& manager) { return manager != address_; };
   const bool expects_others = exchange_ && (std::ranges::any_of(managers_, is_other) ||
                                             (reach_ && !reach_->peers().empty()));
-  // Gossip probes a member every second. A node that hears nobody is slow to declare the others
-  // dead.
+  // Gossip probes a member every second. Use the time of the last answer, because a node that hears
+  // nobody is slow to declare the others dead.
   if (!expects_others || heard_at_ == SteadyTime()) heard_at_ = now;
   const bool alone = now - heard_at_ >= kAloneAfter;
   parts_.describe(network_report::kAloneLabel,

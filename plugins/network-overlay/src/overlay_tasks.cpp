@@ -15,8 +15,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// An update stops the next old task as soon as a new task runs, and all nodes must know the new
-// task first.
+// The delay before a task is withdrawn. An update stops an old task as soon as its successor runs,
+// and all nodes must learn of the successor first.
 constexpr Duration kSuccessorSpreads = std::chrono::milliseconds(500);
 // Nodes confirm a withdrawal once they have updated their rules. This timeout is for dead nodes.
 constexpr Duration kSpreadAtEnd = std::chrono::seconds(10);
@@ -30,7 +30,8 @@ constexpr Duration kConnectSlice = std::chrono::milliseconds(50);
 // Record IDs have 64 hexadecimal digits, like Docker's keys.
 constexpr std::size_t kRecordIdBytes = 32;
 
-// Tasks that query name servers directly need the servers behind the stub of systemd-resolved.
+// Returns the host's resolv.conf. With `behind_stub`, the stub of systemd-resolved is replaced by
+// its upstream servers, for tasks that query name servers directly.
 std::string HostResolvConf(FileSystem& files, bool behind_stub) {
   const auto own = ReadFile(files, "/etc/resolv.conf");
   if (!own.ok()) return "";
@@ -84,7 +85,8 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
     return done(Status(Code::kNotFound,
                        "task " + id + " has no network namespace at " + request.network_namespace));
   }
-  // A task keeps its first version, because engines misunderstand a record that changes.
+  // Keep the version that the task had at its first Connect. It is part of the peer record, and
+  // Docker Engines mishandle a record that changes.
   if (!tasks_.contains(id)) {
     const std::uint64_t version = request.task.meta().version().index();
     if (Status taken = TakeAddresses(*plan, version); !taken.ok()) return done(std::move(taken));
@@ -119,7 +121,8 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
 }
 
 // Managers reassign the addresses of a node that is down. The node's old tasks may still be
-// stopping when it gets a new task with such an address.
+// stopping when it gets a new task with such an address. The task with the higher version wins:
+// earlier tasks are disconnected, and a later task makes this call fail.
 Status Overlay::TakeAddresses(const TaskPlan& plan, std::uint64_t version) {
   std::vector<std::string> earlier;
   for (const auto& [id, other] : tasks_) {
@@ -280,7 +283,8 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   }
   if (plan.needs_name_server) out.resolv_conf = "nameserver " + switch_->gateway_address() + "\n";
   out.resolv_conf += plan.resolv_conf;
-  // Only a new task fails here. A running task has its file, and keeps its networks on a full disk.
+  // A failed save is an error only for a new task. A running task already has its file, and must
+  // keep its networks even if the disk is full.
   if (Status saved = Save(task); !saved.ok() && starting && !task.restored) return saved;
   return out;
 }
@@ -326,8 +330,9 @@ Status Overlay::Save(Task& task) {
 Status Overlay::SetTaskRules(const Task& task, bool starting) {
   if (!task.plan.OnOverlay()) return Status::Ok();
   std::vector<VirtualIp> virtual_ips;
-  // A script is slow if services have many tasks. So a starting task gets them as element changes
-  // afterwards: only a running program needs all rules in one step.
+  // An nft script is slow if services have many tasks. So a starting task gets a script with empty
+  // virtual IPs, and their tasks follow as element changes. Only a running task needs all rules in
+  // one atomic step.
   links::ElementChanges rest;
   for (const PlannedNetwork& planned : task.plan.networks) {
     for (const auto& [address, virtual_ip] : networks_.at(planned.network.id).virtual_ips) {
@@ -405,7 +410,8 @@ void Overlay::SetReady(Task& task, bool ready, bool starting) {
   if (task.plan.ingress) set(*task.plan.ingress);
   unsent_.erase(task.plan.task_id);
   if (exchange_ && (ready || starting)) {
-    // Other nodes send connections as soon as they know the task, so the local rules come first.
+    // Other nodes send connections as soon as they know the task, so send the records only after
+    // the local rules are updated.
     unsent_[task.plan.task_id] = std::move(records);
   } else if (exchange_) {
     for (gossip::Record& record : records) exchange_->Put(std::move(record));
@@ -426,8 +432,8 @@ void Overlay::Announce(const std::string& task_id) {
     return;
   }
   if (found->second.saved.announced()) return;
-  // End the catch-up only if a manager was reached. Otherwise the new rules would lack the tasks of
-  // all other nodes.
+  // End the catch-up (see `catching_up_`) only if a manager was reached. Otherwise the new rules
+  // would lack the tasks of all other nodes.
   if (caught_up_) EndCatchingUp();
   SetReady(found->second, true);
   if (!follows_compose_) return;

@@ -95,7 +95,8 @@ Status OverlayUnit::Begin() {
                      },
                      [this](const std::string& address) { OnNotice(address); }});
   overlay_->CheckKernelEncrypts();
-  // The node registers before a manager tells it its address. Until then, consider all addresses.
+  // The node registers before a manager tells it its address. Until then, test the gossip port at
+  // all addresses.
   if (options_.optional)
     overlay_->DecideOffer(options_.address.empty() ? "0.0.0.0" : options_.address);
   return Status::Ok();

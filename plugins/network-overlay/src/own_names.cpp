@@ -43,8 +43,9 @@ std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting) {
   std::vector<OwnName> out;
   for (const PlannedNetwork& planned : plan.networks) {
     const Endpoint& self = planned.endpoint;
-    // Without a health check the task is ready at once, so chance would decide whether its first
-    // lookup gets the virtual IP.
+    // Without a health check the task is ready at once, so it gets no own names for its start.
+    // Otherwise timing would decide whether its first lookup returns its own address or the virtual
+    // IP.
     const bool awaits_readiness = starting && (has_check || self.virtual_ip.empty());
     const bool may_be_alone = !plan.stack.empty() && self.name.starts_with(self.service + ".1.");
     std::vector<std::string> addresses = {self.address};

@@ -13,10 +13,12 @@ namespace swarm::network_overlay {
 // Services are often named after their program or user, so the word alone says nothing.
 bool NamesHost(std::string_view command, std::string_view name);
 
-// Returns the service's names that the task's health check calls. While the task is `starting`, the
-// other names are included too, because the check may be a script. Without a virtual IP, those are
-// only a last resort, because new tasks use them to find their peers. The only task of a stack's
-// service has the names all the time, as in Compose, so that a server can listen on its name.
+// Returns those names of the task's service that resolve to the task itself. These are always the
+// names that its health check uses as a host. While the task is `starting`, all other names are
+// included too, because the check may be a script. If the service has no virtual IP, they are
+// marked `last_resort`, because new tasks use them to find their peers. The task in slot 1 of a
+// stack's service always has all names as `last_resort`, so that a single server can listen on its
+// service's name, as in Compose.
 std::vector<OwnName> OwnNamesOf(const TaskPlan& plan, bool starting);
 
 }  // namespace swarm::network_overlay

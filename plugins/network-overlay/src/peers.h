@@ -23,11 +23,12 @@ class Peers {
   void Set(const std::string& id, std::string member, const RemotePeer& peer);
   // Returns the content of the removed record.
   std::optional<RemotePeer> Remove(const std::string& id);
-  // Whether no other node claims anything.
+  // Whether no other node claims any address.
   bool empty() const;
 
-  // Returns where the packets for an address go. A live member wins, then the later task, then the
-  // later claim. Returns nothing if the packets go to no other node.
+  // Returns where the packets for an address go. Of several claims, a live member's is preferred,
+  // then that with the higher task version, then the most recent. Returns nothing if the packets go
+  // to no other node.
   std::optional<RemotePeer> Owner(const std::string& address, const Members& members) const;
   // Returns the owner of every address.
   std::vector<RemotePeer> Owners(const Members& members) const;
@@ -37,7 +38,7 @@ class Peers {
   bool IsOutranked(const std::string& address, const std::string& member,
                    const Members& members) const;
   std::vector<RemotePeer> ClaimsOf(const std::string& address) const;
-  // Returns the addresses with several claims.
+  // Returns the addresses with several claims. Unlike Disputes, this also counts dead members.
   std::vector<std::string> Contested() const;
 
  private:

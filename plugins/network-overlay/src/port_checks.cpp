@@ -10,10 +10,12 @@ constexpr std::size_t kMostPorts = 16;
 constexpr Duration kSynPatience = std::chrono::seconds(2);
 constexpr Duration kSynAgainIfGood = std::chrono::seconds(10);
 constexpr Duration kSynAgainIfNot = std::chrono::seconds(2);
-// This many losses take about 15 seconds. By then the other node has learnt of a new port, or is
-// known to be down.
+// This many lost SYNs in a row are a fault. They take about 15 seconds. By then the other node has
+// learnt of a new port, or is known to be down.
 constexpr int kLostSyns = 5;
 
+// Returns the nodes that follow `own` in the ring of addresses, up to and including the next
+// swarmd.
 std::vector<std::string> NodesBehind(const std::string& own, std::vector<ReachPeer> peers) {
   std::ranges::sort(peers, [&own](const ReachPeer& a, const ReachPeer& b) {
     return (a.node < own) == (b.node < own) ? a.node < b.node : b.node < own;

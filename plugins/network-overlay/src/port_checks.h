@@ -62,7 +62,7 @@ class PortChecks {
   bool ForwardingFails() const;
   // Whether every check has finished at least once.
   bool Complete() const;
-  // Whether such a check has ever had a result.
+  // Whether a check of that kind has ever succeeded or found a fault.
   bool tried_forwarding() const { return tried_forwarding_; }
   bool tried_ports() const { return tried_ports_; }
 
@@ -75,7 +75,7 @@ class PortChecks {
     std::unique_ptr<SynProbe> probe;
     std::unique_ptr<SynProbe> control;
     Verdict verdict;
-    bool ended = false;
+    bool ended = false;  // the check has finished at least once
   };
 
   void Begin(const Key& key, Check& check);

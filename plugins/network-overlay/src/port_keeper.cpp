@@ -45,8 +45,9 @@ bool BindToIpv6(int socket, const std::string& address, std::uint16_t port) {
   return bind(socket, reinterpret_cast<const sockaddr*>(&own), sizeof own) == 0;
 }
 
-// Connections that an earlier server has closed keep their port for a minute. SO_REUSEADDR gets
-// past them, but would let other programs bind the port too, so only the second attempt sets it.
+// Connections that an earlier server has closed keep their port for a minute. SO_REUSEADDR allows
+// the bind despite them, but would let other programs bind the port too, so only the second attempt
+// sets it.
 bool BindBesideClosed(int socket, Protocol protocol, const std::string& address,
                       std::uint16_t port) {
   const auto bind_to = IsIpv6(address) ? BindToIpv6 : BindTo;

@@ -1,10 +1,10 @@
 // Reserves this host's published ports, so that no other program takes them. Connections never
-// reach these sockets, because the rules translate them first. Traffic that gets past the rules is
-// refused instead of hanging: connections to other addresses if the port is published at one
-// address only, and UDP over IPv6 to tasks without IPv6.
+// reach these sockets, because the nftables rules translate them first. Traffic that gets past the
+// rules is refused instead of hanging: connections to other addresses if the port is published at
+// one address only, and UDP over IPv6 to tasks without IPv6.
 //
 // The sockets take at most half of the process's limit on open files. Further ports are only tested
-// for being free. The rules serve them all the same, but Ipv6Relay does not.
+// for being free. The nftables rules still serve such ports, but Ipv6Relay does not.
 #pragma once
 
 #include <cstddef>

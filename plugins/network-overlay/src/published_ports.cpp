@@ -67,8 +67,9 @@ void PublishedPorts::TakeAll(const std::string& uplink, std::vector<PublishedSer
     }
     return true;
   });
-  // The switch knows a port only by its number. A task may still announce a mesh port that its
-  // service has freed, and must not be reached through the published port that has the number now.
+  // Drop a domain's mesh port if a published port has the same number, because the switch cannot
+  // tell them apart. This happens while a task's record still lists a mesh port that its service
+  // has freed.
   std::erase_if(services, [&wanted](const PublishedService& service) {
     return service.internal && wanted.contains({service.protocol, service.published});
   });

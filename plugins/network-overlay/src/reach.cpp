@@ -21,7 +21,8 @@ constexpr Duration kBetweenNodes = milliseconds(500);
 constexpr Duration kPatience = seconds(2);
 constexpr Duration kAgainIfSettled = seconds(5);
 constexpr Duration kAgainIfTurning = seconds(1);
-// This many losses take about 15 seconds. By then gossip has noticed a machine that is off.
+// This many unanswered rounds in a row are a fault. They take about 15 seconds. By then gossip has
+// noticed a machine that is off.
 constexpr int kLostEchoes = 5;
 // The threshold for failures reported through Tell. Nodes are tried in turn, so reaching it takes
 // longer in a large cluster.
@@ -167,7 +168,7 @@ void Reach::Judge(Peer& peer) {
   peer.tunnel.Add(peer.answered, kLostEchoes);
   // If no echo arrives at all, the size is not the cause.
   if (largest != 0) peer.search.Add(largest);
-  // Routers have answered the probe by now.
+  // By now, routers have reported their MTU in reply to HostRoutes::Probe.
   ReadRoute(peer);
   if (largest != 0 && peer.search.busy()) {
     // Probe this node first, because large packets are lost until the search ends.
@@ -186,8 +187,9 @@ void Reach::ReadRoute(Peer& peer) {
 
 void Reach::AskNext() {
   const SteadyTime now = clock_.SteadyNow();
-  // In a large cluster, an undecided verdict must not wait for a whole round. Nor must a lost node
-  // that answers, because its routes stay only as long as its answers are seen.
+  // In a large cluster, probing all nodes takes long, so two kinds of nodes go first: those whose
+  // last result contradicts their verdict, and those that answer although gossip suspects them or
+  // has declared them dead. The routes to the latter are kept only while their answers are seen.
   const auto rank = [](const Peer& peer) {
     const bool is_open = peer.tunnel.fault() ? peer.answered : !peer.tunnel.good();
     return std::pair(!is_open && !((peer.known.lost || peer.known.doubtful) && peer.answered),

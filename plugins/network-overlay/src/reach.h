@@ -2,7 +2,8 @@
 // the nodes that it does not reach. It also finds how large the packets between the nodes may be.
 //
 // It sends echo requests through the tunnels to the other nodes' ingress addresses. Docker Engines
-// answer them too. Other components report on other ports. A few lost packets are no fault.
+// answer them too. Results for the gossip ports come from the caller, through Tell. A few lost
+// packets are no fault.
 #pragma once
 
 #include <cstddef>
@@ -75,7 +76,7 @@ class Reach {
   // Sizes of packets between the nodes, including the tunnel's headers. 0 means unknown.
   struct Sizes {
     int limit = 0;          // the size that tasks must not exceed
-    int answered = 0;       // the largest size that all reachable nodes have answered
+    int answered = 0;       // the largest echo that all reachable nodes have answered
     bool complete = false;  // there are other nodes, and each has a size or a fault
   };
   Sizes Measured() const;

@@ -10,7 +10,8 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr std::size_t kMostSlots = 32768;
-// More than half of the slots have a task, so at most one connection in 4,096 is left for slot 0.
+// How often a connection draws a slot. More than half of the slots have a task, so at most one
+// connection in 4,096 misses every time and falls back to slot 0.
 constexpr int kDraws = 12;
 
 // Emits one command for all elements of a set, because each command is slow.

@@ -39,9 +39,9 @@ Table TableOf(const Uplink& uplink);
 // FIN. Until then it is in CLOSE_WAIT, which gets an hour instead of a minute. A longer timeout
 // would keep too many clients that never close.
 //
-// With the policy `chosen`, an unanswered SYN expires before the client retries, which it does
-// after a second. So the client gets another task if a node has just died. Set only one of the
-// policies for a connection: kernels differ in which policy wins.
+// With the timeout policy `chosen`, the entry of an unanswered SYN expires before the client
+// retries, which it does after a second. So the client gets another task if a node has just died.
+// Set only one of the policies for a connection: kernels differ in which policy wins.
 inline constexpr std::string_view kTimeouts = R"(
   ct timeout closed { protocol tcp; policy = { close_wait : 3600, close : 2 }; }
   ct timeout chosen { protocol tcp; policy = { syn_sent : 1, close_wait : 3600, close : 2 }; }
@@ -77,8 +77,9 @@ class Elements {
 //
 // Numbers are drawn below the next power of two, so that the chains are the same for any number of
 // tasks, and a task that comes or goes changes only elements. A connection that draws an empty slot
-// draws again, and takes slot 0 in the end. `match` selects the connections to balance. `key` is
-// the key of the map "choices", which leads to a DrawingChain.
+// draws again, and takes slot 0 if all of its draws miss. `match` selects the connections to
+// balance. `key` is the key of the map "choices", whose values are jumps to the chain that
+// DrawingChain names.
 std::string ChoosingChains(std::string_view match, std::string_view key);
 std::string DrawingChain(std::size_t tasks);
 

@@ -32,14 +32,15 @@ class SavedTasks {
   // Removes the files of all other tasks, and those that a failed write has left.
   void Retain(const std::set<std::string>& task_ids);
 
-  // Returns the interface that has this node's address for `purpose`, or had it last, or "". `now`
-  // is the interface that has the address at present, or empty.
+  // Remembers which interface has `address`, separately for each `purpose`. `now` is the interface
+  // that has it at present, or empty. Returns `now`, or else the interface that had it last, or "".
   std::string LastInterface(const std::string& purpose, const std::string& address,
                             const std::string& now);
 
   // Returns the last result of NameFor, even from an earlier run, or "".
   std::string LastName();
-  // Returns this node's gossip name at `address`, or `fresh` if it had none there.
+  // Returns this node's saved gossip name at `address`. If it had none there, saves and returns
+  // `fresh`.
   Result<std::string> NameFor(const std::string& address, const std::string& fresh);
 
   // Like NameFor, for the ID of this node's records on the ingress network. The ID has to outlive a
@@ -70,8 +71,8 @@ class SavedTasks {
 // Returns the inode, which distinguishes a namespace from a later namespace at the same path, or 0
 // if the path does not exist.
 std::uint64_t InodeOf(const std::string& path);
-// Whether the process or the file of that path is gone. A process is not gone if only its first
-// thread has exited, or if it has entered another namespace.
+// Whether a namespace's path no longer exists, because its process or its file is gone. A process
+// is not gone if only its first thread has exited, or if it has entered another namespace.
 bool IsGone(const std::string& path);
 
 }  // namespace swarm::network_overlay

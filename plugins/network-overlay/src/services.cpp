@@ -40,8 +40,8 @@ void KeepSlots(const std::vector<Task>& known, std::span<Task> tasks, Address ad
   }
 }
 
-// The old and the new task of an update count as one replica. Of several tasks with the same
-// address, the first wins.
+// Fills in VirtualIp::callers for the services that have a single replica. The old and the new task
+// of an update count as one replica. Of several tasks with the same address, the first wins.
 void AddCallers(const std::vector<const Endpoint*>& tasks, std::map<std::string, VirtualIp>& out) {
   if (std::ranges::none_of(tasks, &Endpoint::calls_as_service)) return;
   // A task's name is SERVICE.SLOT.ID.

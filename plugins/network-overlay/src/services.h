@@ -16,9 +16,9 @@ using Endpoints = std::map<std::string, Endpoint>;  // by id
 // without tasks, so that clients are refused instead of waiting, unless its address has a new
 // owner.
 //
-// Here and for ports, tasks keep the slots that they have in `known` as far as they can, so that
-// one task changes two slots at most. Tasks of unreachable nodes are used if there is no other
-// task, because they keep running if only swarmd is down.
+// Here and for ports, tasks keep their positions (slots) in the task lists of `known` where
+// possible, so that adding or removing a task changes two slots at most. Tasks of unreachable nodes
+// are used if there is no other task, because they keep running if only swarmd is down.
 //
 // `local` has the tasks of this node, which may call other tasks before they are announced.
 std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
@@ -26,8 +26,8 @@ std::map<std::string, VirtualIp> VirtualIpsOf(const Endpoints& endpoints,
                                               std::vector<const Endpoint*> local = {});
 
 // Returns the IDs of lost endpoints whose address now belongs to a live endpoint. That happens when
-// a node's address changes. Such an endpoint must go, or it would be used after its task has
-// exited.
+// a node's address changes. Such an endpoint must be removed, or it would be used after its task
+// has exited.
 std::vector<std::string> Superseded(const Endpoints& endpoints);
 
 // Maps the ingress addresses of this node's tasks to their addresses at the gateway.

@@ -11,9 +11,10 @@ namespace swarm::network_overlay {
 // Threading: one user at a time.
 class Shares {
  public:
+  // `all` is the limit for all tasks together, and `of_each` the limit for one task.
   Shares(std::size_t all, std::size_t of_each);
 
-  // Returns a token, or null if `task` is at its limit. The slot is freed when the token's last
+  // Returns a token, or null if either limit is reached. The slot is freed when the token's last
   // copy is destroyed, which may be after this object.
   std::shared_ptr<void> Take(const std::string& task);
 

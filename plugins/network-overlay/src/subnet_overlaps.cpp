@@ -10,8 +10,9 @@ namespace {
 // The text is a label of the node, so it has to stay short.
 constexpr std::size_t kMostOverlapsNamed = 3;
 
-// VPNs write their default route as 0.0.0.0/1 and 128.0.0.0/1. Many machines have a route for all
-// link-local addresses, whether or not anybody uses them.
+// Whether the route is too general to count as an overlap. VPNs write their default route as
+// 0.0.0.0/1 and 128.0.0.0/1. Many machines have a route for all link-local addresses, whether or
+// not anybody uses them.
 bool IsCatchAll(const links::Route& route) {
   return route.to.bits < 8 || route.to == base::IpPrefix(0xa9fe0000, 16);
 }

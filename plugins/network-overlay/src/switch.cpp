@@ -18,6 +18,7 @@
 namespace swarm::network_overlay {
 namespace {
 
+// How long the kernel may take to remove the namespace of an earlier switch.
 constexpr std::chrono::seconds kNamespaceEnds{3};
 
 }  // namespace
@@ -184,7 +185,7 @@ void KernelSwitch::SetTunnelAddress(const std::string& address,
 Status KernelSwitch::Maintain() {
   if (!open()) return NotOpen();
   const Status started = StartHelper(kernel_->inside);
-  // Check that the guard's table still exists: reloading a firewall removes all tables.
+  // Check that the table of TunnelGuard still exists: reloading a firewall removes all tables.
   if (!guard_.tunnel_ids.empty() && !RulesOnHost("list chain " + guard_.Table() + " arriving").ok())
     guard_rules_.clear();
   SWARM_RETURN_IF_ERROR(GuardTunnels());
@@ -202,7 +203,8 @@ Status KernelSwitch::Maintain() {
   if (advice != advice_ && !advice.empty()) log_.Warn(advice);
   advice_ = std::move(advice);
   SWARM_RETURN_IF_ERROR(RepairUplink(*kernel_, name(), ends_, uses_ipv6_));
-  // Look again: the kernel may have removed a dead switch's uplink after this switch was opened.
+  // Look for orphans again: the kernel may have removed a dead switch's uplink after this switch
+  // was opened.
   return RemoveOrphans();
 }
 

@@ -151,14 +151,16 @@ class Switch {
   virtual Status SetPathMtu(int bytes) = 0;
   virtual int PathMtu() const = 0;
 
-  // The tunnel port accepts packets only from these addresses and from the nodes of peers.
+  // The tunnel port accepts packets only from admitted addresses. AdmitMember and SetPeer each add
+  // one, and AdmitOnly replaces all.
   virtual void AdmitMember(const std::string& address) = 0;
   virtual Status AdmitOnly(const std::set<std::string>& addresses) = 0;
 
   // Sets whether all networks are encrypted. This may be called before Open. Afterwards each
   // network and its peers must be set again.
   virtual Status EncryptAll(bool all) = 0;
-  // Replaces the keys of encrypted networks. Their packets are dropped until the first call.
+  // Replaces the keys of encrypted networks. Until the first call, the packets of such networks are
+  // dropped.
   virtual Status SetKeys(const std::vector<TunnelKey>& keys) = 0;
 
   // Connects a task, and adopts the interfaces that exist already. Returns the task's address at
@@ -166,7 +168,7 @@ class Switch {
   virtual Result<std::string> Plug(const TaskPlug& plug) = 0;
   // Unplugging many tasks takes hardly longer than unplugging one.
   virtual void Unplug(const std::vector<std::string>& task_ids) = 0;
-  // Tasks that an earlier run has plugged in.
+  // Returns the IDs of all connected tasks, including those that an earlier run has plugged in.
   virtual std::vector<std::string> Plugged() const = 0;
 
   // Makes the switch answer for a task's address on the ingress network.

@@ -11,7 +11,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// The keys of the map that HoldAddress writes, in the calling thread's namespace.
+// Returns the MACs in the nftables map `held`, which HoldAddress writes. Call it in the switch's
+// namespace.
 std::set<std::string> HeldMacs() {
   constexpr std::size_t kMacLength = 17;
   constexpr std::string_view kAfterKey = " : 02:";

@@ -174,8 +174,8 @@ Status SwitchEncryption::Apply(bool remove_others) {
     if (const int error = exists ? 0 : security_->Set(policy); error != 0) return Refused(error);
     std::erase_if(old_policies, [&](const links::SecurityPolicy& old) {
       if (old.to != policy.to || old.kind != policy.kind) return false;
-      // If both policies select the same packets, the new one has replaced the old, so remove
-      // nothing.
+      // If both policies select the same packets, the new policy has already replaced the old one.
+      // Otherwise remove the old one.
       if (old.mark != policy.mark || old.from != policy.from) security_->Remove(old);
       return true;
     });

@@ -1,8 +1,8 @@
 // Encrypted networks: their tunnels to other nodes go through IPsec, as with Docker Engines. The
 // states and policies belong to the host's namespace, where the tunnels begin.
 //
-// With the cluster's setting, all tunnels go through IPsec. Then the policies need no marks from
-// nftables, and ESP is encapsulated in UDP, which every provider and NAT passes.
+// If encryption is on for the whole cluster, all tunnels go through IPsec. Then the policies need
+// no marks from nftables, and ESP is encapsulated in UDP, which every provider and NAT passes.
 #pragma once
 
 #include <cstdint>
@@ -36,7 +36,8 @@ class SwitchEncryption {
   Status Possible(const links::NetworkNamespace& inside) const;
   Status SetKeys(std::vector<TunnelKey> keys);
   Status EncryptAll(bool all);
-  // Sets the IDs of a network's tunnels. If empty, only the cluster's setting encrypts the network.
+  // Sets the IDs of a network's tunnels. If `tunnels` is empty, the network is encrypted only after
+  // EncryptAll(true).
   void SetNetwork(const std::string& network, std::set<std::uint32_t> tunnels);
   Status RemoveNetwork(std::string_view network);
   // These two set the other nodes of a network. AddNode must be called before packets can go to a

@@ -16,8 +16,8 @@ struct SwitchKernel {
   links::NetworkNamespace inside;
   links::Links host_links;
   links::Links links;  // of the namespace `inside`
-  // How long tunnels of an earlier switch may still be in the way, because the kernel removes a
-  // namespace only after its last user has gone.
+  // How much longer to retry if a tunnel's ID is taken. The tunnels of an earlier switch keep their
+  // IDs until the kernel has removed its namespace.
   std::chrono::milliseconds patience{};
 
   static Result<SwitchKernel> Open(links::NetworkNamespace host, links::NetworkNamespace inside) {

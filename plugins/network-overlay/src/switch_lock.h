@@ -13,14 +13,15 @@ namespace swarm::network_overlay {
 // While the folder has this file, the switch leads published ports to tasks of other nodes.
 inline constexpr const char* kIngressPortsFile = "ports";
 
-// This descriptor of swarm-switch is a file in memory, in which swarmd keeps a GossipSnapshot.
+// swarm-switch holds a memfd under this descriptor number. swarmd keeps a GossipSnapshot in it.
 inline constexpr int kSnapshotDescriptor = 20;
 
 // Each part is one byte of the file: for swarmd, for swarm-switch, and for all swarm-names
 // processes.
 enum class LockPart : unsigned char { kOwner = 0, kHolder = 1, kNames = 2 };
 
-// swarm-switch locks the byte at this offset plus the port of its socket for ESP in UDP.
+// swarm-switch publishes the port of its socket for ESP in UDP by locking the byte at EspPortsAt
+// plus that port.
 inline constexpr off_t kPortRange = 65536;
 constexpr off_t EspPortsAt(bool ipv6) { return (ipv6 ? 2 : 1) * kPortRange; }
 

@@ -15,7 +15,8 @@
 namespace swarm::network_overlay {
 namespace {
 
-// The alias of this interface is the path MTU, so that the next run of swarmd knows it at once.
+// The path MTU is stored in the alias of this interface, so that the next run of swarmd knows it at
+// once.
 constexpr const char* kHasPathMtu = "lo";
 
 // A route needs no MTU if its interface's MTU is small enough.

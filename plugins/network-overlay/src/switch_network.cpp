@@ -40,8 +40,8 @@ Result<std::vector<SwitchNetwork::Segment>> ReadSegments(const OverlayNetwork& n
   return out;
 }
 
-// Returns the bridge's MAC. Routed packets carry it to other nodes, so it must differ from their
-// MACs. A bridge without its own address gets the prefix 02:43, which no task has.
+// Returns the bridge's MAC. Routed packets carry it to other nodes, so it must differ from the MACs
+// of their bridges. A bridge without its own address gets the prefix 02:43, which no task has.
 std::string BridgeMac(const OverlayNetwork& network, const std::string& switch_mac) {
   if (const auto own = ParsePrefix(network.node_address)) return links::MacOf(own->address);
   std::string mac = links::MacOf(static_cast<std::uint32_t>(HashOf(network.id + switch_mac)));

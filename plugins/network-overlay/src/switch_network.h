@@ -16,8 +16,8 @@ inline constexpr std::uint32_t kLastTunnelId = (1U << 24) - 1;
 
 class SwitchNetwork {
  public:
-  // Creates the missing parts of the network, and replaces the parts that differ. `local` is this
-  // node's address for tunnels if the host has it, and else the unspecified address of its family.
+  // Creates the missing parts of the network, and replaces the parts that differ. `local` is the
+  // tunnels' source address. If it is the unspecified address of its family, the kernel chooses.
   // Without tunnels, only local tasks reach each other.
   static Result<SwitchNetwork> Make(SwitchKernel& kernel, const OverlayNetwork& network,
                                     bool tunnels, const base::IpAddress& local, std::uint16_t port);

@@ -8,14 +8,16 @@
 
 namespace swarm::network_overlay {
 
-// Gives the cables the names that follow the engine's interfaces, and leaves the engine's default
-// route in place, as Docker does. Returns the IPv4 destinations of the engine's routes.
+// Numbers the veth pairs in `cables` after the engine's interfaces (eth1 follows eth0), and leaves
+// the engine's default route in place, as Docker does. Returns the IPv4 destinations of the
+// engine's routes.
 Result<std::vector<links::Prefix>> FitBesideOtherNetworks(SwitchKernel& kernel,
                                                           const links::NetworkNamespace& task,
                                                           std::vector<VethPair>& cables);
 
 // Returns a script that replaces a table of the switch. A task would answer some clients of its
-// published ports through the engine's networks, so those clients get the gateway's address.
+// published ports through the engine's networks, so the source address of those clients is
+// translated to the gateway's.
 std::string OtherNetworksRules(const std::vector<const PluggedTask*>& tasks);
 
 }  // namespace swarm::network_overlay

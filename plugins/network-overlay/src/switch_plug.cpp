@@ -15,7 +15,8 @@ Status About(const TaskPlug& plug, const std::string& what) {
   return {Code::kFailedPrecondition, "task " + plug.task_id + ": " + what};
 }
 
-// SCTP would not answer clients from the task's address at the gateway, which is link-local.
+// Turns off SCTP's address scoping. With it, SCTP would not answer clients from the task's address
+// at the gateway, which is link-local.
 Status AllowSctp() {
   // The first socket makes the kernel load the protocol, with its settings.
   if (!base::Fd(socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, IPPROTO_SCTP))) return Status::Ok();
@@ -210,7 +211,7 @@ void KernelSwitch::Unplug(const std::vector<std::string>& task_ids) {
   if (open() && !tasks.empty()) Forget(tasks);
 }
 
-// Removes all that is left of tasks.
+// Removes the tasks' veth pairs, rules and addresses.
 void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
   constexpr const char* kFailure = "Cannot disconnect a task";
   const auto gateway = kernel_->links.Find(kGateway);
@@ -218,7 +219,8 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
   std::string script;
   bool other_networks = false;
   for (const PluggedTask& task : tasks) {
-    // The networks of a task from an earlier run are unknown.
+    // A task of an earlier run has no `space`, and its networks are unknown. Assume that it has
+    // other networks.
     other_networks |= !task.space || !task.other_routes.empty();
     for (std::string& port : task.Ports()) ports.push_back(std::move(port));
     // Clean up the gateway bridge only. On a network's bridge, the entries stay valid for later

@@ -5,18 +5,21 @@
 namespace swarm::network_overlay {
 namespace {
 
-// A connection's mark says where replies go: back through the node with that address, or, with
-// kByUplink, through the uplink. kByUplink also means that the task must see this node as the
-// client. Packets carry a random number as their mark for a while, so no small number is free.
+// A connection's mark says where replies go. It is either the ingress address of the node that
+// passed the connection on, or kByUplink. With kByUplink, replies leave through the uplink, and the
+// task sees this node as the client. The value is large, because small marks are slot numbers while
+// a task is chosen.
 constexpr std::uint32_t kByUplink = 0xffffffff;
 // Marks the first packet of a client that another node has passed on, if the client's address is
-// also in a network of this node. The other node cannot know that, so this node translates it.
+// also in a network of this node. The other node cannot know that, so this node masquerades the
+// client's address.
 constexpr std::uint32_t kHiddenClient = 0xfffffffd;
 
 // The chain `arriving`: if the route back to a client does not lead through the uplink, the
-// client's address is also in a network of this node, so tasks could not answer it. The host's end
-// of the uplink means nothing to other nodes. Networks do not reach each other through the switch,
-// but the subnets of one network do. The untracked packets are IPv6 neighbour discovery.
+// client's address is also in a network of this node, so tasks could not answer it. Such clients
+// are masqueraded, and so is the host's end of the uplink, to which other nodes have no route.
+// Networks do not reach each other through the switch, but the subnets of one network do. The
+// untracked packets are IPv6 neighbour discovery.
 //
 // The chain `errors`: the ICMP error that a reply is too large for the tunnel has to reach the
 // task, and must not follow the reply's mark.

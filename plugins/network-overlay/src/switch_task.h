@@ -23,7 +23,7 @@ struct PluggedTask {
   // The remaining members are unknown until this run has plugged the task.
   bool ingress = false;
   bool standalone = false;
-  // in the task's namespace, ordered like `networks`
+  // The names of the interfaces in the task's namespace, ordered like `networks`.
   std::vector<std::string> interface_names = {};
   std::size_t way_out = 0;                       // index of the interface to the gateway
   std::vector<links::Prefix> other_routes = {};  // see FitBesideOtherNetworks

@@ -89,7 +89,8 @@ Status KernelSwitch::EncryptAll(bool all) {
   if (!encryption_) {
     SWARM_RETURN_IF_ERROR(RemoveOldEncryption());
   } else {
-    // Networks with the option `encrypted` need their marks before the other policies go.
+    // Networks with the option `encrypted` need their marking rules before the IPsec policies for
+    // all tunnels are removed.
     if (!all) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules(false)));
     SWARM_RETURN_IF_ERROR(encryption_->EncryptAll(all));
     if (all) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules(true)));
@@ -110,7 +111,8 @@ Status KernelSwitch::OpenEncryption() {
   return Status::Ok();
 }
 
-// The rules come before any peer is known, so no packet leaves the node in the clear.
+// The nftables rules are installed before any peer is known, so no packet leaves the node in the
+// clear.
 Status KernelSwitch::Encrypt(const OverlayNetwork& network) {
   SWARM_RETURN_IF_ERROR(OpenEncryption());
   std::set<std::uint32_t> tunnels;

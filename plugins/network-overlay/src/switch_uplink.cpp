@@ -77,8 +77,9 @@ Result<UplinkEnds> TakeAddresses(links::Links& host, int link, const std::string
 
 std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
   const std::string table = "table ip " + name + "_uplink";
-  // "guard": the host's end accepts replies to 127.0.0.1, for published ports, but nothing else may
-  // go there. "sizes": the path beyond the host may have a smaller MTU than the uplink.
+  // The chain `guard` drops packets for 127.0.0.0/8, which the host's end would otherwise accept:
+  // it has route_localnet, for the replies of published ports. The chain `sizes` clamps the TCP
+  // MSS, because the path beyond the host may have a smaller MTU than the uplink.
   return table + " {\n}\ndelete " + table + "\n" + table +
          " {\n"
          "  chain guard {\n"
@@ -105,12 +106,12 @@ std::string HostRulesFor(const std::string& name, const UplinkEnds& ends) {
          "}\n";
 }
 
-// Sets of a running switch keep their elements. A task in the set `inside` reaches nothing beyond
-// the gateway. The set `routed` has the bridges of networks with several subnets, between which the
-// switch forwards.
+// The script flushes the table instead of deleting it, so the sets of a running switch keep their
+// elements. A task in the set `inside` reaches nothing beyond the gateway. The set `routed` has the
+// bridges of networks with several subnets, between which the switch forwards.
 //
-// `prerouting`: the switch must not count as a hop. EC2 answers with a hop limit that just reaches
-// a container behind its machine.
+// `prerouting`: the switch must not count as a hop. EC2's metadata service answers with a hop limit
+// that just reaches a container behind the host.
 //
 // `to_machine`: as under Docker, the gateway address of a task's network leads to the machine.
 //
@@ -185,7 +186,7 @@ Status ApplyRules(const links::NetworkNamespace& space, const std::string& scrip
   return space.Inside([&] {
     const links::NftResult result = links::RunNft(script);
     if (result.ok) return Status::Ok();
-    // The first line says what is wrong, the second one shows the place.
+    // The first line of nft's output says what is wrong, and the second quotes the script.
     std::istringstream lines(result.output);
     std::string what;
     std::string place;
@@ -226,6 +227,7 @@ Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) 
   SWARM_RETURN_IF_ERROR(kernel.host_links.Remove(name));
   SWARM_RETURN_IF_ERROR(kernel.links.Remove(kUplink));
   // udev replaces a MAC that the kernel has chosen, and the switch would go on using the old one.
+  // So set the MAC explicitly.
   const std::string mac = links::MacOf(static_cast<std::uint32_t>(HashOf(name)));
   SWARM_RETURN_IF_ERROR(kernel.host_links.AddPair({.name = name, .mac = mac, .up = true},
                                                   {.name = kUplink, .space = &kernel.inside}));

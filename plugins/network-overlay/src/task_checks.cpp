@@ -8,8 +8,8 @@ namespace {
 
 constexpr Duration kTaskPatience = std::chrono::milliseconds(1500);
 constexpr Duration kShortestRound = std::chrono::seconds(5);
-// Each probe takes two seconds. A new task drops packets for closed ports during its first ten
-// seconds.
+// This many failed probes in a row are a fault. Each takes two seconds, so together they outlast a
+// new task's first ten seconds, in which it drops packets for closed ports.
 constexpr int kLostTaskProbes = 7;
 
 }  // namespace
@@ -30,8 +30,8 @@ void TaskChecks::Tick() {
     if (check.sent) Judge(entry.first, check, now);
     if (!check.sent && check.due <= now) due.push_back(&entry);
   }
-  // Probe doubtful tasks first, so that some verdicts come soon even if a thousand tasks fail at
-  // once.
+  // Probe first the tasks whose last results contradict their verdict, so that some verdicts come
+  // soon even if a thousand tasks fail at once.
   const auto last = due.begin() + std::min<std::ptrdiff_t>(std::ssize(due), kProbesPerTick);
   std::ranges::partial_sort(due, last, {}, [](const auto* entry) {
     return std::pair(-entry->second.doubts, entry->second.due);

@@ -48,8 +48,8 @@ class TaskChecks {
 
   // Returns the ports with a failing task, by TaskTarget::node. Lost nodes are left out.
   std::map<std::string, std::set<std::uint16_t>> FailingPorts() const;
-  // Returns the ports with an unreachable task on another node. A lost node's refusal counts too,
-  // because this node is not told when that node's tasks change.
+  // Returns the ports with an unreachable task on another node. If that node is lost, a refused
+  // connection counts too, because this node is not told when that node's tasks change.
   std::set<std::uint16_t> UnreachedPorts() const;
   // Whether domains have tasks, and none of them accepts a connection.
   bool AllDomainsFail() const;

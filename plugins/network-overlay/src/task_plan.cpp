@@ -220,7 +220,8 @@ std::string ResolvConf(const pb::ContainerSpec::DNSConfig& dns, bool on_overlay)
   return options.empty() ? out : out + "options " + options + "\n";
 }
 
-// The gateway stands for the predefined network `bridge`, but for no other.
+// Fails if the task has any network but the predefined `bridge`, whose job the switch's gateway
+// does.
 Status CheckOnlyBridge(const pb::Task& task) {
   for (const pb::NetworkAttachment& attachment : task.networks()) {
     const pb::NetworkSpec& spec = attachment.network().spec();
@@ -361,8 +362,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
     out.other_networks = true;
     out.outside |= !attachment.network().spec().internal();
   }
-  // As in Compose, outbound traffic uses eth0, so that interface has the task's hostname and its
-  // service's name.
+  // Move the network for outbound traffic to the front. As in Compose, that traffic then uses eth0,
+  // whose address is the one that the task's hostname and its service's name resolve to.
   if (const auto way_out = out.EgressNetwork(); way_out && IsOfProject(task)) {
     const auto network = out.networks.begin() + static_cast<std::ptrdiff_t>(*way_out);
     std::rotate(out.networks.begin(), network, network + 1);

@@ -31,11 +31,11 @@ struct TaskPlan {
   std::vector<std::string> name_servers;
   std::string resolv_conf;
   std::string health_command;  // truncated, and in lower case
-  // The name server at the gateway has to be added to `resolv_conf`, which names no other.
+  // Whether `resolv_conf` names no server, so that the name server at the gateway has to be added.
   bool needs_name_server = false;
-  bool outside = true;
-  bool ipv6 = false;  // one of the task's networks has IPv6
-  bool sctp = false;  // one of the task's ports uses SCTP
+  bool outside = true;  // see TaskPlug::outside
+  bool ipv6 = false;    // one of the task's networks has IPv6
+  bool sctp = false;    // one of the task's ports uses SCTP
   // Besides overlay networks, the task has networks that its executor connects, such as macvlan.
   bool other_networks = false;
   // The task is a standalone container. Its engine provides its outbound route and further names,

@@ -9,8 +9,8 @@ namespace {
 
 constexpr const char* kTaskTable = "swarm";
 
-// A packet that belongs to no connection would reach a program under the wrong address, and the
-// program's reply would reset the connection.
+// Drops TCP packets that belong to no connection. Such a packet would reach a program under the
+// wrong address, and the program's reply would reset the connection.
 constexpr std::string_view kConnections = R"(
   chain arriving {
     type filter hook prerouting priority mangle
@@ -43,8 +43,8 @@ constexpr std::string_view kStarting = R"(
 // own network within the task come through `for_others` and `refuse_others`. Packets from the
 // virtual IP's own network were balanced by an engine, with the network's option `dsr`.
 //
-// `from_callers` translates in the called task, because the old and the new task of an update could
-// not both send from the virtual IP.
+// `from_callers` replaces a caller's address by its virtual IP. It does so in the called task,
+// because the old and the new task of an update could not both send from the virtual IP.
 constexpr std::string_view kVirtualIps = R"(
   set virtual_ips {
     type ipv4_addr

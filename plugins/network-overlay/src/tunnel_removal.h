@@ -5,8 +5,8 @@
 
 namespace swarm::network_overlay {
 
-// The kernel removes tunnels later than their namespace. Meanwhile they would work without their
-// guard and their encryption, and would block their IDs for other switches.
+// The kernel removes tunnels later than their namespace. Meanwhile they would work without the
+// rules of TunnelGuard and without encryption, and would block their IDs for other switches.
 inline Status RemoveTunnels(links::Links& in_switch) {
   SWARM_ASSIGN_OR_RETURN(const auto all, in_switch.List());
   for (const links::Link& link : all) {

@@ -1,4 +1,4 @@
-// The rules at work, between real network namespaces.
+// Tests the nftables rules of balancing.h with real traffic between network namespaces.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -54,7 +54,8 @@ class BalancingNetworkTest : public testing::Test {
     return AskFrom(nodes_->Space(from), address, kPort, protocol, own);
   }
 
-  // How many of `count` connections each server got, with the client that it saw.
+  // Makes `count` connections, and counts them by "SERVER CLIENT", where CLIENT is the address that
+  // the server saw.
   static std::map<std::string, int> Spread(const std::string& from, const std::string& address,
                                            int count) {
     std::map<std::string, int> spread;
@@ -266,7 +267,7 @@ TEST_F(BalancingNetworkTest, AVirtualIpLeadsToAllTasks) {
   nodes_->Balance("a", {});
   EXPECT_EQ(ask(Protocol::kTcp), kRefused);
   EXPECT_EQ(ask(Protocol::kUdp).error, EPERM)
-      << "the kernel's word where the caller's own rules refuse";
+      << "the kernel reports EPERM if the sender's own rules reject a packet";
   EXPECT_TRUE(Pings(nodes_->Space("a"), kVirtualIp));
 }
 

@@ -1,4 +1,4 @@
-// Scripts are read by nft itself, in a network namespace of their own.
+// Tests the scripts of balancing.h by loading them with nft, in a separate network namespace.
 #include <gtest/gtest.h>
 
 #include <algorithm>

@@ -37,8 +37,8 @@ class Nodes {
   // Applies a script in a namespace; fails the test if nft refuses it.
   void Apply(const std::string& name, const std::string& script);
 
-  // Publishes the port on both nodes, in place of what was published. `others` are tasks that are
-  // not ready.
+  // Publishes the port on both nodes, in place of what was published. `others` are further tasks,
+  // which are not ready.
   void Publish(const PublishedService& port, const std::vector<std::string>& ready,
                const std::vector<std::string>& others = {});
   void Unpublish();

@@ -113,8 +113,8 @@ class OverlayUnitTest : public HostsTest {
     unit_->Disconnect(id, [&] { gone.set_value(); });
     gone.get_future().get();
   }
-  // Blocks the plugin's loop while `calls` runs, as if it were busy, then waits until `count_down`
-  // has been called for each task.
+  // Blocks the plugin's loop while `calls` runs, so that the calls queue up. Then waits until the
+  // latch has been counted down `tasks` times.
   void Together(std::ptrdiff_t tasks, const std::function<void(std::latch&)>& calls) {
     std::latch held(1);
     std::latch released(1);
@@ -428,7 +428,7 @@ TEST_F(OverlayUnitTest, TasksWithPortsThatComeOrGoTogetherShareOneChangeOfRules)
   });
   EXPECT_EQ(TransactionsIn(hosts_->At(0)), before + 1);
   for (int i = 0; i <= kTasks; ++i) EXPECT_TRUE(AnswersAt(tasks_[i], 8080 + i)) << i;
-  // Such a task has no rules of its own.
+  // A task without overlay networks has no nftables rules in its namespace.
   EXPECT_EQ(TransactionsIn(tasks_.back().space), TransactionsIn(TestTask().space));
   Together(kTasks, [&](std::latch& answered) {
     for (int i = 1; i <= kTasks; ++i) {

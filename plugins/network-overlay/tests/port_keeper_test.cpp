@@ -134,7 +134,7 @@ TEST_F(PortKeeperTest, PortsLeaveHalfOfTheDescriptorsToOthers) {
     for (const std::uint16_t port : {std::uint16_t{1051}, std::uint16_t{1052}}) {
       EXPECT_TRUE(keeper.Take(Protocol::kTcp, port).ok());
     }
-    EXPECT_FALSE(Free(SOCK_STREAM, 1051)) << "it takes the place of 1001";
+    EXPECT_FALSE(Free(SOCK_STREAM, 1051)) << "1051 is reserved now that 1001 was released";
     EXPECT_TRUE(Free(SOCK_STREAM, 1052));
     close(holder);
   });

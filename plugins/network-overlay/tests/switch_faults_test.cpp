@@ -30,7 +30,8 @@ class SwitchFaultsTest : public HostsTest {
     ASSERT_TRUE(swarm::test::Eventually([&] { return HelperOf(name) == 0; }));
   }
 
-  // Starts a process that uses the switch. Returns after `steps` of its steps plus `milliseconds`.
+  // Forks a process that takes four steps: start, open the switch, set a network, plug a task.
+  // Returns `milliseconds` after it has finished `steps` of them.
   pid_t StartOwner(const std::string& name, std::uint32_t tunnel, int steps, int milliseconds) {
     int told[2];
     EXPECT_EQ(pipe2(told, O_CLOEXEC), 0);

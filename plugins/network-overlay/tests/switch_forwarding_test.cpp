@@ -1,4 +1,5 @@
-// What a host forwards once it has a switch, and what it is left with.
+// Tests what a host forwards while it has a switch, and that removing the switch restores the
+// host's settings.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

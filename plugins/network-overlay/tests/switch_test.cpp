@@ -177,7 +177,8 @@ TEST_F(SwitchTest, MendsTheEntriesOfPeers) {
   // The earlier owner's record is removed later, and must not remove the new owner's entries.
   node.RemovePeer("webid", first);
   EXPECT_EQ(*node.Repair("webid", {moved}), 0);
-  // A peer has two entries. Here one entry moves to another node and a peer is added, then both go.
+  // Each peer has two kernel entries. Moving one peer and adding another changes three entries, and
+  // removing both changes four.
   EXPECT_EQ(*node.Repair("webid", {first, other}), 3);
   EXPECT_EQ(*node.Repair("webid", {first, other}), 0);
   EXPECT_EQ(*node.Repair("webid", {}), 4);

@@ -60,8 +60,8 @@ void DiskWatch::Check() {
   }
   if (writes.begun || writes.slow > 0) Wake();
 
-  // A disk that is always this slow must not count as stalled at each write, because each change of
-  // a condition causes another write.
+  // The limit grows with the last write's duration. A disk that is always slow must not count as
+  // stalled at each write, because each change of a condition causes another write.
   const Duration limit = std::clamp(3 * writes.last, kStalledWrite, kWellAfter);
   const bool stalled = writes.begun && now - *writes.begun >= limit;
   if (stalled && !is_stalled_) {

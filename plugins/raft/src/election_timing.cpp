@@ -14,8 +14,9 @@ constexpr Duration kAskAgain = std::chrono::seconds(1);
 ElectionTiming::ElectionTiming(const MemberOptions& options, Logger log, std::shared_ptr<Loop> loop)
     : ticks_(options), log_(std::move(log)), loop_(std::move(loop)) {}
 
-// A new member may lack the entry with the profile, and the next leader may need its vote. It
-// cannot be a candidate before it is listed, so the fast timing does no harm in any group.
+// A member that its own log does not list yet uses the fast profile. It may lack the entry with the
+// group's profile, and the next leader may need its vote soon. It cannot be a candidate before it
+// is listed, so the fast timing does no harm in any group.
 Profile ElectionTiming::Followed() const { return listed_ ? profile_.profile : Profile::kFast; }
 
 Timing ElectionTiming::InForce() const {
@@ -71,8 +72,8 @@ void ElectionTiming::Hurry(bool hurry, Index since) {
   });
 }
 
-// The group's profile may be fast although the leader is not, if foreign managers took the group
-// over or somebody changed its label.
+// Asks the leader whether it is a foreign manager. That is possible even under the fast profile, if
+// foreign managers took the group over or somebody changed the cluster's timing label.
 void ElectionTiming::CheckLeader() {
   next_check_.reset();
   if (core_ == nullptr || Followed() != Profile::kFast) return;

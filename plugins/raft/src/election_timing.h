@@ -1,5 +1,6 @@
-// The election timing of this member. It follows the group's profile, unless the leader is a
-// foreign manager, such as a Docker Engine, whose heartbeats are too rare for the fast profile.
+// The election timing of this member. It follows the group's profile (fast or compatible, see
+// profile.h), unless the leader is a foreign manager, such as a Docker Engine, whose heartbeats are
+// too rare for the fast profile.
 //
 // Threading: [loop], the driver's, unless a tag says otherwise.
 #pragma once
@@ -32,9 +33,11 @@ class ElectionTiming {
   // The log entry or snapshot `since` has set this profile.
   void SetProfile(Profile profile, Index since);
 
-  // [any] `applied` was read before the call, so the answer is at least as new.
+  // [any] Returns the profile. Read the index `applied` before the call, so that the profile is at
+  // least as new as that index.
   ProfileStatus Status(Index applied) const;
-  // [any] See Driver::Hurry.
+  // [any] Sets whether this member, as the leader, sends heartbeats at the fast profile's rate
+  // under either profile. Does nothing unless the current profile was set at index `since`.
   void Hurry(bool hurry, Index since);
 
  private:

@@ -10,7 +10,8 @@
 namespace swarm::raft {
 namespace {
 
-// In every release, the leader keeps this call open until its first message, which is never sent.
+// In every release, the leader keeps this call open until the caller sends a message. LeaderWatch
+// never sends one.
 constexpr char kWatchedCall[] = "/docker.swarmkit.v1.Raft/StreamRaftMessage";
 constexpr Duration kWatchCheckTimeout = std::chrono::seconds(2);
 // The minimum time between two successful connections.

@@ -45,7 +45,7 @@ class LeaderWatch {
   Term term_;
   std::int64_t failures_ = 0;   // consecutive failed connections
   int suspicions_ = 0;          // in this term, since a connection last worked
-  std::uint64_t closings_ = 0;  // identifies stale answers of earlier connections
+  std::uint64_t closings_ = 0;  // counts the calls of Close, to ignore callbacks of old connections
   std::shared_ptr<Channel> channel_;
   std::shared_ptr<ClientStream> call_;
   std::unique_ptr<Timer> pause_;

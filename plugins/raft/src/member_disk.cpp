@@ -12,7 +12,8 @@ namespace {
 
 using std::chrono::milliseconds;
 
-// Zeros are written ahead in small pieces with pauses, so that commits are hardly delayed.
+// The log file is preallocated with zeros. They are written in small pieces with pauses, so that
+// commits are hardly delayed.
 constexpr std::uint64_t kZeroBytes = 1 << 20;
 constexpr Duration kZeroPause = milliseconds(20);
 constexpr Duration kFullPause = milliseconds(250);
@@ -38,7 +39,8 @@ wal::SnapshotMark MarkOf(const Snapshot& snapshot) {
   return {snapshot.position.index, snapshot.position.term};
 }
 
-// The data stays on disk, so that memory holds the store only once.
+// Returns a snapshot without its data. The data stays on disk, so that memory holds the store only
+// once.
 SnapshotRef MakeReference(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters) {
   return std::make_shared<const Snapshot>(
       Snapshot{{mark.index, mark.term}, {.voters = voters}, nullptr});
@@ -85,8 +87,8 @@ void MemberDisk::Open(ReplicatedState& state, Opened done) {
 void MemberDisk::OpenFolder(Opened done) {
   Result<consensus::OpenedMember> opened = consensus::OpenMember(runtime_, options_, log_);
   // Force a new group even if the member is alone, because the folder may be an old copy whose
-  // group has grown since. The exception is a founder: a node with the root's key in a file counts
-  // as a founder at every start.
+  // group has grown since. The exception is a founder that is alone, because a node with the root
+  // CA's key in a file counts as a founder at every start.
   if (opened.ok() && options_.force_new_cluster && (!options_.founder || !opened->alone()))
     opened = consensus::ForceNewGroup(runtime_, options_, *std::move(opened), log_);
   if (opened.ok()) {
@@ -112,7 +114,7 @@ void MemberDisk::TakeOver(Result<consensus::OpenedMember> opened, Opened done) {
 
 void MemberDisk::BeginWith(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
                            std::string_view data) {
-  // Every snapshot was split once before it came here, so this cannot fail.
+  // SplitSnapshot has already succeeded on this data, so it cannot fail here.
   groups_ = {{mark.index, {mark.term, consensus::SplitSnapshot(data, voters)->membership}}};
   snapshot_index_ = applied_ = mark.index;
   snapshot_bytes_ = data.size();
@@ -176,7 +178,7 @@ void MemberDisk::BeginWrite(std::unique_lock<std::mutex> lock) {
   queue_.pop_front();
   lock.unlock();  // the disk's thread needs the lock as soon as it wakes
   const bool installs = batches.front().snapshot != nullptr;
-  // The watch ignores an installation, because a large snapshot takes long on any disk.
+  // DiskWatch does not time the installation of a snapshot, which may take long on any disk.
   if (!installs) watch_.BeginWrite();
   RunOn(*disk_, installs ? &MemberDisk::MarkInstalled : &MemberDisk::WriteLog, std::move(batches));
 }

@@ -1,5 +1,5 @@
 // The log of one member. The disk holds all of it, encrypted, with a snapshot of the store in place
-// of old entries. Memory holds the newest entries, which the core reads.
+// of old entries. Memory holds the newest entries, which the Raft state machine (the *core*) reads.
 //
 // Threading: the owner calls on its own loop, and answers come there, unless a tag says otherwise.
 // The loop [disk] writes the log. Everything that was added during a write shares the next write
@@ -175,10 +175,10 @@ class MemberDisk {
   const std::shared_ptr<Histogram> snapshot_times_;
   DiskWatch watch_;
 
-  mutable std::mutex mutex_;  // guards what the owner's loop and the disk's share
+  mutable std::mutex mutex_;  // guards the next three members, which [disk] uses too
   std::deque<Ready> queue_;   // to be written
   bool writing_ = false;
-  int unreported_ = 0;  // writes whose end the owner has not been told
+  int unreported_ = 0;  // writes that were begun, but not yet reported to the owner
 
   // [disk]
   std::unique_ptr<wal::Log> wal_;
@@ -198,7 +198,7 @@ class MemberDisk {
 
   Index applied_;
   bool alone_ = false;
-  // The group since the last snapshot, by the entry that changed it.
+  // The group's terms and memberships since the last snapshot, by the index at which each began.
   std::map<Index, GroupState> groups_;
 
   consensus::SnapshotRules rules_;

@@ -18,9 +18,10 @@ namespace swarm::raft {
 inline constexpr std::string_view kIdentifyLog = "/swarmd.v1.Managers/IdentifyLog";
 using LogIdentity = swarmd::v1::IdentifyLogResponse;
 
-// Calls `done` on any thread, within seconds.
+// Asks the manager at `address` which log it has. Calls `done` on any thread, within seconds.
 void IdentifyLog(const PeerParts& parts, const std::string& address,
                  Function<void(const Result<LogIdentity>&)> done);
+// Returns this manager's answer to IdentifyLog.
 Result<LogIdentity> DescribeLog(const MemberTable& table, const std::string& caller_node);
 
 // Returns the error for a message from the former group. `address` belongs to a manager with the

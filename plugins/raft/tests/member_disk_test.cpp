@@ -33,7 +33,8 @@ class FakeStore final : public ReplicatedState {
   std::string padding;
 };
 
-// A member without a core: entries are made here, and count as committed once they are written.
+// A member without a Raft state machine. The test creates the entries, and they count as committed
+// once they are written.
 class TestMember final : public MemberDisk::Owner {
  public:
   explicit TestMember(std::uint64_t seed = 1)
@@ -192,7 +193,7 @@ TEST(MemberDiskTest, WhatIsAddedBeforeAWriteBeginsSharesItsSync) {
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
   for (int i = 0; i < 5; ++i) member.Add(1);
-  EXPECT_EQ(member.written, Index(1)) << "nothing is told before it is written";
+  EXPECT_EQ(member.written, Index(1)) << "no entry is reported before it is written";
   ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(6); }));
   EXPECT_EQ(member.files().sync_count() - before, 1U);
 }
@@ -261,7 +262,7 @@ TEST(MemberDiskTest, ATornTailIsCutOffAndKept) {
   member.Add(1);
   member.Settle();
   ASSERT_EQ(member.Start(), Status::Ok());
-  EXPECT_EQ(member.Check(Index(4)), "") << "it goes on behind the cut";
+  EXPECT_EQ(member.Check(Index(4)), "") << "the log continues where the torn tail was cut off";
 }
 
 TEST(MemberDiskTest, AFullDiskIsTriedAgain) {
@@ -290,7 +291,7 @@ TEST(MemberDiskTest, WhatAFullDiskDidNotTakeCanBeDropped) {
   EXPECT_FALSE(member.disk().full());
   member.Add(1);
   ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(2); }))
-      << "a smaller one has room";
+      << "a smaller batch still fits";
   ASSERT_EQ(member.Start(), Status::Ok());
   EXPECT_EQ(member.disk().entries().LastIndex(), Index(2));
   EXPECT_EQ(member.Check(Index(2)), "");

@@ -50,7 +50,7 @@ TEST_P(MutantsTest, WithoutTheSyncSomeCrashIsNoticed) {
     std::cout << GetParam() << ": after " << runs << " runs: " << wrong << "\n";
     return;
   }
-  FAIL() << "nobody misses it in " << runs << " runs";
+  FAIL() << "no crash lost data without this sync in " << runs << " runs";
 }
 
 INSTANTIATE_TEST_SUITE_P(Syncs, MutantsTest, ::testing::ValuesIn(kMutants),

@@ -1,4 +1,4 @@
-// A snapshot into which its sender has written the members of a later time.
+// A *patched* snapshot is one whose sender has replaced the list of voters by a later list.
 #include <gtest/gtest.h>
 
 #include "core_fixture.h"

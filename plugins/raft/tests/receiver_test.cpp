@@ -79,7 +79,7 @@ TEST_F(ReceiverTest, LargeSnapshotsAreReadElsewhere) {
     ASSERT_EQ(stream_->outcome, std::nullopt);
   }
   stream_->Bring(std::nullopt);
-  EXPECT_EQ(stream_->outcome, std::nullopt) << "the whole was checked at once";
+  EXPECT_EQ(stream_->outcome, std::nullopt) << "the snapshot must not be parsed on this thread";
   rig_.simulation().Settle();
   ASSERT_TRUE(stream_->outcome);
   EXPECT_THAT(stream_->outcome->message(), HasSubstr("part for the store is damaged"));

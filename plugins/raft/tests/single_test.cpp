@@ -175,7 +175,7 @@ TEST_F(SingleTest, ForcedToGoOnAloneItKeepsWhatItHas) {
   ASSERT_EQ(rig_.Boot(), Status::Ok());
   EXPECT_THAT(rig_.state().Names(), ElementsAre("a", "b", "c"));
   EXPECT_EQ(rig_.consensus().Members().size(), 1U);
-  EXPECT_NE(rig_.consensus().Members()[0].raft_id, RaftId(11)) << "the former group writes to that";
+  EXPECT_NE(rig_.consensus().Members()[0].raft_id, RaftId(11)) << "the former group uses this ID";
   rig_.Shutdown();
   rig_.setup.node.force_new_cluster = false;
   ASSERT_EQ(rig_.Boot(), Status::Ok());
@@ -273,7 +273,7 @@ TEST_F(SingleTest, SettingsAndNodeBecomeOptions) {
   EXPECT_EQ(options.storage.segment_bytes, 1U << 20);
   EXPECT_EQ(options.storage.scheme, wal::Scheme::kFernet);
   EXPECT_EQ(options.storage.directory, "/state/raft");
-  EXPECT_EQ(options.log_entries_for_slow_followers, std::nullopt) << "as the cluster object says";
+  EXPECT_EQ(options.log_entries_for_slow_followers, std::nullopt) << "left to the cluster object";
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ class LargeStepsTest : public testing::Test {
     store_.Stop();
   }
 
-  // Each step creates a node of its size, and sets the message of the first node to its number.
+  // Step i creates a node of sizes[i] bytes, and sets the status message of the first node to i.
   Status RunSteps(const std::vector<std::size_t>& sizes) {
     consensus_.Lead();
     sim_.Settle();

@@ -1,5 +1,5 @@
-// Task queries must find the same as a full scan, whether flags or an index answer them, and
-// whether the table was built from changes or from a snapshot.
+// Task queries must find the same as a full scan, whether they are answered from per-task flag bits
+// or from an index, and whether the table was built from changes or from a snapshot.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -116,7 +116,7 @@ TEST_F(TaskQueriesTest, AfterASnapshotInAnyOrder) {
   TableData in_order(Table::kTask);
   in_order.Load(objects, 1);
   ExpectAll(in_order);
-  // An erasure checks that each index has the task where a search looks for it.
+  // Erase also checks that each index has the task under the expected key.
   for (const auto& [id, task] : model_) in_order.Erase(id, 2);
   EXPECT_EQ(in_order.size(), 0U);
 

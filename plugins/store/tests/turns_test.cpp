@@ -1,4 +1,5 @@
-// Long batches hold up neither updates nor each other.
+// Long batches hold up neither updates nor each other. A batch is committed in *parts*, each of
+// which is one transaction.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -38,7 +38,7 @@ int OnConnection(nf_conntrack_msg_type /*type*/, nf_conntrack* connection, void*
 
 Result<int> ForgetMatching(std::uint32_t family,
                            absl::FunctionRef<bool(const nf_conntrack*)> matches) {
-  // Avoid the listing if possible: the kernel scans the connections of all namespaces for it.
+  // Skip the dump if there are no entries: a dump scans the connections of all namespaces.
   if (ReadSetting("net/netfilter/nf_conntrack_count") == "0") return 0;
   // One handle lists the connections while the other removes them.
   const ConntrackHandle reader(nfct_open(CONNTRACK, 0));

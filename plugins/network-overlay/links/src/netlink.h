@@ -15,7 +15,8 @@
 
 namespace swarm::links {
 
-// A message about one object fits into a page. If not, or if memory runs out, the process aborts.
+// Aborts the process if a message has outgrown its memory page, or if memory has run out. A message
+// about one object always fits.
 inline void MustFit(bool fits) {
   if (!fits) std::abort();
 }

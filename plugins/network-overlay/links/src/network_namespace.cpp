@@ -32,8 +32,8 @@ Result<NetworkNamespace> NetworkNamespace::Current() { return At(kOwn); }
 
 Result<NetworkNamespace> NetworkNamespace::Make() {
   SWARM_ASSIGN_OR_RETURN(const NetworkNamespace before, Current());
-  // Test the way back first: the root of a user namespace may create a network namespace, but not
-  // return to the machine's.
+  // First test that this thread can re-enter its current namespace. Root in a user namespace may
+  // create a network namespace, but may not return to the host's.
   if (setns(before.fd(), CLONE_NEWNET) != 0 || unshare(CLONE_NEWNET) != 0) {
     return Refusal(errno, "make a network namespace");
   }

@@ -45,12 +45,13 @@ std::optional<NetlinkMessage> RouteWithMtu(nlmsghdr* listed, std::uint32_t link,
       fields[RTA_OIF] == nullptr || nla_get_u32(fields[RTA_OIF]) != link) {
     return std::nullopt;
   }
-  // Every interface has a route to fe80::/64, and the kernel would replace the first interface's.
+  // Skip fe80::/64. Every interface has such a route, so the kernel would replace the route of the
+  // first interface instead of this one.
   const base::IpAddress to = AddressIn(fields[RTA_DST]);
   if (ipv6 && to.data()[0] == 0xfe) return std::nullopt;
   if (ipv6 && mtu != 0) mtu = std::max(mtu, kLeastIpv6RouteMtu);
   if (MtuInMetrics(fields[RTA_METRICS]).value_or(mtu) == mtu) return std::nullopt;
-  // The other flags tell the state of the link, and the kernel refuses them.
+  // The other flags report the link's state, and the kernel refuses them in a request.
   header.rtm_flags &= RTNH_F_ONLINK;
   NetlinkMessage message(RTM_NEWROUTE, NLM_F_REPLACE, header);
   for (const int kept : {RTA_DST, RTA_GATEWAY, RTA_OIF, RTA_PRIORITY, RTA_PREFSRC, RTA_TABLE}) {

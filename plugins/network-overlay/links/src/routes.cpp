@@ -188,11 +188,12 @@ Status Links::RemoveMarkRule(const MarkRule& rule) {
 }
 
 Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule) {
-  // Nothing can precede priority 0, which the local table's rule has initially, so that rule is
-  // moved. An earlier release moved it to priority 2.
+  // The local table's rule starts at priority 0, which nothing can precede. So move it behind the
+  // mark rules. Also delete it at priority 2, where an earlier release put it.
   const MarkRule local{0, RT_TABLE_LOCAL};
   NetlinkMessage arriving = RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, rule, 1);
-  // An ICMP error that this namespace sends about such a packet has the same mark.
+  // ICMP errors that this namespace sends about marked packets inherit the mark, but must use the
+  // main table.
   NetlinkMessage own =
       RuleMessage(RTM_NEWRULE, NLM_F_CREATE | NLM_F_EXCL, {rule.mark, RT_TABLE_MAIN}, 0);
   own.PutText(FRA_IIFNAME, "lo");

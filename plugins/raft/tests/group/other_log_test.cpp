@@ -32,7 +32,7 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
       consensus::SavedWal saved(rig_.machine(0).runtime(), Logger(), storage);
       ASSERT_EQ(saved.Create(node, {Index(1000), ""}, former), Status::Ok());
     }
-    // A node passes on the address of some manager that it knows.
+    // Pass a join address, as a real node does with the address of any manager that it knows.
     rig_.Start(0, 1, forced());
     WatchRemoval(0);
     Wait();
@@ -64,7 +64,7 @@ TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
   EXPECT_EQ(rig_.state(0).Names().size(), forced() ? 1U : 0U);
   EXPECT_EQ(rig_.raft(0).Members().size(), 1U);
 
-  // The second time, they are members already.
+  // In the second round, both are already members of the new group.
   for (int round = 0; round < 2; ++round) {
     for (const int at : {1, 2}) rig_.Crash(at);
     for (const int at : {1, 2}) rig_.StartToJoin(at, 0);

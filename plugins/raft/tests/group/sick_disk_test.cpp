@@ -68,7 +68,8 @@ TEST(SickDiskTest, SlowDisksElect) {
     const auto [faster, slower] = delays[seed % 4];
     rig.SetDiskDelay(1, faster);
     rig.SetDiskDelay(2, slower);
-    // Without a partition, the other members would see the process exit.
+    // In some runs, cut the leader off first, so that the other members do not see its process
+    // exit.
     for (int at = 1; at < 3 && seed % 3 == 0; ++at)
       rig.net().Partition(rig.machine(0), rig.machine(at));
     rig.Crash(0);

@@ -29,7 +29,7 @@ void Simulation::SuspectInPeace() {
   for (const auto& member : members_) {
     if (!member->up()) continue;
     if (!voters.Contains(member->id())) {
-      member->Crash();  // the product does not listen to a removed member
+      member->Crash();  // swarmd ignores the messages of a removed member
     } else if (!member->raft().timing().pre_vote) {
       return;
     } else if (member.get() != &leader) {

@@ -11,7 +11,7 @@
 
 namespace swarm::dns {
 
-// Queries of other types are forwarded unchanged.
+// The record types A, PTR, MX, AAAA, SRV and OPT.
 enum class Type : std::uint16_t {
   kAddress = 1,
   kPointer = 12,
@@ -21,6 +21,7 @@ enum class Type : std::uint16_t {
   kOptions = 41,
 };
 
+// The response code (RCODE).
 enum class Outcome : std::uint8_t {
   kOk = 0,
   kMalformed = 1,
@@ -30,6 +31,7 @@ enum class Outcome : std::uint8_t {
   kRefused = 5,
 };
 
+// The class IN.
 constexpr std::uint16_t kInternet = 1;
 // The message size that every client accepts over UDP.
 constexpr std::size_t kSmallestUdpLimit = 512;
@@ -44,6 +46,7 @@ struct Question {
 // Whether both questions are equal, ignoring case.
 bool Same(const Question& a, const Question& b);
 
+// A message's header and question.
 struct Head {
   std::uint16_t id = 0;
   bool is_answer = false;

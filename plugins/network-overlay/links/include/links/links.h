@@ -104,7 +104,7 @@ class Links {
   Status Change(int link, const LinkChange& change);
   // Succeeds if the link does not exist.
   Status Remove(const std::string& name);
-  // Takes hardly longer than removing a single link, for which the kernel waits some 25 ms.
+  // Removes the links in one step, so that the kernel's wait of some 25 ms occurs only once.
   Status RemoveAll(const std::vector<std::string>& names);
 
   // Both return the addresses of one link, or of all links if `link` is 0, in order.
@@ -126,7 +126,8 @@ class Links {
   Status AddMarkRule(const MarkRule& rule);
   Status RemoveMarkRule(const MarkRule& rule);
   // Adds a rule for IPv4 packets that arrive from outside. They take the table's routes even if
-  // their destination is an address of this namespace. From then on, AddMarkRule's rules do so too.
+  // their destination is an address of this namespace. Afterwards, the rules of AddMarkRule also
+  // take precedence over local addresses.
   Status AddMarkRuleBeforeLocal(const MarkRule& rule);
 
   // Returns the permanent entries.

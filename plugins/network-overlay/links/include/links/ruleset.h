@@ -23,8 +23,8 @@ struct FilterRule {
   std::string iifname = {};
   std::string oifname = {};
   bool other_matches = false;  // besides the interface names and a rate limit
-  bool limited = false;
-  bool counts = false;
+  bool limited = false;        // the rule has a rate limit
+  bool counts = false;         // the rule has a counter
   std::string comment = {};
 };
 
@@ -60,7 +60,7 @@ class Ruleset {
  private:
   // Returns the kernel's errno.
   using Reader = int (*)(NetlinkSocket&, std::vector<FilterTable>&);
-  // Reads again if a transaction has come between.
+  // Runs `reader`, and retries if a transaction changed the ruleset meanwhile.
   std::optional<std::vector<FilterTable>> Read(Reader reader);
   NetlinkSocket* Socket();
 

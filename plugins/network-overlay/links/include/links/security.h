@@ -24,7 +24,8 @@ struct SecurityState {
   friend bool operator==(const SecurityState&, const SecurityState&) = default;
 };
 
-// Selects the UDP packets with this mark for encryption. They are dropped if `index` has no state.
+// Selects the UDP packets with this mark for encryption. They are dropped if no SecurityState has
+// the SPI `index`.
 struct SecurityPolicy {
   // The last two kinds apply to all addresses of the family, so `from` and `to` are unspecified.
   enum class Kind : unsigned char { kEncrypt, kBlockOthers, kRequireOnInput };
