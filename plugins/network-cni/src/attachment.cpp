@@ -29,7 +29,7 @@ Json RequestOf(const Attachment& attachment, std::size_t plugin, const Json& pre
 }
 
 // Plugins before CNI 0.4.0 do not support CHECK, and expect no "prevResult" with DEL.
-bool HasChecks(const Configuration& configuration) {
+bool VersionSupportsCheck(const Configuration& configuration) {
   return !configuration.version.starts_with("0.3.");
 }
 
@@ -44,7 +44,7 @@ std::vector<std::string> TextsOf(const Json& object, const char* key) {
 }
 
 // Appends the words that `list` does not have yet.
-void Append(const std::vector<std::string>& words, std::vector<std::string>* list) {
+void AppendUnique(const std::vector<std::string>& words, std::vector<std::string>* list) {
   for (const std::string& word : words) {
     if (std::find(list->begin(), list->end(), word) == list->end()) list->push_back(word);
   }
@@ -101,7 +101,8 @@ Status Attacher::Add(Attachment* attachment) const {
 }
 
 Status Attacher::Check(const Attachment& attachment) const {
-  if (!attachment.configuration.checks || !HasChecks(attachment.configuration)) return {};
+  if (!attachment.configuration.checks || !VersionSupportsCheck(attachment.configuration))
+    return {};
   for (std::size_t i = 0; i < attachment.configuration.plugins.size(); ++i) {
     const auto checked =
         programs_.Run(CallOf("CHECK", attachment), RequestOf(attachment, i, attachment.result));
@@ -113,7 +114,7 @@ Status Attacher::Check(const Attachment& attachment) const {
 Status Attacher::Delete(const Attachment& attachment) const {
   Status out;
   const Json none;
-  const Json& previous = HasChecks(attachment.configuration) ? attachment.result : none;
+  const Json& previous = VersionSupportsCheck(attachment.configuration) ? attachment.result : none;
   for (std::size_t i = attachment.configuration.plugins.size(); i > 0; --i) {
     const auto deleted =
         programs_.Run(CallOf("DEL", attachment), RequestOf(attachment, i - 1, previous));
@@ -141,12 +142,12 @@ std::string ResolvConfOf(const std::vector<Attachment>& attachments) {
   for (const Attachment& attachment : attachments) {
     const auto dns = attachment.result.find("dns");
     if (dns == attachment.result.end()) continue;
-    Append(TextsOf(*dns, "nameservers"), &servers);
+    AppendUnique(TextsOf(*dns, "nameservers"), &servers);
     if (const std::string domain = TextOf(*dns, "domain"); !domain.empty()) {
-      Append({domain}, &search);
+      AppendUnique({domain}, &search);
     }
-    Append(TextsOf(*dns, "search"), &search);
-    Append(TextsOf(*dns, "options"), &options);
+    AppendUnique(TextsOf(*dns, "search"), &search);
+    AppendUnique(TextsOf(*dns, "options"), &options);
   }
   std::string out;
   for (const std::string& server : servers) out += "nameserver " + server + "\n";

@@ -15,11 +15,11 @@
 namespace swarm::network_cni {
 namespace {
 
-constexpr std::string_view kEnding = ".json";
+constexpr std::string_view kRecordSuffix = ".json";
 
 // Returns an identity of the namespace that is at `path` now, or "" if there is none. It includes
 // the boot ID, because inode numbers are reused after a reboot.
-std::string SpaceAt(FileSystem& files, const std::string& path) {
+std::string NamespaceIdentity(FileSystem& files, const std::string& path) {
   struct stat info{};
   if (stat(path.c_str(), &info) != 0) return "";
   const auto boot = ReadFile(files, "/proc/sys/kernel/random/boot_id");
@@ -28,7 +28,7 @@ std::string SpaceAt(FileSystem& files, const std::string& path) {
 }
 
 // Lists the networks and the faults of ignored files, for an error message.
-std::string NamesOf(const Configurations& all) {
+std::string DescribeConfigurations(const Configurations& all) {
   std::string out;
   for (const auto& [name, configuration] : all.networks) out += (out.empty() ? "" : ", ") + name;
   for (const std::string& fault : all.faults) out += (out.empty() ? "" : "; ") + fault;
@@ -75,7 +75,7 @@ Status Cabling::Save(const std::string& task_id, const Record& record) const {
 }
 
 Result<Cabling::Record> Cabling::Plan(const ConnectRequest& request) const {
-  Record out{request.network_namespace, SpaceAt(files_, request.network_namespace), {}};
+  Record out{request.network_namespace, NamespaceIdentity(files_, request.network_namespace), {}};
   if (out.space.empty()) {
     return Status(Code::kNotFound,
                   "no network namespace " + out.path + ": " + std::strerror(errno));
@@ -99,7 +99,7 @@ Result<Cabling::Record> Cabling::Plan(const ConnectRequest& request) const {
     if (found == all.networks.end()) {
       return Status(Code::kFailedPrecondition, "no CNI network " + name + " in " +
                                                    options_.configurations +
-                                                   ", which has: " + NamesOf(all));
+                                                   ", which has: " + DescribeConfigurations(all));
     }
     out.attachments.push_back(
         {"eth" + std::to_string(out.attachments.size()), found->second, Json::object(), Json()});
@@ -141,7 +141,8 @@ Result<ConnectedTask> Cabling::Connect(const ConnectRequest& request) {
 
 bool Cabling::IsConnected(const Record& record) const {
   const auto& all = record.attachments;
-  return !record.detaching && !all.empty() && SpaceAt(files_, record.path) == record.space &&
+  return !record.detaching && !all.empty() &&
+         NamespaceIdentity(files_, record.path) == record.space &&
          std::none_of(all.begin(), all.end(),
                       [](const Attachment& one) { return one.result.is_null(); });
 }
@@ -158,16 +159,16 @@ void Cabling::Check(const std::string& task_id, const Record& record) const {
 }
 
 Status Cabling::Attach(const std::string& task_id, Record* record) {
-  std::unique_lock alone(first_);
+  std::unique_lock alone(first_task_mutex_);
   const bool begun = std::all_of(
       record->attachments.begin(), record->attachments.end(),
-      [this](const Attachment& one) { return begun_.contains(one.configuration.name); });
+      [this](const Attachment& one) { return used_networks_.contains(one.configuration.name); });
   if (begun) alone.unlock();
   const Attacher attacher(programs_, task_id, record->path);
   for (Attachment& attachment : record->attachments) {
     const Status added = attacher.Add(&attachment);
     if (!added.ok()) return added.WithContext("network " + attachment.configuration.name);
-    if (!begun) begun_.insert(attachment.configuration.name);
+    if (!begun) used_networks_.insert(attachment.configuration.name);
   }
   return Status::Ok();
 }
@@ -176,7 +177,7 @@ Status Cabling::Attach(const std::string& task_id, Record* record) {
 Status Cabling::Detach(const std::string& task_id, Record record) const {
   // Plugins can free addresses without the namespace. Its path may lead to another namespace by
   // now.
-  const bool there = SpaceAt(files_, record.path) == record.space;
+  const bool there = NamespaceIdentity(files_, record.path) == record.space;
   const Attacher attacher(programs_, task_id, there ? record.path : "");
   Status first;
   for (Attachment& attachment : std::exchange(record.attachments, {})) {
@@ -211,7 +212,8 @@ std::vector<std::string> Cabling::Tasks() const {
   const auto names = files_.List(options_.state);
   if (!names.ok()) return out;
   for (const std::string& name : *names) {
-    if (name.ends_with(kEnding)) out.push_back(name.substr(0, name.size() - kEnding.size()));
+    if (name.ends_with(kRecordSuffix))
+      out.push_back(name.substr(0, name.size() - kRecordSuffix.size()));
   }
   return out;
 }

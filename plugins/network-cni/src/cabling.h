@@ -72,8 +72,9 @@ class Cabling {
   const Programs programs_;
   // CNI plugins create shared bridges and rules on their first call, and some fail if a concurrent
   // call does the same. So the first task on a network is connected alone.
-  std::mutex first_;
-  std::set<std::string> begun_;  // networks that have had a task; guarded by first_
+  std::mutex first_task_mutex_;
+  std::set<std::string>
+      used_networks_;  // networks that have had a task; guarded by first_task_mutex_
 };
 
 }  // namespace swarm::network_cni

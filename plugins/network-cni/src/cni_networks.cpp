@@ -32,8 +32,8 @@ void CniNetworks::Start(Function<void(Status)> done) noexcept {
     if (opened.ok()) Refresh();
     // Pick up the tasks of earlier runs.
     for (std::string& id : cabling_.Tasks()) {
-      RepeatLater(id, 0);
-      Note(std::move(id));
+      RetryDisconnectLater(id, 0);
+      TrackTask(std::move(id));
     }
     done(opened);
   });
@@ -48,7 +48,7 @@ Loop& CniNetworks::LoopOf(std::string_view task_id) const {
   return *loops_[std::hash<std::string_view>()(task_id) % loops_.size()];
 }
 
-void CniNetworks::Note(std::string task_id) {
+void CniNetworks::TrackTask(std::string task_id) {
   const std::lock_guard lock(mutex_);
   tasks_.insert(std::move(task_id));
 }
@@ -74,7 +74,7 @@ void CniNetworks::Refresh() {
   }
 }
 
-void CniNetworks::RepeatLater(const std::string& task_id, int failures) {
+void CniNetworks::RetryDisconnectLater(const std::string& task_id, int failures) {
   constexpr Duration kFirstPause = std::chrono::milliseconds(250);
   constexpr int kMostFailures = 16;  // the pauses then add up to four and a half hours
   if (failures == kMostFailures) {
@@ -85,12 +85,12 @@ void CniNetworks::RepeatLater(const std::string& task_id, int failures) {
     return;
   }
   const std::lock_guard lock(mutex_);
-  repeats_[task_id] =
+  retry_timers_[task_id] =
       LoopOf(task_id).After(kFirstPause * (1 << failures), [this, task_id, failures] {
         std::unique_lock taking(mutex_);
-        const auto own_timer = repeats_.extract(task_id);
+        const auto own_timer = retry_timers_.extract(task_id);
         taking.unlock();
-        if (!cabling_.RepeatDisconnect(task_id).ok()) RepeatLater(task_id, failures + 1);
+        if (!cabling_.RepeatDisconnect(task_id).ok()) RetryDisconnectLater(task_id, failures + 1);
       });
 }
 
@@ -115,7 +115,7 @@ bool CniNetworks::Carries(const pb::Task& task) const noexcept {
 
 void CniNetworks::Connect(ConnectRequest request,
                           Function<void(Result<ConnectedTask>)> done) noexcept {
-  Note(request.task.id());
+  TrackTask(request.task.id());
   Loop& loop = LoopOf(request.task.id());
   loop.Post([this, request = std::move(request), done = std::move(done)]() mutable {
     done(cabling_.Connect(request));
@@ -128,7 +128,7 @@ void CniNetworks::Disconnect(std::string_view task_id, Function<void()> done) no
     tasks_.erase(std::string(task_id));
   }
   LoopOf(task_id).Post([this, id = std::string(task_id), done = std::move(done)]() mutable {
-    if (!cabling_.Disconnect(id).ok()) RepeatLater(id, 1);
+    if (!cabling_.Disconnect(id).ok()) RetryDisconnectLater(id, 1);
     done();
   });
 }

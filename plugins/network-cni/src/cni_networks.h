@@ -43,11 +43,11 @@ class CniNetworks final : public Provides<TaskNetworks> {
   // several loops, and several tasks can be connected at a time.
   Loop& LoopOf(std::string_view task_id) const;
   // Adds the task to `tasks_`.
-  void Note(std::string task_id);
+  void TrackTask(std::string task_id);
   // [blocking] Reads the configuration folder again, and logs new faults.
   void Refresh();
   // Retries a failed DEL after a delay that grows with the number of `failures`.
-  void RepeatLater(const std::string& task_id, int failures);
+  void RetryDisconnectLater(const std::string& task_id, int failures);
 
   const Logger logger_;
   Cabling cabling_;
@@ -56,7 +56,7 @@ class CniNetworks final : public Provides<TaskNetworks> {
   std::vector<std::string> faults_;  // already logged; guarded by mutex_
   std::set<std::string> tasks_;      // tasks that may be connected; guarded by mutex_
   std::array<std::unique_ptr<Loop>, 4> loops_;
-  std::map<std::string, std::unique_ptr<Timer>> repeats_;  // by task; guarded by mutex_
+  std::map<std::string, std::unique_ptr<Timer>> retry_timers_;  // by task; guarded by mutex_
 };
 
 }  // namespace swarm::network_cni

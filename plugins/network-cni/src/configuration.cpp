@@ -9,10 +9,10 @@
 namespace swarm::network_cni {
 namespace {
 
-Status Wrong(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
+Status InvalidConfiguration(std::string text) { return {Code::kInvalidArgument, std::move(text)}; }
 
 // Whether the name is valid according to the CNI specification.
-bool IsName(std::string_view text) {
+bool IsValidCniName(std::string_view text) {
   constexpr std::string_view kOthers = "_.-";
   const auto plain = [](unsigned char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
@@ -24,7 +24,7 @@ bool IsName(std::string_view text) {
 }
 
 // Only the versions whose results have the list "ips" are supported.
-bool IsKnown(std::string_view version) {
+bool IsSupportedVersion(std::string_view version) {
   constexpr std::array<std::string_view, 5> kKnown = {"0.3.0", "0.3.1", "0.4.0", "1.0.0", "1.1.0"};
   return std::find(kKnown.begin(), kKnown.end(), version) != kKnown.end();
 }
@@ -38,13 +38,15 @@ std::string TextOf(const Json& object, const char* key) {
 
 Result<Configuration> ParseConfiguration(std::string_view text) {
   const Json file = base::ParseJson(text);
-  if (!file.is_object()) return Wrong("it is not a JSON object");
+  if (!file.is_object()) return InvalidConfiguration("it is not a JSON object");
   Configuration out;
   out.name = TextOf(file, "name");
-  if (!IsName(out.name)) return Wrong("\"" + out.name + "\" is not a name for a network");
+  if (!IsValidCniName(out.name))
+    return InvalidConfiguration("\"" + out.name + "\" is not a name for a network");
   out.version = TextOf(file, "cniVersion");
-  if (!IsKnown(out.version)) {
-    return Wrong("cniVersion \"" + out.version + "\" is not supported, only 0.3.0 to 1.1.0");
+  if (!IsSupportedVersion(out.version)) {
+    return InvalidConfiguration("cniVersion \"" + out.version +
+                                "\" is not supported, only 0.3.0 to 1.1.0");
   }
   const auto unchecked = file.find("disableCheck");
   // Other CNI runtimes also accept the string "true".
@@ -55,11 +57,11 @@ Result<Configuration> ParseConfiguration(std::string_view text) {
   } else if (plugins->is_array()) {
     out.plugins.assign(plugins->begin(), plugins->end());
   }
-  if (out.plugins.empty()) return Wrong("it lists no plugins");
+  if (out.plugins.empty()) return InvalidConfiguration("it lists no plugins");
   for (const Json& plugin : out.plugins) {
     // The type becomes the name of a program.
-    if (const std::string type = TextOf(plugin, "type"); !IsName(type)) {
-      return Wrong("\"" + type + "\" is not the type of a plugin");
+    if (const std::string type = TextOf(plugin, "type"); !IsValidCniName(type)) {
+      return InvalidConfiguration("\"" + type + "\" is not the type of a plugin");
     }
   }
   return out;

@@ -54,15 +54,15 @@ Status PlanPorts(const pb::Task& task, std::vector<Attachment>* attachments) {
     }
   }
   if (mappings.empty()) return Status::Ok();
-  const auto can = std::find_if(
+  const auto publisher = std::find_if(
       attachments->begin(), attachments->end(),
       [](const Attachment& one) { return HasCapability(one.configuration, kCapability); });
-  if (can == attachments->end()) {
+  if (publisher == attachments->end()) {
     return {Code::kFailedPrecondition,
             "the task's networks publish no ports; add {\"type\": \"portmap\", \"capabilities\": "
             "{\"portMappings\": true}} to the plugins of one"};
   }
-  can->capabilities[kCapability] = std::move(mappings);
+  publisher->capabilities[kCapability] = std::move(mappings);
   return Status::Ok();
 }
 
@@ -75,9 +75,9 @@ pb::PortStatus PortsOf(const pb::Task& task, const std::vector<Attachment>& atta
     for (const pb::PortConfig& port : task.endpoint().ports()) {
       if (port.publish_mode() != pb::PortConfig::HOST || mapping == mappings->end()) continue;
       const auto published = mapping->find("hostPort");
-      pb::PortConfig& told = *out.add_ports() = port;
+      pb::PortConfig& port_status = *out.add_ports() = port;
       if (published != mapping->end() && published->is_number_unsigned()) {
-        told.set_published_port(published->get<std::uint32_t>());
+        port_status.set_published_port(published->get<std::uint32_t>());
       }
       // A port has one mapping for each of its addresses.
       const auto same_port = [first = *mapping](const Json& other) {

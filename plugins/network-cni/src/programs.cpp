@@ -19,12 +19,12 @@ constexpr std::size_t kMostOutput = 1 << 20;
 // The CNI error code for "try again later".
 constexpr int kTryAgain = 11;
 
-Status ErrorOf(const std::string& output, const std::string& complaints) {
+Status ErrorOf(const std::string& output, const std::string& error_output) {
   const Json error = base::ParseJson(output);
   std::string text = TextOf(error, "msg");
   const std::string details = TextOf(error, "details");
   if (!details.empty()) text += (text.empty() ? "" : ": ") + details;
-  if (text.empty()) text = complaints.substr(0, complaints.find('\n'));
+  if (text.empty()) text = error_output.substr(0, error_output.find('\n'));
   if (text.empty()) text = "it failed without an error message";
   const bool again = error.count("code") > 0 && error.at("code") == kTryAgain;
   return {again ? Code::kUnavailable : Code::kUnknown, text};
@@ -60,13 +60,13 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
       std::string("PATH=") + (search ? search : "/usr/sbin:/usr/bin:/sbin:/bin")};
   const base::Fd input = base::MemoryFile(base::WriteJson(configuration));
   const base::Fd output = base::MemoryFile();
-  const base::Fd complaints = base::MemoryFile();
-  if (!input || !output || !complaints) {
+  const base::Fd error_output = base::MemoryFile();
+  if (!input || !output || !error_output) {
     return Status(Code::kResourceExhausted, context + ": " + std::strerror(errno));
   }
   const pid_t pid = base::Spawn({.command = {path},
                                  .environment = std::move(environment),
-                                 .descriptors = {input.get(), output.get(), complaints.get()},
+                                 .descriptors = {input.get(), output.get(), error_output.get()},
                                  .own_process_group = true});
   if (pid < 0) return Status(Code::kUnknown, context + ": " + std::strerror(errno));
   // Set the limit from outside, as posix_spawn cannot. The program is still being loaded now.
@@ -77,7 +77,7 @@ Result<Json> Programs::Run(const ProgramCall& call, const Json& configuration) c
   if (!status) return Status(Code::kDeadlineExceeded, context + ": it took too long");
   const std::string text = base::ReadMemoryFile(output, kMostOutput);
   if (*status != 0) {
-    return ErrorOf(text, base::ReadMemoryFile(complaints, kMostOutput)).WithContext(context);
+    return ErrorOf(text, base::ReadMemoryFile(error_output, kMostOutput)).WithContext(context);
   }
   if (call.command != "ADD") return Json();
   Json answer = base::ParseJson(text);

@@ -17,9 +17,10 @@ constexpr const char* kResult =
 class AttachmentTest : public testing::Test {
  protected:
   AttachmentTest() {
-    place_.Add("bridge", kResult);
-    place_.Add("portmap",
-               "printf '%s' \"$input\" | sed 's/.*\"prevResult\"://; s/,\"runtimeConfig\".*//'");
+    fake_plugins_.Add("bridge", kResult);
+    fake_plugins_.Add(
+        "portmap",
+        "printf '%s' \"$input\" | sed 's/.*\"prevResult\"://; s/,\"runtimeConfig\".*//'");
     attachment_.interface = "eth0";
     attachment_.configuration = *ParseConfiguration(
         R"({"cniVersion": "1.0.0", "name": "net", "plugins": [{"type": "bridge", "mtu": 1400},
@@ -28,8 +29,8 @@ class AttachmentTest : public testing::Test {
   }
   Attacher MakeAttacher() const { return {programs_, "t1", "/space"}; }
 
-  const FakePrograms place_;
-  const Programs programs_{{"/none", place_.folder()}, 10s};
+  const FakePrograms fake_plugins_;
+  const Programs programs_{{"/none", fake_plugins_.folder()}, 10s};
   Attachment attachment_;
 };
 
@@ -37,7 +38,7 @@ TEST_F(AttachmentTest, PluginsAreCalledInTheirOrderAndBack) {
   ASSERT_TRUE(MakeAttacher().Add(&attachment_).ok());
   EXPECT_TRUE(MakeAttacher().Check(attachment_).ok());
   EXPECT_TRUE(MakeAttacher().Delete(attachment_).ok());
-  EXPECT_THAT(place_.Calls(),
+  EXPECT_THAT(fake_plugins_.Calls(),
               ElementsAre("ADD bridge t1 eth0 /space", "ADD portmap t1 eth0 /space",
                           "CHECK bridge t1 eth0 /space", "CHECK portmap t1 eth0 /space",
                           "DEL portmap t1 eth0 /space", "DEL bridge t1 eth0 /space"));
@@ -46,7 +47,7 @@ TEST_F(AttachmentTest, PluginsAreCalledInTheirOrderAndBack) {
 TEST_F(AttachmentTest, EachPluginGetsWhatIsMeantForIt) {
   const Status added = MakeAttacher().Add(&attachment_);
   ASSERT_TRUE(added.ok()) << added;
-  const auto inputs = place_.Inputs();
+  const auto inputs = fake_plugins_.Inputs();
   EXPECT_EQ(inputs.at(0), Json::parse(R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
                                           "mtu": 1400})"));
   EXPECT_EQ(inputs.at(1).at("runtimeConfig"),
@@ -61,35 +62,35 @@ TEST_F(AttachmentTest, OldPluginsAreNotChecked) {
   attachment_.configuration.version = "0.3.1";
   attachment_.result = Json::object();
   EXPECT_TRUE(MakeAttacher().Check(attachment_).ok());
-  EXPECT_TRUE(place_.Calls().empty());
+  EXPECT_TRUE(fake_plugins_.Calls().empty());
   EXPECT_TRUE(MakeAttacher().Delete(attachment_).ok());
-  EXPECT_FALSE(place_.Inputs().at(0).contains("prevResult"));
+  EXPECT_FALSE(fake_plugins_.Inputs().at(0).contains("prevResult"));
 }
 
 TEST_F(AttachmentTest, ErrorsAreThePluginsOwn) {
-  place_.Add("bridge",
-             R"(echo '{"code": 7, "msg": "no subnet", "details": "it is full"}'; exit 1)");
+  fake_plugins_.Add("bridge",
+                    R"(echo '{"code": 7, "msg": "no subnet", "details": "it is full"}'; exit 1)");
   EXPECT_EQ(MakeAttacher().Add(&attachment_).message(),
             "CNI plugin bridge, ADD: no subnet: it is full");
-  place_.Add("bridge", R"(echo '{"code": 11, "msg": "busy"}'; exit 1)");
+  fake_plugins_.Add("bridge", R"(echo '{"code": 11, "msg": "busy"}'; exit 1)");
   EXPECT_EQ(MakeAttacher().Add(&attachment_).code(), Code::kUnavailable);
-  place_.Add("bridge", "echo broken >&2; exit 1");
+  fake_plugins_.Add("bridge", "echo broken >&2; exit 1");
   EXPECT_EQ(MakeAttacher().Add(&attachment_).message(), "CNI plugin bridge, ADD: broken");
-  place_.Add("bridge", "echo nonsense");
+  fake_plugins_.Add("bridge", "echo nonsense");
   EXPECT_EQ(MakeAttacher().Add(&attachment_).message(),
             "CNI plugin bridge, ADD: its answer is not a JSON object");
 }
 
 TEST_F(AttachmentTest, DeletingGoesOnAfterAnError) {
-  place_.Add("portmap", "exit 1");
+  fake_plugins_.Add("portmap", "exit 1");
   EXPECT_EQ(MakeAttacher().Delete(attachment_).message(),
             "CNI plugin portmap, DEL: it failed without an error message");
-  EXPECT_EQ(place_.Calls().size(), 2U);
+  EXPECT_EQ(fake_plugins_.Calls().size(), 2U);
 }
 
 TEST_F(AttachmentTest, APluginThatHangsIsEnded) {
-  place_.Add("bridge", "sleep 3600");
-  const Programs programs({place_.folder()}, 50ms);
+  fake_plugins_.Add("bridge", "sleep 3600");
+  const Programs programs({fake_plugins_.folder()}, 50ms);
   EXPECT_EQ(Attacher(programs, "t1", "/space").Add(&attachment_).code(), Code::kDeadlineExceeded);
 }
 

@@ -19,8 +19,8 @@ using testing::IsEmpty;
 class CablingTest : public testing::Test {
  protected:
   CablingTest() {
-    place_.Add("bridge", R"(echo '{"ips": [{"address": "10.1.0.2/24"}]}')");
-    FakePrograms::Write(place_.folder() + "/net.conf",
+    fake_plugins_.Add("bridge", R"(echo '{"ips": [{"address": "10.1.0.2/24"}]}')");
+    FakePrograms::Write(fake_plugins_.folder() + "/net.conf",
                         R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge"})");
     Restart();
     request_.task.set_id("t1");
@@ -28,7 +28,8 @@ class CablingTest : public testing::Test {
     AddNetwork("net");
   }
   void Restart() {
-    CablingOptions options{place_.folder(), {place_.folder()}, place_.folder() + "/state"};
+    CablingOptions options{
+        fake_plugins_.folder(), {fake_plugins_.folder()}, fake_plugins_.folder() + "/state"};
     cabling_ = std::make_unique<Cabling>(runtime_->files(), Logger(), std::move(options));
     ASSERT_TRUE(cabling_->Open().ok());
   }
@@ -39,7 +40,7 @@ class CablingTest : public testing::Test {
   }
   std::string Refusal() { return cabling_->Connect(request_).status().message(); }
 
-  const FakePrograms place_;
+  const FakePrograms fake_plugins_;
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime();
   std::unique_ptr<Cabling> cabling_;
   ConnectRequest request_;
@@ -52,8 +53,8 @@ TEST_F(CablingTest, ATaskIsConnectedOnce) {
   EXPECT_THAT(cabling_->Tasks(), ElementsAre("t1"));
   Restart();
   EXPECT_THAT(cabling_->Connect(request_)->addresses, ElementsAre("10.1.0.2/24"));
-  EXPECT_THAT(place_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net",
-                                          "CHECK bridge t1 eth0 /proc/self/ns/net"));
+  EXPECT_THAT(fake_plugins_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net",
+                                                 "CHECK bridge t1 eth0 /proc/self/ns/net"));
 }
 
 TEST_F(CablingTest, ATaskWithoutNetworksIsRefused) {
@@ -64,52 +65,52 @@ TEST_F(CablingTest, ATaskWithoutNetworksIsRefused) {
 
 TEST_F(CablingTest, ATaskKeepsItsNetworkWhateverTheCheckSays) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
-  place_.Forget();
-  place_.Add("bridge", "exit 1");
+  fake_plugins_.Forget();
+  fake_plugins_.Add("bridge", "exit 1");
   EXPECT_THAT(cabling_->Connect(request_)->addresses, ElementsAre("10.1.0.2/24"));
-  EXPECT_THAT(place_.Calls(), ElementsAre("CHECK bridge t1 eth0 /proc/self/ns/net"));
+  EXPECT_THAT(fake_plugins_.Calls(), ElementsAre("CHECK bridge t1 eth0 /proc/self/ns/net"));
 }
 
 // The earlier run exited in the middle of connecting the task.
 TEST_F(CablingTest, WhatAnEarlierRunLeftUnfinishedIsMadeAnew) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
-  const std::string record = place_.folder() + "/state/t1.json";
+  const std::string record = fake_plugins_.folder() + "/state/t1.json";
   Json json = Json::parse(*ReadFile(runtime_->files(), record));
   json["attachments"][0]["result"] = nullptr;
   FakePrograms::Write(record, json.dump());
-  place_.Forget();
+  fake_plugins_.Forget();
   ASSERT_TRUE(cabling_->Connect(request_).ok());
-  EXPECT_THAT(place_.Calls(), ElementsAre("DEL bridge t1 eth0 /proc/self/ns/net",
-                                          "ADD bridge t1 eth0 /proc/self/ns/net"));
+  EXPECT_THAT(fake_plugins_.Calls(), ElementsAre("DEL bridge t1 eth0 /proc/self/ns/net",
+                                                 "ADD bridge t1 eth0 /proc/self/ns/net"));
 }
 
 TEST_F(CablingTest, DisconnectingNeedsNoConfigurationAndNoNamespace) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
-  const std::string record = place_.folder() + "/state/t1.json";
+  const std::string record = fake_plugins_.folder() + "/state/t1.json";
   std::string text = *ReadFile(runtime_->files(), record);
   // Another namespace has the path now.
   text.replace(text.find("\"space\":\"") + 9, 4, "gone");
   FakePrograms::Write(record, text);
-  std::filesystem::remove(place_.folder() + "/net.conf");
-  place_.Forget();
+  std::filesystem::remove(fake_plugins_.folder() + "/net.conf");
+  fake_plugins_.Forget();
   EXPECT_TRUE(cabling_->Disconnect("t1").ok());
   EXPECT_TRUE(cabling_->Disconnect("t1").ok());
-  EXPECT_THAT(place_.Calls(), ElementsAre("DEL bridge t1 eth0 "));
+  EXPECT_THAT(fake_plugins_.Calls(), ElementsAre("DEL bridge t1 eth0 "));
   EXPECT_THAT(cabling_->Tasks(), IsEmpty());
 }
 
 TEST_F(CablingTest, AFailedDelKeepsTheRecordAndItsResult) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
   EXPECT_TRUE(cabling_->RepeatDisconnect("t1").ok());
-  EXPECT_THAT(place_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net"));
-  place_.Add("bridge", R"(echo '{"msg": "locked"}'; exit 1)");
+  EXPECT_THAT(fake_plugins_.Calls(), ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net"));
+  fake_plugins_.Add("bridge", R"(echo '{"msg": "locked"}'; exit 1)");
   EXPECT_THAT(cabling_->Disconnect("t1").message(), HasSubstr("locked"));
   EXPECT_THAT(Refusal(), HasSubstr("DEL: locked"));
   EXPECT_THAT(cabling_->Tasks(), ElementsAre("t1"));
   Restart();
-  place_.Add("bridge", "true");
+  fake_plugins_.Add("bridge", "true");
   EXPECT_TRUE(cabling_->RepeatDisconnect("t1").ok());
-  EXPECT_TRUE(place_.Inputs().back().contains("prevResult"));
+  EXPECT_TRUE(fake_plugins_.Inputs().back().contains("prevResult"));
   EXPECT_THAT(cabling_->Tasks(), IsEmpty());
 }
 
@@ -119,12 +120,14 @@ TEST_F(CablingTest, ThePluginRepeatsFailedDelsOfThisRunAndOfEarlierOnes) {
     ASSERT_TRUE(cabling_->Connect(request_).ok());
   }
   // The first two calls for each task fail.
-  place_.Add("bridge", "[ $(grep -c \"DEL bridge $CNI_CONTAINERID\" " + place_.folder() +
-                           R"(/calls) -gt 2 ] || { echo '{"code": 11, "msg": "busy"}'; exit 1; })");
+  fake_plugins_.Add("bridge",
+                    "[ $(grep -c \"DEL bridge $CNI_CONTAINERID\" " + fake_plugins_.folder() +
+                        R"(/calls) -gt 2 ] || { echo '{"code": 11, "msg": "busy"}'; exit 1; })");
   EXPECT_FALSE(cabling_->Disconnect("earlier").ok());
   std::promise<void> started;
-  CniNetworks networks(*runtime_, Logger(),
-                       {place_.folder(), {place_.folder()}, place_.folder() + "/state"});
+  CniNetworks networks(
+      *runtime_, Logger(),
+      {fake_plugins_.folder(), {fake_plugins_.folder()}, fake_plugins_.folder() + "/state"});
   networks.Start([&started](const Status&) { started.set_value(); });
   started.get_future().wait();
   networks.Disconnect("later", [] {});
@@ -134,13 +137,13 @@ TEST_F(CablingTest, ThePluginRepeatsFailedDelsOfThisRunAndOfEarlierOnes) {
 }
 
 TEST_F(CablingTest, AFailureLeavesNothing) {
-  FakePrograms::Write(place_.folder() + "/second.conf",
+  FakePrograms::Write(fake_plugins_.folder() + "/second.conf",
                       R"({"cniVersion": "1.0.0", "name": "second", "type": "broken"})");
-  place_.Add("broken", R"(echo '{"msg": "no device"}'; exit 1)");
+  fake_plugins_.Add("broken", R"(echo '{"msg": "no device"}'; exit 1)");
   AddNetwork("second");
   EXPECT_EQ(Refusal(), "network second: CNI plugin broken, ADD: no device");
   EXPECT_THAT(
-      place_.Calls(),
+      fake_plugins_.Calls(),
       ElementsAre("ADD bridge t1 eth0 /proc/self/ns/net", "ADD broken t1 eth1 /proc/self/ns/net",
                   "DEL bridge t1 eth0 /proc/self/ns/net", "DEL broken t1 eth1 /proc/self/ns/net"));
   EXPECT_THAT(cabling_->Tasks(), IsEmpty());
@@ -148,7 +151,7 @@ TEST_F(CablingTest, AFailureLeavesNothing) {
 
 TEST_F(CablingTest, WhatIsMissingIsNamed) {
   AddNetwork("other");
-  EXPECT_EQ(Refusal(), "no CNI network other in " + place_.folder() + ", which has: net");
+  EXPECT_EQ(Refusal(), "no CNI network other in " + fake_plugins_.folder() + ", which has: net");
   request_.network_namespace = "/none";
   EXPECT_THAT(Refusal(), HasSubstr("no network namespace /none"));
 }
@@ -160,7 +163,7 @@ TEST_F(CablingTest, PortsNeedAPluginForThem) {
   (*request_.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"] =
       "127.0.0.1";
   EXPECT_THAT(Refusal(), HasSubstr("the task's networks publish no ports; add"));
-  FakePrograms::Write(place_.folder() + "/net.conf",
+  FakePrograms::Write(fake_plugins_.folder() + "/net.conf",
                       R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
                           "capabilities": {"portMappings": true}})");
   const auto connected = cabling_->Connect(request_);
@@ -168,7 +171,7 @@ TEST_F(CablingTest, PortsNeedAPluginForThem) {
   ASSERT_EQ(connected->ports.ports_size(), 1);
   const unsigned published = connected->ports.ports(0).published_port();
   EXPECT_NE(published, 0U);
-  const Json mapping = place_.Inputs().back().at("runtimeConfig").at("portMappings").at(0);
+  const Json mapping = fake_plugins_.Inputs().back().at("runtimeConfig").at("portMappings").at(0);
   EXPECT_EQ(mapping, Json({{"hostIP", "127.0.0.1"},
                            {"hostPort", published},
                            {"containerPort", 80},
@@ -185,14 +188,14 @@ TEST_F(CablingTest, APortHasAMappingForEachAddress) {
   }
   (*request_.task.mutable_service_annotations()->mutable_labels())["swarm.publish-address"] =
       "80=127.0.0.1,80=10.0.0.1,81=0.0.0.0";
-  FakePrograms::Write(place_.folder() + "/net.conf",
+  FakePrograms::Write(fake_plugins_.folder() + "/net.conf",
                       R"({"cniVersion": "1.0.0", "name": "net", "type": "bridge",
                           "capabilities": {"portMappings": true}})");
   const auto connected = cabling_->Connect(request_);
   ASSERT_TRUE(connected.ok()) << connected.status();
   ASSERT_EQ(connected->ports.ports_size(), 2);
   EXPECT_EQ(connected->ports.ports(1).published_port(), 81U);
-  const Json mappings = place_.Inputs().back().at("runtimeConfig").at("portMappings");
+  const Json mappings = fake_plugins_.Inputs().back().at("runtimeConfig").at("portMappings");
   ASSERT_EQ(mappings.size(), 3U);
   EXPECT_EQ(mappings[1].at("hostIP"), "10.0.0.1");
   EXPECT_FALSE(mappings[2].contains("hostIP"));

@@ -32,22 +32,25 @@ class CniRig final : public NetworkRig {
  private:
   void Write(const std::string& number) {
     const std::string subnet = "198.18." + number + ".";
-    network_cni::FakePrograms::Write(
-        place_.folder() + "/" + number + ".conflist", R"({"cniVersion": "1.0.0", "name": "net)" +
-                                                          number + R"(", "plugins": [
-             {"type": "bridge", "bridge": "cni)" + number +
-                                                          R"(", "isDefaultGateway": true,
+    network_cni::FakePrograms::Write(fake_plugins_.folder() + "/" + number + ".conflist",
+                                     R"({"cniVersion": "1.0.0", "name": "net)" + number +
+                                         R"(", "plugins": [
+             {"type": "bridge", "bridge": "cni)" +
+                                         number +
+                                         R"(", "isDefaultGateway": true,
               "ipam": {"type": "host-local", "dataDir": ")" +
-                                                          place_.folder() + R"(/addresses",
-                       "ranges": [[{"subnet": ")" + subnet +
-                                                          R"(0/24"}]]}},
+                                         fake_plugins_.folder() + R"(/addresses",
+                       "ranges": [[{"subnet": ")" +
+                                         subnet +
+                                         R"(0/24"}]]}},
              {"type": "firewall", "ingressPolicy": "same-bridge"},
              {"type": "portmap", "capabilities": {"portMappings": true}}]})");
   }
   void Begin() {
     networks_ = std::make_unique<network_cni::CniNetworks>(
         *runtime_, Logger(),
-        network_cni::CablingOptions{place_.folder(), {kPrograms}, place_.folder() + "/state"});
+        network_cni::CablingOptions{
+            fake_plugins_.folder(), {kPrograms}, fake_plugins_.folder() + "/state"});
     std::promise<Status> started;
     networks_->Start([&started](Status status) { started.set_value(std::move(status)); });
     const Status status = started.get_future().get();
@@ -58,7 +61,7 @@ class CniRig final : public NetworkRig {
     networks_.reset();
   }
 
-  const network_cni::FakePrograms place_;
+  const network_cni::FakePrograms fake_plugins_;
   const std::unique_ptr<Runtime> runtime_ = MakeRuntime();
   std::unique_ptr<network_cni::CniNetworks> networks_;
 };

@@ -38,7 +38,7 @@ using base::Fd;
 
 // How long a replaced process finishes its pending queries. Longer than the timeout of a forwarded
 // query.
-constexpr Duration kDrain = std::chrono::seconds(10);
+constexpr Duration kDrainTime = std::chrono::seconds(10);
 constexpr Duration kForever = std::chrono::years(100);
 // How long the predecessor gets to stop accepting queries. swarmd waits longer for this process.
 constexpr int kStopMilliseconds = 5'000;
@@ -90,7 +90,7 @@ int ServeUntil(NameServer& server, std::initializer_list<int> fds, Duration limi
 }
 
 // Answers queries, and applies the changes of names that swarmd sends. Returns when swarmd is gone.
-void Follow(const Fd& channel, NameServer& server, NameTable& table) {
+void FollowSwarmd(const Fd& channel, NameServer& server, NameTable& table) {
   const auto confirm = [&] {
     server.Change([&channel](Names&) {
       SendNameMessage(channel, NameMessageOf(NameMessage::SYNC), MSG_DONTWAIT);
@@ -120,13 +120,13 @@ void AwaitSuccessor(const Fd& lock, NameServer& server, NameHandover& state) {
     return ServeUntil(server, {input.get(), holder.get()}) != holder.get();
   };
   while (holder && has_input(state.listener)) {
-    Fd next = LimitNameChannel(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
+    Fd next = AdoptNameChannel(accept4(state.listener.get(), nullptr, nullptr, SOCK_CLOEXEC));
     if (!SendHandover(next, state) || !has_input(next) || !ReceiveNameMessage(next)) continue;
     server.Listen({});
     // Closing the connection tells the successor that it now answers alone.
     server.Change([next = std::move(next)](Names&) {});
     for (Fd* socket : {&state.udp, &state.tcp, &state.listener}) socket->Reset();
-    ServeUntil(server, {holder.get()}, kDrain);
+    ServeUntil(server, {holder.get()}, kDrainTime);
     return;
   }
 }
@@ -153,7 +153,7 @@ int Run(const std::string& folder) {
     poll(&stopped, 1, kStopMilliseconds);
   }
   state->predecessor.Reset();
-  Follow(channel, *server, state->table);
+  FollowSwarmd(channel, *server, state->table);
   AwaitSuccessor(lock, *server, *state);
   return 0;
 }

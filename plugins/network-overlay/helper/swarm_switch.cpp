@@ -44,8 +44,8 @@ using swarm::network_overlay::LockPart;
 using swarm::network_overlay::LockRange;
 using swarm::network_overlay::PeerLearner;
 
-constexpr timespec kBetweenLooks{2, 0};
-constexpr timespec kWhileLearning{0, 200'000'000};
+constexpr timespec kCheckInterval{2, 0};
+constexpr timespec kCheckIntervalWhileLearning{0, 200'000'000};
 
 int Fail(const char* what) {
   perror(what);
@@ -117,7 +117,8 @@ void Hold(const std::string& path, int lock, const std::string& ports_file,
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
   std::optional<PeerLearner> learner;
-  while (sigtimedwait(&end, nullptr, learner ? &kWhileLearning : &kBetweenLooks) != SIGTERM &&
+  while (sigtimedwait(&end, nullptr, learner ? &kCheckIntervalWhileLearning : &kCheckInterval) !=
+             SIGTERM &&
          StillAt(path, lock)) {
     if (!Lock(lock, LockPart::kOwner, F_WRLCK)) {
       learner.reset();
@@ -167,9 +168,9 @@ int main(int argc, char** argv) {
   if (pipe2(ready, O_CLOEXEC) != 0) return Fail("swarm-switch: pipe");
   const pid_t background = fork();
   if (background < 0) return Fail("swarm-switch: fork");
-  Fd told(ready[1]);
+  Fd ready_writer(ready[1]);
   if (background > 0) {
-    told.Reset();
+    ready_writer.Reset();
     char byte = 0;
     return read(ready[0], &byte, 1) == 1 ? 0 : 1;
   }
@@ -179,8 +180,8 @@ int main(int argc, char** argv) {
   if (encrypts && !PublishEspPort(lock.get(), ipv6, esp_port)) return Fail("swarm-switch: lock");
   const Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
-  if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
-  told.Reset();
+  if (chdir("/") != 0 || write(ready_writer.get(), "", 1) != 1) return 1;
+  ready_writer.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
   Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile, *host);
   // A running swarmd keeps the tunnels, so their firewall rules and IPsec states must stay too.

@@ -8,7 +8,7 @@ namespace {
 constexpr std::uint32_t kPortAt = 2;
 constexpr std::uint32_t kTunnelIdAt = 12;
 constexpr std::uint32_t kSourceMacAt = 22;
-constexpr std::uint32_t kShortest = kInnerAt + 24;
+constexpr std::uint32_t kShortestDatagram = kInnerAt + 24;
 
 std::uint32_t BigEndian(std::string_view bytes) {
   std::uint32_t number = 0;
@@ -19,7 +19,7 @@ std::uint32_t BigEndian(std::string_view bytes) {
 }  // namespace
 
 std::optional<TunnelPacket> ParseTunnelPacket(std::string_view datagram) {
-  if (datagram.size() < kShortest) return std::nullopt;
+  if (datagram.size() < kShortestDatagram) return std::nullopt;
   const std::uint32_t type = BigEndian(datagram.substr(kEtherTypeAt, 2));
   if (type != ETH_P_IP && type != ETH_P_IPV6) return std::nullopt;
   const std::string_view source =

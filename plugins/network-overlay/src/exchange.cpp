@@ -13,7 +13,7 @@ namespace {
 
 // Listening is retried, because a Docker Engine in the same cluster keeps the port until it leaves,
 // and the address of a VPN may appear late.
-constexpr Duration kRetry = std::chrono::seconds(2);
+constexpr Duration kListenRetryDelay = std::chrono::seconds(2);
 
 // Reports which nodes accept TCP streams, and extracts the leader's notices from the packets.
 class WatchedTransport final : public gossip::Transport {
@@ -25,12 +25,12 @@ class WatchedTransport final : public gossip::Transport {
       : transport_(std::move(transport)), seen_(std::move(seen)), noticed_(std::move(noticed)) {}
 
   Status Open(Handlers handlers) override {
-    auto sort = [this, to_member = std::move(handlers.packet)](const gossip::Endpoint& from,
-                                                               std::string packet) mutable {
+    auto dispatch = [this, to_member = std::move(handlers.packet)](const gossip::Endpoint& from,
+                                                                   std::string packet) mutable {
       const auto notice = gossip::ManagerNotice::Decode(packet);
       notice ? noticed_(*notice) : to_member(from, std::move(packet));
     };
-    return transport_->Open({std::move(sort), std::move(handlers.frame)});
+    return transport_->Open({std::move(dispatch), std::move(handlers.frame)});
   }
   void Send(const gossip::Endpoint& to, std::string packet) override {
     transport_->Send(to, std::move(packet));
@@ -80,14 +80,14 @@ struct Exchange::Inside : gossip::ParticipantEvents {
     auto made = gossip::Participant::Make(
         std::move(parts), {options_.name, options_.address, options_.port, kSwarmdMeta}, *this);
     if (!made.ok()) {
-      if (!deaf_) {
-        deaf_ = log_.Raise("This node is not on overlay networks yet",
-                           {{"error", made.status().message()}});
+      if (!listen_fault_) {
+        listen_fault_ = log_.Raise("This node is not on overlay networks yet",
+                                   {{"error", made.status().message()}});
       }
-      retry_ = loop_.After(kRetry, [this] { Begin(); });
+      retry_ = loop_.After(kListenRetryDelay, [this] { Begin(); });
       return;
     }
-    deaf_.reset();
+    listen_fault_.reset();
     participant = *std::move(made);
     participant->SetKeys(keys);
     participant->Meet(others);
@@ -126,7 +126,7 @@ struct Exchange::Inside : gossip::ParticipantEvents {
   const Options options_;
   std::atomic<bool>& listening_;
   Events events_;
-  RaisedFault deaf_;
+  RaisedFault listen_fault_;
   std::unique_ptr<Timer> retry_;
 
   // These settings are passed to the participant once it can listen.

@@ -40,16 +40,16 @@ std::string ReadShortText(int file) {
 }
 
 Result<std::string> RunHelper(std::vector<std::string> command, int input) {
-  const base::Fd words = base::MemoryFile();
+  const base::Fd error_output = base::MemoryFile();
   const std::string program = command[0];
   const pid_t child = base::Spawn(
-      {.command = std::move(command), .descriptors = {input, base::kDevNull, words.get()}});
+      {.command = std::move(command), .descriptors = {input, base::kDevNull, error_output.get()}});
   if (child < 0) {
     return Status(Code::kFailedPrecondition, "cannot run " + program + ": " + std::strerror(errno));
   }
   if (!base::WaitForChild(child, kLongestStart))
     return Status(Code::kUnavailable, program + " did not start within a minute");
-  return ReadShortText(words.get());
+  return ReadShortText(error_output.get());
 }
 
 void EndHelpers(int lock, LockPart part) {

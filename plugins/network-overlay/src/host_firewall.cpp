@@ -21,7 +21,7 @@ namespace {
 constexpr int kSkippedAfterFailure = 3;
 
 // Returns the start of a program's output, for use in a label.
-std::string ReasonIn(const std::string& output) {
+std::string ShortReason(const std::string& output) {
   constexpr std::size_t kLongest = 120;
   return output.substr(0, std::min(output.find('\n'), kLongest));
 }
@@ -54,7 +54,7 @@ std::string NftProblem(const links::FilterTable& table, const std::string& chain
          "`oifname \"swarm*\" accept`, in the configuration that makes it.";
 }
 
-constexpr const char* kSharedChain = "it may filter more than forwarded packets";
+constexpr const char* kSharedChainReason = "it may filter more than forwarded packets";
 
 const char* LegacyProgram(bool ipv6) { return ipv6 ? "ip6tables-legacy" : "iptables-legacy"; }
 
@@ -67,7 +67,8 @@ std::optional<links::FilterTable> ReadLegacyTable(bool ipv6, std::string* proble
     if (name != "filter") continue;
     const CommandResult listed = RunFirewallCommand({LegacyProgram(ipv6), "--wait", "-S"});
     if (!listed.ok && listed.installed && problem != nullptr) {
-      *problem = std::string("`") + LegacyProgram(ipv6) + " -S` fails (" + ReasonIn(listed.output) +
+      *problem = std::string("`") + LegacyProgram(ipv6) + " -S` fails (" +
+                 ShortReason(listed.output) +
                  "), so a firewall may drop the packets of tasks. Make that command work.";
     }
     if (!listed.ok) break;
@@ -133,7 +134,7 @@ std::string HostFirewall::OpenNftables(const std::string& name, bool ipv6) {
       continue;
     }
     const FirewallPlan plan = PlanFirewall(table, name);
-    if (!plan.closed.empty()) problem = NftProblem(table, plan.closed.front(), kSharedChain);
+    if (!plan.closed.empty()) problem = NftProblem(table, plan.closed.front(), kSharedChainReason);
     if (plan.add.empty() && plan.remove.empty()) continue;
     if (ruleset_.Generation() != generation) return nftables_problem_;
     const links::NftResult result = links::RunNft(NftScript(table, plan, name));
@@ -142,7 +143,7 @@ std::string HostFirewall::OpenNftables(const std::string& name, bool ipv6) {
     } else if (ruleset_.Generation() != generation) {
       return nftables_problem_;
     } else if (!plan.add.empty() && !NamesSwitch(table, name)) {
-      problem = NftProblem(table, plan.add.back().chain, ReasonIn(result.output));
+      problem = NftProblem(table, plan.add.back().chain, ShortReason(result.output));
     }
   }
   return problem;
@@ -166,10 +167,10 @@ std::string HostFirewall::OpenLegacy(const std::string& name, bool ipv6) {
   for (const FirewallRule& rule : plan.add) {
     const CommandResult added = ChangeLegacyRule(ipv6, true, rule, name);
     if (!added.ok && !NamesSwitch(*table, name)) {
-      return LegacyProblem(ipv6, rule.chain, ReasonIn(added.output));
+      return LegacyProblem(ipv6, rule.chain, ShortReason(added.output));
     }
   }
-  return plan.closed.empty() ? "" : LegacyProblem(ipv6, plan.closed.front(), kSharedChain);
+  return plan.closed.empty() ? "" : LegacyProblem(ipv6, plan.closed.front(), kSharedChainReason);
 }
 
 std::string HostFirewall::OpenFirewalld2(const links::FilterTable& table, const std::string& name) {
@@ -184,7 +185,7 @@ std::string HostFirewall::OpenFirewalld2(const links::FilterTable& table, const 
   calls_to_skip_ = kSkippedAfterFailure;
   firewalld_problem_ =
       "firewalld rejects the packets of tasks, and swarmd cannot change that (" +
-      ReasonIn(added.output) +
+      ShortReason(added.output) +
       "). Run `firewall-cmd --permanent --zone=trusted --add-interface=swarm+; firewall-cmd "
       "--reload`.";
   return firewalld_problem_;

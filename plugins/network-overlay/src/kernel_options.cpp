@@ -34,13 +34,13 @@ constexpr NftOption kNftOptions[] = {
 };
 
 bool IsUnsupported(const links::NetworkNamespace& space, const std::string& script) {
-  std::string said;
+  std::string nft_output;
   (void)space.Inside([&] {
-    said = links::RunNft(script).output;
+    nft_output = links::RunNft(script).output;
     return Status::Ok();
   });
   return std::ranges::any_of(std::array{ENOENT, EOPNOTSUPP, EPROTONOSUPPORT}, [&](int error) {
-    return said.find(std::strerror(error)) != std::string::npos;
+    return nft_output.find(std::strerror(error)) != std::string::npos;
   });
 }
 

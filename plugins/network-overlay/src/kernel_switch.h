@@ -36,7 +36,7 @@ class KernelSwitch final : public Switch {
   bool open() const override { return kernel_.has_value(); }
   Status Maintain() override;
   bool EndHungHelper() override { return open() && holder_->EndIfHung(); }
-  std::string firewall_problem() const override { return advice_; }
+  std::string firewall_problem() const override { return firewall_advice_; }
   void Remove() override;
   Status UseIpv6() override;
   bool uses_ipv6() const override { return uses_ipv6_; }
@@ -93,8 +93,8 @@ class KernelSwitch final : public Switch {
   Result<std::vector<VethPair>> CablesOf(const TaskPlug& plug, const PluggedTask& task) const;
   // These two set the path MTU on routes. `also_lift` also removes a limit that is no longer
   // needed.
-  Status LimitIngress();
-  void LimitTask(const PluggedTask& task, bool also_lift);
+  Status SetIngressRouteMtu();
+  void SetTaskRouteMtu(const PluggedTask& task, bool also_lift);
   int FittingMtu(const OverlayNetwork& network, int path_mtu) const;
   Status AdoptTunnels();
   Status GuardTunnels();
@@ -105,11 +105,11 @@ class KernelSwitch final : public Switch {
   Status OpenEncryption();
   Status RemoveOldEncryption();
   Status Encrypt(const OverlayNetwork& network);
-  void Forget(const std::vector<PluggedTask>& tasks);
-  void Report(const Status& status, std::string_view message, std::string_view object) const;
+  void CleanUpTasks(const std::vector<PluggedTask>& tasks);
+  void WarnIfFailed(const Status& status, std::string_view message, std::string_view object) const;
   Status NotOpen() const;
   Result<const PluggedTask*> FindConnected(std::string_view task_id) const;
-  Status Unknown(std::string_view network) const;
+  Status UnknownNetworkError(std::string_view network) const;
 
   SwitchOptions options_;
   const Logger log_;
@@ -127,7 +127,7 @@ class KernelSwitch final : public Switch {
   HostFirewall firewall_;
   std::vector<TunnelKey> keys_;
   std::optional<SwitchEncryption> encryption_;  // set once there is an encrypted network
-  std::string advice_;                          // the firewall advice that was last logged
+  std::string firewall_advice_;                 // the firewall advice that was last logged
   std::string forwarding_rules_;                // see TurnOnForwarding
   TunnelGuard guard_;
   std::string guard_rules_;  // the rules in the kernel, or empty if unknown

@@ -28,9 +28,9 @@ std::optional<std::string> Members::MemberListLabel(const std::string& own_addre
     if (member.meta == kSwarmdMeta && member.address < own_address) return std::nullopt;
     addresses.insert(member.address);
   }
-  std::string roll;
-  for (const std::string& address : addresses) roll += (roll.empty() ? "" : " ") + address;
-  return roll;
+  std::string list;
+  for (const std::string& address : addresses) list += (list.empty() ? "" : " ") + address;
+  return list;
 }
 
 }  // namespace swarm::network_overlay

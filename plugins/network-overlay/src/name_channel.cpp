@@ -34,7 +34,7 @@ struct FdPacket {
 
 }  // namespace
 
-base::Fd LimitNameChannel(int fd) {
+base::Fd AdoptNameChannel(int fd) {
   setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDTIMEO, &kChannelTimeout, sizeof kChannelTimeout);
   setsockopt(fd, SOL_SOCKET, SO_SNDBUFFORCE, &kChannelBytes, sizeof kChannelBytes);

@@ -20,7 +20,7 @@ struct NameHandover {
 };
 
 // Takes over the socket, and gives it timeouts and a large buffer.
-base::Fd LimitNameChannel(int fd);
+base::Fd AdoptNameChannel(int fd);
 
 // Threading: [blocking]. Calls block up to the socket's timeouts, or not at all with MSG_DONTWAIT
 // in `flags`. After a failure, errno is EAGAIN if the other end may still be there.

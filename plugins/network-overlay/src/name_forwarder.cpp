@@ -55,9 +55,9 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
   Inquiry(NameForwarder& forwarder, ForwardedQuestion question, Function<void(std::string)> done)
       : forwarder_(forwarder),
         question_(std::move(question)),
-        own_id_(dns::ReadHead(question_.message)->id),
+        client_query_id_(dns::ReadHead(question_.message)->id),
         done_(std::move(done)),
-        patience_(forwarder.io_) {}
+        timer_(forwarder.io_) {}
 
   // Servers that were asked before may still answer.
   void AskNext() {
@@ -67,7 +67,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
     }
     error_code error;
     const asio::ip::address server = asio::ip::make_address(question_.servers[next_++], error);
-    LimitTime();
+    StartTimer();
     ++waiting_for_;
     if (error) return Fail();
     // A random ID and port keep anyone who cannot see the query from forging an answer.
@@ -78,15 +78,15 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
   }
 
  private:
-  void LimitTime() {
+  void StartTimer() {
     const bool is_last = next_ == question_.servers.size();
-    patience_.expires_after(is_last ? forwarder_.options_.patience
-                                    : forwarder_.options_.next_after);
-    patience_.async_wait([self = shared_from_this(), is_last, limit = ++limits_](error_code error) {
-      // The timer may have been restarted just as it expired.
-      if (error || limit != self->limits_ || !self->done_) return;
-      is_last ? self->Finish({}) : self->AskNext();
-    });
+    timer_.expires_after(is_last ? forwarder_.options_.patience : forwarder_.options_.next_after);
+    timer_.async_wait(
+        [self = shared_from_this(), is_last, limit = ++timer_generation_](error_code error) {
+          // The timer may have been restarted just as it expired.
+          if (error || limit != self->timer_generation_ || !self->done_) return;
+          is_last ? self->Finish({}) : self->AskNext();
+        });
   }
 
   void AskByUdp(const asio::ip::address& server, std::uint16_t id) {
@@ -106,10 +106,10 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
     socket.async_wait(
         udp::socket::wait_read, [self = shared_from_this(), &socket, id](error_code error) {
           if (!self->done_) return;
-          auto& room = self->forwarder_.room_;
+          auto& room = self->forwarder_.receive_buffer_;
           const std::size_t size = error ? 0 : socket.receive(asio::buffer(room), 0, error);
           if (error && error != asio::error::would_block) return self->Fail();
-          if (error || !self->Take({room.data(), size}, id)) {
+          if (error || !self->HandleAnswer({room.data(), size}, id)) {
             self->Receive(socket, id);
           }
         });
@@ -126,7 +126,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
       };
     };
     const auto take = [this, &stream, id] {
-      if (!Take(stream.answer, id)) Fail();
+      if (!HandleAnswer(stream.answer, id)) Fail();
     };
     const auto read = [&stream, next, take] {
       ReadMessage(stream.socket, stream.answer, next(take));
@@ -139,7 +139,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
   }
 
   // Whether `message` is a server's answer to this question.
-  bool Take(std::string_view message, std::uint16_t id) {
+  bool HandleAnswer(std::string_view message, std::uint16_t id) {
     const auto head = dns::ReadHead(message);
     if (!head || !head->is_answer || head->id != id) return false;
     // A server that cannot parse the query does not repeat the question.
@@ -153,7 +153,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
       return true;
     }
     std::string answer(message);
-    dns::SetId(&answer, own_id_);
+    dns::SetId(&answer, client_query_id_);
     Finish(std::move(answer));
     return true;
   }
@@ -167,7 +167,7 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
     error_code ignored;
     for (udp::socket& socket : sockets_) socket.close(ignored);
     for (Stream& stream : streams_) stream.socket.close(ignored);
-    patience_.cancel();
+    timer_.cancel();
     std::exchange(done_, nullptr)(std::move(answer));
   }
 
@@ -178,12 +178,12 @@ class NameForwarder::Inquiry final : public std::enable_shared_from_this<Inquiry
 
   NameForwarder& forwarder_;
   ForwardedQuestion question_;
-  const std::uint16_t own_id_;        // the ID in the client's query
-  Function<void(std::string)> done_;  // null once finished
-  asio::steady_timer patience_;
-  int limits_ = 0;        // how often the timer was set
-  std::size_t next_ = 0;  // index of the next server to ask
-  int waiting_for_ = 0;   // number of servers that may still answer
+  const std::uint16_t client_query_id_;  // the ID in the client's query
+  Function<void(std::string)> done_;     // null once finished
+  asio::steady_timer timer_;
+  int timer_generation_ = 0;  // how often the timer was set
+  std::size_t next_ = 0;      // index of the next server to ask
+  int waiting_for_ = 0;       // number of servers that may still answer
   std::list<udp::socket> sockets_;
   std::list<Stream> streams_;
 };

@@ -34,7 +34,7 @@ class NameForwarder {
 
   boost::asio::io_context& io_;
   const NameServerOptions options_;
-  std::array<char, dns::kLargestMessage> room_;  // buffer for one datagram
+  std::array<char, dns::kLargestMessage> receive_buffer_;  // buffer for one datagram
 };
 
 // Returns the first three servers in a file like /etc/resolv.conf.

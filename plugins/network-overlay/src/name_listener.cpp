@@ -22,16 +22,16 @@ using boost::system::error_code;
 // The size of the receive buffer. Real queries are shorter.
 constexpr std::size_t kLongestQuestion = 4096;
 // The retry delay after an error that may last, such as too many open files.
-constexpr auto kAgainAfter = std::chrono::milliseconds(100);
+constexpr auto kRetryDelay = std::chrono::milliseconds(100);
 // The timeout for a client to send its next query, or to read an answer.
-constexpr auto kClientPatience = std::chrono::seconds(10);
+constexpr auto kClientTimeout = std::chrono::seconds(10);
 constexpr std::size_t kClients = 512;
 constexpr std::size_t kClientsOfOneTask = 64;
 
 class UdpListener final : public NameListener, public std::enable_shared_from_this<UdpListener> {
  public:
   UdpListener(udp::socket socket, const NameHandler& handler)
-      : socket_(std::move(socket)), again_(socket_.get_executor()), handler_(handler) {
+      : socket_(std::move(socket)), retry_timer_(socket_.get_executor()), handler_(handler) {
     error_code ignored;
     socket_.non_blocking(true, ignored);
   }
@@ -49,15 +49,15 @@ class UdpListener final : public NameListener, public std::enable_shared_from_th
     closed_ = true;
     error_code ignored;
     socket_.cancel(ignored);
-    again_.cancel();
+    retry_timer_.cancel();
   }
 
  private:
   void Take(error_code error, std::size_t size) {
     if (error) {
       if (closed_) return;
-      again_.expires_after(kAgainAfter);
-      again_.async_wait([self = shared_from_this()](error_code) { self->Receive(); });
+      retry_timer_.expires_after(kRetryDelay);
+      retry_timer_.async_wait([self = shared_from_this()](error_code) { self->Receive(); });
       return;
     }
     handler_({std::string(bytes_.data(), size), from_.address().to_string(), false,
@@ -70,7 +70,7 @@ class UdpListener final : public NameListener, public std::enable_shared_from_th
   }
 
   udp::socket socket_;
-  asio::steady_timer again_;
+  asio::steady_timer retry_timer_;
   const NameHandler& handler_;
   bool closed_ = false;
   udp::endpoint from_;
@@ -83,9 +83,9 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
   TcpClient(tcp::socket socket, std::string address, std::shared_ptr<void> place,
             const NameHandler& handler)
       : socket_(std::move(socket)),
-        patience_(socket_.get_executor()),
+        idle_timer_(socket_.get_executor()),
         address_(std::move(address)),
-        place_(std::move(place)),
+        share_(std::move(place)),
         handler_(handler) {}
 
   void Start(base::ConnectionLimit& limit) {
@@ -98,9 +98,9 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
 
  private:
   void Read() {
-    LimitTime();
+    StartIdleTimer();
     ReadMessage(socket_, message_, [self = shared_from_this()](bool ok) {
-      self->patience_.cancel();
+      self->idle_timer_.cancel();
       if (!ok) return;
       self->handler_({self->message_, self->address_, true,
                       [self](std::string answer) { self->Write(std::move(answer)); }});
@@ -108,15 +108,15 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
   }
 
   void Write(std::string answer) {
-    LimitTime();
+    StartIdleTimer();
     WriteMessage(socket_, std::move(answer), [self = shared_from_this()](bool ok) {
       if (ok) self->Read();
     });
   }
 
-  void LimitTime() {
-    patience_.expires_after(kClientPatience);
-    patience_.async_wait([weak = weak_from_this()](error_code error) {
+  void StartIdleTimer() {
+    idle_timer_.expires_after(kClientTimeout);
+    idle_timer_.async_wait([weak = weak_from_this()](error_code error) {
       const auto self = weak.lock();
       error_code ignored;
       if (!error && self) self->socket_.close(ignored);
@@ -124,9 +124,9 @@ class TcpClient final : public std::enable_shared_from_this<TcpClient> {
   }
 
   tcp::socket socket_;
-  asio::steady_timer patience_;
+  asio::steady_timer idle_timer_;
   const std::string address_;
-  const std::shared_ptr<void> place_;
+  const std::shared_ptr<void> share_;
   base::ConnectionLimit::Ticket ticket_;
   const NameHandler& handler_;
   std::string message_;
@@ -136,7 +136,7 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
  public:
   TcpListener(tcp::acceptor acceptor, const Clock& clock, Logger log, const NameHandler& handler)
       : acceptor_(std::move(acceptor)),
-        again_(acceptor_.get_executor()),
+        retry_timer_(acceptor_.get_executor()),
         limit_("DNS", kClients, clock, std::move(log)),
         handler_(handler) {}
 
@@ -146,8 +146,8 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
       if (!self->acceptor_.is_open()) return;
       if (!error) return self->Accept();
       self->limit_.LogAcceptFailure(error.message());
-      self->again_.expires_after(kAgainAfter);
-      self->again_.async_wait([self](error_code) {
+      self->retry_timer_.expires_after(kRetryDelay);
+      self->retry_timer_.async_wait([self](error_code) {
         if (self->acceptor_.is_open()) self->Accept();
       });
     });
@@ -156,7 +156,7 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
   void Close() override {
     error_code ignored;
     acceptor_.close(ignored);
-    again_.cancel();
+    retry_timer_.cancel();
   }
 
  private:
@@ -175,7 +175,7 @@ class TcpListener final : public NameListener, public std::enable_shared_from_th
   }
 
   tcp::acceptor acceptor_;
-  asio::steady_timer again_;
+  asio::steady_timer retry_timer_;
   base::ConnectionLimit limit_;
   Shares clients_{std::numeric_limits<std::size_t>::max(), kClientsOfOneTask};
   const NameHandler& handler_;

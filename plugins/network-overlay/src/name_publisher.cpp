@@ -59,7 +59,7 @@ NamePublisher::NamePublisher(Loop& loop, const Clock& clock, Logger log, Options
 
 Status NamePublisher::Open(const std::string& address) {
   Close();
-  base::Fd predecessor = LimitNameChannel(HandoverSocket(address, &connect).Release());
+  base::Fd predecessor = AdoptNameChannel(HandoverSocket(address, &connect).Release());
   if (auto earlier = ReceiveHandover(predecessor)) {
     state_.udp = std::move(earlier->udp);
     state_.tcp = std::move(earlier->tcp);
@@ -219,18 +219,18 @@ Status NamePublisher::Start() {
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return {Code::kUnavailable, std::string("cannot open a socket: ") + std::strerror(errno)};
   }
-  channel_ = LimitNameChannel(ends[0]);
+  channel_ = AdoptNameChannel(ends[0]);
   base::Fd its_end(ends[1]);
   const std::string folder = std::filesystem::absolute(options_.state_dir).string();
-  SWARM_ASSIGN_OR_RETURN(const std::string said,
+  SWARM_ASSIGN_OR_RETURN(const std::string error_output,
                          RunHelper({options_.program, folder}, its_end.get()));
   its_end.Reset();
   unanswered_ = 1;  // a handover ends with a SYNC
   if (!SendHandover(channel_, state_) || !ReadReplies(true)) {
     // Kill a helper that is merely slow, or it would answer beside its successor.
     if (errno == EAGAIN) EndNameHelpers(options_.state_dir);
-    return {Code::kUnavailable,
-            options_.program + " does not answer" + (said.empty() ? "" : ": " + said)};
+    return {Code::kUnavailable, options_.program + " does not answer" +
+                                    (error_output.empty() ? "" : ": " + error_output)};
   }
   state_.predecessor.Reset();
   return Status::Ok();

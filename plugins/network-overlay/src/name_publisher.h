@@ -21,10 +21,10 @@
 namespace swarm::network_overlay {
 
 inline constexpr const char* kNamesProblemLabel = "swarm.network.problem.names";
-// Stale names expire once other nodes have had time to send all their records: kStaleAfterNews
-// after the first such record, or kStaleAfterManager after a manager is reached, whichever comes
-// first.
-inline constexpr Duration kStaleAfterNews = std::chrono::seconds(5);
+// Stale names expire once other nodes have had time to send all their records:
+// kStaleAfterFirstRecord after the first such record, or kStaleAfterManager after a manager is
+// reached, whichever comes first.
+inline constexpr Duration kStaleAfterFirstRecord = std::chrono::seconds(5);
 inline constexpr Duration kStaleAfterManager = std::chrono::seconds(20);
 
 // Threading: [loop], which may block.

@@ -30,15 +30,15 @@ using asio::ip::udp;
 using boost::system::error_code;
 
 // TTLs. A virtual IP lasts as long as its service, but a task's address may be gone at any time.
-constexpr std::uint32_t kSecondsOfVirtualIps = 600;
-constexpr std::uint32_t kSecondsOfTasks = 1;
+constexpr std::uint32_t kVirtualIpTtl = 600;
+constexpr std::uint32_t kTaskTtl = 1;
 // The largest answer over UDP. Enough for any client, while avoiding heavily fragmented packets.
-constexpr std::size_t kMostByUdp = 4096;
+constexpr std::size_t kLargestUdpAnswer = 4096;
 constexpr std::size_t kForwardedAtOnce = 1024;
 constexpr std::size_t kForwardedOfOneTask = 256;
 constexpr std::size_t kLongestResolvConf = 64 << 10;
 // The receive buffer for queries that queue up while many tasks start. The default is smaller.
-constexpr int kWaitingBytes = 1 << 20;
+constexpr int kUdpReceiveBufferBytes = 1 << 20;
 constexpr auto kBetweenWarnings = std::chrono::minutes(1);
 
 class Server final : public NameServer {
@@ -122,7 +122,7 @@ void Server::Answer(NameQuery query) {
   if (!head || head->is_answer) return;
   const std::size_t limit =
       query.by_tcp ? dns::kLargestMessage
-                   : std::min(head->udp_limit.value_or(dns::kSmallestUdpLimit), kMostByUdp);
+                   : std::min(head->udp_limit.value_or(dns::kSmallestUdpLimit), kLargestUdpAnswer);
   const auto reply = [&](const dns::Reply& text) { query.answer(dns::Write(*head, text, limit)); };
   const auto asker = askers_.find(query.asker);
   if (asker == askers_.end()) return reply({dns::Outcome::kRefused, {}});
@@ -145,7 +145,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
     if (!address) return std::nullopt;
     const NameAnswer found = names_.FindAddress(asker.networks, *address);
     if (!found.known) return std::nullopt;
-    if (auto record = dns::PointerRecord(found.pointer, kSecondsOfTasks)) {
+    if (auto record = dns::PointerRecord(found.pointer, kTaskTtl)) {
       reply.records.push_back(std::move(*record));
     }
     return reply;
@@ -155,8 +155,7 @@ std::optional<dns::Reply> Server::Find(const Asker& asker, const dns::Question& 
   // Many clients take the first address, so shuffle to spread them over the tasks.
   std::shuffle(found.addresses.begin(), found.addresses.end(), random_);
   for (const std::string& address : found.addresses) {
-    auto record =
-        dns::AddressRecord(address, found.changes_soon ? kSecondsOfTasks : kSecondsOfVirtualIps);
+    auto record = dns::AddressRecord(address, found.changes_soon ? kTaskTtl : kVirtualIpTtl);
     if (record && record->type == question.type) reply.records.push_back(std::move(*record));
   }
   return reply;
@@ -210,7 +209,9 @@ int BindSocket(int type, const sockaddr_in& to) {
   if (fd < 0) return -1;
   const int yes = 1;
   const bool is_tcp = type == SOCK_STREAM;
-  if (!is_tcp) setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &kWaitingBytes, sizeof kWaitingBytes);
+  if (!is_tcp)
+    setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &kUdpReceiveBufferBytes,
+               sizeof kUdpReceiveBufferBytes);
   if ((!is_tcp || setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &yes, sizeof yes) == 0) &&
       bind(fd, reinterpret_cast<const sockaddr*>(&to), sizeof to) == 0 &&
       (!is_tcp || listen(fd, SOMAXCONN) == 0)) {

@@ -14,7 +14,7 @@ struct Names::Network {
 
   // What a name leads to.
   struct Target {
-    int doubt = 0;  // a Standing; declared first, so that the best targets sort first
+    int standing = 0;  // a Standing; declared first, so that the best targets sort first
     std::string address;
     bool is_virtual_ip = false;
     std::string service;
@@ -44,17 +44,17 @@ struct Names::Network {
   }
   void CountTask(const Endpoint& endpoint, const std::string& text, int change) {
     if (StandingOf(endpoint) == Standing::kNotReady) return;
-    const int doubt = static_cast<int>(StandingOf(endpoint));
-    CountName(text, {doubt, endpoint.address, false, endpoint.service}, change);
-    CountName(text, {doubt, endpoint.address6, false, endpoint.service}, change);
+    const int standing = static_cast<int>(StandingOf(endpoint));
+    CountName(text, {standing, endpoint.address, false, endpoint.service}, change);
+    CountName(text, {standing, endpoint.address6, false, endpoint.service}, change);
   }
   void CountService(const Endpoint& endpoint, const std::string& service, int change) {
     if (service.empty()) return;
     CountTask(endpoint, "tasks." + service, change);
     if (endpoint.virtual_ip.empty()) return CountTask(endpoint, service, change);
-    const int doubt = endpoint.address.empty() ? kWithoutTasks : 0;
-    CountName(service, {doubt, endpoint.virtual_ip, true, endpoint.service}, change);
-    CountName(service, {doubt, endpoint.virtual_ip6, true, endpoint.service}, change);
+    const int standing = endpoint.address.empty() ? kWithoutTasks : 0;
+    CountName(service, {standing, endpoint.virtual_ip, true, endpoint.service}, change);
+    CountName(service, {standing, endpoint.virtual_ip6, true, endpoint.service}, change);
   }
   // Counts all names that the endpoint provides.
   void CountNames(const Endpoint& endpoint, int change) {
@@ -81,12 +81,12 @@ struct Names::Network {
     const Target* last = nullptr;
     for (const auto& [target, count] : found->second) {
       if (!target.service.starts_with(prefix)) continue;
-      if (needs_tasks && target.doubt == kWithoutTasks) break;
-      if (last != nullptr && last->doubt != target.doubt) break;
+      if (needs_tasks && target.standing == kWithoutTasks) break;
+      if (last != nullptr && last->standing != target.standing) break;
       if (last == nullptr || last->address != target.address) {
         answer.addresses.push_back(target.address);
       }
-      if (!target.is_virtual_ip || target.doubt == kWithoutTasks) answer.changes_soon = true;
+      if (!target.is_virtual_ip || target.standing == kWithoutTasks) answer.changes_soon = true;
       last = &target;
     }
     answer.known = last != nullptr;

@@ -24,7 +24,7 @@ constexpr std::string_view kGossipKeys = "networking:gossip";
 constexpr std::string_view kTunnelKeys = "networking:ipsec";
 // The time that other nodes get to send all their records. It starts once this node has reached a
 // manager, which provides the gossip keys.
-constexpr Duration kCatchingUp = std::chrono::seconds(3);
+constexpr Duration kCatchUpTime = std::chrono::seconds(3);
 
 }  // namespace
 
@@ -48,13 +48,13 @@ void Overlay::DecideOffer(const std::string& address) {
     missing = CheckPortIsFree(address, Exchange::Options().port);
     if (missing.ok()) missing = CheckTunnels();
   }
-  if (no_overlays_.ok() && !missing.ok()) {
+  if (overlay_support_.ok() && !missing.ok()) {
     parts_.log.Warn(kNoOverlays, {{"error", missing.message()}});
-  } else if (!no_overlays_.ok() && missing.ok()) {
+  } else if (!overlay_support_.ok() && missing.ok()) {
     parts_.log.Info("Overlay networks are available on this node", {{"address", address}});
   }
-  no_overlays_ = std::move(missing);
-  parts_.offer(no_overlays_.ok());
+  overlay_support_ = std::move(missing);
+  parts_.offer(overlay_support_.ok());
 }
 
 void Overlay::Configure(const pb::Node& node) {
@@ -70,19 +70,19 @@ void Overlay::Configure(const pb::Node& node) {
   if (constraint::IsSilenceReversible(constraint::DefaultsOf(known))) {
     const auto& labels = known.description().engine().labels();
     const auto label = labels.find(constraint::kGivenUpLabel);
-    given_up_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
-    if (exchange_) exchange_->KeepWhileMachinesAnswer(*given_up_);
+    given_up_addresses_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
+    if (exchange_) exchange_->KeepWhileMachinesAnswer(*given_up_addresses_);
   }
   if (known.vxlanudpport() != 0) tunnel_port_ = static_cast<std::uint16_t>(known.vxlanudpport());
   const std::string& configured = parts_.options.address;
-  Begin(configured.empty() ? base::HostOf(known.status().addr()) : configured);
+  SetOwnAddress(configured.empty() ? base::HostOf(known.status().addr()) : configured);
   if (!switch_) return;
   // A leader of an earlier release does not send the setting, and that must not disable encryption.
   const bool encrypts = network_report::EncryptionSetting(known).value_or(encrypts_all_);
   // Save before enabling encryption: the next run follows the file, and must not turn it off.
   if (encrypts && !encrypts_all_ && node.has_status()) saved_.SaveNode(node, true);
   FollowEncryption(encrypts);
-  if (no_overlays_.ok()) UseIngress(known);
+  if (overlay_support_.ok()) UseIngress(known);
   if (!std::exchange(restored_, true)) {
     Restore();
     names_.Restored(catching_up_);
@@ -108,14 +108,14 @@ void Overlay::UseIngress(const pb::Node& node) {
     if (known != networks_.end() && known->second.network.node_address == network->node_address) {
       return;
     }
-    if (ingress_ != network->id) LetGo(ingress_);
+    if (ingress_ != network->id) DropNetwork(ingress_);
     ingress_ = network->id;
-    Network& ingress = Know(*network);
+    Network& ingress = AddNetwork(*network);
     ingress.network = *network;
     ingress.installed = false;
     // Restart the measurements, because the new network may have another MTU.
-    reach_.reset();
-    Changed(ingress);
+    path_monitor_.reset();
+    ScheduleRulesUpdate(ingress);
     return PutIngressRecords();
   }
 }
@@ -188,7 +188,7 @@ Status Overlay::OpenSwitch() {
 }
 
 // Starts measuring which other nodes this node reaches through the ingress network.
-void Overlay::Measure(const Network& ingress) {
+void Overlay::StartPathMonitor(const Network& ingress) {
   auto echoes =
       OpenIcmpEchoes([this](Function<void()> fn) { return switch_->InSwitch(std::move(fn)); });
   if (!echoes.ok()) {
@@ -199,7 +199,7 @@ void Overlay::Measure(const Network& ingress) {
   const int overhead =
       TunnelOverhead(ingress.network.encrypted || encrypts_all_, IsIpv6(TunnelAddress())) +
       (encrypts_all_ ? kUdpAroundEsp : 0);
-  reach_ = std::make_unique<PathMonitor>(
+  path_monitor_ = std::make_unique<PathMonitor>(
       PathMonitor::Parts{*parts_.loop, parts_.runtime.clock(), parts_.log, *switch_,
                          [this](const char* label, std::optional<std::string> text) {
                            parts_.describe(label, std::move(text));
@@ -243,8 +243,8 @@ void Overlay::Restore() {
 }
 
 void Overlay::LimitCatchingUp() {
-  if (!catching_up_ || caught_up_) return;
-  caught_up_ = parts_.loop->After(kCatchingUp, [this] { EndCatchingUp(); });
+  if (!catching_up_ || catch_up_timer_) return;
+  catch_up_timer_ = parts_.loop->After(kCatchUpTime, [this] { EndCatchingUp(); });
 }
 
 void Overlay::EndCatchingUp() {
@@ -273,17 +273,17 @@ void Overlay::Stop(Function<void()> done) {
   resync_timers_.clear();
   SaveNameLists();
   if (left) saved_.SaveNameLists({});
-  apply_.reset();
-  forget_.reset();
-  repair_.reset();
-  reconcile_.reset();
+  apply_timer_.reset();
+  flush_timer_.reset();
+  repair_timer_.reset();
+  reconcile_timer_.reset();
   helper_watch_.reset();
   paths_watch_.reset();
   task_checks_.Set({});
   hung_label_.reset();
   host_watch_.reset();
-  caught_up_.reset();
-  reach_.reset();
+  catch_up_timer_.reset();
+  path_monitor_.reset();
   withdrawals_.clear();
   names_.Close();
   // If tasks or published ports keep running, other nodes must not notice the stop.

@@ -111,7 +111,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
     std::map<RecordId, std::string> records;  // of other nodes
     std::set<RecordId> recalled;              // from the snapshot, and not yet resent
     // The services whose records vanished with a lost node: maps their IDs to that node's address.
-    // They are forgotten once any node answers, or that node's address is in `given_up_`.
+    // They are forgotten once any node answers, or that node's address is in `given_up_addresses_`.
     std::map<std::string, std::string> lost_services;
   };
   struct Task {
@@ -149,7 +149,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void LimitCatchingUp();
   void EndCatchingUp();
   void UseTunnelKeys();
-  void Measure(const Network& ingress);
+  void StartPathMonitor(const Network& ingress);
 
   // overlay_repair.cpp: compares the actual state with the desired state
   void RepairHost();
@@ -178,13 +178,13 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   bool ServesADomainAlone() const;
 
   // overlay_address.cpp: where other nodes reach this one
-  void Begin(const std::string& address);
+  void SetOwnAddress(const std::string& address);
   std::string PrivateAddress(const char* purpose, const std::string& address,
                              const std::string& last);
   PrivateAddresses FindPrivateAddresses();
   void UseAddress();
   const std::string& ListenAddress() const {
-    return private_.gossip.empty() ? address_ : private_.gossip;
+    return private_addresses_.gossip.empty() ? address_ : private_addresses_.gossip;
   }
   // Tunnels may use a separate data path. Gossip always stays at `address_`.
   const std::string& TunnelAddress() const { return data_path_.empty() ? address_ : data_path_; }
@@ -196,7 +196,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   Status TakeAddresses(const TaskPlan& plan, std::uint64_t version);
   void PostBatch();
   void RunBatch();
-  void Complete(const std::string& task_id, Function<void(Result<ConnectedTask>)> done);
+  void FinishConnect(const std::string& task_id, Function<void(Result<ConnectedTask>)> done);
   void UnplugRemoved();
   Status Join(Task& task);
   void PutPeers(Task& task);
@@ -208,7 +208,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void SetReady(Task& task, bool ready, bool starting = false);
   // Publishes the task's current endpoints, if other nodes should know of the task.
   void PublishEndpoints(Task& task);
-  void TakeOut(const std::string& task_id, Function<void()> done);
+  void WithdrawNow(const std::string& task_id, Function<void()> done);
   void Delay(Duration delay, Function<void()> fn);
   void LeaveNetwork(Task& task, const std::string& id);
   void RemoveTask(const std::string& task_id);
@@ -230,10 +230,10 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void DropRecalled(const std::string& member);
 
   // overlay_networks.cpp: the records of all nodes, and the rules and names derived from them
-  Network& Know(const OverlayNetwork& network);
+  Network& AddNetwork(const OverlayNetwork& network);
   int MtuOf(const Network& network) const;
   Status Install(Network& network);
-  void LetGo(const std::string& id);
+  void DropNetwork(const std::string& id);
   void OnNews(const RecordNews& news);
   void OnMember(const gossip::KnownMember& member);
   void OnSpread(std::uint64_t id);
@@ -241,12 +241,12 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   void RemoveEndpoint(Network& network, const std::string& id);
   void OnPeer(Network& network, const RecordNews& news);
   void Route(const Network& network, const RemotePeer& changed);
-  void Settle(Network& network, const std::string& address);
+  void ResolveClaims(Network& network, const std::string& address);
   bool HasIngressAddress(const Task& task) const;
-  void Forget(const std::string& address);
+  void FlushConnectionsSoon(const std::string& address);
   // Schedules an update of the network's nftables rules. With `urgent`, it skips the pause that
   // follows the previous update.
-  void Changed(const Network& network, bool urgent = false);
+  void ScheduleRulesUpdate(const Network& network, bool urgent = false);
   void ApplyChanges();
   // Runs `done` once the rules reflect everything that is known now.
   void AfterChanges(Function<void()> done);
@@ -265,9 +265,9 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<Timer> save_lists_;   // null if the file is up to date
   std::unique_ptr<Switch> switch_;      // null until the node's address is known
   std::unique_ptr<Exchange> exchange_;  // null if no other node can reach this node
-  Status no_overlays_;                  // why this node offers no overlays
+  Status overlay_support_;              // an error if this node offers no overlays
   std::string address_;
-  PrivateAddresses private_;
+  PrivateAddresses private_addresses_;
   std::string data_path_;       // if empty, tunnels use `address_`
   std::string wanted_address_;  // the latest address from the managers or the configuration
   std::string former_name_;     // this node's gossip name at an earlier address
@@ -276,13 +276,13 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // The addresses of unreachable nodes whose tasks the managers no longer keep. Unset unless
   // constraint::IsSilenceReversible holds for the cluster. See
   // Participant::KeepWhileMachinesAnswer.
-  std::optional<std::vector<std::string>> given_up_;
+  std::optional<std::vector<std::string>> given_up_addresses_;
   std::unique_ptr<Timer> save_snapshot_;
   std::map<std::string, std::unique_ptr<Timer>> resync_timers_;  // by recalled member
   std::vector<pb::EncryptionKey> all_keys_;
   std::vector<std::string> keys_;  // for gossip
   std::vector<TunnelKey> tunnel_keys_;
-  Status cannot_encrypt_;
+  Status encryption_support_;       // an error if the kernel cannot encrypt
   bool encrypts_all_ = false;       // the cluster's setting
   bool encryption_failed_ = false;  // the kernel does not follow `encrypts_all_` yet
   std::vector<std::string> managers_;
@@ -298,23 +298,26 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::optional<std::set<std::string>> trusted_services_;
   std::optional<std::set<std::string>> trusted_addresses_;
   Batch batch_;
-  std::set<std::string> changed_;  // IDs of the networks whose nftables rules are out of date
-  // Records to send, by task ID, and callbacks to run, once the rules of `changed_` are up to date.
-  std::map<std::string, std::vector<gossip::Record>> unsent_;
+  std::set<std::string>
+      changed_networks_;  // IDs of the networks whose nftables rules are out of date
+  // Records to send, by task ID, and callbacks to run, once the rules of `changed_networks_` are up
+  // to date.
+  std::map<std::string, std::vector<gossip::Record>> unsent_records_;
   std::vector<Function<void()>> after_changes_;
-  bool withdrawn_ = false;  // a task is no longer ready, and the rules do not reflect that yet
-  SteadyTime next_apply_;   // the earliest time for an update of the rules that is not urgent
+  bool withdrawal_pending_ =
+      false;               // a task is no longer ready, and the rules do not reflect that yet
+  SteadyTime next_apply_;  // the earliest time for an update of the rules that is not urgent
   bool apply_is_urgent_ = false;
-  std::unique_ptr<PathMonitor> reach_;  // null if there are no other nodes to measure
+  std::unique_ptr<PathMonitor> path_monitor_;  // null if there are no other nodes to measure
   TaskChecks task_checks_{parts_.runtime.clock(), std::bind_front(&Overlay::SendProbe, this)};
   std::unique_ptr<Timer> paths_watch_;
-  SteadyTime tunnels_since_;    // when gossip last began
-  SteadyTime heard_at_;         // when another member last answered, or none was expected to
-  std::set<std::string> gone_;  // addresses whose tracked connections will be flushed
-  std::unique_ptr<Timer> forget_;
-  std::unique_ptr<Timer> apply_;
-  std::unique_ptr<Timer> repair_;
-  std::unique_ptr<Timer> reconcile_;
+  SteadyTime tunnels_since_;     // when gossip last began
+  SteadyTime last_answer_time_;  // when another member last answered, or none was expected to
+  std::set<std::string> addresses_to_flush_;  // addresses whose tracked connections will be flushed
+  std::unique_ptr<Timer> flush_timer_;
+  std::unique_ptr<Timer> apply_timer_;
+  std::unique_ptr<Timer> repair_timer_;
+  std::unique_ptr<Timer> reconcile_timer_;
   std::unique_ptr<Timer> helper_watch_;
   std::unique_ptr<Timer> hung_label_;  // removes the hung-helper label
   const conditions::Condition hung_{parts_.conditions, conditions::kHelperHung};
@@ -328,7 +331,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   // After a restart, the kernel knows more of other nodes than this object does, so the kernel's
   // rules stay until this object has caught up.
   bool catching_up_ = false;
-  std::unique_ptr<Timer> caught_up_;
+  std::unique_ptr<Timer> catch_up_timer_;
   bool stopped_ = false;
 };
 

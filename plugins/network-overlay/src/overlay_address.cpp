@@ -31,7 +31,7 @@ void Overlay::SetDataPathAddress(const std::string& address) {
   }
 }
 
-void Overlay::Begin(const std::string& address) {
+void Overlay::SetOwnAddress(const std::string& address) {
   if (address.empty()) return;
   wanted_address_ = address;
   if (switch_) return FollowAddress();
@@ -45,7 +45,7 @@ void Overlay::Begin(const std::string& address) {
   UseTunnelKeys();
   address_ = address;
   UseAddress();
-  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+  repair_timer_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
   WatchHelpers();
   WatchPaths();
 }
@@ -64,15 +64,15 @@ std::string Overlay::PrivateAddress(const char* purpose, const std::string& addr
 }
 
 Overlay::PrivateAddresses Overlay::FindPrivateAddresses() {
-  return {PrivateAddress(kForGossip, address_, private_.gossip),
-          PrivateAddress(kForTunnels, TunnelAddress(), private_.tunnels)};
+  return {PrivateAddress(kForGossip, address_, private_addresses_.gossip),
+          PrivateAddress(kForTunnels, TunnelAddress(), private_addresses_.tunnels)};
 }
 
 void Overlay::UseAddress() {
-  private_ = FindPrivateAddresses();
-  if (!private_.tunnels.empty()) {
+  private_addresses_ = FindPrivateAddresses();
+  if (!private_addresses_.tunnels.empty()) {
     parts_.log.Info("No interface has this node's address, so a NAT has to translate it",
-                    {{"address", TunnelAddress()}, {"private", private_.tunnels}});
+                    {{"address", TunnelAddress()}, {"private", private_addresses_.tunnels}});
   }
   if (parts_.options.optional) DecideOffer(ListenAddress());
   parts_.describe(network_report::kMembersLabel, members_.MemberListLabel(address_));
@@ -81,8 +81,8 @@ void Overlay::UseAddress() {
                   named ? std::optional(TunnelAddress()) : std::nullopt);
   // A node with only a loopback address is a single-machine cluster or a local trial.
   const bool reachable = !IsLoopback(address_);
-  switch_->SetTunnelAddress(reachable ? TunnelAddress() : "", private_.tunnels);
-  if (reachable && no_overlays_.ok()) StartExchange();
+  switch_->SetTunnelAddress(reachable ? TunnelAddress() : "", private_addresses_.tunnels);
+  if (reachable && overlay_support_.ok()) StartExchange();
 }
 
 void Overlay::StartExchange() {
@@ -107,8 +107,8 @@ void Overlay::StartExchange() {
           .news = on_loop([this](const RecordNews& news) { OnNews(news); }),
           .member = on_loop([this](const gossip::KnownMember& member) { OnMember(member); }),
           .seen = on_loop([this](const std::string& node, const std::string& port, bool works) {
-            if (works) heard_at_ = parts_.runtime.clock().SteadyNow();
-            if (reach_) reach_->Tell(node, port, works);
+            if (works) last_answer_time_ = parts_.runtime.clock().SteadyNow();
+            if (path_monitor_) path_monitor_->RecordPortResult(node, port, works);
           }),
           .spread = on_loop([this](std::uint64_t id) { OnSpread(id); }),
           .silent = parts_.silent,
@@ -117,7 +117,7 @@ void Overlay::StartExchange() {
             if (notice.node_id == node_id_ && parts_.manager_notice)
               parts_.manager_notice(notice.address);
           })});
-  if (given_up_) exchange_->KeepWhileMachinesAnswer(*given_up_);
+  if (given_up_addresses_) exchange_->KeepWhileMachinesAnswer(*given_up_addresses_);
   exchange_->SetKeys(keys_);
   exchange_->Meet(managers_);
   exchange_->ConfirmSilence(confirms_silence_);
@@ -133,7 +133,7 @@ void Overlay::FollowAddress() {
   // An address that the operator has named stays on its interface, also while a VPN is down.
   if (moved && named)
     moved = saved_.LastInterface(kForTunnels, address_, "") == InterfaceWith(wanted_address_);
-  if (!moved && FindPrivateAddresses() == private_) return;
+  if (!moved && FindPrivateAddresses() == private_addresses_) return;
   if (moved) {
     parts_.log.Info("This node's address has changed, and its networks now use the new address",
                     {{"old", address_}, {"new", wanted_address_}});
@@ -141,12 +141,12 @@ void Overlay::FollowAddress() {
     address_ = wanted_address_;
   }
   exchange_.reset();
-  reach_.reset();
+  path_monitor_.reset();
   members_ = {};
-  unsent_.clear();
+  unsent_records_.clear();
   UseAddress();
   for (auto& [id, network] : networks_) Rejoin(network);
-  gone_.clear();
+  addresses_to_flush_.clear();
   ingress_record_.clear();
   PutIngressRecords();
   for (auto& [id, task] : tasks_) {
@@ -155,7 +155,7 @@ void Overlay::FollowAddress() {
     PublishEndpoints(task);
   }
   catching_up_ = exchange_ != nullptr;
-  caught_up_.reset();
+  catch_up_timer_.reset();
   LimitCatchingUp();
 }
 

@@ -10,7 +10,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-constexpr Duration kSaveListsTogether = std::chrono::seconds(1);
+constexpr Duration kSaveListsDelay = std::chrono::seconds(1);
 
 Endpoints ListedOn(const OverlayNetwork& network, const NameLists& lists) {
   Endpoints out;
@@ -54,7 +54,7 @@ void Overlay::SetServiceNames(const std::vector<pb::Config>& lists, bool complet
       UseNameLists(network->second);
   }
   if (changed.empty() || save_lists_) return;
-  save_lists_ = parts_.loop->After(kSaveListsTogether, [this] { SaveNameLists(); });
+  save_lists_ = parts_.loop->After(kSaveListsDelay, [this] { SaveNameLists(); });
 }
 
 void Overlay::SaveNameLists() {

@@ -13,14 +13,14 @@ namespace {
 
 // Records come in bursts, as when a service is updated. This delay lets one change of the rules
 // cover a whole burst.
-constexpr Duration kSettle = std::chrono::milliseconds(5);
+constexpr Duration kBurstDelay = std::chrono::milliseconds(5);
 // A change costs one nftables transaction per task of the node. So after a change, the node pauses
 // for this many times as long as the change took. The next change covers all tasks that have come
 // or gone meanwhile.
 constexpr int kPauseFactor = 4;
 constexpr Duration kLongestPause = std::chrono::milliseconds(250);
 // Flushing tracked connections is slow however few addresses are gone, so it is batched.
-constexpr Duration kForgetTogether = std::chrono::seconds(1);
+constexpr Duration kFlushDelay = std::chrono::seconds(1);
 
 // Above this many endpoints, the limits of ARP and NDP entries are raised. By default the kernel
 // keeps only 1,024 entries, for all namespaces together.
@@ -36,7 +36,7 @@ bool LeadsToOtherNodes(const PublishedService& service) {
 
 }  // namespace
 
-Overlay::Network& Overlay::Know(const OverlayNetwork& network) {
+Overlay::Network& Overlay::AddNetwork(const OverlayNetwork& network) {
   const auto [entry, fresh] = networks_.try_emplace(network.id);
   if (!fresh) return entry->second;
   entry->second.network = network;
@@ -62,7 +62,7 @@ Status Overlay::Install(Network& network) {
   return Status::Ok();
 }
 
-void Overlay::LetGo(const std::string& id) {
+void Overlay::DropNetwork(const std::string& id) {
   const auto network = networks_.extract(id);
   if (network.empty()) return;
   if (exchange_) exchange_->Detach(id);
@@ -83,14 +83,14 @@ void Overlay::OnNews(const RecordNews& news) {
   if (stopped_ || found == networks_.end() || news.record.owner == former_name_) return;
   Network& network = found->second;
   NoteRecord(network, news);
-  if (!network.network.ingress) names_.ExpireStale(kStaleAfterNews);
+  if (!network.network.ingress) names_.ExpireStale(kStaleAfterFirstRecord);
   if (news.record.table == kPeerTable) return OnPeer(network, news);
   if (news.record.table == kNodeTable) {
     network.swarmds.erase(news.record.key);
     if (!news.gone && ParseAddress(news.record.value)) {
       network.swarmds[news.record.key] = news.record;
     }
-    return Changed(network);
+    return ScheduleRulesUpdate(network);
   }
   if (news.record.table != kEndpointTable) return;
   if (news.gone) return RemoveEndpoint(network, news.record.key);
@@ -112,8 +112,8 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
   const bool changed = members_.Note(member);
   parts_.describe(network_report::kMembersLabel, members_.MemberListLabel(address_));
   if (!changed) return;
-  if (const auto ingress = networks_.find(ingress_); reach_ && ingress != networks_.end())
-    reach_->SetPeers(OtherNodes(ingress->second));
+  if (const auto ingress = networks_.find(ingress_); path_monitor_ && ingress != networks_.end())
+    path_monitor_->SetPeers(OtherNodes(ingress->second));
   std::vector<std::string> addresses;
   for (auto& [id, network] : networks_) {
     std::vector<Endpoint> theirs;
@@ -124,7 +124,7 @@ void Overlay::OnMember(const gossip::KnownMember& member) {
       addresses.push_back(endpoint.address);
       SetEndpoint(network, std::move(endpoint));
     }
-    for (const std::string& address : network.peers.Contested()) Settle(network, address);
+    for (const std::string& address : network.peers.Contested()) ResolveClaims(network, address);
   }
   if (member.alive || stopped_) return;
   // UDP senders are balanced anew. TCP connections stay, because the member's tasks may still run.
@@ -138,13 +138,13 @@ void Overlay::OnSpread(std::uint64_t id) {
   auto confirm = [this, id] {
     if (exchange_) exchange_->ConfirmSpread(id);
   };
-  withdrawn_ ? AfterChanges(confirm) : confirm();
+  withdrawal_pending_ ? AfterChanges(confirm) : confirm();
 }
 
 void Overlay::OnPeer(Network& network, const RecordNews& news) {
   if (const auto old = network.peers.Remove(news.record.key)) {
     Route(network, *old);
-    Settle(network, old->address);
+    ResolveClaims(network, old->address);
   }
   if (news.gone) return;
   const auto peer = DecodePeer(news.record.value);
@@ -161,15 +161,16 @@ void Overlay::OnPeer(Network& network, const RecordNews& news) {
   }
   network.peers.Set(news.record.key, news.record.owner, *peer);
   if (network.network.ingress || network.virtual_ips.contains(WithoutPrefix(peer->address))) {
-    Changed(network);
+    ScheduleRulesUpdate(network);
   }
-  if (network.peers.ClaimsOf(peer->address).size() > 1) return Settle(network, peer->address);
+  if (network.peers.ClaimsOf(peer->address).size() > 1)
+    return ResolveClaims(network, peer->address);
   Route(network, *peer);
 }
 
 // Resolves an address that several tasks claim, or claimed until now. Only its owner gets packets,
 // names and connections.
-void Overlay::Settle(Network& network, const std::string& address) {
+void Overlay::ResolveClaims(Network& network, const std::string& address) {
   const std::vector<RemotePeer> claims = network.peers.ClaimsOf(address);
   if (claims.empty()) return;
   for (const RemotePeer& claim : claims) Route(network, claim);
@@ -183,7 +184,7 @@ void Overlay::Settle(Network& network, const std::string& address) {
   }
   for (Endpoint& endpoint : changed) SetEndpoint(network, std::move(endpoint));
   if (!network.network.ingress) return;
-  Changed(network);
+  ScheduleRulesUpdate(network);
   ReconcileSoon();
 }
 
@@ -209,7 +210,7 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
   endpoint.lost = members_.IsLost(endpoint.member);
   endpoint.doubtful = members_.IsDoubtful(endpoint.member);
   endpoint.outranked = network.peers.IsOutranked(endpoint.address, endpoint.member, members_);
-  withdrawn_ |= !endpoint.ready;
+  withdrawal_pending_ |= !endpoint.ready;
   if (!network.network.ingress) names_.Set(endpoint);
   // The name resolves to the virtual IP from now on. If the IP has no rules or no task yet, the
   // update is urgent: a connection would hang or be refused.
@@ -219,7 +220,7 @@ void Overlay::SetEndpoint(Network& network, Endpoint endpoint) {
       (known == network.virtual_ips.end() ||
        ((endpoint.ready || endpoint.starting) && known->second.tasks.empty()));
   network.endpoints[endpoint.id] = std::move(endpoint);
-  Changed(network, new_virtual_ip);
+  ScheduleRulesUpdate(network, new_virtual_ip);
 }
 
 void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
@@ -231,18 +232,18 @@ void Overlay::RemoveEndpoint(Network& network, const std::string& id) {
   if (gone.lost && gone.ready && !gone.service_id.empty() && member != members_.all().end())
     network.lost_services[gone.service_id] = member->second.address;
   names_.Remove(network.network.id, id);
-  Forget(gone.address);
-  Changed(network);
+  FlushConnectionsSoon(gone.address);
+  ScheduleRulesUpdate(network);
 }
 
 // Flushes the address's tracked connections. Otherwise UDP senders would keep sending to a task
 // that is gone.
-void Overlay::Forget(const std::string& address) {
-  gone_.insert(address);
-  if (forget_) return;
-  forget_ = parts_.loop->After(kForgetTogether, [this] {
-    forget_.reset();
-    auto gone = std::exchange(gone_, {});
+void Overlay::FlushConnectionsSoon(const std::string& address) {
+  addresses_to_flush_.insert(address);
+  if (flush_timer_) return;
+  flush_timer_ = parts_.loop->After(kFlushDelay, [this] {
+    flush_timer_.reset();
+    auto gone = std::exchange(addresses_to_flush_, {});
     // Spare addresses that are in use again, by the same task's new record or by a new task.
     for (const auto& [id, network] : networks_) {
       for (const auto& [key, endpoint] : network.endpoints) gone.erase(endpoint.address);
@@ -252,20 +253,20 @@ void Overlay::Forget(const std::string& address) {
   });
 }
 
-void Overlay::Changed(const Network& network, bool urgent) {
-  changed_.insert(network.network.id);
-  if (apply_ && (apply_is_urgent_ || !urgent)) return;
+void Overlay::ScheduleRulesUpdate(const Network& network, bool urgent) {
+  changed_networks_.insert(network.network.id);
+  if (apply_timer_ && (apply_is_urgent_ || !urgent)) return;
   apply_is_urgent_ = urgent;
   const Duration pause = next_apply_ - parts_.runtime.clock().SteadyNow();
-  apply_ =
-      parts_.loop->After(urgent ? kSettle : std::max(kSettle, pause), [this] { ApplyChanges(); });
+  apply_timer_ = parts_.loop->After(urgent ? kBurstDelay : std::max(kBurstDelay, pause),
+                                    [this] { ApplyChanges(); });
 }
 
 void Overlay::ApplyChanges() {
-  apply_.reset();
-  if (changed_.empty()) return;
+  apply_timer_.reset();
+  if (changed_networks_.empty()) return;
   const SteadyTime began = parts_.runtime.clock().SteadyNow();
-  for (const std::string& id : std::exchange(changed_, {})) {
+  for (const std::string& id : std::exchange(changed_networks_, {})) {
     const auto network = networks_.find(id);
     if (network == networks_.end()) continue;
     for (const std::string& old : Superseded(network->second.endpoints)) {
@@ -283,7 +284,7 @@ void Overlay::ApplyChanges() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   next_apply_ = now + std::min<Duration>(kPauseFactor * (now - began), kLongestPause);
   std::set<std::string> announced;
-  for (auto& [task_id, records] : std::exchange(unsent_, {})) {
+  for (auto& [task_id, records] : std::exchange(unsent_records_, {})) {
     for (gossip::Record& record : records) {
       announced.insert(record.network);
       exchange_->Put(std::move(record));
@@ -295,12 +296,12 @@ void Overlay::ApplyChanges() {
 }
 
 void Overlay::AfterChanges(Function<void()> done) {
-  if (changed_.empty() && !catching_up_) return done();
+  if (changed_networks_.empty() && !catching_up_) return done();
   after_changes_.push_back(std::move(done));
 }
 
 void Overlay::RunAfterChanges() {
-  withdrawn_ = false;
+  withdrawal_pending_ = false;
   for (auto& waiting : std::exchange(after_changes_, {})) waiting();
 }
 
@@ -439,9 +440,9 @@ void Overlay::ApplyPublished() {
   });
   CheckTasksOf(services);
   if (set.ok() && exchange_ && ingress != networks_.end()) {
-    if (!reach_) Measure(ingress->second);
-    if (reach_) reach_->SetServices(services);
-    if (reach_) reach_->SetPeers(OtherNodes(ingress->second));
+    if (!path_monitor_) StartPathMonitor(ingress->second);
+    if (path_monitor_) path_monitor_->SetServices(services);
+    if (path_monitor_) path_monitor_->SetPeers(OtherNodes(ingress->second));
   }
   if (!set.ok()) {
     parts_.log.Error("Published ports of services do not answer on this node",

@@ -89,13 +89,13 @@ void Overlay::WatchPaths() {
   report->has_tunnels = now - tunnels_since_ >= kPeersKnownAfter;
   report->broken_ports = task_checks_.UnreachedPorts();
   const std::vector<ReachPeer> none;
-  const std::vector<ReachPeer>& peers = reach_ ? reach_->peers() : none;
+  const std::vector<ReachPeer>& peers = path_monitor_ ? path_monitor_->peers() : none;
   bool any_answers = false;
   for (const ReachPeer& peer : peers) {
-    const bool silent = reach_->reach().IsSilent(peer.node);
+    const bool silent = path_monitor_->reach().IsSilent(peer.node);
     any_answers = any_answers || !silent;
     report->lacks_contact = report->lacks_contact || silent || peer.lost;
-    if (!reach_->reach().HasAnswered(peer.node)) continue;
+    if (!path_monitor_->reach().HasAnswered(peer.node)) continue;
     report->answering.insert(peer.ingress_address);
     if (peer.lost) KeepRoutesTo(peer);
   }
@@ -124,11 +124,11 @@ bool Overlay::NoteWhetherAlone() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   const auto is_other = [this](const std::string& manager) { return manager != address_; };
   const bool expects_others = exchange_ && (std::ranges::any_of(managers_, is_other) ||
-                                            (reach_ && !reach_->peers().empty()));
+                                            (path_monitor_ && !path_monitor_->peers().empty()));
   // Gossip probes a member every second. Use the time of the last answer, because a node that hears
   // nobody is slow to declare the others dead.
-  if (!expects_others || heard_at_ == SteadyTime()) heard_at_ = now;
-  const bool alone = now - heard_at_ >= kAloneAfter;
+  if (!expects_others || last_answer_time_ == SteadyTime()) last_answer_time_ = now;
+  const bool alone = now - last_answer_time_ >= kAloneAfter;
   parts_.describe(network_report::kAloneLabel,
                   alone ? std::optional<std::string>("true") : std::nullopt);
   return alone;
@@ -148,7 +148,8 @@ bool Overlay::ForgetLostServices(bool all) {
   bool any = false;
   for (auto& [id, network] : networks_) {
     std::erase_if(network.lost_services, [&](const auto& service) {
-      return all || (given_up_ && std::ranges::count(*given_up_, service.second) > 0);
+      return all ||
+             (given_up_addresses_ && std::ranges::count(*given_up_addresses_, service.second) > 0);
     });
     any = any || !network.lost_services.empty();
   }

@@ -12,7 +12,7 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr Duration kBetweenHelperChecks = std::chrono::seconds(3);
-constexpr Duration kHungHelperShown = std::chrono::minutes(1);
+constexpr Duration kHungHelperLabelTime = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -49,11 +49,11 @@ void Overlay::Repair() {
                       {{"network", network.network.name}, {"count", std::to_string(*wrong)}});
     }
   }
-  repair_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
+  repair_timer_ = parts_.loop->After(parts_.options.repair_interval, [this] { Repair(); });
 }
 
 void Overlay::Reconcile() {
-  reconcile_.reset();
+  reconcile_timer_.reset();
   std::set<std::string> running;
   std::vector<std::string> held;
   for (auto& [id, task] : tasks_) {
@@ -86,7 +86,8 @@ void Overlay::Reconcile() {
 }
 
 void Overlay::ReconcileSoon() {
-  if (!reconcile_ && !stopped_) reconcile_ = parts_.loop->After({}, [this] { Reconcile(); });
+  if (!reconcile_timer_ && !stopped_)
+    reconcile_timer_ = parts_.loop->After({}, [this] { Reconcile(); });
 }
 
 void Overlay::WatchHelpers() {
@@ -105,7 +106,7 @@ void Overlay::ReportHung(const std::string& program) {
   parts_.log.Warn(text);
   hung_.Raise(text);
   parts_.describe(network_report::kHungHelperLabel, text + ".");
-  hung_label_ = parts_.loop->After(kHungHelperShown, [this] {
+  hung_label_ = parts_.loop->After(kHungHelperLabelTime, [this] {
     parts_.describe(network_report::kHungHelperLabel, std::nullopt);
   });
 }

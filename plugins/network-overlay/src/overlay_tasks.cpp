@@ -17,12 +17,12 @@ namespace {
 
 // The delay before a task is withdrawn. An update stops an old task as soon as its successor runs,
 // and all nodes must learn of the successor first.
-constexpr Duration kSuccessorSpreads = std::chrono::milliseconds(500);
+constexpr Duration kWithdrawalDelay = std::chrono::milliseconds(500);
 // Nodes confirm a withdrawal once they have updated their rules. This timeout is for dead nodes.
-constexpr Duration kSpreadAtEnd = std::chrono::seconds(10);
+constexpr Duration kWithdrawalTimeout = std::chrono::seconds(10);
 // A grace period for clients that have just resolved the task's address or connected to it, and for
 // Docker Engines, which confirm before they change their rules. The domain proxies rely on it too.
-constexpr Duration kDrain = std::chrono::seconds(1);
+constexpr Duration kDrainTime = std::chrono::seconds(1);
 // Connecting a task takes some milliseconds. A batch yields after this time, so that names and
 // ports keep being updated while hundreds of tasks connect.
 constexpr Duration kConnectSlice = std::chrono::milliseconds(50);
@@ -74,9 +74,9 @@ void Overlay::Connect(ConnectRequest request, Function<void(Result<ConnectedTask
   if (stopped_) return done(Status(Code::kCancelled, "this node is stopping"));
   const std::string id = request.task.id();
   const bool on_overlay = HasOverlay(request.task);
-  if (on_overlay && !no_overlays_.ok()) {
+  if (on_overlay && !overlay_support_.ok()) {
     return done(Status(Code::kFailedPrecondition,
-                       "this node offers no overlay networks: " + no_overlays_.message()));
+                       "this node offers no overlay networks: " + overlay_support_.message()));
   }
   auto plan = PlanTask(request, HostResolvConf(parts_.runtime.files(), !on_overlay));
   if (!plan.ok()) return done(plan.status());
@@ -150,12 +150,12 @@ void Overlay::RunBatch() {
   // Unplug first, because a new task may have the address of a removed task.
   UnplugRemoved();
   // Names already resolve to the new virtual IPs, which a task may call as soon as it is connected.
-  if (!batch_.connects.empty() && apply_ && apply_is_urgent_) ApplyChanges();
+  if (!batch_.connects.empty() && apply_timer_ && apply_is_urgent_) ApplyChanges();
   const SteadyTime end = parts_.runtime.clock().SteadyNow() + kConnectSlice;
   while (!batch_.connects.empty()) {
     auto [id, done] = std::move(batch_.connects.front());
     batch_.connects.pop_front();
-    Complete(id, std::move(done));
+    FinishConnect(id, std::move(done));
     const auto task = tasks_.find(id);
     const bool on_overlay = task != tasks_.end() && task->second.plan.OnOverlay();
     if (on_overlay && !stopped_ && parts_.runtime.clock().SteadyNow() > end) break;
@@ -166,7 +166,8 @@ void Overlay::RunBatch() {
   for (auto& answer : std::exchange(batch_.answers, {})) answer();
 }
 
-void Overlay::Complete(const std::string& task_id, Function<void(Result<ConnectedTask>)> done) {
+void Overlay::FinishConnect(const std::string& task_id,
+                            Function<void(Result<ConnectedTask>)> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) {
     return done(Status(Code::kCancelled, "task " + task_id + " was disconnected meanwhile"));
@@ -210,7 +211,7 @@ std::vector<std::string> Overlay::NetworksOfTask(const Task& task) const {
 Status Overlay::Join(Task& task) {
   SWARM_RETURN_IF_ERROR(OpenSwitch());
   for (const PlannedNetwork& planned : task.plan.networks) {
-    Network& network = Know(planned.network);
+    Network& network = AddNetwork(planned.network);
     network.tasks.insert(task.plan.task_id);
     if (planned.endpoint.calls_as_service || network.virtual_ips.contains(planned.endpoint.address))
       ApplyVirtualIps(network);
@@ -241,7 +242,7 @@ void Overlay::PutPeers(Task& task) {
     if (network == networks_.end()) return;
     Peers& peers = network->second.peers;
     peers.Set(id, "", peer);
-    if (peers.ClaimsOf(peer.address).size() > 1) Settle(network->second, peer.address);
+    if (peers.ClaimsOf(peer.address).size() > 1) ResolveClaims(network->second, peer.address);
   };
   for (const PlannedNetwork& planned : task.plan.networks) put(planned);
   if (task.plan.ingress) put(*task.plan.ingress);
@@ -261,7 +262,7 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   }
   const bool starting = task.gateway_address.empty() && !task.saved.announced();
   SWARM_ASSIGN_OR_RETURN(task.gateway_address, switch_->Plug(plug));
-  gone_.erase(task.gateway_address);
+  addresses_to_flush_.erase(task.gateway_address);
   // Update the trust rules, because this address may have belonged to a trusted task.
   SWARM_RETURN_IF_ERROR(ApplyTrust());
   if (plan.ingress) {
@@ -271,11 +272,11 @@ Result<ConnectedTask> Overlay::Plug(Task& task) {
   if (!catching_up_) SWARM_RETURN_IF_ERROR(SetTaskRules(task, starting && !plan.standalone));
   SWARM_RETURN_IF_ERROR(PublishHostPorts(task));
   for (const PublishedService& port : task.host_ports) {
-    pb::PortConfig& shown = *out.ports.add_ports();
-    shown.set_protocol(static_cast<pb::PortConfig::Protocol>(port.protocol));
-    shown.set_target_port(port.tasks.front().target);
-    shown.set_published_port(port.published);
-    shown.set_publish_mode(pb::PortConfig::HOST);
+    pb::PortConfig& port_status = *out.ports.add_ports();
+    port_status.set_protocol(static_cast<pb::PortConfig::Protocol>(port.protocol));
+    port_status.set_target_port(port.tasks.front().target);
+    port_status.set_published_port(port.published);
+    port_status.set_publish_mode(pb::PortConfig::HOST);
   }
   if (!plan.OnOverlay()) {
     const std::string& subnet = parts_.options.gateway_subnet;
@@ -408,11 +409,11 @@ void Overlay::SetReady(Task& task, bool ready, bool starting) {
   };
   for (const PlannedNetwork& planned : task.plan.networks) set(planned);
   if (task.plan.ingress) set(*task.plan.ingress);
-  unsent_.erase(task.plan.task_id);
+  unsent_records_.erase(task.plan.task_id);
   if (exchange_ && (ready || starting)) {
     // Other nodes send connections as soon as they know the task, so send the records only after
     // the local rules are updated.
-    unsent_[task.plan.task_id] = std::move(records);
+    unsent_records_[task.plan.task_id] = std::move(records);
   } else if (exchange_) {
     for (gossip::Record& record : records) exchange_->Put(std::move(record));
   }
@@ -434,7 +435,7 @@ void Overlay::Announce(const std::string& task_id) {
   if (found->second.saved.announced()) return;
   // End the catch-up (see `catching_up_`) only if a manager was reached. Otherwise the new rules
   // would lack the tasks of all other nodes.
-  if (caught_up_) EndCatchingUp();
+  if (catch_up_timer_) EndCatchingUp();
   SetReady(found->second, true);
   if (!follows_compose_) return;
   // The service's name resolves to the task itself until the virtual IP has a task.
@@ -448,12 +449,13 @@ void Overlay::Withdraw(const std::string& task_id, Function<void()> done) {
   announced_early_.erase(task_id);
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end() || !found->second.saved.announced()) return done();
-  if (members_.empty()) return TakeOut(task_id, std::move(done));
-  Delay(kSuccessorSpreads,
-        [this, task_id, done = std::move(done)]() mutable { TakeOut(task_id, std::move(done)); });
+  if (members_.empty()) return WithdrawNow(task_id, std::move(done));
+  Delay(kWithdrawalDelay, [this, task_id, done = std::move(done)]() mutable {
+    WithdrawNow(task_id, std::move(done));
+  });
 }
 
-void Overlay::TakeOut(const std::string& task_id, Function<void()> done) {
+void Overlay::WithdrawNow(const std::string& task_id, Function<void()> done) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return done();
   SetReady(found->second, false);
@@ -461,10 +463,10 @@ void Overlay::TakeOut(const std::string& task_id, Function<void()> done) {
   const bool has_domain =
       ingress && std::ranges::any_of(ingress->endpoint.ports, &PublishedPort::internal);
   if (!exchange_ && !has_domain) return AfterChanges(std::move(done));
-  auto drain = [this, done = std::move(done)]() mutable { Delay(kDrain, std::move(done)); };
+  auto drain = [this, done = std::move(done)]() mutable { Delay(kDrainTime, std::move(done)); };
   if (!exchange_) return AfterChanges(std::move(drain));
   exchange_->Spread(
-      NetworksOfTask(found->second), kSpreadAtEnd,
+      NetworksOfTask(found->second), kWithdrawalTimeout,
       Bind(std::weak_ptr(parts_.loop), weak_from_this(),
            [this, drain = std::move(drain)]() mutable { AfterChanges(std::move(drain)); }));
 }
@@ -484,7 +486,7 @@ void Overlay::Disconnect(const std::string& task_id, Function<void()> done) {
 }
 
 void Overlay::LeaveNetwork(Task& task, const std::string& id) {
-  unsent_.erase(task.plan.task_id);
+  unsent_records_.erase(task.plan.task_id);
   const auto network = networks_.find(id);
   if (network == networks_.end()) return;
   auto& ids = *task.saved.mutable_record_ids();
@@ -496,26 +498,26 @@ void Overlay::LeaveNetwork(Task& task, const std::string& id) {
   if (const auto peer = ids.find(id); peer != ids.end()) {
     if (exchange_) exchange_->Remove(id, kPeerTable, peer->second);
     if (const auto own = network->second.peers.Remove(peer->second))
-      Settle(network->second, own->address);
+      ResolveClaims(network->second, own->address);
     ids.erase(peer);
   }
   network->second.tasks.erase(task.plan.task_id);
   // The task may have been in VirtualIp::callers without ever having had an endpoint.
   const auto is_caller = [](const PlannedNetwork& one) { return one.endpoint.calls_as_service; };
-  if (std::ranges::any_of(task.plan.networks, is_caller)) Changed(network->second);
-  if (network->second.tasks.empty() && !network->second.network.ingress) LetGo(id);
+  if (std::ranges::any_of(task.plan.networks, is_caller)) ScheduleRulesUpdate(network->second);
+  if (network->second.tasks.empty() && !network->second.network.ingress) DropNetwork(id);
 }
 
 void Overlay::RemoveTask(const std::string& task_id) {
   announced_early_.erase(task_id);
-  unsent_.erase(task_id);
+  unsent_records_.erase(task_id);
   auto entry = tasks_.extract(task_id);
   saved_.Forget(task_id);
   if (entry.empty()) return;
   Task& task = entry.mapped();
   if (!task.gateway_address.empty()) {
     names_.RemoveAsker(task.gateway_address);
-    Forget(task.gateway_address);
+    FlushConnectionsSoon(task.gateway_address);
   }
   if (task.plan.ingress) {
     batch_.ingress_addresses.push_back(task.plan.ingress->address);

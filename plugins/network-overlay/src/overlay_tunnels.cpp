@@ -11,11 +11,11 @@ void Overlay::DescribeEncryption() {
   const std::string_view state =
       encrypts_all_ ? network_report::kEncryptionOn : network_report::kEncryptionOff;
   parts_.describe(network_report::kEncryptionLabel,
-                  cannot_encrypt_.ok() ? std::string(state) : cannot_encrypt_.message());
+                  encryption_support_.ok() ? std::string(state) : encryption_support_.message());
 }
 
 void Overlay::CheckKernelEncrypts() {
-  cannot_encrypt_ = CheckEncryption();
+  encryption_support_ = CheckEncryption();
   DescribeEncryption();
 }
 
@@ -38,9 +38,9 @@ void Overlay::FollowEncryption(bool all) {
   parts_.log.Info(all ? "All overlay traffic is encrypted now"
                       : "Only networks with the option `encrypted` are encrypted now");
   // Measure again, as the overhead has changed. Also save the snapshot, which a new helper lacks.
-  reach_.reset();
+  path_monitor_.reset();
   if (const auto ingress = networks_.find(ingress_); ingress != networks_.end())
-    Changed(ingress->second);
+    ScheduleRulesUpdate(ingress->second);
   SaveSnapshotSoon();
 }
 

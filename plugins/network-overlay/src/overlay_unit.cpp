@@ -65,18 +65,18 @@ void OverlayUnit::Start(Function<void(Status)> done) noexcept {
 }
 
 Status OverlayUnit::Begin() {
-  unable_ = options_.optional ? CheckSwitch() : Switch::MissingRights();
-  if (unable_.ok()) {
+  unavailable_reason_ = options_.optional ? CheckSwitch() : Switch::MissingRights();
+  if (unavailable_reason_.ok()) {
     auto helper = companion::FindProgram(runtime_.files(), "swarm-switch", options_.helper);
     if (!helper.ok() && !options_.optional) return helper.status();
     if (helper.ok()) {
       options_.helper = *std::move(helper);
     } else {
-      unable_ = helper.status();
+      unavailable_reason_ = helper.status();
     }
   }
-  if (!unable_.ok()) {
-    log_.Warn(kNoOverlays, {{"error", unable_.message()}});
+  if (!unavailable_reason_.ok()) {
+    log_.Warn(kNoOverlays, {{"error", unavailable_reason_.message()}});
     return Status::Ok();
   }
   overlay_ = std::make_shared<Overlay>(
@@ -153,7 +153,7 @@ void OverlayUnit::Connect(ConnectRequest request,
   if (!overlay_) {
     const std::string what = HasOverlay(request.task) ? "this node offers no overlay networks: "
                                                       : "this node cannot connect containers: ";
-    return done(Status(Code::kFailedPrecondition, what + unable_.message()));
+    return done(Status(Code::kFailedPrecondition, what + unavailable_reason_.message()));
   }
   Post([this, request = std::move(request), done = std::move(done)](Overlay& overlay) mutable {
     auto answer = [this, &overlay,
@@ -184,8 +184,8 @@ void OverlayUnit::WatchMachines(std::weak_ptr<Watcher> watcher) noexcept {
   std::erase_if(watchers_, [](const auto& earlier) { return earlier.expired(); });
   watchers_.push_back(watcher);
   const SteadyTime oldest = runtime_.clock().SteadyNow() - kRecent;
-  std::erase_if(confirmed_, [oldest](const auto& entry) { return entry.second < oldest; });
-  const auto recent = confirmed_;
+  std::erase_if(unreachable_since_, [oldest](const auto& entry) { return entry.second < oldest; });
+  const auto recent = unreachable_since_;
   lock.unlock();
   for (const auto& [address, since] : recent) {
     if (const auto alive = watcher.lock()) (*alive)({address, since, true});
@@ -212,9 +212,9 @@ std::shared_ptr<const attachment::PathReport> OverlayUnit::LastReport() noexcept
 void OverlayUnit::OnSilent(const attachment::SilentMachine& machine) {
   std::unique_lock lock(mutex_);
   if (machine.answers_again) {
-    if (confirmed_.erase(machine.address) == 0) return;
+    if (unreachable_since_.erase(machine.address) == 0) return;
   } else if (machine.confirmed) {
-    confirmed_[machine.address] = machine.since;
+    unreachable_since_[machine.address] = machine.since;
   }
   const auto watchers = watchers_;
   lock.unlock();

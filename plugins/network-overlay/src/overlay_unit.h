@@ -72,14 +72,14 @@ class OverlayUnit final : public Provides<TaskNetworks>,
   conditions::Registry* const conditions_;
   const std::shared_ptr<Loop> loop_;
   std::shared_ptr<Overlay> overlay_;  // null if this node cannot create networks
-  Status unable_;                     // why `overlay_` is null
+  Status unavailable_reason_;         // why `overlay_` is null
   std::atomic<bool> offers_overlays_ = true;
   std::mutex mutex_;
-  std::map<std::string, std::string> labels_;     // guarded by mutex_
-  std::string host_address_;                      // guarded by mutex_
-  std::vector<std::weak_ptr<Watcher>> watchers_;  // guarded by mutex_
-  std::weak_ptr<NoticeWatcher> notice_watcher_;   // guarded by mutex_
-  std::map<std::string, SteadyTime> confirmed_;   // unreachable machines; guarded by mutex_
+  std::map<std::string, std::string> labels_;            // guarded by mutex_
+  std::string host_address_;                             // guarded by mutex_
+  std::vector<std::weak_ptr<Watcher>> watchers_;         // guarded by mutex_
+  std::weak_ptr<NoticeWatcher> notice_watcher_;          // guarded by mutex_
+  std::map<std::string, SteadyTime> unreachable_since_;  // unreachable machines; guarded by mutex_
   // Guarded by mutex_.
   std::shared_ptr<const attachment::PathReport> paths_ = std::make_shared<attachment::PathReport>();
 };

@@ -106,12 +106,13 @@ void PathMonitor::DescribeForwarding() {
 
 void PathMonitor::DescribeTried() {
   const Reach::Sizes sizes = reach_.Measured();
-  if (!sizes.complete || (tried_.empty() && !ports_.Complete())) return;
+  if (!sizes.complete || (tried_label_.empty() && !ports_.Complete())) return;
   std::string tried = "tunnels";
   if (sizes.answered != 0) tried += " mtu/" + std::to_string(sizes.answered);
   if (ports_.tried_forwarding()) tried += " forwarding";
   if (ports_.tried_ports()) tried += " ports";
-  if (std::exchange(tried_, tried) != tried) parts_.describe(network_report::kTriedLabel, tried_);
+  if (std::exchange(tried_label_, tried) != tried)
+    parts_.describe(network_report::kTriedLabel, tried_label_);
 }
 
 }  // namespace swarm::network_overlay

@@ -46,8 +46,8 @@ class PathMonitor {
 
   // See Reach.
   void SetPeers(std::vector<ReachPeer> peers);
-  void Tell(const std::string& node, const std::string& port, bool works) {
-    reach_.Tell(node, port, works);
+  void RecordPortResult(const std::string& node, const std::string& port, bool works) {
+    reach_.RecordPortResult(node, port, works);
   }
   void SetServices(const std::vector<PublishedService>& services);
   const std::vector<ReachPeer>& peers() const { return peers_; }
@@ -67,7 +67,7 @@ class PathMonitor {
   std::set<std::uint16_t> published_;
   int path_mtu_;  // the value that the switch has now
   bool forwarding_fails_ = false;
-  std::string tried_;
+  std::string tried_label_;
   std::unique_ptr<Timer> tick_;
 };
 

@@ -7,16 +7,16 @@ namespace swarm::network_overlay {
 namespace {
 
 constexpr std::size_t kMostPorts = 16;
-constexpr Duration kSynPatience = std::chrono::seconds(2);
-constexpr Duration kSynAgainIfGood = std::chrono::seconds(10);
-constexpr Duration kSynAgainIfNot = std::chrono::seconds(2);
+constexpr Duration kSynTimeout = std::chrono::seconds(2);
+constexpr Duration kSynIntervalIfGood = std::chrono::seconds(10);
+constexpr Duration kSynIntervalIfFailing = std::chrono::seconds(2);
 // This many lost SYNs in a row are a fault. They take about 15 seconds. By then the other node has
 // learnt of a new port, or is known to be down.
-constexpr int kLostSyns = 5;
+constexpr int kLostSynsForFault = 5;
 
 // Returns the nodes that follow `own` in the ring of addresses, up to and including the next
 // swarmd.
-std::vector<std::string> NodesBehind(const std::string& own, std::vector<ReachPeer> peers) {
+std::vector<std::string> FollowingNodes(const std::string& own, std::vector<ReachPeer> peers) {
   std::ranges::sort(peers, [&own](const ReachPeer& a, const ReachPeer& b) {
     return (a.node < own) == (b.node < own) ? a.node < b.node : b.node < own;
   });
@@ -38,7 +38,7 @@ void PortChecks::Set(const std::vector<ReachPeer>& peers, const std::set<std::ui
     if (peer.node.find(':') == std::string::npos) ipv4_nodes_.push_back(peer.node);
   }
   if (!ipv4_nodes_.empty()) wanted.emplace();
-  for (const std::string& node : NodesBehind(options_.own_address, peers)) {
+  for (const std::string& node : FollowingNodes(options_.own_address, peers)) {
     auto port = ports.begin();
     for (std::size_t i = 0; i < kMostPorts && port != ports.end(); ++i)
       wanted.emplace(node, *port++);
@@ -53,7 +53,7 @@ void PortChecks::Set(const std::vector<ReachPeer>& peers, const std::set<std::ui
 void PortChecks::Tick() {
   auto next = checks_.end();
   for (auto it = checks_.begin(); it != checks_.end(); ++it) {
-    if (it->second.sent) Judge(it->first, it->second);
+    if (it->second.sent) EvaluateProbe(it->first, it->second);
     if (!it->second.sent && (next == checks_.end() || it->second.due < next->second.due)) next = it;
   }
   if (next != checks_.end() && next->second.due <= clock_.SteadyNow()) {
@@ -64,7 +64,7 @@ void PortChecks::Tick() {
 void PortChecks::Begin(const Key& key, Check& check) {
   check.sent = clock_.SteadyNow();
   if (key == Key()) {
-    const std::string& node = ipv4_nodes_[turn_++ % ipv4_nodes_.size()];
+    const std::string& node = ipv4_nodes_[next_node_++ % ipv4_nodes_.size()];
     check.probe = send_(true, node, options_.gossip_port);
     check.control = send_(false, node, options_.gossip_port);
   } else {
@@ -73,18 +73,18 @@ void PortChecks::Begin(const Key& key, Check& check) {
   }
 }
 
-void PortChecks::Judge(const Key& key, Check& check) {
+void PortChecks::EvaluateProbe(const Key& key, Check& check) {
   const SteadyTime now = clock_.SteadyNow();
   const bool works = check.probe && check.probe->Accepted();
-  if (!works && now - *check.sent < kSynPatience) return;
+  if (!works && now - *check.sent < kSynTimeout) return;
   const bool fails = !works && check.probe && check.control && check.control->Accepted();
   const bool forwarding = key == Key();
   // If the control fails too, a port has no fault, because nobody listens there any more. For
   // forwarding, such a result only shows that one node is unreachable, so it is ignored.
-  if (works || fails || !forwarding) check.verdict.Add(!fails, kLostSyns);
+  if (works || fails || !forwarding) check.verdict.Add(!fails, kLostSynsForFault);
   if (works || check.verdict.fault()) (forwarding ? tried_forwarding_ : tried_ports_) = true;
   check.ended = check.ended || !fails || check.verdict.fault();
-  check.due = now + (check.verdict.good() ? kSynAgainIfGood : kSynAgainIfNot);
+  check.due = now + (check.verdict.good() ? kSynIntervalIfGood : kSynIntervalIfFailing);
   check.sent.reset();
   check.probe.reset();
   check.control.reset();

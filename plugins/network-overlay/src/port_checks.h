@@ -79,14 +79,14 @@ class PortChecks {
   };
 
   void Begin(const Key& key, Check& check);
-  void Judge(const Key& key, Check& check);
+  void EvaluateProbe(const Key& key, Check& check);
 
   const Clock& clock_;
   const PortCheckOptions options_;
   Send send_;
   std::map<Key, Check> checks_;
   std::vector<std::string> ipv4_nodes_;  // the forwarding check uses them in turn
-  std::size_t turn_ = 0;
+  std::size_t next_node_ = 0;
   bool tried_forwarding_ = false;
   bool tried_ports_ = false;
 };

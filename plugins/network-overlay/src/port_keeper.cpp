@@ -48,8 +48,8 @@ bool BindToIpv6(int socket, const std::string& address, std::uint16_t port) {
 // Connections that an earlier server has closed keep their port for a minute. SO_REUSEADDR allows
 // the bind despite them, but would let other programs bind the port too, so only the second attempt
 // sets it.
-bool BindBesideClosed(int socket, Protocol protocol, const std::string& address,
-                      std::uint16_t port) {
+bool BindDespiteTimeWait(int socket, Protocol protocol, const std::string& address,
+                         std::uint16_t port) {
   const auto bind_to = IsIpv6(address) ? BindToIpv6 : BindTo;
   const auto reuse = [socket](int on) {
     return setsockopt(socket, SOL_SOCKET, SO_REUSEADDR, &on, sizeof on) == 0;
@@ -67,7 +67,7 @@ std::uint16_t BoundPort(int socket) {
   return ntohs(own.sin_port);
 }
 
-Status WhyNot(Protocol protocol, std::uint16_t port, const std::string& address) {
+Status BindError(Protocol protocol, std::uint16_t port, const std::string& address) {
   const std::string what =
       std::string(ProtocolName(protocol)) + " port " + std::to_string(port) + " of this host";
   if (errno == EADDRINUSE)
@@ -151,13 +151,13 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port,
   if (first.get() < 0 && errno == EPROTONOSUPPORT && port != 0) return port;
   // A UDP socket would silently swallow packets that get past the rules. Bound to the uplink, it
   // receives nothing, but still keeps other programs from taking the port.
-  const auto hide = [&](int socket) {
+  const auto bind_udp_to_uplink = [&](int socket) {
     return protocol != Protocol::kUdp ||
            setsockopt(socket, SOL_SOCKET, SO_BINDTODEVICE, uplink_.data(), uplink_.size()) == 0;
   };
-  if (first.get() < 0 || !hide(first.get()) ||
-      !BindBesideClosed(first.get(), protocol, address, port))
-    return WhyNot(protocol, port, address);
+  if (first.get() < 0 || !bind_udp_to_uplink(first.get()) ||
+      !BindDespiteTimeWait(first.get(), protocol, address, port))
+    return BindError(protocol, port, address);
   const std::uint16_t taken = BoundPort(first.get());
 
   // A port that is restricted to one address is not published for the other family.
@@ -166,11 +166,11 @@ Result<std::uint16_t> PortKeeper::Bind(Protocol protocol, std::uint16_t port,
     // Without SO_REUSEADDR, connections relayed before a restart would block the port for a minute.
     const int reuse = protocol == Protocol::kTcp ? 1 : 0;
     setsockopt(ipv6.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
-    if (!hide(ipv6.get()) || !BindToIpv6(ipv6.get(), "", taken))
-      return WhyNot(protocol, taken, address);
+    if (!bind_udp_to_uplink(ipv6.get()) || !BindToIpv6(ipv6.get(), "", taken))
+      return BindError(protocol, taken, address);
     if (!kept.reserved) return taken;
     if (protocol == Protocol::kTcp) {
-      if (listen(ipv6.get(), SOMAXCONN) != 0) return WhyNot(protocol, taken, address);
+      if (listen(ipv6.get(), SOMAXCONN) != 0) return BindError(protocol, taken, address);
       relay_.Add(taken, ipv6.Release());
     } else {
       kept.sockets.push_back(std::move(ipv6));

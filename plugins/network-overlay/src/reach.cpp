@@ -18,15 +18,15 @@ using std::chrono::seconds;
 // One node is probed at a time, with two or three echoes, or ten during a search for its MTU. So
 // the rate does not depend on how many nodes there are.
 constexpr Duration kBetweenNodes = milliseconds(500);
-constexpr Duration kPatience = seconds(2);
-constexpr Duration kAgainIfSettled = seconds(5);
-constexpr Duration kAgainIfTurning = seconds(1);
+constexpr Duration kEchoTimeout = seconds(2);
+constexpr Duration kEchoIntervalIfStable = seconds(5);
+constexpr Duration kEchoIntervalIfChanging = seconds(1);
 // This many unanswered rounds in a row are a fault. They take about 15 seconds. By then gossip has
 // noticed a machine that is off.
-constexpr int kLostEchoes = 5;
-// The threshold for failures reported through Tell. Nodes are tried in turn, so reaching it takes
-// longer in a large cluster.
-constexpr int kFailuresTold = 5;
+constexpr int kLostEchoesForFault = 5;
+// The threshold for failures reported through RecordPortResult. Nodes are tried in turn, so
+// reaching it takes longer in a large cluster.
+constexpr int kReportedFailuresForFault = 5;
 // The list is limited, because labels are replicated to all managers.
 constexpr std::size_t kMostEntries = 40;
 constexpr int kSmallEcho = 64;
@@ -35,7 +35,7 @@ constexpr int kSmallEcho = 64;
 
 struct Reach::Peer {
   // One round of echoes.
-  struct Question {
+  struct EchoRound {
     std::map<std::uint16_t, int> sizes;  // by number
     int largest_answered = 0;
     bool last_answered = false;
@@ -44,12 +44,12 @@ struct Reach::Peer {
 
   ReachPeer known;
   SteadyTime due;
-  std::optional<Question> question;
+  std::optional<EchoRound> round;
   Verdict tunnel;
   MtuSearch search;
   int route_mtu = 0;
   bool answered = true;                  // in the last round, if there was one
-  std::map<std::string, Verdict> ports;  // reported through Tell
+  std::map<std::string, Verdict> ports;  // reported through RecordPortResult
 };
 
 Reach::Reach(Loop& loop, const Clock& clock, ReachOptions options, Function<void()> changed)
@@ -62,7 +62,7 @@ Reach::~Reach() = default;
 void Reach::Use(std::unique_ptr<Echoes> echoes, std::unique_ptr<HostRoutes> routes) {
   routes_ = std::move(routes);
   echoes_ = std::move(echoes);
-  for (const auto& [node, peer] : peers_) peer->question.reset();
+  for (const auto& [node, peer] : peers_) peer->round.reset();
 }
 
 void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
@@ -82,16 +82,16 @@ void Reach::SetPeers(const std::vector<ReachPeer>& peers) {
     if (before.ingress_address == peer.ingress_address) continue;
     ReadRoute(*own);
     own->due = clock_.SteadyNow();
-    own->question.reset();
+    own->round.reset();
   }
   std::erase_if(peers_, [&known](const auto& peer) { return !known.contains(peer.first); });
   Update();
 }
 
-void Reach::Tell(const std::string& node, const std::string& port, bool works) {
+void Reach::RecordPortResult(const std::string& node, const std::string& port, bool works) {
   const auto found = peers_.find(node);
   if (found == peers_.end() || found->second->known.doubtful) return;
-  found->second->ports[port].Add(works, kFailuresTold);
+  found->second->ports[port].Add(works, kReportedFailuresForFault);
   Update();
 }
 
@@ -126,7 +126,7 @@ bool Reach::IsSilent(const std::string& node) const {
   const auto found = peers_.find(node);
   if (found == peers_.end()) return false;
   const Verdict& tunnel = found->second->tunnel;
-  return tunnel.fault() || (!tunnel.good() && !tunnel.turning());
+  return tunnel.fault() || (!tunnel.good() && !tunnel.may_be_changing());
 }
 
 bool Reach::HasAnswered(const std::string& node) const {
@@ -139,7 +139,7 @@ void Reach::Tick() {
   if (!echoes_) return;
   ReadAnswers();
   for (const auto& [node, peer] : peers_) {
-    if (peer->question) Judge(*peer);
+    if (peer->round) EvaluateRound(*peer);
   }
   AskNext();
   Update();
@@ -149,23 +149,23 @@ void Reach::ReadAnswers() {
   const std::vector<std::uint16_t> answered = echoes_->Answered();
   const std::set<std::uint16_t> numbers(answered.begin(), answered.end());
   for (const auto& [node, peer] : peers_) {
-    if (!peer->question) continue;
-    Peer::Question& question = *peer->question;
-    for (const auto& [number, size] : question.sizes) {
+    if (!peer->round) continue;
+    Peer::EchoRound& round = *peer->round;
+    for (const auto& [number, size] : round.sizes) {
       if (!numbers.contains(number)) continue;
-      question.largest_answered = std::max(question.largest_answered, size);
-      question.last_answered = question.last_answered || size == kSmallEcho;
+      round.largest_answered = std::max(round.largest_answered, size);
+      round.last_answered = round.last_answered || size == kSmallEcho;
     }
   }
 }
 
-void Reach::Judge(Peer& peer) {
+void Reach::EvaluateRound(Peer& peer) {
   const SteadyTime now = clock_.SteadyNow();
-  if (!peer.question->last_answered && now - peer.question->asked < kPatience) return;
-  const int largest = peer.question->largest_answered;
-  peer.question.reset();
+  if (!peer.round->last_answered && now - peer.round->asked < kEchoTimeout) return;
+  const int largest = peer.round->largest_answered;
+  peer.round.reset();
   peer.answered = largest != 0;
-  peer.tunnel.Add(peer.answered, kLostEchoes);
+  peer.tunnel.Add(peer.answered, kLostEchoesForFault);
   // If no echo arrives at all, the size is not the cause.
   if (largest != 0) peer.search.Add(largest);
   // By now, routers have reported their MTU in reply to HostRoutes::Probe.
@@ -175,7 +175,7 @@ void Reach::Judge(Peer& peer) {
     peer.due = SteadyTime::min();
   } else {
     const bool settled = peer.tunnel.fault() != peer.answered;
-    peer.due = now + (settled ? kAgainIfSettled : kAgainIfTurning);
+    peer.due = now + (settled ? kEchoIntervalIfStable : kEchoIntervalIfChanging);
   }
 }
 
@@ -191,13 +191,14 @@ void Reach::AskNext() {
   // last result contradicts their verdict, and those that answer although gossip suspects them or
   // has declared them dead. The routes to the latter are kept only while their answers are seen.
   const auto rank = [](const Peer& peer) {
-    const bool is_open = peer.tunnel.fault() ? peer.answered : !peer.tunnel.good();
-    return std::pair(!is_open && !((peer.known.lost || peer.known.doubtful) && peer.answered),
-                     peer.due);
+    const bool contradicts_verdict = peer.tunnel.fault() ? peer.answered : !peer.tunnel.good();
+    return std::pair(
+        !contradicts_verdict && !((peer.known.lost || peer.known.doubtful) && peer.answered),
+        peer.due);
   };
   Peer* next = nullptr;
   for (const auto& [node, peer] : peers_) {
-    if (peer->question || peer->known.ingress_address.empty() || peer->due > now) continue;
+    if (peer->round || peer->known.ingress_address.empty() || peer->due > now) continue;
     if (next == nullptr || rank(*peer) < rank(*next)) next = peer.get();
   }
   if (next == nullptr) return;
@@ -205,10 +206,10 @@ void Reach::AskNext() {
   std::vector<int> sizes = next->search.Probes();
   // The answer to this last, small echo shows that no other answer is still to come.
   sizes.push_back(kSmallEcho);
-  next->question = Peer::Question();
-  next->question->asked = now;
+  next->round = Peer::EchoRound();
+  next->round->asked = now;
   for (const int size : sizes) {
-    next->question->sizes[++last_number_] = size;
+    next->round->sizes[++last_number_] = size;
     echoes_->Ask(next->known.ingress_address, last_number_, static_cast<std::size_t>(size));
   }
 }

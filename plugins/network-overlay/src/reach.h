@@ -2,8 +2,8 @@
 // the nodes that it does not reach. It also finds how large the packets between the nodes may be.
 //
 // It sends echo requests through the tunnels to the other nodes' ingress addresses. Docker Engines
-// answer them too. Results for the gossip ports come from the caller, through Tell. A few lost
-// packets are no fault.
+// answer them too. Results for the gossip ports come from the caller, through RecordPortResult. A
+// few lost packets are no fault.
 #pragma once
 
 #include <cstddef>
@@ -69,7 +69,7 @@ class Reach {
   // Sets the other nodes, to whose tasks this node has routes.
   void SetPeers(const std::vector<ReachPeer>& peers);
   // Records a result that another component has observed. `port` has the form "tcp/7946".
-  void Tell(const std::string& node, const std::string& port, bool works);
+  void RecordPortResult(const std::string& node, const std::string& port, bool works);
   // Sets further entries for Text, replacing the earlier entries.
   void SetOtherFaults(std::vector<std::string> entries);
 
@@ -94,7 +94,7 @@ class Reach {
 
   void Tick();
   void ReadAnswers();
-  void Judge(Peer& peer);
+  void EvaluateRound(Peer& peer);
   void ReadRoute(Peer& peer);
   void AskNext();
   void Update();

@@ -26,7 +26,7 @@ bool IsMac(std::string_view text) {
   return true;
 }
 
-Status Bad(const std::string& what, const std::string& value) {
+Status InvalidField(const std::string& what, const std::string& value) {
   return {Code::kInvalidArgument, what + " is not valid: \"" + value + "\""};
 }
 
@@ -48,12 +48,12 @@ Result<RemotePeer> DecodePeer(std::string_view value) {
   }
   const bool has_prefix = record.endpoint_ip().find('/') != std::string::npos;
   if (!has_prefix || !ParseAddress(WithoutPrefix(record.endpoint_ip()))) {
-    return Bad("the address", record.endpoint_ip());
+    return InvalidField("the address", record.endpoint_ip());
   }
-  if (!IsMac(record.endpoint_mac())) return Bad("the MAC address", record.endpoint_mac());
+  if (!IsMac(record.endpoint_mac())) return InvalidField("the MAC address", record.endpoint_mac());
   const auto node = base::IpAddress::Parse(record.tunnel_endpoint_ip());
   if (!node || node->unspecified() || node->loopback() || node->multicast()) {
-    return Bad("the node's address", record.tunnel_endpoint_ip());
+    return InvalidField("the node's address", record.tunnel_endpoint_ip());
   }
   return RemotePeer{record.endpoint_ip(), record.endpoint_mac(), record.tunnel_endpoint_ip(),
                     record.version()};
@@ -88,7 +88,7 @@ Result<Endpoint> DecodeEndpoint(const gossip::Record& from) {
   if (!record.ParseFromString(from.value)) {
     return Status(Code::kInvalidArgument, "the record is damaged");
   }
-  if (!ParseAddress(record.endpoint_ip())) return Bad("the address", record.endpoint_ip());
+  if (!ParseAddress(record.endpoint_ip())) return InvalidField("the address", record.endpoint_ip());
   if (std::max(record.aliases_size(), record.task_aliases_size()) > kMostNames ||
       std::max(record.ingress_ports_size(), record.internal_ports_size()) > kMostPorts) {
     return Status(Code::kInvalidArgument, "it has more than " + std::to_string(kMostNames) +

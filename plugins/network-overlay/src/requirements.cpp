@@ -48,7 +48,7 @@ Status TryEncryption() {
   SWARM_ASSIGN_OR_RETURN(const links::NetworkNamespace space, links::NetworkNamespace::Make());
   const base::IpAddress any = *base::IpAddress::Parse("192.0.2.1");
   SWARM_ASSIGN_OR_RETURN(const auto trial, SwitchEncryption::Make(space, "trial", any, any, 0));
-  return trial.Possible(space);
+  return trial.CheckKernelSupport(space);
 }
 
 void CheckNodePorts(const std::string& address, machine_check::Report& report) {

@@ -48,7 +48,7 @@ class ElementCommands {
   std::string text_;
 };
 
-std::string InWordsOfIpv6(std::string_view rules) {
+std::string TranslateRulesToIpv6(std::string_view rules) {
   const std::map<std::string_view, std::string_view> words = {
       {"ip", "ip6"}, {"ipv4_addr", "ipv6_addr"}, {"icmp", "icmpv6"}, {"127.0.0.0/8", "::1"}};
   std::string out;
@@ -172,7 +172,8 @@ std::string DrawingChain(std::size_t tasks) {
 std::string NewTable(const Table& table, std::string_view contents, const Elements& elements) {
   const std::string rules = SupportedLines(contents);
   return RemoveTable(table) + "table " + table.ToString() + " {" +
-         (table.ipv6 ? InWordsOfIpv6(rules) : rules) + "}\n" + elements.ChangesFrom({}, table);
+         (table.ipv6 ? TranslateRulesToIpv6(rules) : rules) + "}\n" +
+         elements.ChangesFrom({}, table);
 }
 
 std::string RemoveTable(const Table& table) {

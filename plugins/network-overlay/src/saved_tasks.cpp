@@ -70,7 +70,7 @@ void SavedTasks::Retain(const std::set<std::string>& task_ids) {
 std::string SavedTasks::LastInterface(const std::string& purpose, const std::string& address,
                                       const std::string& now) {
   const std::string name = purpose + "-interface";
-  std::string kept = Kept(name, address);
+  std::string kept = ReadValueFor(name, address);
   if (now.empty() || now == kept) return kept;
   (void)Write(name, now + " " + address);
   return now;
@@ -83,12 +83,12 @@ std::string SavedTasks::LastName() {
 
 Result<std::string> SavedTasks::NameFor(const std::string& address, const std::string& fresh) {
   // Other members refuse a known name at another address.
-  return KeptFor(kMemberFile, address, fresh);
+  return ReadOrSaveValueFor(kMemberFile, address, fresh);
 }
 
 Result<std::string> SavedTasks::IngressRecordFor(const std::string& address,
                                                  const std::string& fresh) {
-  return KeptFor(kIngressFile, address, fresh);
+  return ReadOrSaveValueFor(kIngressFile, address, fresh);
 }
 
 void SavedTasks::ForgetIngressRecord() { (void)files_.Remove(folder_ + "/" + kIngressFile); }
@@ -100,16 +100,17 @@ void SavedTasks::SetIngressPorts(bool has) {
   (void)(has ? Write(kIngressPortsFile, "") : files_.Remove(folder_ + "/" + kIngressPortsFile));
 }
 
-std::string SavedTasks::Kept(const std::string& name, const std::string& address) {
+std::string SavedTasks::ReadValueFor(const std::string& name, const std::string& address) {
   const auto known = ReadFile(files_, folder_ + "/" + name);
   const std::size_t space = known.ok() ? known->find(' ') : std::string::npos;
   return space != std::string::npos && known->substr(space + 1) == address ? known->substr(0, space)
                                                                            : "";
 }
 
-Result<std::string> SavedTasks::KeptFor(const std::string& name, const std::string& address,
-                                        const std::string& fresh) {
-  if (std::string kept = Kept(name, address); !kept.empty()) return kept;
+Result<std::string> SavedTasks::ReadOrSaveValueFor(const std::string& name,
+                                                   const std::string& address,
+                                                   const std::string& fresh) {
+  if (std::string kept = ReadValueFor(name, address); !kept.empty()) return kept;
   SWARM_RETURN_IF_ERROR(Write(name, fresh + " " + address));
   return fresh;
 }

@@ -59,9 +59,9 @@ class SavedTasks {
   void SaveNameLists(const NameLists& lists);
 
  private:
-  std::string Kept(const std::string& name, const std::string& address);
-  Result<std::string> KeptFor(const std::string& name, const std::string& address,
-                              const std::string& fresh);
+  std::string ReadValueFor(const std::string& name, const std::string& address);
+  Result<std::string> ReadOrSaveValueFor(const std::string& name, const std::string& address,
+                                         const std::string& fresh);
   Status Write(const std::string& name, const std::string& content);
 
   FileSystem& files_;

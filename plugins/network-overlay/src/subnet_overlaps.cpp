@@ -58,11 +58,12 @@ std::optional<std::string> DescribeOverlaps(const std::vector<const TaskPlan*>& 
     std::string overlap = OverlapOf(subnet, "network " + name, routes);
     if (!overlap.empty()) overlaps.push_back(std::move(overlap));
   }
-  std::string cure = overlaps.empty() ? "" : "Create such a network again with another --subnet";
+  std::string advice = overlaps.empty() ? "" : "Create such a network again with another --subnet";
   if (std::string own = OverlapOf(gateway_subnet, "the gateway", routes); outside && !own.empty()) {
     overlaps.insert(overlaps.begin(), std::move(own));
-    cure += cure.empty() ? "Drain" : "; drain";
-    cure += " the node, set plugins.network.gateway_subnet to an unused subnet, and restart swarmd";
+    advice += advice.empty() ? "Drain" : "; drain";
+    advice +=
+        " the node, set plugins.network.gateway_subnet to an unused subnet, and restart swarmd";
   }
   if (overlaps.empty()) return std::nullopt;
   std::string text = "Tasks cannot reach some addresses that their node reaches: ";
@@ -72,7 +73,7 @@ std::optional<std::string> DescribeOverlaps(const std::vector<const TaskPlan*>& 
   if (overlaps.size() > kMostOverlapsNamed) {
     text += "; and " + std::to_string(overlaps.size() - kMostOverlapsNamed) + " more";
   }
-  return text + ". " + cure + ".";
+  return text + ". " + advice + ".";
 }
 
 }  // namespace swarm::network_overlay

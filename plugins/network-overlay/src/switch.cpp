@@ -19,7 +19,7 @@ namespace swarm::network_overlay {
 namespace {
 
 // How long the kernel may take to remove the namespace of an earlier switch.
-constexpr std::chrono::seconds kNamespaceEnds{3};
+constexpr std::chrono::seconds kNamespaceRemovalTime{3};
 
 }  // namespace
 
@@ -105,7 +105,7 @@ Status KernelSwitch::OpenKernel() {
                          SwitchKernel::Open(std::move(host), std::move(*held)));
   kernel_.emplace(std::move(kernel));
   if (fresh && holder_->used_before()) {
-    kernel_->patience = kNamespaceEnds;
+    kernel_->tunnel_retry_time = kNamespaceRemovalTime;
   }
   SWARM_RETURN_IF_ERROR(PrepareSwitch(*kernel_, gateway_));
   SWARM_ASSIGN_OR_RETURN(ends_, ConnectUplink(*kernel_, name()));
@@ -179,7 +179,7 @@ void KernelSwitch::SetTunnelAddress(const std::string& address,
   // The encryption rules stay, so nothing leaves in the clear. Repair removes the old states and
   // policies.
   encryption_.reset();
-  Report(ReadTunnelAddress(), "Cannot use an address for tunnels", address);
+  WarnIfFailed(ReadTunnelAddress(), "Cannot use an address for tunnels", address);
 }
 
 Status KernelSwitch::Maintain() {
@@ -200,8 +200,8 @@ Status KernelSwitch::Maintain() {
     advice = firewall_.Open(name(), uses_ipv6_);
     return Status::Ok();
   }));
-  if (advice != advice_ && !advice.empty()) log_.Warn(advice);
-  advice_ = std::move(advice);
+  if (advice != firewall_advice_ && !advice.empty()) log_.Warn(advice);
+  firewall_advice_ = std::move(advice);
   SWARM_RETURN_IF_ERROR(RepairUplink(*kernel_, name(), ends_, uses_ipv6_));
   // Look for orphans again: the kernel may have removed a dead switch's uplink after this switch
   // was opened.
@@ -211,12 +211,12 @@ Status KernelSwitch::Maintain() {
 void KernelSwitch::Remove() {
   if (!holder_) return;
   if (kernel_) {
-    Report(RemoveTunnels(kernel_->links), "Cannot remove a tunnel", name());
+    WarnIfFailed(RemoveTunnels(kernel_->links), "Cannot remove a tunnel", name());
     const Status status = kernel_->host.Inside([&] {
       RemoveTraces(name());
       return kernel_->host_links.Remove(name());
     });
-    Report(status, "Cannot remove the uplink", name());
+    WarnIfFailed(status, "Cannot remove the uplink", name());
   }
   tasks_.clear();
   addresses_.clear();

@@ -31,8 +31,8 @@ Status KernelSwitch::NotOpen() const {
   return {Code::kFailedPrecondition, "the node's switch for overlay networks is not open"};
 }
 
-void KernelSwitch::Report(const Status& status, std::string_view message,
-                          std::string_view object) const {
+void KernelSwitch::WarnIfFailed(const Status& status, std::string_view message,
+                                std::string_view object) const {
   if (status.ok()) return;
   log_.Warn(message, {{"object", std::string(object)}, {"error", status.message()}});
 }
@@ -55,7 +55,8 @@ Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
                                                                  options_.tunnel_port));
   if (Encrypts(network) && tunnels) {
     if (const Status status = Encrypt(network); !status.ok()) {
-      Report(SwitchNetwork::Remove(*kernel_, network.id), "Cannot remove a network", network.id);
+      WarnIfFailed(SwitchNetwork::Remove(*kernel_, network.id), "Cannot remove a network",
+                   network.id);
       return status.WithContext("network " + network.name + " is encrypted");
     }
   }
@@ -69,10 +70,10 @@ Status KernelSwitch::SetNetwork(const OverlayNetwork& network) {
 void KernelSwitch::RemoveNetwork(std::string_view id) {
   if (!open()) return;
   if (const auto found = networks_.find(id); found != networks_.end()) networks_.erase(found);
-  Report(SwitchNetwork::Remove(*kernel_, id), "Cannot remove a network", id);
+  WarnIfFailed(SwitchNetwork::Remove(*kernel_, id), "Cannot remove a network", id);
   if (!encryption_) return;
-  Report(encryption_->RemoveNetwork(id), "Cannot remove a network", id);
-  Report(RulesOnHost(encryption_->Rules(guard_.encrypts_all)), "Cannot remove a network", id);
+  WarnIfFailed(encryption_->RemoveNetwork(id), "Cannot remove a network", id);
+  WarnIfFailed(RulesOnHost(encryption_->Rules(guard_.encrypts_all)), "Cannot remove a network", id);
 }
 
 std::vector<std::string> KernelSwitch::Networks() const {
@@ -89,7 +90,7 @@ std::vector<std::string> KernelSwitch::Networks() const {
 Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
-  if (found == networks_.end()) return Unknown(network);
+  if (found == networks_.end()) return UnknownNetworkError(network);
   AdmitMember(peer.node);
   if (const auto node = base::IpAddress::Parse(peer.node);
       node && encryption_ && Encrypts(found->second.network())) {
@@ -101,13 +102,14 @@ Status KernelSwitch::SetPeer(std::string_view network, const RemotePeer& peer) {
 void KernelSwitch::RemovePeer(std::string_view network, const RemotePeer& peer) {
   const auto found = networks_.find(network);
   if (!open() || found == networks_.end()) return;
-  Report(found->second.RemovePeer(kernel_->links, peer), "Cannot remove a peer", peer.address);
+  WarnIfFailed(found->second.RemovePeer(kernel_->links, peer), "Cannot remove a peer",
+               peer.address);
 }
 
 Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<RemotePeer>& peers) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
-  if (found == networks_.end()) return Unknown(network);
+  if (found == networks_.end()) return UnknownNetworkError(network);
   if (encryption_ && Encrypts(found->second.network())) {
     std::set<base::IpAddress> nodes;
     for (const RemotePeer& peer : peers) {
@@ -123,7 +125,7 @@ Result<int> KernelSwitch::Repair(std::string_view network, const std::vector<Rem
 Status KernelSwitch::HoldAddress(std::string_view network, std::string_view address) {
   if (!open()) return NotOpen();
   const auto found = networks_.find(network);
-  if (found == networks_.end()) return Unknown(network);
+  if (found == networks_.end()) return UnknownNetworkError(network);
   const auto parsed = links::ParsePrefix(address);
   if (!parsed || !found->second.SegmentOf(parsed->address)) {
     return {Code::kInvalidArgument, "network " + found->second.network().name +
@@ -160,8 +162,8 @@ void KernelSwitch::DropAddresses(std::string_view network,
   for (const std::string& address : addresses) {
     const auto parsed = links::ParsePrefix(address);
     if (!parsed) continue;
-    Report(kernel_->links.RemoveAddress(bridge->index, {parsed->address}),
-           "Cannot remove an address", address);
+    WarnIfFailed(kernel_->links.RemoveAddress(bridge->index, {parsed->address}),
+                 "Cannot remove an address", address);
     script += commands.emplace_back("delete element bridge gateway held { " +
                                     links::MacOf(parsed->address) + " }\n");
   }
@@ -214,10 +216,10 @@ Status KernelSwitch::SetReturnRoutes(const std::vector<ReturnRoute>& routes, boo
   for (const links::MarkRule& rule : left) {
     SWARM_RETURN_IF_ERROR(kernel_->links.RemoveMarkRule(rule));
   }
-  return LimitIngress();
+  return SetIngressRouteMtu();
 }
 
-Status KernelSwitch::Unknown(std::string_view network) const {
+Status KernelSwitch::UnknownNetworkError(std::string_view network) const {
   return {Code::kFailedPrecondition,
           "network " + std::string(network) + " is not set up on this node"};
 }
@@ -261,8 +263,8 @@ void KernelSwitch::ForgetConnections(const std::vector<std::string>& addresses,
                                      links::Connections which) {
   if (!open() || addresses.empty()) return;
   const auto forget = [&](const links::NetworkNamespace& space, const auto& some) {
-    Report(space.Inside([&] { return links::ForgetConnections(some, which).status(); }),
-           "Cannot close the connections of an address", some.front());
+    WarnIfFailed(space.Inside([&] { return links::ForgetConnections(some, which).status(); }),
+                 "Cannot close the connections of an address", some.front());
   };
   std::vector<std::string> with_twins = addresses;
   for (const std::string& address : addresses) with_twins.push_back(Twin(OwnIpv6Subnet(), address));

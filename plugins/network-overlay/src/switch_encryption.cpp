@@ -30,7 +30,7 @@ std::string SixteenBytes(const base::IpAddress& address) {
   return address.ipv6() ? bytes : std::string(10, '\0') + "\xff\xff" + bytes;
 }
 
-Status Refused(int error) {
+Status EncryptionError(int error) {
   return {Code::kFailedPrecondition,
           std::string("cannot encrypt traffic to other nodes: ") + std::strerror(error)};
 }
@@ -55,12 +55,12 @@ Result<SwitchEncryption> SwitchEncryption::Make(const links::NetworkNamespace& h
   std::unique_ptr<links::Security> security;
   SWARM_RETURN_IF_ERROR(host.Inside([&] {
     security = links::Security::Open(SecurityGroup(name));
-    return security ? Status::Ok() : Refused(errno);
+    return security ? Status::Ok() : EncryptionError(errno);
   }));
   return SwitchEncryption(std::move(security), name, local, advertised, port);
 }
 
-Status SwitchEncryption::Possible(const links::NetworkNamespace& inside) const {
+Status SwitchEncryption::CheckKernelSupport(const links::NetworkNamespace& inside) const {
   if (local_.unspecified()) {
     return {Code::kFailedPrecondition, "this node has no address of its own for tunnels"};
   }
@@ -161,17 +161,18 @@ Status SwitchEncryption::Apply(bool remove_others) {
   }
   std::vector<links::SecurityState> listed;
   std::vector<links::SecurityPolicy> old_policies;
-  if (const int error = security_->List(listed); error != 0) return Refused(error);
-  if (const int error = security_->List(old_policies); error != 0) return Refused(error);
+  if (const int error = security_->List(listed); error != 0) return EncryptionError(error);
+  if (const int error = security_->List(old_policies); error != 0) return EncryptionError(error);
   std::set<std::tuple<base::IpAddress, base::IpAddress, std::uint32_t>> old_states;
   for (const links::SecurityState& old : listed) old_states.emplace(old.from, old.to, old.index);
   for (const links::SecurityState& state : states) {
     if (old_states.erase({state.from, state.to, state.index}) != 0) continue;
-    if (const int error = security_->Add(state); error != 0) return Refused(error);
+    if (const int error = security_->Add(state); error != 0) return EncryptionError(error);
   }
   for (const links::SecurityPolicy& policy : policies) {
     const bool exists = std::erase(old_policies, policy) != 0;
-    if (const int error = exists ? 0 : security_->Set(policy); error != 0) return Refused(error);
+    if (const int error = exists ? 0 : security_->Set(policy); error != 0)
+      return EncryptionError(error);
     std::erase_if(old_policies, [&](const links::SecurityPolicy& old) {
       if (old.to != policy.to || old.kind != policy.kind) return false;
       // If both policies select the same packets, the new policy has already replaced the old one.

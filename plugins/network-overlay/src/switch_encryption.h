@@ -33,7 +33,7 @@ class SwitchEncryption {
                                        const base::IpAddress& advertised, std::uint16_t port);
 
   // Succeeds if the kernel can encrypt.
-  Status Possible(const links::NetworkNamespace& inside) const;
+  Status CheckKernelSupport(const links::NetworkNamespace& inside) const;
   Status SetKeys(std::vector<TunnelKey> keys);
   Status EncryptAll(bool all);
   // Sets the IDs of a network's tunnels. If `tunnels` is empty, the network is encrypted only after

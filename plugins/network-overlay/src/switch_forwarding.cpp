@@ -49,7 +49,7 @@ Status KeepRouterAdvertisements(const links::Links& host) {
   return Status::Ok();
 }
 
-Status TurnOn(const links::Links& host, bool ipv6, const Logger& log) {
+Status TurnOnFamily(const links::Links& host, bool ipv6, const Logger& log) {
   if (ReadForwarding(ipv6) != IpForwarding::kOff) return Status::Ok();
   if (ipv6) SWARM_RETURN_IF_ERROR(KeepRouterAdvertisements(host));
   const std::string setting = ipv6 ? "net.ipv6.conf.all.forwarding" : "net.ipv4.ip_forward";
@@ -82,8 +82,8 @@ Status TurnOnForwarding(const SwitchKernel& kernel, const std::string& name, boo
           kernel.host, "add table " + table + "\ndelete table " + table + "\n" + wanted));
       guard = std::move(wanted);
     }
-    SWARM_RETURN_IF_ERROR(TurnOn(kernel.host_links, false, log));
-    return ipv6 ? TurnOn(kernel.host_links, true, log) : Status::Ok();
+    SWARM_RETURN_IF_ERROR(TurnOnFamily(kernel.host_links, false, log));
+    return ipv6 ? TurnOnFamily(kernel.host_links, true, log) : Status::Ok();
   });
 }
 

@@ -23,11 +23,11 @@ namespace swarm::network_overlay {
 namespace {
 
 // The time that the helper needs to clean up the host before it exits.
-constexpr std::chrono::seconds kHelperCleans{2};
+constexpr std::chrono::seconds kHelperCleanupTime{2};
 constexpr std::chrono::milliseconds kWait{10};
-constexpr int kSilentChecksUntilHung = 4;
+constexpr int kChecksWithoutWakeupUntilHung = 4;
 
-std::string WhyNot() { return std::string(": ") + std::strerror(errno); }
+std::string ErrnoSuffix() { return std::string(": ") + std::strerror(errno); }
 
 std::string NewName() {
   std::uint32_t number = 0;
@@ -51,9 +51,9 @@ Result<SwitchHolder> SwitchHolder::Own(const std::string& folder) {
   std::filesystem::create_directories(state_dir, error);
   const std::string path = state_dir + "/lock";
   base::Fd lock(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
-  if (!lock) return Status(Code::kFailedPrecondition, "cannot open " + path + WhyNot());
+  if (!lock) return Status(Code::kFailedPrecondition, "cannot open " + path + ErrnoSuffix());
   for (auto waited = std::chrono::milliseconds(0); !LockAsOwner(lock.get()); waited += kWait) {
-    if (waited > kHelperCleans) {
+    if (waited > kHelperCleanupTime) {
       // The helper takes this lock at each wakeup, and may hang while holding it. A swarmd's lock
       // has no PID, so no swarmd is killed here.
       EndHelpers(lock.get(), LockPart::kOwner);
@@ -69,7 +69,7 @@ Result<SwitchHolder> SwitchHolder::Own(const std::string& folder) {
     name = NewName();
     if (name.empty() || ftruncate(lock.get(), 0) != 0 ||
         pwrite(lock.get(), name.data(), name.size(), 0) != static_cast<ssize_t>(name.size())) {
-      return Status(Code::kFailedPrecondition, "cannot write " + path + WhyNot());
+      return Status(Code::kFailedPrecondition, "cannot write " + path + ErrnoSuffix());
     }
   }
   return SwitchHolder(state_dir, std::move(lock), std::move(name), used_before);
@@ -94,9 +94,9 @@ Status SwitchHolder::Start(const std::string& program, const links::NetworkNames
   std::vector<std::string> command = {program, state_dir_, name_};
   if (!esp_family.empty()) command.push_back(esp_family);
   // The helper goes to the background as soon as it holds the namespace.
-  SWARM_ASSIGN_OR_RETURN(const std::string said, RunHelper(std::move(command), space.fd()));
+  SWARM_ASSIGN_OR_RETURN(const std::string error_output, RunHelper(std::move(command), space.fd()));
   if (running()) return Status::Ok();
-  return {Code::kFailedPrecondition, program + " does not hold the switch: " + said};
+  return {Code::kFailedPrecondition, program + " does not hold the switch: " + error_output};
 }
 
 std::uint16_t SwitchHolder::EspPort(bool ipv6) const {
@@ -113,9 +113,9 @@ bool SwitchHolder::EndIfHung() {
   // The helper of every release wakes up every two seconds, and the kernel counts the wakeups.
   const std::string now = ProcessStatus(helper, "voluntary_ctxt_switches");
   const bool silent = std::exchange(wakeups_, now) == now && !now.empty();
-  silent_checks_ = silent ? silent_checks_ + 1 : 0;
+  checks_without_wakeup_ = silent ? checks_without_wakeup_ + 1 : 0;
   // Kill only once: a process that is blocked on a disk exits when the disk answers.
-  if (silent_checks_ != kSilentChecksUntilHung) return false;
+  if (checks_without_wakeup_ != kChecksWithoutWakeupUntilHung) return false;
   EndHelpers(lock_.get(), LockPart::kHolder);
   return true;
 }

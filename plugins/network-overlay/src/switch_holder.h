@@ -47,7 +47,7 @@ class SwitchHolder {
   std::string name_;
   bool used_before_;
   std::string wakeups_;  // of the helper, at the last call of EndIfHung
-  int silent_checks_ = 0;
+  int checks_without_wakeup_ = 0;
 };
 
 }  // namespace swarm::network_overlay

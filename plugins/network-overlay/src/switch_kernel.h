@@ -18,7 +18,7 @@ struct SwitchKernel {
   links::Links links;  // of the namespace `inside`
   // How much longer to retry if a tunnel's ID is taken. The tunnels of an earlier switch keep their
   // IDs until the kernel has removed its namespace.
-  std::chrono::milliseconds patience{};
+  std::chrono::milliseconds tunnel_retry_time{};
 
   static Result<SwitchKernel> Open(links::NetworkNamespace host, links::NetworkNamespace inside) {
     SWARM_ASSIGN_OR_RETURN(links::Links host_links, links::Links::Of(host));

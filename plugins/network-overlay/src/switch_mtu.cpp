@@ -17,7 +17,7 @@ namespace {
 
 // The path MTU is stored in the alias of this interface, so that the next run of swarmd knows it at
 // once.
-constexpr const char* kHasPathMtu = "lo";
+constexpr const char* kPathMtuInterface = "lo";
 
 // A route needs no MTU if its interface's MTU is small enough.
 int RouteMtu(int fitting, int of_interface) { return fitting < of_interface ? fitting : 0; }
@@ -33,7 +33,7 @@ int KernelSwitch::FittingMtu(const OverlayNetwork& network, int path_mtu) const 
 
 int KernelSwitch::PathMtu() const {
   if (!open()) return 0;
-  const auto link = kernel_->links.Find(kHasPathMtu);
+  const auto link = kernel_->links.Find(kPathMtuInterface);
   int bytes = 0;
   if (link.ok()) {
     std::from_chars(link->alias.data(), link->alias.data() + link->alias.size(), bytes);
@@ -43,13 +43,13 @@ int KernelSwitch::PathMtu() const {
 
 Status KernelSwitch::SetPathMtu(int bytes) {
   if (!open()) return NotOpen();
-  SWARM_ASSIGN_OR_RETURN(const links::Link link, kernel_->links.Find(kHasPathMtu));
+  SWARM_ASSIGN_OR_RETURN(const links::Link link, kernel_->links.Find(kPathMtuInterface));
   SWARM_RETURN_IF_ERROR(kernel_->links.Change(link.index, {.alias = std::to_string(bytes)}));
-  for (const auto& [id, task] : tasks_) LimitTask(task, true);
-  return LimitIngress();
+  for (const auto& [id, task] : tasks_) SetTaskRouteMtu(task, true);
+  return SetIngressRouteMtu();
 }
 
-Status KernelSwitch::LimitIngress() {
+Status KernelSwitch::SetIngressRouteMtu() {
   const int path_mtu = PathMtu();
   for (const auto& [id, known] : networks_) {
     const OverlayNetwork& network = known.network();
@@ -61,14 +61,15 @@ Status KernelSwitch::LimitIngress() {
   return Status::Ok();
 }
 
-void KernelSwitch::LimitTask(const PluggedTask& task, bool also_lift) {
+void KernelSwitch::SetTaskRouteMtu(const PluggedTask& task, bool also_lift) {
   const int path_mtu = PathMtu();
   if (path_mtu == 0 || !task.space) return;
   const auto limit = [&](std::size_t interface, int mtu) {
     if (mtu == 0 && !also_lift) return;
     const std::string& name = task.interface_names[interface];
-    Report(task.space->Inside([&] { return links::SetRouteMtu(name, mtu); }),
-           "A task may send packets that are too large for the path between the nodes", task.id);
+    WarnIfFailed(task.space->Inside([&] { return links::SetRouteMtu(name, mtu); }),
+                 "A task may send packets that are too large for the path between the nodes",
+                 task.id);
   };
   int at_gateway = std::max(path_mtu, kSmallestMtu);
   for (const auto& [id, known] : networks_) {

@@ -18,7 +18,7 @@ using links::Prefix;
 constexpr int kSmallestIpv6Mtu = 1280;
 constexpr int kLargestMtu = 65485;
 
-Status Bad(const OverlayNetwork& network, const std::string& what) {
+Status InvalidNetwork(const OverlayNetwork& network, const std::string& what) {
   return {Code::kInvalidArgument, "network " + network.name + ": " + what};
 }
 
@@ -27,16 +27,18 @@ Result<std::vector<SwitchNetwork::Segment>> ReadSegments(const OverlayNetwork& n
   for (const Subnet& subnet : network.subnets) {
     const auto prefix = ParsePrefix(subnet.prefix);
     const auto gateway = ParsePrefix(subnet.gateway);
-    if (!prefix || prefix->bits > 30) return Bad(network, subnet.prefix + " is not an IPv4 subnet");
+    if (!prefix || prefix->bits > 30)
+      return InvalidNetwork(network, subnet.prefix + " is not an IPv4 subnet");
     if (!gateway || !prefix->Contains(gateway->address)) {
-      return Bad(network, "the gateway " + subnet.gateway + " is not in " + subnet.prefix);
+      return InvalidNetwork(network,
+                            "the gateway " + subnet.gateway + " is not in " + subnet.prefix);
     }
     if (subnet.tunnel_id == 0 || subnet.tunnel_id > kLastTunnelId) {
-      return Bad(network, "no tunnel has the id " + std::to_string(subnet.tunnel_id));
+      return InvalidNetwork(network, "no tunnel has the id " + std::to_string(subnet.tunnel_id));
     }
     out.push_back({prefix->Subnet(), gateway->address, 0});
   }
-  if (out.empty()) return Bad(network, "it has no subnet");
+  if (out.empty()) return InvalidNetwork(network, "it has no subnet");
   return out;
 }
 
@@ -54,19 +56,19 @@ Result<SwitchNetwork> SwitchNetwork::Make(SwitchKernel& kernel, const OverlayNet
                                           bool tunnels, const base::IpAddress& local,
                                           std::uint16_t port) {
   if (network.mtu < kSmallestMtu || network.mtu > kLargestMtu) {
-    return Bad(network, "the MTU cannot be " + std::to_string(network.mtu));
+    return InvalidNetwork(network, "the MTU cannot be " + std::to_string(network.mtu));
   }
   if (!network.node_address.empty() && !ParsePrefix(network.node_address)) {
-    return Bad(network, network.node_address + " is not an IPv4 address");
+    return InvalidNetwork(network, network.node_address + " is not an IPv4 address");
   }
   SWARM_ASSIGN_OR_RETURN(std::vector<Segment> segments, ReadSegments(network));
   SwitchNetwork out(network, std::move(segments));
   out.over_ipv6_ = local.ipv6();
   if (network.ipv6_subnet && (network.mtu < kSmallestIpv6Mtu || !Switch::KernelHasIpv6())) {
     if (!network.ingress) {
-      return Bad(network,
-                 "IPv6 needs kernel support and an MTU of at least 1280; this network's MTU is " +
-                     std::to_string(network.mtu) + "; create the network without IPv6");
+      return InvalidNetwork(
+          network, "IPv6 needs kernel support and an MTU of at least 1280; this network's MTU is " +
+                       std::to_string(network.mtu) + "; create the network without IPv6");
     }
     out.network_.ipv6_subnet.reset();
   }
@@ -169,9 +171,9 @@ Status SwitchNetwork::MakeTunnel(SwitchKernel& kernel, const links::Tunnel& tunn
   const bool checksums = !network_.encrypted;
   Status status = kernel.host_links.AddTunnel(link, tunnel, checksums);
   constexpr std::chrono::milliseconds kWait{10};
-  while (status.code() == Code::kAlreadyExists && kernel.patience > kWait) {
+  while (status.code() == Code::kAlreadyExists && kernel.tunnel_retry_time > kWait) {
     poll(nullptr, 0, static_cast<int>(kWait.count()));
-    kernel.patience -= kWait;
+    kernel.tunnel_retry_time -= kWait;
     status = kernel.host_links.AddTunnel(link, tunnel, checksums);
   }
   if (status.code() == Code::kAlreadyExists) {

@@ -27,7 +27,8 @@ Result<std::vector<links::Prefix>> FitBesideOtherNetworks(SwitchKernel& kernel,
   for (const links::Route& route : routes) {
     if (route.table != 0 || route.to.address.ipv6() || !others.contains(route.link)) continue;
     destinations.push_back({route.to.address.number(), route.to.bits});
-    std::erase_if(cables.back().ways, [&](const VethPair::Way& way) { return way.to == route.to; });
+    std::erase_if(cables.back().static_routes,
+                  [&](const VethPair::StaticRoute& way) { return way.to == route.to; });
   }
   return destinations;
 }

@@ -11,7 +11,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-Status About(const TaskPlug& plug, const std::string& what) {
+Status TaskError(const TaskPlug& plug, const std::string& what) {
   return {Code::kFailedPrecondition, "task " + plug.task_id + ": " + what};
 }
 
@@ -29,7 +29,7 @@ std::string InsideScript(std::uint32_t address, bool inside) {
   return InsideElement("add", address) + (inside ? "" : InsideElement("delete", address));
 }
 
-bool IsWayOut(const VethPair& cable) { return !cable.alias.empty(); }
+bool LeadsToGateway(const VethPair& cable) { return !cable.alias.empty(); }
 
 }  // namespace
 
@@ -79,13 +79,13 @@ Result<std::vector<VethPair>> KernelSwitch::CablesOf(const TaskPlug& plug,
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     const auto found = networks_.find(interface.network);
     if (found == networks_.end()) {
-      return About(plug, "network " + interface.network + " is not set up on this node");
+      return TaskError(plug, "network " + interface.network + " is not set up on this node");
     }
     const SwitchNetwork& network = found->second;
     const auto address = links::ParsePrefix(interface.address);
     const auto* own = address ? network.SegmentOf(address->address) : nullptr;
     if (!own) {
-      return About(
+      return TaskError(
           plug, "network " + network.network().name + " has no subnet with " + interface.address);
     }
     VethPair cable{.port = NetworkPortName(plug.task_id, cables.size()),
@@ -99,16 +99,16 @@ Result<std::vector<VethPair>> KernelSwitch::CablesOf(const TaskPlug& plug,
       ipv6 = true;
     }
     for (const SwitchNetwork::Segment& other : network.segments()) {
-      if (&other != own) cable.ways.push_back({other.subnet, own->gateway});
+      if (&other != own) cable.static_routes.push_back({other.subnet, own->gateway});
     }
     if (address->address == task.address) {
       cable.port = TaskPortName(plug.task_id);
       cable.alias = task.ToAlias();
-      cable.ways.push_back({{0, 0}, own->gateway});
+      cable.static_routes.push_back({{0, 0}, own->gateway});
     }
     cables.push_back(std::move(cable));
   }
-  if (std::ranges::any_of(cables, IsWayOut)) return cables;
+  if (std::ranges::any_of(cables, LeadsToGateway)) return cables;
   SWARM_ASSIGN_OR_RETURN(const links::Link gateway, kernel_->links.Find(kGateway));
   VethPair cable{.port = TaskPortName(plug.task_id),
                  .bridge = gateway.index,
@@ -118,10 +118,11 @@ Result<std::vector<VethPair>> KernelSwitch::CablesOf(const TaskPlug& plug,
                  .address = {task.address, gateway_.bits},
                  .alias = task.ToAlias(),
                  .isolated = true};
-  if (plug.outside) cable.ways.push_back({{0, 0}, gateway_.address});
+  if (plug.outside) cable.static_routes.push_back({{0, 0}, gateway_.address});
   if (plug.outside && ipv6) {
     cable.twin = OwnTwin(cable.address);
-    cable.ways.push_back({{base::IpAddress::Unspecified(true), 0}, OwnTwin(gateway_).address});
+    cable.static_routes.push_back(
+        {{base::IpAddress::Unspecified(true), 0}, OwnTwin(gateway_).address});
   }
   cables.push_back(std::move(cable));
   return cables;
@@ -135,7 +136,7 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   SWARM_ASSIGN_OR_RETURN(links::NetworkNamespace space,
                          links::NetworkNamespace::At(plug.network_namespace));
   if (space.Is(kernel_->host) || space.Is(kernel_->inside)) {
-    return About(plug, plug.network_namespace + " is not a network namespace of its own");
+    return TaskError(plug, plug.network_namespace + " is not a network namespace of its own");
   }
   const auto known = tasks_.find(plug.task_id);
   PluggedTask task{
@@ -160,7 +161,8 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   for (const TaskPlug::Interface& interface : plug.interfaces) {
     task.networks.push_back(interface.network);
   }
-  task.way_out = static_cast<std::size_t>(std::ranges::find_if(cables, IsWayOut) - cables.begin());
+  task.way_out =
+      static_cast<std::size_t>(std::ranges::find_if(cables, LeadsToGateway) - cables.begin());
   const VethPair& way_out = cables[task.way_out];
   Status status = CreateVethPairs(*kernel_, space, cables);
   if (status.ok() && task.way_out < task.networks.size())
@@ -179,13 +181,13 @@ Result<std::string> KernelSwitch::Plug(const TaskPlug& plug) {
   if (!status.ok()) {
     std::vector<PluggedTask> failed;
     failed.push_back(std::move(task));
-    Forget(failed);
+    CleanUpTasks(failed);
     return status.WithContext("task " + plug.task_id);
   }
   task.ingress = plug.ingress;
   task.standalone = plug.standalone;
   for (const VethPair& cable : cables) task.interface_names.push_back(cable.name);
-  LimitTask(task, false);
+  SetTaskRouteMtu(task, false);
   // A bridge gets its carrier with its first port.
   NoticeCarrier(kernel_->links, kGateway);
   for (const std::string& id : task.networks) NoticeCarrier(kernel_->links, BridgeName(id));
@@ -208,11 +210,11 @@ void KernelSwitch::Unplug(const std::vector<std::string>& task_ids) {
   for (const std::string& id : task_ids) {
     if (auto entry = tasks_.extract(id)) tasks.push_back(std::move(entry.mapped()));
   }
-  if (open() && !tasks.empty()) Forget(tasks);
+  if (open() && !tasks.empty()) CleanUpTasks(tasks);
 }
 
 // Removes the tasks' veth pairs, rules and addresses.
-void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
+void KernelSwitch::CleanUpTasks(const std::vector<PluggedTask>& tasks) {
   constexpr const char* kFailure = "Cannot disconnect a task";
   const auto gateway = kernel_->links.Find(kGateway);
   std::vector<std::string> ports;
@@ -226,23 +228,23 @@ void KernelSwitch::Forget(const std::vector<PluggedTask>& tasks) {
     // Clean up the gateway bridge only. On a network's bridge, the entries stay valid for later
     // tasks.
     if (gateway.ok() && gateway_.Contains(task.address)) {
-      Report(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
+      WarnIfFailed(kernel_->links.RemoveNeighbour(gateway->index, task.address), kFailure, task.id);
     }
     if (!task.outside) script += InsideScript(task.address, false);
     // Flush first. While a namespace has connections, the kernel scans those of all namespaces for
     // each interface, address and timeout policy that is removed with the namespace.
-    if (task.nftables) Report(task.nftables->FlushConnections(), kFailure, task.id);
+    if (task.nftables) WarnIfFailed(task.nftables->FlushConnections(), kFailure, task.id);
     if (task.standalone && task.space) {
       const std::string rules =
           RemoveTaskRules(false) + (KernelHasIpv6() ? RemoveTaskRules(true) : "");
-      Report(ApplyRules(*task.space, rules), kFailure, task.id);
+      WarnIfFailed(ApplyRules(*task.space, rules), kFailure, task.id);
     }
     addresses_.erase(task.address);
     tasks_.erase(task.id);
   }
-  Report(kernel_->links.RemoveAll(ports), kFailure, tasks.front().id);
-  if (other_networks) Report(SetOtherNetworksRules(), kFailure, tasks.front().id);
-  if (!script.empty()) Report(RulesInSwitch(script), kFailure, tasks.front().id);
+  WarnIfFailed(kernel_->links.RemoveAll(ports), kFailure, tasks.front().id);
+  if (other_networks) WarnIfFailed(SetOtherNetworksRules(), kFailure, tasks.front().id);
+  if (!script.empty()) WarnIfFailed(RulesInSwitch(script), kFailure, tasks.front().id);
 }
 
 std::vector<std::string> KernelSwitch::Plugged() const {

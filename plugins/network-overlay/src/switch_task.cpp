@@ -24,18 +24,18 @@ Status SetInterfaceSettings(const VethPair& cable) {
   return Status::Ok();
 }
 
-bool IsLaid(const Result<links::Link>& port, const Result<links::Link>& end,
-            const VethPair& cable) {
+bool IsVethPairInPlace(const Result<links::Link>& port, const Result<links::Link>& end,
+                       const VethPair& cable) {
   return port.ok() && end.ok() && port->peer == end->index && end->peer == port->index &&
          port->bridge == cable.bridge && end->mac == cable.mac;
 }
 
 // `inside` has the links of the task's namespace. The calling thread must be in that namespace.
-Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamespace& task,
-           const VethPair& cable) {
+Status SetUpVethPair(links::Links& links, links::Links& inside, const links::NetworkNamespace& task,
+                     const VethPair& cable) {
   auto port = links.Find(cable.port);
   auto end = inside.Find(cable.name);
-  if (!IsLaid(port, end, cable)) {
+  if (!IsVethPairInPlace(port, end, cable)) {
     SWARM_RETURN_IF_ERROR(links.Remove(cable.port));
     if (inside.Find(cable.name).ok()) {
       return {Code::kAlreadyExists,
@@ -57,7 +57,7 @@ Status Lay(links::Links& links, links::Links& inside, const links::NetworkNamesp
   SWARM_RETURN_IF_ERROR(inside.Change(end->index, {.up = true}));
   SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, cable.address));
   if (cable.twin) SWARM_RETURN_IF_ERROR(inside.AddAddress(end->index, *cable.twin));
-  for (const VethPair::Way& way : cable.ways) {
+  for (const VethPair::StaticRoute& way : cable.static_routes) {
     SWARM_RETURN_IF_ERROR(inside.SetRoute({way.to, way.via, end->index}));
   }
   NoticeCarrier(links, cable.port);
@@ -98,7 +98,7 @@ Status CreateVethPairs(SwitchKernel& kernel, const links::NetworkNamespace& task
     SWARM_ASSIGN_OR_RETURN(const links::Link loopback, inside.Find("lo"));
     SWARM_RETURN_IF_ERROR(inside.Change(loopback.index, {.up = true}));
     for (const VethPair& cable : cables) {
-      SWARM_RETURN_IF_ERROR(Lay(kernel.links, inside, task, cable));
+      SWARM_RETURN_IF_ERROR(SetUpVethPair(kernel.links, inside, task, cable));
     }
     return Status::Ok();
   });

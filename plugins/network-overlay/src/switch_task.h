@@ -45,13 +45,13 @@ struct VethPair {
   int mtu = 0;
   links::Prefix address;
   std::optional<base::IpPrefix> twin = {};
-  struct Way {
+  struct StaticRoute {
     base::IpPrefix to;
     base::IpAddress via;
   };
-  std::vector<Way> ways = {};
-  std::string alias = {};  // set only on the cable that leads to the gateway
-  bool isolated = false;   // tasks do not reach each other through its bridge
+  std::vector<StaticRoute> static_routes = {};  // in the task's namespace
+  std::string alias = {};                       // set only on the cable that leads to the gateway
+  bool isolated = false;                        // tasks do not reach each other through its bridge
 };
 
 // Creates the cables that are missing or wrong. After an error, none of the task's cables is left.

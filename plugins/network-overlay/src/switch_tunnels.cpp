@@ -56,7 +56,7 @@ void KernelSwitch::AdmitMember(const std::string& address) {
   const std::string add =
       "add element " + guard_.Table() + " members { " + member->ToString() + " }";
   if (guard_rules_.empty() || !RulesOnHost(add).ok())
-    return Report(GuardTunnels(), "Cannot accept the tunnel packets of a node", address);
+    return WarnIfFailed(GuardTunnels(), "Cannot accept the tunnel packets of a node", address);
   guard_rules_ = guard_.Rules();
 }
 
@@ -104,7 +104,7 @@ Status KernelSwitch::OpenEncryption() {
   SWARM_ASSIGN_OR_RETURN(SwitchEncryption made,
                          SwitchEncryption::Make(kernel_->host, name(), local_address_,
                                                 tunnel_address_, options_.tunnel_port));
-  SWARM_RETURN_IF_ERROR(made.Possible(kernel_->inside));
+  SWARM_RETURN_IF_ERROR(made.CheckKernelSupport(kernel_->inside));
   if (guard_.encrypts_all) SWARM_RETURN_IF_ERROR(made.EncryptAll(true));
   SWARM_RETURN_IF_ERROR(made.SetKeys(keys_));
   encryption_.emplace(std::move(made));

@@ -41,7 +41,7 @@ Status SetSwitchSettings() {
 }
 
 // Returns the ends of the uplink if it exists and is complete.
-std::optional<UplinkEnds> Existing(SwitchKernel& kernel, const std::string& name) {
+std::optional<UplinkEnds> ExistingUplink(SwitchKernel& kernel, const std::string& name) {
   const auto outer = kernel.host_links.Find(name);
   const auto inner = kernel.links.Find(kUplink);
   if (!outer.ok() || !inner.ok() || outer->peer != inner->index || inner->peer != outer->index) {
@@ -223,7 +223,7 @@ Status PrepareSwitch(SwitchKernel& kernel, const Prefix& gateway) {
 }
 
 Result<UplinkEnds> ConnectUplink(SwitchKernel& kernel, const std::string& name) {
-  if (const auto ends = Existing(kernel, name)) return *ends;
+  if (const auto ends = ExistingUplink(kernel, name)) return *ends;
   SWARM_RETURN_IF_ERROR(kernel.host_links.Remove(name));
   SWARM_RETURN_IF_ERROR(kernel.links.Remove(kUplink));
   // udev replaces a MAC that the kernel has chosen, and the switch would go on using the old one.
@@ -264,8 +264,9 @@ Status RepairUplink(SwitchKernel& kernel, const std::string& name, const UplinkE
   if (routed.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(routed);
   // Answers to this address never leave the machine, so no other machine can connect from it.
   const auto trusted = ParsePrefix(std::string(attachment::kTrustedTaskAddress) + "/32");
-  const Status led = trusted ? host.AddRoute({*trusted, ends.inside, outer.index}) : Status::Ok();
-  if (led.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(led);
+  const Status trusted_routed =
+      trusted ? host.AddRoute({*trusted, ends.inside, outer.index}) : Status::Ok();
+  if (trusted_routed.code() != Code::kAlreadyExists) SWARM_RETURN_IF_ERROR(trusted_routed);
   return ipv6 ? host.AddAddress(outer.index, OwnTwin({ends.host, 30})) : Status::Ok();
 }
 

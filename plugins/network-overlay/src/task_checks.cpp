@@ -6,11 +6,11 @@
 namespace swarm::network_overlay {
 namespace {
 
-constexpr Duration kTaskPatience = std::chrono::milliseconds(1500);
+constexpr Duration kTaskProbeTimeout = std::chrono::milliseconds(1500);
 constexpr Duration kShortestRound = std::chrono::seconds(5);
 // This many failed probes in a row are a fault. Each takes two seconds, so together they outlast a
 // new task's first ten seconds, in which it drops packets for closed ports.
-constexpr int kLostTaskProbes = 7;
+constexpr int kFailedProbesForFault = 7;
 
 }  // namespace
 
@@ -27,14 +27,14 @@ void TaskChecks::Tick() {
   std::vector<std::pair<const TaskTarget, Check>*> due;
   for (auto& entry : checks_) {
     Check& check = entry.second;
-    if (check.sent) Judge(entry.first, check, now);
+    if (check.sent) EvaluateProbe(entry.first, check, now);
     if (!check.sent && check.due <= now) due.push_back(&entry);
   }
   // Probe first the tasks whose last results contradict their verdict, so that some verdicts come
   // soon even if a thousand tasks fail at once.
   const auto last = due.begin() + std::min<std::ptrdiff_t>(std::ssize(due), kProbesPerTick);
   std::ranges::partial_sort(due, last, {}, [](const auto* entry) {
-    return std::pair(-entry->second.doubts, entry->second.due);
+    return std::pair(-entry->second.contradictions, entry->second.due);
   });
   due.erase(last, due.end());
   for (auto* entry : due) {
@@ -44,22 +44,23 @@ void TaskChecks::Tick() {
   }
 }
 
-void TaskChecks::Judge(const TaskTarget& target, Check& check, SteadyTime now) const {
+void TaskChecks::EvaluateProbe(const TaskTarget& target, Check& check, SteadyTime now) const {
   const bool accepted = check.probe && check.probe->Accepted();
   const bool refused = check.probe && check.probe->Refused();
-  if (check.probe && !accepted && !refused && now - *check.sent < kTaskPatience) return;
+  if (check.probe && !accepted && !refused && now - *check.sent < kTaskProbeTimeout) return;
   check.has_accepted = check.has_accepted || accepted;
   // A refusal shows that the path works, so only the task's own node reports it. A probe that could
   // not be sent says nothing against the task.
   const bool has_closed = target.node.empty() && check.has_accepted;
   const bool works = accepted || !check.probe || (refused && !has_closed);
-  check.verdict.Add(works, kLostTaskProbes);
+  check.verdict.Add(works, kFailedProbesForFault);
   const bool serves = accepted || !check.probe;
-  check.accepts.Add(serves, kLostTaskProbes);
-  const bool is_open = works == check.verdict.fault() || serves == check.accepts.fault();
-  check.doubts = is_open ? check.doubts + 1 : 0;
+  check.accepts.Add(serves, kFailedProbesForFault);
+  const bool contradicts_verdict =
+      works == check.verdict.fault() || serves == check.accepts.fault();
+  check.contradictions = contradicts_verdict ? check.contradictions + 1 : 0;
   // A refusal comes at once, but must not lead to a fault faster than timeouts do.
-  check.due = *check.sent + (check.doubts > 0 ? kTaskPatience : kShortestRound);
+  check.due = *check.sent + (check.contradictions > 0 ? kTaskProbeTimeout : kShortestRound);
   check.sent.reset();
   check.probe.reset();
 }

@@ -60,12 +60,12 @@ class TaskChecks {
     std::optional<SteadyTime> sent;
     std::unique_ptr<SynProbe> probe;
     Verdict verdict;
-    Verdict accepts;  // counts every refusal as a failure
-    int doubts = 0;   // answers in a row that contradict the verdict
+    Verdict accepts;         // counts every refusal as a failure
+    int contradictions = 0;  // answers in a row that contradict the verdict
     bool has_accepted = false;
   };
 
-  void Judge(const TaskTarget& target, Check& check, SteadyTime now) const;
+  void EvaluateProbe(const TaskTarget& target, Check& check, SteadyTime now) const;
 
   const Clock& clock_;
   PortChecks::Send send_;

@@ -33,7 +33,7 @@ PublishedService Web(std::uint16_t port) {
 }
 
 // Applies the scripts one after the other. Returns the rules at the end, or what nft says.
-std::string Applied(const std::vector<std::string>& scripts) {
+std::string RulesAfterScripts(const std::vector<std::string>& scripts) {
   const swarm::test::TemporaryFolder folder;
   std::string commands;
   for (std::size_t i = 0; i < scripts.size(); ++i) {
@@ -47,7 +47,7 @@ std::string Applied(const std::vector<std::string>& scripts) {
 
 // Returns the rules of a task that starts with the first of `steps`, and gets the other steps as
 // changes.
-std::string Changed(const std::vector<VirtualIp>& steps) {
+std::string RulesAfterChanges(const std::vector<VirtualIp>& steps) {
   std::string rules;
   const Status status = links::NetworkNamespace::Make()->Inside([&] {
     EXPECT_TRUE(links::RunNft(TaskRules({steps.front()}, {"169.254.64.1"})).ok);
@@ -85,22 +85,24 @@ TEST_F(BalancingRulesTest, ChangesLeadToTheSameRulesAsWritingAllAnew) {
   fewer.tasks.erase(fewer.tasks.begin());
   fewer.address = "192.0.2.1";
   const PublishedService dns{.protocol = Protocol::kUdp, .published = 53, .tasks = Web(1).tasks};
-  EXPECT_EQ(Applied({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), fewer),
-                     ReplaceOnHost(kUplink, {}, dns)}),
-            Applied({HostRules(kUplink, {}), HostRules(kUplink, {dns, fewer})}));
-  EXPECT_EQ(Applied({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), {})}),
-            Applied({HostRules(kUplink, {})}));
-
   EXPECT_EQ(
-      Applied({SwitchRules(kUplink, {Web(80), Web(8080)}),
-               ReplaceInSwitch(kUplink, Web(8080), fewer), ReplaceInSwitch(kUplink, {}, dns)}),
-      Applied({SwitchRules(kUplink, {Web(80)}), ReplaceInSwitch(kUplink, {}, fewer),
-               ReplaceInSwitch(kUplink, {}, dns)}));
+      RulesAfterScripts({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), fewer),
+                         ReplaceOnHost(kUplink, {}, dns)}),
+      RulesAfterScripts({HostRules(kUplink, {}), HostRules(kUplink, {dns, fewer})}));
+  EXPECT_EQ(
+      RulesAfterScripts({HostRules(kUplink, {Web(8080)}), ReplaceOnHost(kUplink, Web(8080), {})}),
+      RulesAfterScripts({HostRules(kUplink, {})}));
+
+  EXPECT_EQ(RulesAfterScripts({SwitchRules(kUplink, {Web(80), Web(8080)}),
+                               ReplaceInSwitch(kUplink, Web(8080), fewer),
+                               ReplaceInSwitch(kUplink, {}, dns)}),
+            RulesAfterScripts({SwitchRules(kUplink, {Web(80)}), ReplaceInSwitch(kUplink, {}, fewer),
+                               ReplaceInSwitch(kUplink, {}, dns)}));
 
   Uplink alone = kUplink;
   alone.ingress_nodes.clear();
-  EXPECT_EQ(Applied({SwitchRules(alone, {}), ReplaceNodes(alone, kUplink)}),
-            Applied({SwitchRules(kUplink, {})}));
+  EXPECT_EQ(RulesAfterScripts({SwitchRules(alone, {}), ReplaceNodes(alone, kUplink)}),
+            RulesAfterScripts({SwitchRules(kUplink, {})}));
 }
 
 TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew) {
@@ -109,11 +111,12 @@ TEST_F(BalancingRulesTest, ChangesOfVirtualIpsLeadToTheSameRulesAsWritingAllAnew
     VirtualIp reversed = with(3);
     std::ranges::reverse(reversed.tasks);
     reversed.callers = {reversed.tasks.front()};
-    EXPECT_EQ(Changed({with(0), with(2)}), Changed({with(2)}));
-    EXPECT_EQ(Changed({with(2), with(5000), with(3), reversed}), Changed({reversed}));
-    EXPECT_EQ(Changed({with(2), {}, with(0)}), Changed({with(0)}));
+    EXPECT_EQ(RulesAfterChanges({with(0), with(2)}), RulesAfterChanges({with(2)}));
+    EXPECT_EQ(RulesAfterChanges({with(2), with(5000), with(3), reversed}),
+              RulesAfterChanges({reversed}));
+    EXPECT_EQ(RulesAfterChanges({with(2), {}, with(0)}), RulesAfterChanges({with(0)}));
   }
-  EXPECT_EQ(Changed({WithTasks(2, "10.0.1.5"), {}}), Changed({{}}));
+  EXPECT_EQ(RulesAfterChanges({WithTasks(2, "10.0.1.5"), {}}), RulesAfterChanges({{}}));
 }
 
 TEST_F(BalancingRulesTest, AChangeThatDoesNotFitFailsAsAWhole) {
@@ -153,7 +156,7 @@ TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillTakeWhatArrives) {
   PublishedService web = Web(8080);
   web.tasks.resize(1);
   web.tasks[0].ready = false;
-  const std::string rules = Applied({SwitchRules(kUplink, {web})});
+  const std::string rules = RulesAfterScripts({SwitchRules(kUplink, {web})});
   EXPECT_NE(rules.find("10.0.0.5 . tcp . 8080 : 169.254.64.2 . 80"), std::string::npos) << rules;
   EXPECT_EQ(rules.find("jump draw_"), std::string::npos) << rules;
 }
@@ -188,7 +191,7 @@ TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {
   for (const std::string& script : {HostRules(uplink, services), SwitchRules(uplink, services),
                                     TaskRules(virtual_ips, {any(), 53, any(), any(), any()})}) {
     EXPECT_EQ(script.find("10.0.0.9"), std::string::npos);
-    const std::string rules = Applied({"table ip others {}\n", script});
+    const std::string rules = RulesAfterScripts({"table ip others {}\n", script});
     EXPECT_NE(rules.find("table ip others"), std::string::npos) << rules.substr(0, 2000);
   }
   // An unreadable address must not publish the port everywhere.

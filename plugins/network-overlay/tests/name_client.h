@@ -65,7 +65,7 @@ inline std::string MakeQuery(const std::string& name, dns::Type type = dns::Type
 }
 
 // A parsed answer.
-struct Heard {
+struct ParsedAnswer {
   dns::Outcome outcome = dns::Outcome::kOk;
   bool truncated = false;
   std::vector<std::string> data;  // addresses and names
@@ -73,32 +73,32 @@ struct Heard {
   std::string message;
 };
 
-inline Heard Understand(const std::string& message) {
-  Heard heard;
-  heard.message = message;
+inline ParsedAnswer ParseAnswer(const std::string& message) {
+  ParsedAnswer parsed_answer;
+  parsed_answer.message = message;
   const auto* begin = reinterpret_cast<const unsigned char*>(message.data());
   const auto* end = begin + message.size();
   const auto head = dns::ReadHead(message);
   ns_msg parsed{};
   if (!head || !head->is_answer || ns_initparse(begin, static_cast<int>(message.size()), &parsed)) {
     ADD_FAILURE() << "no answer: " << testing::PrintToString(message);
-    return heard;
+    return parsed_answer;
   }
-  heard.outcome = head->outcome;
-  heard.truncated = head->truncated;
+  parsed_answer.outcome = head->outcome;
+  parsed_answer.truncated = head->truncated;
   for (int i = 0; i < ns_msg_count(parsed, ns_s_an); ++i) {
     ns_rr record{};
     EXPECT_EQ(ns_parserr(&parsed, ns_s_an, i, &record), 0);
-    heard.seconds = ns_rr_ttl(record);
+    parsed_answer.seconds = ns_rr_ttl(record);
     char text[NS_MAXDNAME] = "";
     if (ns_rr_type(record) == ns_t_a) {
       inet_ntop(AF_INET, ns_rr_rdata(record), text, sizeof text);
     } else {
       EXPECT_GT(dn_expand(begin, end, ns_rr_rdata(record), text, sizeof text), 0);
     }
-    heard.data.emplace_back(text);
+    parsed_answer.data.emplace_back(text);
   }
-  return heard;
+  return parsed_answer;
 }
 
 class NameClient {
@@ -115,22 +115,22 @@ class NameClient {
   void Send(const std::string& message) const {
     EXPECT_EQ(send(udp_, message.data(), message.size(), 0), static_cast<ssize_t>(message.size()));
   }
-  Heard Receive() const {
+  ParsedAnswer Receive() const {
     std::string answer(dns::kLargestMessage, '\0');
     const ssize_t size = recv(udp_, answer.data(), answer.size(), 0);
     EXPECT_GT(size, 0) << "the name server is silent";
     answer.resize(static_cast<std::size_t>(std::max<ssize_t>(size, 0)));
-    return Understand(answer);
+    return ParseAnswer(answer);
   }
-  Heard Ask(const std::string& name, dns::Type type = dns::Type::kAddress,
-            std::uint16_t udp_limit = 0) const {
+  ParsedAnswer Ask(const std::string& name, dns::Type type = dns::Type::kAddress,
+                   std::uint16_t udp_limit = 0) const {
     const std::string query = MakeQuery(name, type, udp_limit);
     Send(query);
-    Heard heard = Receive();
-    EXPECT_EQ(heard.message.substr(0, 2), query.substr(0, 2));
-    return heard;
+    ParsedAnswer parsed_answer = Receive();
+    EXPECT_EQ(parsed_answer.message.substr(0, 2), query.substr(0, 2));
+    return parsed_answer;
   }
-  Heard AskByTcp(const std::string& name, dns::Type type = dns::Type::kAddress) const {
+  ParsedAnswer AskByTcp(const std::string& name, dns::Type type = dns::Type::kAddress) const {
     const int fd = BindTo(SOCK_STREAM, address_);
     EXPECT_EQ(connect(fd, reinterpret_cast<const sockaddr*>(&by_tcp_), sizeof by_tcp_), 0);
     const std::string query = MakeQuery(name, type);
@@ -142,7 +142,7 @@ class NameClient {
     EXPECT_EQ(recv(fd, answer.data(), answer.size(), MSG_WAITALL),
               static_cast<ssize_t>(answer.size()));
     close(fd);
-    return Understand(answer);
+    return ParseAnswer(answer);
   }
 
  private:

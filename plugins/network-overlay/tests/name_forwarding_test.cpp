@@ -52,7 +52,7 @@ class OtherServer {
     return from_;
   }
   // Sends a message to the last UDP client.
-  void Say(const std::string& message) {
+  void SendToLastClient(const std::string& message) {
     const std::lock_guard lock(mutex_);
     EXPECT_GT(sendto(udp_, message.data(), message.size(), 0,
                      reinterpret_cast<const sockaddr*>(&from_), sizeof from_),
@@ -93,7 +93,7 @@ class OtherServer {
       const std::lock_guard lock(mutex_);
       from_ = from;
     }
-    for (const std::string& answer : Answer(query)) Say(answer);
+    for (const std::string& answer : Answer(query)) SendToLastClient(answer);
   }
   void ServeTcp() {
     const int fd = accept(tcp_, nullptr, nullptr);
@@ -128,7 +128,7 @@ class OtherServer {
 std::string AnswerTo(const std::string& query, const std::string& address) {
   return dns::Write(*dns::ReadHead(query), {Outcome::kOk, {*dns::AddressRecord(address, 60)}});
 }
-OtherServer::Behaviour Says(const std::string& address) {
+OtherServer::Behaviour AnswersWith(const std::string& address) {
   return [address](const std::string& query) {
     return std::vector<std::string>{AnswerTo(query, address)};
   };
@@ -208,10 +208,10 @@ TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
   const NameClient client = Client("127.0.0.2");
   const std::string query = MakeQuery("Example.COM", Type::kAddress, 1232);
   client.Send(query);
-  const Heard heard = client.Receive();
-  EXPECT_THAT(heard.data, ElementsAre("192.0.2.1"));
-  EXPECT_EQ(heard.seconds, 60);
-  EXPECT_EQ(heard.message.substr(0, 2), query.substr(0, 2));
+  const ParsedAnswer parsed_answer = client.Receive();
+  EXPECT_THAT(parsed_answer.data, ElementsAre("192.0.2.1"));
+  EXPECT_EQ(parsed_answer.seconds, 60);
+  EXPECT_EQ(parsed_answer.message.substr(0, 2), query.substr(0, 2));
   other(0).AwaitQuestion(1);
   EXPECT_EQ(got.substr(2), query.substr(2));
   EXPECT_THAT(client.AskByTcp("example.com").data, ElementsAre("192.0.2.1"));
@@ -230,7 +230,7 @@ TEST_F(NameForwardingTest, TheNextServerIsAskedAfterAnError) {
   Start();
   other(0).Behave(Fails(Outcome::kFailed));
   other(1).Behave(Fails(Outcome::kRefused));
-  other(2).Behave(Says("192.0.2.3"));
+  other(2).Behave(AnswersWith("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, ElementsAre("192.0.2.3"));
   other(2).Behave(Fails(Outcome::kFailed));
@@ -241,7 +241,7 @@ TEST_F(NameForwardingTest, TheNextServerIsAskedIfOneIsSilentOrAbsent) {
   options_.next_after = std::chrono::milliseconds(50);
   Start();
   other(1).Behave([](const std::string&) -> std::vector<std::string> { return {}; });
-  other(2).Behave(Says("192.0.2.3"));
+  other(2).Behave(AnswersWith("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
   others_.erase(others_.begin());
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
@@ -267,7 +267,7 @@ TEST_F(NameForwardingTest, ASlowServerMayStillAnswerWhenOthersHaveBeenAsked) {
   });
   other(1).Behave([this, &first](const std::string&) -> std::vector<std::string> {
     other(0).AwaitQuestion(1);
-    other(0).Say(AnswerTo(first, "192.0.2.1"));
+    other(0).SendToLastClient(AnswerTo(first, "192.0.2.1"));
     return {};
   });
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
@@ -312,8 +312,8 @@ TEST_F(NameForwardingTest, IdsAndPortsDiffer) {
 
 TEST_F(NameForwardingTest, TasksMayHaveServersOfTheirOwnOrNone) {
   Start();
-  other(0).Behave(Says("192.0.2.1"));
-  other(3).Behave(Says("192.0.2.4"));
+  other(0).Behave(AnswersWith("192.0.2.1"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
   EXPECT_THAT(Client("127.0.0.3").Ask("example.com").data, ElementsAre("192.0.2.4"));
   EXPECT_EQ(Client("127.0.0.4").Ask("example.com").outcome, Outcome::kNoSuchName);
@@ -323,7 +323,7 @@ TEST_F(NameForwardingTest, TasksMayHaveServersOfTheirOwnOrNone) {
 
 TEST_F(NameForwardingTest, OwnServersAreAskedOnlyFromTheTasksNamespace) {
   Start();
-  other(3).Behave(Says("192.0.2.4"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   server_->SetAsker("127.0.0.5", {{"n1"}, {"127.0.0.104"}, false});
   // Another process has reused the PID of a task that has exited.
   server_->SetAsker("127.0.0.6", {{"n1"}, {"127.0.0.104"}, true, "", {"/proc/self/ns/net", 1}});
@@ -339,7 +339,7 @@ TEST_F(NameForwardingTest, NoNameIsDeniedWhileNamesOfTasksMayBeMissing) {
   Change([](Names&) {});
   other(0).Behave(Fails(Outcome::kNoSuchName));
   EXPECT_EQ(Client("127.0.0.2").Ask("db").outcome, Outcome::kFailed);
-  other(0).Behave(Says("192.0.2.1"));
+  other(0).Behave(AnswersWith("192.0.2.1"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
@@ -355,7 +355,7 @@ TEST_F(NameForwardingTest, AQuestionUnderWayIsAnsweredAfterTheSocketsAreGivenUp)
   other(0).AwaitQuestion(1);
   server_->Listen({});
   Change([](Names&) {});
-  other(0).Say(AnswerTo(query, "192.0.2.1"));
+  other(0).SendToLastClient(AnswerTo(query, "192.0.2.1"));
   EXPECT_THAT(client.Receive().data, ElementsAre("192.0.2.1"));
 }
 
@@ -366,15 +366,15 @@ TEST_F(NameForwardingTest, LongAnswersAreGivenByTcp) {
     for (int i = 0; i < 100; ++i) reply.records.push_back(*dns::AddressRecord("192.0.2.1", 60));
     return std::vector<std::string>{dns::Write(*dns::ReadHead(query), reply)};
   });
-  const Heard heard = Client("127.0.0.2").Ask("example.com");
-  EXPECT_TRUE(heard.truncated);
-  EXPECT_THAT(heard.data, IsEmpty());
+  const ParsedAnswer parsed_answer = Client("127.0.0.2").Ask("example.com");
+  EXPECT_TRUE(parsed_answer.truncated);
+  EXPECT_THAT(parsed_answer.data, IsEmpty());
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, testing::SizeIs(100));
 }
 
 TEST_F(NameForwardingTest, OneTaskCannotKeepOthersWaiting) {
   Start();
-  other(3).Behave(Says("192.0.2.4"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   const NameClient greedy = Client("127.0.0.2");
   for (int i = 0; i < 256; ++i) {
     greedy.Send(MakeQuery("example.com"));

@@ -64,7 +64,7 @@ class NamePublisherTest : public testing::Test {
     Sync();
   }
   void Sync() { names_->SetAsker("127.0.0.2", {{"n1"}, {}, false}); }
-  Heard Ask(const std::string& name) {
+  ParsedAnswer Ask(const std::string& name) {
     if (names_) Sync();
     return client_->Ask(name);
   }

@@ -57,9 +57,9 @@ TEST_F(NameServerTest, KnownNamesHaveNothingButIpv4Addresses) {
   Set(MakeTask("n1", "web", 1, "10.0.1.1"));
   const NameClient client = Client("127.0.0.2");
   for (const Type type : {Type::kAddress6, Type::kMail, Type{65}}) {
-    const Heard heard = client.Ask("web", type);
-    EXPECT_EQ(heard.outcome, Outcome::kOk);
-    EXPECT_THAT(heard.data, IsEmpty());
+    const ParsedAnswer parsed_answer = client.Ask("web", type);
+    EXPECT_EQ(parsed_answer.outcome, Outcome::kOk);
+    EXPECT_THAT(parsed_answer.data, IsEmpty());
   }
   // This query is forwarded, and fails because there is no upstream server.
   EXPECT_EQ(client.Ask("web", Type::kService).outcome, Outcome::kFailed);
@@ -90,12 +90,12 @@ TEST_F(NameServerTest, LongAnswersAreCutAndWholeByTcp) {
     }
   });
   const NameClient client = Client("127.0.0.2");
-  const Heard part = client.Ask("db");
+  const ParsedAnswer part = client.Ask("db");
   EXPECT_TRUE(part.truncated);
   EXPECT_THAT(part.data, SizeIs((512 - 12 - 8) / 16));
   EXPECT_GT(client.Ask("db", Type::kAddress, 1232).data.size(), 60U);
   EXPECT_LE(client.Ask("db", Type::kAddress, 1232).message.size(), 1232U);
-  const Heard whole = client.AskByTcp("db");
+  const ParsedAnswer whole = client.AskByTcp("db");
   EXPECT_FALSE(whole.truncated);
   EXPECT_THAT(whole.data, SizeIs(1000));
   // More than a message can hold.

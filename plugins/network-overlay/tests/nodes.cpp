@@ -175,9 +175,9 @@ void Nodes::Apply(const std::string& name, const std::string& script) {
   EXPECT_EQ(result.code, 0) << name << ": " << result.err << script;
 }
 
-PublishedService Nodes::As(int node, PublishedService service,
-                           const std::vector<std::string>& ready,
-                           const std::vector<std::string>& all) const {
+PublishedService Nodes::ServiceSeenFrom(int node, PublishedService service,
+                                        const std::vector<std::string>& ready,
+                                        const std::vector<std::string>& all) const {
   for (const std::string& name : all) {
     const TestTask& task = tasks_.at(name);
     service.tasks.push_back({.ingress_address = task.ingress,
@@ -195,7 +195,7 @@ void Nodes::Publish(const PublishedService& port, const std::vector<std::string>
   all.insert(all.end(), others.begin(), others.end());
   for (const int node : {1, 2}) {
     const std::string number = std::to_string(node);
-    const PublishedService now = As(node, port, ready, all);
+    const PublishedService now = ServiceSeenFrom(node, port, ready, all);
     Apply("host" + number, ReplaceOnHost(UplinkOf(node), published_[node], now));
     Apply("switch" + number, ReplaceInSwitch(UplinkOf(node), published_[node], now));
     published_[node] = now;

@@ -51,8 +51,9 @@ class Nodes {
  private:
   void Run(const std::string& commands);
   std::string ReturnCommands(int node) const;
-  PublishedService As(int node, PublishedService service, const std::vector<std::string>& ready,
-                      const std::vector<std::string>& all) const;
+  PublishedService ServiceSeenFrom(int node, PublishedService service,
+                                   const std::vector<std::string>& ready,
+                                   const std::vector<std::string>& all) const;
 
   const std::string prefix_;
   swarm::test::TemporaryFolder folder_;

@@ -115,7 +115,7 @@ class OverlayUnitTest : public HostsTest {
   }
   // Blocks the plugin's loop while `calls` runs, so that the calls queue up. Then waits until the
   // latch has been counted down `tasks` times.
-  void Together(std::ptrdiff_t tasks, const std::function<void(std::latch&)>& calls) {
+  void CallInOneBatch(std::ptrdiff_t tasks, const std::function<void(std::latch&)>& calls) {
     std::latch held(1);
     std::latch released(1);
     std::latch answered(tasks);
@@ -168,12 +168,12 @@ class OverlayUnitTest : public HostsTest {
     unit_->Describe(&description);
     return description.engine().plugins_size() > 0;
   }
-  std::ptrdiff_t Refusals() const {
+  std::ptrdiff_t CountNoOverlaysWarnings() const {
     return std::ranges::count_if(log_->last_formatted(), [](const std::string& line) {
       return line.find(kNoOverlays) != std::string::npos;
     });
   }
-  static bool HasWayOut(const TestTask& task) {
+  static bool ReachesOtherHost(const TestTask& task) {
     return ReachedFrom(task.space, hosts_->At(1), hosts_->Ip(1)) == hosts_->Ip(0);
   }
   static bool AnswersAt(const TestTask& task, std::uint32_t port) {
@@ -209,7 +209,7 @@ TEST_F(OverlayUnitTest, ATaskWithoutNetworksHasAWayOutAndItsPortsAlsoOverARestar
   EXPECT_THAT(connected->resolv_conf, testing::StartsWith("nameserver "));
   EXPECT_THAT(connected->resolv_conf, testing::Not(HasSubstr("nameserver 127.")));
   const std::uint32_t port = connected->ports.ports(0).published_port();
-  const auto works = [&] { return HasWayOut(tasks_[0]) && AnswersAt(tasks_[0], port); };
+  const auto works = [&] { return ReachesOtherHost(tasks_[0]) && AnswersAt(tasks_[0], port); };
   EXPECT_TRUE(works());
 
   Stop();
@@ -262,7 +262,7 @@ TEST_F(OverlayUnitTest, ANewTaskReachesAServiceThatTheNodeHasJustHeardOf) {
   node_.mutable_status()->set_addr("127.0.0.1");
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
-  Together(1, [&](std::latch& answered) {
+  CallInOneBatch(1, [&](std::latch& answered) {
     unit_->Announce("t1");
     // This callback blocks the plugin's loop, so the rules cannot be updated meanwhile.
     unit_->Connect(NewTaskOnOverlay(), [&](const Result<ConnectedTask>& connected) {
@@ -375,10 +375,10 @@ TEST_F(OverlayUnitTest, WithoutThePortForGossipThereIsOnlyTheWayOut) {
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_FALSE(OffersDriver());
   ASSERT_TRUE(ConnectTask(NewTask()).ok());
-  EXPECT_TRUE(HasWayOut(tasks_[0]));
+  EXPECT_TRUE(ReachesOtherHost(tasks_[0]));
   EXPECT_THAT(ConnectTask(NewTaskOnOverlay()).status().message(), HasSubstr("uses port 7946"));
   EXPECT_FALSE(OffersDriver());
-  EXPECT_EQ(Refusals(), 1);
+  EXPECT_EQ(CountNoOverlaysWarnings(), 1);
 }
 
 TEST_F(OverlayUnitTest, ANodeAtALoopbackAddressNeedsNoPortForGossip) {
@@ -410,7 +410,7 @@ TEST_F(OverlayUnitTest, StartsWithoutRightsAndSaysWhy) {
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_FALSE(OffersDriver());
   EXPECT_THAT(ConnectTask(request).status().message(), HasSubstr("CAP_NET_ADMIN"));
-  EXPECT_EQ(Refusals(), 1);
+  EXPECT_EQ(CountNoOverlaysWarnings(), 1);
 }
 
 TEST_F(OverlayUnitTest, TasksWithPortsThatComeOrGoTogetherShareOneChangeOfRules) {
@@ -418,7 +418,7 @@ TEST_F(OverlayUnitTest, TasksWithPortsThatComeOrGoTogetherShareOneChangeOfRules)
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTask(8080)).ok());
   const std::uint32_t before = TransactionsIn(hosts_->At(0));
-  Together(kTasks, [&](std::latch& answered) {
+  CallInOneBatch(kTasks, [&](std::latch& answered) {
     for (int i = 1; i <= kTasks; ++i) {
       unit_->Connect(NewTask(8080 + i), [&](const Result<ConnectedTask>& connected) {
         EXPECT_TRUE(connected.ok()) << connected.status();
@@ -430,7 +430,7 @@ TEST_F(OverlayUnitTest, TasksWithPortsThatComeOrGoTogetherShareOneChangeOfRules)
   for (int i = 0; i <= kTasks; ++i) EXPECT_TRUE(AnswersAt(tasks_[i], 8080 + i)) << i;
   // A task without overlay networks has no nftables rules in its namespace.
   EXPECT_EQ(TransactionsIn(tasks_.back().space), TransactionsIn(TestTask().space));
-  Together(kTasks, [&](std::latch& answered) {
+  CallInOneBatch(kTasks, [&](std::latch& answered) {
     for (int i = 1; i <= kTasks; ++i) {
       unit_->Disconnect("t" + std::to_string(i), [&] { answered.count_down(); });
     }
@@ -447,11 +447,11 @@ TEST_F(OverlayUnitTest, TasksOfAServiceThatComeOrGoTogetherShareOneChangeOfRules
   for (int i = 0; i <= kTasks; ++i) ASSERT_TRUE(ConnectTask(NewTaskOnOverlay()).ok());
   const links::NetworkNamespace& client = tasks_.back().space;
   const std::uint32_t before = TransactionsIn(client);
-  Together(0, [&](std::latch&) {
+  CallInOneBatch(0, [&](std::latch&) {
     for (int i = 1; i <= kTasks; ++i) unit_->Announce("t" + std::to_string(i));
   });
   ASSERT_TRUE(swarm::test::Eventually([&] { return TransactionsIn(client) > before; }));
-  Together(kTasks - 1, [&](std::latch& answered) {
+  CallInOneBatch(kTasks - 1, [&](std::latch& answered) {
     for (int i = 2; i <= kTasks; ++i) {
       unit_->Withdraw("t" + std::to_string(i), [&] { answered.count_down(); });
     }

@@ -34,15 +34,16 @@ class PortChecksTest : public testing::Test {
     }
   }
   std::unique_ptr<SynProbe> Send(bool from_switch, const std::string& address, int port) {
-    const std::string way = (from_switch ? "forward " : "") + address + ":" + std::to_string(port);
-    ways_.insert(way);
+    const std::string target =
+        (from_switch ? "forward " : "") + address + ":" + std::to_string(port);
+    probed_targets_.insert(target);
     ++sent_;
-    return std::make_unique<FakeSyn>(!closed_.contains(way));
+    return std::make_unique<FakeSyn>(!closed_.contains(target));
   }
 
   Simulation simulation_{7};
   std::set<std::string> closed_;
-  std::set<std::string> ways_;
+  std::set<std::string> probed_targets_;
   int sent_ = 0;
   PortChecks checks_{simulation_.AddMachine("node").runtime().clock(),
                      {"10.0.0.2", "switch"},
@@ -92,9 +93,10 @@ TEST_F(PortChecksTest, TriesFewPortsUpToTheNextSwarmdAtABoundedRate) {
   checks_.Set({{"10.0.0.0", ""}, {"10.0.0.1", ""}, {"10.0.0.3", "", false}}, ports);
   Pass(100);
   EXPECT_LE(sent_, 100 * 4);
-  for (const char* way : {"10.0.0.3:1", "10.0.0.3:16", "10.0.0.0:16"})
-    EXPECT_TRUE(ways_.contains(way)) << way;
-  for (const char* way : {"10.0.0.3:17", "10.0.0.1:1"}) EXPECT_FALSE(ways_.contains(way)) << way;
+  for (const char* target : {"10.0.0.3:1", "10.0.0.3:16", "10.0.0.0:16"})
+    EXPECT_TRUE(probed_targets_.contains(target)) << target;
+  for (const char* target : {"10.0.0.3:17", "10.0.0.1:1"})
+    EXPECT_FALSE(probed_targets_.contains(target)) << target;
 }
 
 void ExpectUnseenProbeAt(const std::string& text) {

@@ -21,7 +21,7 @@ namespace swarm::network_overlay::test {
 namespace {
 
 // Runs `fn` in a temporary network namespace.
-void Alone(const std::function<void()>& fn) {
+void InNewNamespace(const std::function<void()>& fn) {
   std::thread([&] {
     ASSERT_EQ(unshare(CLONE_NEWNET), 0);
     for (const char* command : {"ip link set lo up", "ip link add swarm-up type bridge"}) {
@@ -58,7 +58,7 @@ class PortKeeperTest : public testing::Test {
 };
 
 TEST_F(PortKeeperTest, OtherProgramsCannotTakeKeptPorts) {
-  Alone([&] {
+  InNewNamespace([&] {
     PortKeeper keeper(*runtime_, "swarm-up");
     for (const auto& [protocol, type] :
          {std::pair(Protocol::kTcp, SOCK_STREAM), std::pair(Protocol::kUdp, SOCK_DGRAM)}) {
@@ -76,7 +76,7 @@ TEST_F(PortKeeperTest, OtherProgramsCannotTakeKeptPorts) {
 }
 
 TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedByName) {
-  Alone([&] {
+  InNewNamespace([&] {
     int holder = -1;
     ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder) && listen(holder, 1) == 0);
     PortKeeper keeper(*runtime_, "swarm-up");
@@ -90,7 +90,7 @@ TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedByName) {
 }
 
 TEST_F(PortKeeperTest, AtOneAddressTheOthersStayFree) {
-  Alone([&] {
+  InNewNamespace([&] {
     PortKeeper keeper(*runtime_, "swarm-up");
     EXPECT_TRUE(keeper.Take(Protocol::kTcp, 8080).ok());
     EXPECT_TRUE(keeper.Take(Protocol::kTcp, 8080, "127.0.0.1").ok()) << "after all addresses";
@@ -102,7 +102,7 @@ TEST_F(PortKeeperTest, AtOneAddressTheOthersStayFree) {
 }
 
 TEST_F(PortKeeperTest, FreePortsAreChosen) {
-  Alone([&] {
+  InNewNamespace([&] {
     PortKeeper keeper(*runtime_, "swarm-up");
     const std::uint16_t first = keeper.Take(Protocol::kTcp, 0).value();
     const std::uint16_t second = keeper.Take(Protocol::kTcp, 0).value();
@@ -117,7 +117,7 @@ TEST_F(PortKeeperTest, PortsLeaveHalfOfTheDescriptorsToOthers) {
   ASSERT_EQ(getrlimit(RLIMIT_NOFILE, &before), 0);
   const rlimit scarce{200, before.rlim_max};
   ASSERT_EQ(setrlimit(RLIMIT_NOFILE, &scarce), 0);
-  Alone([&] {
+  InNewNamespace([&] {
     int holder = -1;
     ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder) && listen(holder, 1) == 0);
     PortKeeper keeper(*runtime_, "swarm-up");
@@ -155,7 +155,7 @@ int ListenIpv6(std::uint16_t port) {
 }
 
 TEST_F(PortKeeperTest, ConnectionsOverIpv6GoOnOverIpv4) {
-  Alone([&] {
+  InNewNamespace([&] {
     const int server = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in own{};
     own.sin_family = AF_INET;
@@ -199,7 +199,7 @@ TEST_F(PortKeeperTest, ConnectionsOverIpv6GoOnOverIpv4) {
 }
 
 TEST_F(PortKeeperTest, ClosedConnectionsOfAnEarlierServerDoNotKeepItsPort) {
-  Alone([&] {
+  InNewNamespace([&] {
     PortKeeper keeper(*runtime_, "swarm-up");
     int server = -1;
     ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, server) && listen(server, 1) == 0);

@@ -189,7 +189,7 @@ TEST_F(ReachTest, ANodeThatIsDownIsNoFault) {
 
 TEST_F(ReachTest, OthersTellOfPortsThatTheyUse) {
   const auto tell = [this](bool works) {
-    Do([this, works] { reach_->Tell("10.0.0.3", "tcp/7946", works); });
+    Do([this, works] { reach_->RecordPortResult("10.0.0.3", "tcp/7946", works); });
   };
   for (int i = 0; i < 4; ++i) tell(false);
   tell(true);
@@ -200,7 +200,7 @@ TEST_F(ReachTest, OthersTellOfPortsThatTheyUse) {
   tell(true);
   tell(true);
   EXPECT_EQ(reach_->Text(), "");
-  Do([this] { reach_->Tell("10.0.0.9", "tcp/7946", false); });
+  Do([this] { reach_->RecordPortResult("10.0.0.9", "tcp/7946", false); });
 }
 
 TEST_F(ReachTest, ManyNodesCostFewPacketsAndAShortText) {

@@ -33,12 +33,12 @@ class SwitchFaultsTest : public HostsTest {
   // Forks a process that takes four steps: start, open the switch, set a network, plug a task.
   // Returns `milliseconds` after it has finished `steps` of them.
   pid_t StartOwner(const std::string& name, std::uint32_t tunnel, int steps, int milliseconds) {
-    int told[2];
-    EXPECT_EQ(pipe2(told, O_CLOEXEC), 0);
+    int pipe_ends[2];
+    EXPECT_EQ(pipe2(pipe_ends, O_CLOEXEC), 0);
     const pid_t owner = fork();
     if (owner == 0) {
-      close(told[0]);
-      const auto step = [&] { static_cast<void>(!write(told[1], "", 1)); };
+      close(pipe_ends[0]);
+      const auto step = [&] { static_cast<void>(!write(pipe_ends[1], "", 1)); };
       const auto node = hosts_->Make(0, name);
       const TestTask task;
       step();
@@ -55,11 +55,11 @@ class SwitchFaultsTest : public HostsTest {
       step();
       for (;;) pause();
     }
-    close(told[1]);
+    close(pipe_ends[1]);
     char byte = 0;
-    for (int i = 0; i < steps; ++i) EXPECT_EQ(read(told[0], &byte, 1), 1) << name << " " << i;
+    for (int i = 0; i < steps; ++i) EXPECT_EQ(read(pipe_ends[0], &byte, 1), 1) << name << " " << i;
     poll(nullptr, 0, milliseconds);
-    close(told[0]);
+    close(pipe_ends[0]);
     return owner;
   }
   static void Kill(pid_t owner) {
@@ -141,20 +141,21 @@ TEST_F(SwitchFaultsTest, EndsWithItsFolder) {
 
 TEST_F(SwitchFaultsTest, SaysWhichRightsAreMissing) {
   ASSERT_EQ(chmod(hosts_->Folder("").c_str(), 0777), 0);
-  int told[2];
-  ASSERT_EQ(pipe2(told, O_CLOEXEC), 0);
+  int pipe_ends[2];
+  ASSERT_EQ(pipe2(pipe_ends, O_CLOEXEC), 0);
   const pid_t child = fork();
   if (child == 0) {
     const auto node = hosts_->Make(0, "powerless");
     if (setuid(65534) != 0) _exit(1);
     const std::string text = node->Open().ToString();
-    _exit(write(told[1], text.data(), text.size()) > 0 ? 0 : 1);
+    _exit(write(pipe_ends[1], text.data(), text.size()) > 0 ? 0 : 1);
   }
-  close(told[1]);
+  close(pipe_ends[1]);
   std::string text(1000, '\0');
-  text.resize(static_cast<std::size_t>(std::max<ssize_t>(read(told[0], text.data(), 1000), 0)));
+  text.resize(
+      static_cast<std::size_t>(std::max<ssize_t>(read(pipe_ends[0], text.data(), 1000), 0)));
   waitpid(child, nullptr, 0);
-  close(told[0]);
+  close(pipe_ends[0]);
   EXPECT_EQ(text,
             "PermissionDenied: overlay networks need root, or the capabilities CAP_SYS_ADMIN and "
             "CAP_NET_ADMIN");

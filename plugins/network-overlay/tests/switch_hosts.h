@@ -21,7 +21,7 @@
 
 namespace swarm::network_overlay {
 
-inline constexpr int kPatience = 3000;  // milliseconds
+inline constexpr int kTimeoutMs = 3000;  // milliseconds
 
 inline sockaddr_in AddressOf(const std::string& address, std::uint16_t port) {
   sockaddr_in out{};
@@ -31,7 +31,7 @@ inline sockaddr_in AddressOf(const std::string& address, std::uint16_t port) {
   return out;
 }
 
-inline bool Ready(int fd, short events, int limit = kPatience) {
+inline bool Ready(int fd, short events, int limit = kTimeoutMs) {
   pollfd one{fd, events, 0};
   return poll(&one, 1, limit) == 1 && (one.revents & events) != 0;
 }
@@ -60,7 +60,7 @@ inline base::Fd ListenIn(const links::NetworkNamespace& space, std::uint16_t por
 
 // Returns a connected socket, or an invalid descriptor after `limit` or a refusal.
 inline base::Fd Connect(const links::NetworkNamespace& from, const std::string& address,
-                        std::uint16_t port, int limit = kPatience) {
+                        std::uint16_t port, int limit = kTimeoutMs) {
   base::Fd out = SocketIn(from, SOCK_STREAM);
   const sockaddr_in to = AddressOf(address, port);
   const int begun = connect(out.get(), reinterpret_cast<const sockaddr*>(&to), sizeof to);

@@ -35,7 +35,7 @@ std::string NamesOf(const std::vector<Member>& members) {
 
 // Returns the route while there is no leader. Callers need not wait if too few managers are left
 // for an election.
-Route NobodyLeads(std::vector<Member> members) {
+Route RouteWithoutLeader(std::vector<Member> members) {
   const std::size_t all = members.size();
   std::string answering;
   for (const Member& member : members) {
@@ -57,7 +57,7 @@ Route NobodyLeads(std::vector<Member> members) {
 }
 
 // With an external log, any manager that reaches it can lead, so the other managers do not matter.
-Route NobodyLeads(const ExternalLog& log, std::int64_t leaderless_ms) {
+Route RouteWithoutLeader(const ExternalLog& log, std::int64_t leaderless_ms) {
   const std::string text = "The swarm does not have a leader.\n";
   const Status available = log.Availability();
   if (available.ok()) {
@@ -83,8 +83,8 @@ Route LeaderRoutes::Find(const CallContext&) noexcept {
     return Route::To(std::move(leader.node_id), std::move(leader.address));
   }
   const auto* external = dynamic_cast<const ExternalLog*>(&consensus_);
-  return external != nullptr ? NobodyLeads(*external, leader.leaderless_ms)
-                             : NobodyLeads(consensus_.Members());
+  return external != nullptr ? RouteWithoutLeader(*external, leader.leaderless_ms)
+                             : RouteWithoutLeader(consensus_.Members());
 }
 
 }  // namespace swarm::proxy_raft

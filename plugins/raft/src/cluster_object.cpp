@@ -18,7 +18,7 @@ std::optional<pb::Cluster> Parse(std::string_view serialised) {
   return cluster;
 }
 
-std::optional<pb::Cluster> InAction(std::string_view action) {
+std::optional<pb::Cluster> ClusterInAction(std::string_view action) {
   wal::FieldReader reader(action);
   std::uint64_t kind = 0;
   std::optional<pb::Cluster> found;
@@ -38,7 +38,8 @@ std::optional<pb::Cluster> ClusterInRequest(std::string_view request) {
   std::optional<pb::Cluster> found;
   while (reader.Next()) {
     if (!reader.IsBytes(pb::InternalRaftRequest::kActionFieldNumber)) continue;
-    if (std::optional<pb::Cluster> told = InAction(reader.bytes())) found = std::move(told);
+    if (std::optional<pb::Cluster> in_action = ClusterInAction(reader.bytes()))
+      found = std::move(in_action);
   }
   return found;
 }

@@ -11,7 +11,7 @@ constexpr Duration kDiskCheckPause = std::chrono::seconds(1);
 constexpr Duration kStalledWrite = std::chrono::seconds(5);
 constexpr Duration kSlowWrite = std::chrono::seconds(1);
 constexpr int kSlowWrites = 3;
-constexpr Duration kWellAfter = std::chrono::minutes(1);
+constexpr Duration kHealthyAfter = std::chrono::minutes(1);
 
 }  // namespace
 
@@ -55,14 +55,14 @@ void DiskWatch::Check() {
   Writes writes;
   {
     const std::lock_guard lock(mutex_);
-    if (now - writes_.last_slow_end >= kWellAfter) writes_.slow = 0;
+    if (now - writes_.last_slow_end >= kHealthyAfter) writes_.slow = 0;
     writes = writes_;
   }
   if (writes.begun || writes.slow > 0) Wake();
 
   // The limit grows with the last write's duration. A disk that is always slow must not count as
   // stalled at each write, because each change of a condition causes another write.
-  const Duration limit = std::clamp(3 * writes.last, kStalledWrite, kWellAfter);
+  const Duration limit = std::clamp(3 * writes.last, kStalledWrite, kHealthyAfter);
   const bool stalled = writes.begun && now - *writes.begun >= limit;
   if (stalled && !is_stalled_) {
     const std::string text = "a write to " + folder_ + " does not return: check that disk";

@@ -7,7 +7,7 @@
 namespace swarm::raft {
 namespace {
 
-constexpr Duration kAskAgain = std::chrono::seconds(1);
+constexpr Duration kAskLeaderAgainAfter = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -17,14 +17,16 @@ ElectionTiming::ElectionTiming(const MemberOptions& options, Logger log, std::sh
 // A member that its own log does not list yet uses the fast profile. It may lack the entry with the
 // group's profile, and the next leader may need its vote soon. It cannot be a candidate before it
 // is listed, so the fast timing does no harm in any group.
-Profile ElectionTiming::Followed() const { return listed_ ? profile_.profile : Profile::kFast; }
+Profile ElectionTiming::FollowedProfile() const {
+  return listed_ ? profile_.profile : Profile::kFast;
+}
 
 Timing ElectionTiming::InForce() const {
-  return ticks_.Of(leader_foreign_ ? Profile::kCompatible : Followed(), hurried_);
+  return ticks_.Of(leader_foreign_ ? Profile::kCompatible : FollowedProfile(), hurried_);
 }
 
 void ElectionTiming::SetListed(bool listed) {
-  if (std::exchange(listed_, listed) != listed) Tell();
+  if (std::exchange(listed_, listed) != listed) UpdateCoreTiming();
 }
 
 void ElectionTiming::Control(Raft& core, Transport& transport) {
@@ -32,7 +34,7 @@ void ElectionTiming::Control(Raft& core, Transport& transport) {
   transport_ = &transport;
 }
 
-void ElectionTiming::Tell() {
+void ElectionTiming::UpdateCoreTiming() {
   if (core_ != nullptr) core_->SetTiming(InForce());
 }
 
@@ -40,7 +42,7 @@ void ElectionTiming::OnLeader() {
   if (core_->role() == Role::kLeader) {
     leader_foreign_ = false;
     hurried_ = true;
-    Tell();
+    UpdateCoreTiming();
   }
   CheckLeader();
 }
@@ -53,7 +55,7 @@ void ElectionTiming::SetProfile(Profile profile, Index since) {
   }
   log_.Info("The group's election timing has changed",
             {{"timing", std::string(NameOf(profile))}, {"index", std::to_string(since.value())}});
-  Tell();
+  UpdateCoreTiming();
   CheckLeader();
 }
 
@@ -68,7 +70,7 @@ void ElectionTiming::Hurry(bool hurry, Index since) {
   loop_->Post([this, hurry, since] {
     if (profile_.since != since || hurried_ == hurry) return;
     hurried_ = hurry;
-    Tell();
+    UpdateCoreTiming();
   });
 }
 
@@ -76,7 +78,7 @@ void ElectionTiming::Hurry(bool hurry, Index since) {
 // foreign managers took the group over or somebody changed the cluster's timing label.
 void ElectionTiming::CheckLeader() {
   next_check_.reset();
-  if (core_ == nullptr || Followed() != Profile::kFast) return;
+  if (core_ == nullptr || FollowedProfile() != Profile::kFast) return;
   const RaftId leader = core_->leader();
   if (leader == kNobody || leader == core_->id()) return;
   // The answer may come after this object is gone.
@@ -89,13 +91,13 @@ void ElectionTiming::CheckLeader() {
 void ElectionTiming::OnAnswer(RaftId leader, Make make) {
   if (core_->leader() != leader) return;
   if (make == Make::kSilent) {
-    next_check_ = loop_->After(kAskAgain, [this] { CheckLeader(); });
+    next_check_ = loop_->After(kAskLeaderAgainAfter, [this] { CheckLeader(); });
     return;
   }
   const bool foreign = make == Make::kForeign;
   if (std::exchange(leader_foreign_, foreign) == foreign) return;
   if (foreign) log_.Info("The leader runs SwarmKit, so it gets a longer election timeout", {});
-  Tell();
+  UpdateCoreTiming();
 }
 
 }  // namespace swarm::raft

@@ -41,8 +41,8 @@ class ElectionTiming {
   void Hurry(bool hurry, Index since);
 
  private:
-  Profile Followed() const;
-  void Tell();
+  Profile FollowedProfile() const;
+  void UpdateCoreTiming();
   void CheckLeader();
   void OnAnswer(RaftId leader, Make make);
 

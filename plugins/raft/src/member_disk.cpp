@@ -19,7 +19,7 @@ constexpr Duration kZeroPause = milliseconds(20);
 constexpr Duration kFullPause = milliseconds(250);
 constexpr Duration kSnapshotPause = std::chrono::seconds(1);
 // The most memory for the entries of a group's only member.
-constexpr std::uint64_t kLoneBytes = 4 << 20;
+constexpr std::uint64_t kSoleMemberMemoryBytes = 4 << 20;
 // A snapshot is due once the entries total this size, however few they are.
 constexpr std::uint64_t kSnapshotAfterBytes = 128 << 20;
 
@@ -74,7 +74,7 @@ MemberDisk::MemberDisk(Runtime& runtime, consensus::Options options, Logger log,
       watch_(runtime.clock(), *loop_, log_, options_.storage.directory, registry),
       key_(options_.storage.pending_key.empty() ? options_.storage.key
                                                 : options_.storage.pending_key),
-      readable_(options_.storage),
+      read_options_(options_.storage),
       rules_(options_.RulesIn({})),
       disk_(runtime.NewLoop("raft-disk", LoopKind::kBlocking)),
       background_(runtime.NewLoop("raft-files", LoopKind::kBlocking)) {}
@@ -96,10 +96,10 @@ void MemberDisk::OpenFolder(Opened done) {
     snapshots_ = std::move(opened->storage.snapshots);
     ScheduleZeros();
   }
-  RunOn(*loop_, &MemberDisk::TakeOver, std::move(opened), std::move(done));
+  RunOn(*loop_, &MemberDisk::OnFolderOpened, std::move(opened), std::move(done));
 }
 
-void MemberDisk::TakeOver(Result<consensus::OpenedMember> opened, Opened done) {
+void MemberDisk::OnFolderOpened(Result<consensus::OpenedMember> opened, Opened done) {
   if (!opened.ok()) return done(std::move(opened));
   wal::Storage& found = opened->storage;
   log_.Info("Opened the log", {{"snapshot", std::to_string(opened->base().value())},
@@ -107,13 +107,14 @@ void MemberDisk::TakeOver(Result<consensus::OpenedMember> opened, Opened done) {
                                {"term", std::to_string(opened->term.value())}});
   if (found.needs_old_key) rotation_.Begin(opened->last, opened->base());
   groups_[Index()] = {};
-  if (found.snapshot) BeginWith(found.snapshot->mark, found.snapshot->voters, found.snapshot->data);
-  Keep(ToCore(std::exchange(found.contents.entries, {})));
+  if (found.snapshot)
+    ResetToSnapshot(found.snapshot->mark, found.snapshot->voters, found.snapshot->data);
+  KeepInMemory(ToCore(std::exchange(found.contents.entries, {})));
   done(std::move(opened));
 }
 
-void MemberDisk::BeginWith(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
-                           std::string_view data) {
+void MemberDisk::ResetToSnapshot(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
+                                 std::string_view data) {
   // SplitSnapshot has already succeeded on this data, so it cannot fail here.
   groups_ = {{mark.index, {mark.term, consensus::SplitSnapshot(data, voters)->membership}}};
   snapshot_index_ = applied_ = mark.index;
@@ -123,7 +124,7 @@ void MemberDisk::BeginWith(const wal::SnapshotMark& mark, const std::vector<Raft
   held_bytes_ = 0;
 }
 
-void MemberDisk::Keep(const std::vector<Entry>& entries) {
+void MemberDisk::KeepInMemory(const std::vector<Entry>& entries) {
   entries_.Append(entries);
   for (const Entry& entry : entries) held_bytes_ += PayloadBytes(entry);
 }
@@ -304,9 +305,9 @@ void MemberDisk::OnLogWritten(std::vector<Ready> batches) {
     }
   }
   if (const SnapshotRef& installed = batches.front().snapshot) {
-    BeginWith(MarkOf(*installed), installed->conf_state.voters, *installed->data);
+    ResetToSnapshot(MarkOf(*installed), installed->conf_state.voters, *installed->data);
   }
-  for (const Ready& batch : batches) Keep(batch.entries);
+  for (const Ready& batch : batches) KeepInMemory(batch.entries);
   owner_.OnWritten(std::move(batches));
 }
 
@@ -320,17 +321,17 @@ void MemberDisk::Applied(const Entry& entry, const consensus::Membership& group)
 
 void MemberDisk::TidyUp(bool alone) {
   alone_ = alone;
-  SpareMemory();
+  TrimEntriesInMemory();
   SnapshotIfDue();
 }
 
 // Entries stay in memory for members that lag behind. A member that is alone keeps only the newest.
-void MemberDisk::SpareMemory() {
-  if (!alone_ || held_bytes_ <= kLoneBytes) return;
+void MemberDisk::TrimEntriesInMemory() {
+  if (!alone_ || held_bytes_ <= kSoleMemberMemoryBytes) return;
   std::vector<Entry> entries;
   entries_.Read(entries_.FirstIndex(), applied_ + 1, kUnlimited, entries);
   held_bytes_ = 0;
-  while (!entries.empty() && held_bytes_ <= kLoneBytes / 2) {
+  while (!entries.empty() && held_bytes_ <= kSoleMemberMemoryBytes / 2) {
     held_bytes_ += PayloadBytes(entries.back());
     entries.pop_back();
   }
@@ -346,7 +347,7 @@ void MemberDisk::SpareMemory() {
 
 // Returns whether the group has grown, and its new members need entries that are neither in memory
 // nor in a snapshot that lists them.
-bool MemberDisk::MissesSnapshot() const {
+bool MemberDisk::NewMembersNeedSnapshot() const {
   if (alone_ || entries_.FirstIndex() <= Index(1)) return false;
   const SnapshotRef snapshot = entries_.LatestSnapshot();
   if (snapshot == nullptr) return true;
@@ -356,12 +357,13 @@ bool MemberDisk::MissesSnapshot() const {
 }
 
 void MemberDisk::SnapshotIfDue() {
-  if (snapshotting_ || stopping_ || (applied_ < next_snapshot_try_ && !MissesSnapshot())) return;
+  if (snapshotting_ || stopping_ || (applied_ < next_snapshot_try_ && !NewMembersNeedSnapshot()))
+    return;
   const bool long_log =
       bytes_since_snapshot_ >= kSnapshotAfterBytes || applied_ - snapshot_index_ >= rules_.interval;
   const bool due = rules_.interval > 0 && long_log &&
                    consensus::IsWorthASnapshot(bytes_since_snapshot_, snapshot_bytes_);
-  if (!due && !MissesSnapshot() && !rotation_.NeedsSnapshot(applied_)) return;
+  if (!due && !NewMembersNeedSnapshot() && !rotation_.NeedsSnapshot(applied_)) return;
   snapshotting_ = true;
   // The store may answer after this object is gone.
   const std::weak_ptr<Loop> loop = loop_;
@@ -441,7 +443,7 @@ void MemberDisk::OnSnapshotSaved(const OwnSnapshot& snapshot) {
 }
 
 void MemberDisk::OnSnapshotFailed(const Status& why) {
-  if (MissesSnapshot()) {
+  if (NewMembersNeedSnapshot()) {
     // New members cannot catch up without the snapshot, and until they do, commits may be blocked.
     // So retry on a timer instead of waiting for further entries.
     snapshot_retry_ = loop_->After(kSnapshotPause, [this] {
@@ -466,10 +468,10 @@ void MemberDisk::UseKey(std::string key, Function<void(Status)> done) {
 
 void MemberDisk::UseKeyForLog(KeyChange change) {
   if (wal_ == nullptr) return change.done(Status(Code::kUnavailable, "there is no log yet"));
-  if (change.key != key_) ++keys_;
+  if (change.key != key_) ++key_number_;
   key_ = change.key;
   wal_->UseKey(key_);
-  change.number = keys_;
+  change.number = key_number_;
   change.last = wal_->last_index();
   RunOn(*background_, &MemberDisk::UseKeyForSnapshots, std::move(change));
 }
@@ -477,8 +479,8 @@ void MemberDisk::UseKeyForLog(KeyChange change) {
 void MemberDisk::UseKeyForSnapshots(KeyChange change) {
   snapshots_->UseKey(change.key);
   if (change.number != snapshot_key_) {
-    if (!readable_.pending_key.empty()) readable_.key = readable_.pending_key;
-    readable_.pending_key = change.key;
+    if (!read_options_.pending_key.empty()) read_options_.key = read_options_.pending_key;
+    read_options_.pending_key = change.key;
   }
   snapshot_key_ = change.number;
   RunOn(*loop_, &MemberDisk::RotateFrom, std::move(change));
@@ -508,7 +510,7 @@ void MemberDisk::ReadChanges(Index from, Index to, Index commit, Changes done) {
 }
 
 Result<std::vector<CommittedEntry>> MemberDisk::ReadFromDisk(Index from, Index to) {
-  wal::Unsealer unsealer = wal::MakeUnsealer(readable_);
+  wal::Unsealer unsealer = wal::MakeUnsealer(read_options_);
   SWARM_ASSIGN_OR_RETURN(
       std::vector<wal::Entry> entries,
       wal::ReadEntries(runtime_.files(), options_.storage.log_directory(), unsealer, from, to));
@@ -524,7 +526,7 @@ void MemberDisk::LoadSnapshot(Index least, Function<void(Result<wal::Snapshot>)>
 }
 
 Result<wal::Snapshot> MemberDisk::ReadSnapshot(Index least) {
-  wal::Unsealer unsealer = wal::MakeUnsealer(readable_);
+  wal::Unsealer unsealer = wal::MakeUnsealer(read_options_);
   std::vector<std::string> broken;
   SWARM_ASSIGN_OR_RETURN(std::optional<wal::Snapshot> newest, snapshots_->Load(unsealer, broken));
   if (!newest || newest->mark.index < least) return Status(Code::kNotFound, "it is gone");

@@ -115,10 +115,10 @@ class MemberDisk {
   };
 
   void OpenFolder(Opened done);  // [disk]
-  void TakeOver(Result<consensus::OpenedMember> opened, Opened done);
-  void BeginWith(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
-                 std::string_view data);
-  void Keep(const std::vector<Entry>& entries);
+  void OnFolderOpened(Result<consensus::OpenedMember> opened, Opened done);
+  void ResetToSnapshot(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
+                       std::string_view data);
+  void KeepInMemory(const std::vector<Entry>& entries);
 
   // The steps of a write. The first two apply only to a snapshot from the leader, which replaces
   // the log.
@@ -135,8 +135,8 @@ class MemberDisk {
   void OnLogWritten(std::vector<Ready> batches);
 
   // The steps of a snapshot of this member's own store, in order.
-  void SpareMemory();
-  bool MissesSnapshot() const;
+  void TrimEntriesInMemory();
+  bool NewMembersNeedSnapshot() const;
   void SnapshotIfDue();
   void OnCaptured(Result<StoreImage> image);
   void MarkSnapshot(OwnSnapshot snapshot, std::string store);  // [disk]
@@ -183,13 +183,13 @@ class MemberDisk {
   // [disk]
   std::unique_ptr<wal::Log> wal_;
   std::unique_ptr<Timer> zeros_timer_;
-  std::string key_;  // encrypts new entries
-  int keys_ = 0;     // number of that key
+  std::string key_;     // encrypts new entries
+  int key_number_ = 0;  // number of that key
 
   // [background], and [disk] while the folder is opened
   std::unique_ptr<wal::SnapshotFiles> snapshots_;
-  wal::StorageOptions readable_;  // has every key that a file may need
-  int snapshot_key_ = 0;          // number of the key that encrypts new snapshots
+  wal::StorageOptions read_options_;  // has every key that a file may need
+  int snapshot_key_ = 0;              // number of the key that encrypts new snapshots
 
   // Everything below is used on the owner's loop only.
   MemoryStorage entries_;

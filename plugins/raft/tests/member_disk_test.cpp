@@ -226,9 +226,9 @@ TEST(MemberDiskTest, WhatWasToldOutlivesPowerCuts) {
         member.Add(1);
         ASSERT_TRUE(member.RunUntil([&] { return member.crashed || member.written > before; }));
       }
-      const Index told = member.written;
+      const Index reported = member.written;
       ASSERT_EQ(member.Start(), Status::Ok()) << "seed " << seed;
-      ASSERT_EQ(member.Check(told), "") << "seed " << seed;
+      ASSERT_EQ(member.Check(reported), "") << "seed " << seed;
       if (member.found.storage.snapshot) ++snapshots;
     }
     torn += member.files().torn_writes();
@@ -330,10 +330,10 @@ TEST(MemberDiskTest, ASnapshotOfTheLeadersReplacesAllOrNothing) {
     member.CrashAtSync(sync);
     member.Install(kInstalled);
     member.Settle();
-    const Index told = member.written;
+    const Index reported = member.written;
     crashed = member.crashed;
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported), "") << "sync " << sync;
     const Index last = member.disk().entries().LastIndex();
     if (member.found.base() == kInstalled) {
       EXPECT_EQ(last, kInstalled);
@@ -384,17 +384,17 @@ TEST(MemberDiskTest, ARotationGoesOnAfterAPowerCut) {
     member.disk().UseKey("new", [](const Status&) {});
     member.Add(2);
     member.Settle();
-    const Index told = member.written;
+    const Index reported = member.written;
     crashed = member.crashed;
     member.options.storage.pending_key = "new";
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported), "") << "sync " << sync;
     if (member.found.storage.needs_old_key) ++unfinished;
     member.Add(1);
     member.Settle();
     member.options.storage.key = std::exchange(member.options.storage.pending_key, "");
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told + 1), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported + 1), "") << "sync " << sync;
   }
   EXPECT_GT(unfinished, 0);
 }

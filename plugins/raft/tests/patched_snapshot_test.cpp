@@ -29,7 +29,7 @@ void SendChange(Peer& peer, ConfChangeType type, std::uint64_t member, Index com
        .entries = {{Term(2), last + 1, EntryType::kConfChange, MakePayload(Encode(change))}}});
 }
 
-bool StandsWhenAsked(Peer& peer) {
+bool CampaignsWhenAsked(Peer& peer) {
   peer.raft->Campaign();
   return !Only(MessageType::kVote, peer.Work()).empty();
 }
@@ -41,7 +41,7 @@ TEST(PatchedSnapshotTest, MembersThatAreLongGoneElectOnlyAReceiverThatTrustsIt) 
     Peer peer(setup);
     SendPatched(peer);
     for (const std::uint64_t added : {4U, 5U}) SendChange(peer, ConfChangeType::kAddVoter, added);
-    StandsWhenAsked(peer);
+    CampaignsWhenAsked(peer);
     for (const RaftId voter : Ids({4, 5}))
       peer.Hear({.type = MessageType::kVoteResponse, .from = voter, .term = Term(3)});
     EXPECT_EQ(peer.raft->role() == Role::kLeader, fault != Fault::kNone);
@@ -66,17 +66,17 @@ TEST(PatchedSnapshotTest, ItsReceiverStandsOnceItHasWhatTheLeaderHadCommitted) {
   Peer peer;
   SendPatched(peer);
   SendChange(peer, ConfChangeType::kAddVoter, 4, Index(12));
-  EXPECT_FALSE(StandsWhenAsked(peer));
+  EXPECT_FALSE(CampaignsWhenAsked(peer));
   SendChange(peer, ConfChangeType::kAddVoter, 5);
-  EXPECT_TRUE(StandsWhenAsked(peer));
+  EXPECT_TRUE(CampaignsWhenAsked(peer));
 }
 
 TEST(PatchedSnapshotTest, ItsReceiverStandsOnceTheLogHasLedToTheSendersGroup) {
   Peer peer;
   SendPatched(peer, Ids({1, 2, 6, 7}));
-  EXPECT_FALSE(StandsWhenAsked(peer));
+  EXPECT_FALSE(CampaignsWhenAsked(peer));
   SendChange(peer, ConfChangeType::kRemove, 2);
-  EXPECT_TRUE(StandsWhenAsked(peer));
+  EXPECT_TRUE(CampaignsWhenAsked(peer));
 }
 
 }  // namespace

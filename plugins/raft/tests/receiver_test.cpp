@@ -33,7 +33,7 @@ class IncomingStream final : public ServerStream {
   }
 
   // Delivers a frame as the shared connection thread does, which must not be blocked for long.
-  void Bring(std::optional<::swarm::Payload> frame) {
+  void Deliver(std::optional<::swarm::Payload> frame) {
     std::exchange(read_, nullptr)(std::move(frame));
   }
 
@@ -56,7 +56,7 @@ class ReceiverTest : public ::testing::Test {
 };
 
 TEST_F(ReceiverTest, SmallFramesAreReadWhereTheyComeIn) {
-  stream_->Bring(::swarm::Payload::FromBytes(std::string(1000, '\xff')));
+  stream_->Deliver(::swarm::Payload::FromBytes(std::string(1000, '\xff')));
   ASSERT_TRUE(stream_->outcome);
   EXPECT_EQ(stream_->outcome->code(), Code::kInvalidArgument);
 }
@@ -74,11 +74,11 @@ TEST_F(ReceiverTest, LargeSnapshotsAreReadElsewhere) {
                          .snapshot = std::make_shared<const Snapshot>(std::move(snapshot))},
                         100'000);
   while (!pieces.done()) {
-    stream_->Bring(::swarm::Payload::Of(pieces.Next()));
+    stream_->Deliver(::swarm::Payload::Of(pieces.Next()));
     rig_.simulation().Settle();
     ASSERT_EQ(stream_->outcome, std::nullopt);
   }
-  stream_->Bring(std::nullopt);
+  stream_->Deliver(std::nullopt);
   EXPECT_EQ(stream_->outcome, std::nullopt) << "the snapshot must not be parsed on this thread";
   rig_.simulation().Settle();
   ASSERT_TRUE(stream_->outcome);
@@ -97,8 +97,8 @@ TEST_F(ReceiverTest, TheMembersOfASnapshotAreThoseOfItsDataAlsoAfterARestart) {
                          .from = RaftId(9),
                          .term = Term(9),
                          .snapshot = std::make_shared<const Snapshot>(patched)});
-  stream_->Bring(::swarm::Payload::Of(pieces.Next()));
-  stream_->Bring(std::nullopt);
+  stream_->Deliver(::swarm::Payload::Of(pieces.Next()));
+  stream_->Deliver(std::nullopt);
   for (int start = 0; start < 2; ++start) {
     ASSERT_TRUE(rig_.RunUntil([this] { return rig_.raft(0).Members().size() == 3; }));
     rig_.simulation().Settle();
@@ -112,14 +112,14 @@ TEST_F(ReceiverTest, AMessageForAnotherMemberIsRefused) {
   docker::swarmkit::v1::StreamRaftMessageRequest request;
   *request.mutable_message() = ToWire(
       {.type = MessageType::kHeartbeat, .to = RaftId(8), .from = RaftId(9), .term = Term(9)});
-  stream_->Bring(::swarm::Payload::Of(std::move(request)));
-  stream_->Bring(std::nullopt);
+  stream_->Deliver(::swarm::Payload::Of(std::move(request)));
+  stream_->Deliver(std::nullopt);
   ASSERT_TRUE(stream_->outcome);
   EXPECT_THAT(stream_->outcome->message(), HasSubstr("not the raft member 8"));
 }
 
 TEST_F(ReceiverTest, LargeFramesAreParsedElsewhere) {
-  stream_->Bring(::swarm::Payload::FromBytes(std::string(100'000, '\xff')));
+  stream_->Deliver(::swarm::Payload::FromBytes(std::string(100'000, '\xff')));
   EXPECT_EQ(stream_->outcome, std::nullopt);
   rig_.simulation().Settle();
   ASSERT_TRUE(stream_->outcome);

@@ -49,7 +49,7 @@ class RotationTest : public ::testing::Test {
     ASSERT_TRUE(address.ok()) << address.status();
     address_ = *address;
   }
-  void Own(CredentialsPtr credentials) {
+  void SetOwnCredentials(CredentialsPtr credentials) {
     const std::lock_guard lock(mutex_);
     own_ = std::move(credentials);
   }
@@ -79,18 +79,19 @@ class RotationTest : public ::testing::Test {
 TEST_F(RotationTest, TheWayToAManagerOutlivesTheCertificatesItBeganWith) {
   const tls::TestCa before("before");
   const tls::TestCa after("after");
-  Own(before.Issue("m1", "swarm-manager"));
+  SetOwnCredentials(before.Issue("m1", "swarm-manager"));
   ASSERT_NO_FATAL_FAILURE(Serve(before.Issue("m2", "swarm-manager")));
-  const Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_, kAnyManager);
-  ASSERT_TRUE(way.ok()) << way.status();
-  ASSERT_EQ(Ask(*way), Status::Ok());
+  const Result<std::shared_ptr<Channel>> manager_channel =
+      DialManager(*network_, address_, kAnyManager);
+  ASSERT_TRUE(manager_channel.ok()) << manager_channel.status();
+  ASSERT_EQ(Ask(*manager_channel), Status::Ok());
 
-  Own(after.Issue("m1", "swarm-manager"));
+  SetOwnCredentials(after.Issue("m1", "swarm-manager"));
   ASSERT_TRUE(server_->SetCredentials(*after.Issue("m2", "swarm-manager")).ok());
   server_->CloseConnectionsOf("m1");
   Status outcome;
   for (int tries = 0; tries < 5; ++tries) {
-    outcome = Ask(*way);
+    outcome = Ask(*manager_channel);
     if (outcome.ok()) break;
   }
   EXPECT_EQ(outcome, Status::Ok());
@@ -98,7 +99,7 @@ TEST_F(RotationTest, TheWayToAManagerOutlivesTheCertificatesItBeganWith) {
 
 TEST_F(RotationTest, AnotherManagerAtAMembersAddressIsNotThatMember) {
   const tls::TestCa ca("ours");
-  Own(ca.Issue("m1", "swarm-manager"));
+  SetOwnCredentials(ca.Issue("m1", "swarm-manager"));
   ASSERT_NO_FATAL_FAILURE(Serve(ca.Issue("m4", "swarm-manager")));
   EXPECT_EQ(Ask(*DialManager(*network_, address_, "m4")), Status::Ok());
   const Status outcome = Ask(*DialManager(*network_, address_, "m3"));
@@ -110,14 +111,14 @@ TEST_F(RotationTest, AnotherManagerAtAMembersAddressIsNotThatMember) {
 TEST_F(RotationTest, AManagerWithCertificatesOfAnotherClusterIsToldSo) {
   const tls::TestCa ours("ours");
   const tls::TestCa other("other");
-  Own(other.Issue("m1", "swarm-manager"));
+  SetOwnCredentials(other.Issue("m1", "swarm-manager"));
   ASSERT_NO_FATAL_FAILURE(Serve(ours.Issue("m2", "swarm-manager")));
-  Result<std::shared_ptr<Channel>> way = DialManager(*network_, address_, kAnyManager);
-  ASSERT_TRUE(way.ok()) << way.status();
+  Result<std::shared_ptr<Channel>> manager_channel = DialManager(*network_, address_, kAnyManager);
+  ASSERT_TRUE(manager_channel.ok()) << manager_channel.status();
   const auto joining = std::make_shared<Joining>();
   std::promise<Status> outcome;
   const Status asked = joining->Begin(
-      nullptr, *std::move(way), "127.0.0.1:1",
+      nullptr, *std::move(manager_channel), "127.0.0.1:1",
       [&outcome](const Result<pb::JoinResponse>& joined) { outcome.set_value(joined.status()); });
   ASSERT_EQ(asked, Status::Ok());
   std::future<Status> answer = outcome.get_future();
@@ -125,10 +126,12 @@ TEST_F(RotationTest, AManagerWithCertificatesOfAnotherClusterIsToldSo) {
   const Status why = answer.get();
   joining->End();
   EXPECT_FALSE(IsRetryable(why)) << why;
-  const Status told = ExplainJoin(why, address_);
-  EXPECT_THAT(told.message(), ::testing::HasSubstr("joining the managers through " + address_));
-  EXPECT_THAT(told.message(), ::testing::HasSubstr("hint: the certificates of this node and of "
-                                                   "that manager belong to different clusters"));
+  const Status explained = ExplainJoin(why, address_);
+  EXPECT_THAT(explained.message(),
+              ::testing::HasSubstr("joining the managers through " + address_));
+  EXPECT_THAT(explained.message(),
+              ::testing::HasSubstr("hint: the certificates of this node and of "
+                                   "that manager belong to different clusters"));
 }
 
 }  // namespace

@@ -21,7 +21,7 @@ constexpr std::size_t kOptionsSize = 1 + kRecordSize;
 // The largest message that this server accepts over UDP.
 constexpr unsigned kOwnUdpLimit = 4096;
 // A compression pointer to the name in the question.
-constexpr unsigned kSameName = 0xC000 | kHeadSize;
+constexpr unsigned kPointerToQuestionName = 0xC000 | kHeadSize;
 
 const unsigned char* At(std::string_view message, std::size_t at) {
   return reinterpret_cast<const unsigned char*>(message.data()) + at;
@@ -77,7 +77,7 @@ std::optional<std::size_t> FindUdpLimit(std::string_view message, std::size_t at
 }
 
 void AddRecord(std::string* message, const Record& record) {
-  AddWord(message, kSameName);
+  AddWord(message, kPointerToQuestionName);
   AddWord(message, static_cast<std::size_t>(record.type));
   AddWord(message, kInternet);
   AddWord(message, record.seconds >> 16);

@@ -43,11 +43,11 @@ Result<int> ForgetMatching(std::uint32_t family,
   // One handle lists the connections while the other removes them.
   const ConntrackHandle reader(nfct_open(CONNTRACK, 0));
   const ConntrackHandle remover(nfct_open(CONNTRACK, 0));
-  if (!reader || !remover) return Refusal(errno, "read the kernel's connections");
+  if (!reader || !remover) return KernelError(errno, "read the kernel's connections");
   Search search{matches, remover.get()};
   nfct_callback_register(reader.get(), NFCT_T_ALL, &OnConnection, &search);
   if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) {
-    return Refusal(errno, "read the kernel's connections");
+    return KernelError(errno, "read the kernel's connections");
   }
   return search.removed;
 }

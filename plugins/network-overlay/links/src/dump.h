@@ -22,7 +22,7 @@ Result<std::vector<T>> Dump(NetlinkSocket& socket, const char* what, Ask ask, Re
     error = socket.Ask(message, [&](nlmsghdr* answer) { read(answer, out); });
     if (error == 0) return out;
   }
-  return Refusal(error, what);
+  return KernelError(error, what);
 }
 
 }  // namespace swarm::links

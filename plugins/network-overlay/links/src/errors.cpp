@@ -37,7 +37,7 @@ Code CodeOf(int error) {
 
 }  // namespace
 
-Status Refusal(int error, const std::string& what) {
+Status KernelError(int error, const std::string& what) {
   return {CodeOf(error), "cannot " + what + ": " + std::generic_category().message(error)};
 }
 

@@ -8,6 +8,6 @@
 namespace swarm::links {
 
 // Returns the error "cannot <what>: <the text of the error>". `error` is an errno.
-Status Refusal(int error, const std::string& what);
+Status KernelError(int error, const std::string& what);
 
 }  // namespace swarm::links

@@ -61,7 +61,7 @@ ifinfomsg Header(int index = 0, bool up = false) {
   return header;
 }
 
-bool Describe(NetlinkMessage& message, const NewLink& link) {
+bool PutLinkAttributes(NetlinkMessage& message, const NewLink& link) {
   message.PutText(IFLA_IFNAME, link.name);
   if (link.mtu > 0) message.Put(IFLA_MTU, static_cast<std::uint32_t>(link.mtu));
   if (link.bridge > 0) message.Put(IFLA_MASTER, static_cast<std::uint32_t>(link.bridge));
@@ -79,7 +79,7 @@ Status Add(NetlinkSocket& socket, const NewLink& link, const char* kind,
     return {Code::kInvalidArgument, "an interface cannot have the name \"" + link.name + "\""};
   }
   NetlinkMessage message(RTM_NEWLINK, NLM_F_CREATE | NLM_F_EXCL, Header(0, link.up));
-  if (!Describe(message, link)) return BadMac(link.mac);
+  if (!PutLinkAttributes(message, link)) return BadMac(link.mac);
   bool complete = true;
   message.Nest(IFLA_LINKINFO, [&] {
     message.PutText(IFLA_INFO_KIND, kind);
@@ -88,7 +88,7 @@ Status Add(NetlinkSocket& socket, const NewLink& link, const char* kind,
   if (!complete) return BadMac("the other end's address");
   const int error = socket.Ask(message);
   if (error == 0) return Status::Ok();
-  return Refusal(error, std::string("make the ") + kind + " interface " + link.name);
+  return KernelError(error, std::string("make the ") + kind + " interface " + link.name);
 }
 
 }  // namespace
@@ -102,7 +102,7 @@ Result<Links> Links::Of(const NetworkNamespace& space) {
   std::unique_ptr<NetlinkSocket> socket;
   SWARM_RETURN_IF_ERROR(space.Inside([&] {
     socket = NetlinkSocket::Open();
-    return socket ? Status::Ok() : Refusal(errno, "ask the kernel for its interfaces");
+    return socket ? Status::Ok() : KernelError(errno, "ask the kernel for its interfaces");
   }));
   return Links(std::move(socket));
 }
@@ -119,7 +119,7 @@ Result<Link> Links::Find(const std::string& name) const {
   std::vector<Link> found;
   const int error = socket_->Ask(message, [&](nlmsghdr* answer) { ReadLink(answer, found); });
   if (error != 0 || found.empty()) {
-    return Refusal(error != 0 ? error : ENODEV, "find the interface " + name);
+    return KernelError(error != 0 ? error : ENODEV, "find the interface " + name);
   }
   return std::move(found.front());
 }
@@ -134,7 +134,7 @@ Status Links::AddPair(const NewLink& link, const NewLink& peer) {
     message.Nest(IFLA_INFO_DATA, [&] {
       message.Nest(VETH_INFO_PEER, [&] {
         message.PutHeader(Header());
-        complete = Describe(message, peer);
+        complete = PutLinkAttributes(message, peer);
       });
     });
     return complete;
@@ -176,7 +176,7 @@ Status Links::Change(int link, const LinkChange& change) {
     });
   }
   const int error = socket_->Ask(message);
-  return error == 0 ? Status::Ok() : Refusal(error, "change interface " + std::to_string(link));
+  return error == 0 ? Status::Ok() : KernelError(error, "change interface " + std::to_string(link));
 }
 
 Status Links::Remove(const std::string& name) {
@@ -184,7 +184,7 @@ Status Links::Remove(const std::string& name) {
   message.PutText(IFLA_IFNAME, name);
   const int error = socket_->Ask(message);
   return error == 0 || error == ENODEV ? Status::Ok()
-                                       : Refusal(error, "remove the interface " + name);
+                                       : KernelError(error, "remove the interface " + name);
 }
 
 Status Links::RemoveAll(const std::vector<std::string>& names) {
@@ -196,14 +196,14 @@ Status Links::RemoveAll(const std::vector<std::string>& names) {
     message.PutText(IFLA_IFNAME, name);
     message.Put(IFLA_GROUP, kGroup);
     const int error = socket_->Ask(message);
-    if (error != 0 && error != ENODEV) return Refusal(error, "remove the interface " + name);
+    if (error != 0 && error != ENODEV) return KernelError(error, "remove the interface " + name);
     any |= error == 0;
   }
   if (!any) return Status::Ok();
   NetlinkMessage message(RTM_DELLINK, 0, Header());
   message.Put(IFLA_GROUP, kGroup);
   const int error = socket_->Ask(message);
-  return error == 0 || error == ENODEV ? Status::Ok() : Refusal(error, "remove interfaces");
+  return error == 0 || error == ENODEV ? Status::Ok() : KernelError(error, "remove interfaces");
 }
 
 }  // namespace swarm::links

@@ -68,7 +68,7 @@ Result<Neighbour> Links::FindNeighbour(int link, const base::IpAddress& address)
   const int error =
       socket_->Ask(message, [&](nlmsghdr* answer) { found.mac = ReadEntry(answer).mac; });
   if (error == 0) return found;
-  return Refusal(error, "find the neighbour " + address.ToString());
+  return KernelError(error, "find the neighbour " + address.ToString());
 }
 
 Status Links::SetNeighbour(int link, const Neighbour& neighbour) {
@@ -80,7 +80,7 @@ Status Links::SetNeighbour(int link, const Neighbour& neighbour) {
   }
   const int error = socket_->Ask(message);
   return error == 0 ? Status::Ok()
-                    : Refusal(error, "add the neighbour " + neighbour.address.ToString());
+                    : KernelError(error, "add the neighbour " + neighbour.address.ToString());
 }
 
 Status Links::RemoveNeighbour(int link, const base::IpAddress& address) {
@@ -89,7 +89,7 @@ Status Links::RemoveNeighbour(int link, const base::IpAddress& address) {
   const int error = socket_->Ask(message);
   return error == 0 || error == ENOENT
              ? Status::Ok()
-             : Refusal(error, "remove the neighbour " + address.ToString());
+             : KernelError(error, "remove the neighbour " + address.ToString());
 }
 
 Result<std::vector<Forwarding>> Links::Forwardings(int tunnel) const {
@@ -120,7 +120,7 @@ Status Links::SetForwarding(int tunnel, const Forwarding& forwarding) {
     return {Code::kInvalidArgument, forwarding.mac + " is not a MAC address"};
   }
   const int error = socket_->Ask(message);
-  return error == 0 ? Status::Ok() : Refusal(error, "forward to " + forwarding.mac);
+  return error == 0 ? Status::Ok() : KernelError(error, "forward to " + forwarding.mac);
 }
 
 Result<Forwarding> Links::FindForwarding(int tunnel, const std::string& mac) const {
@@ -133,7 +133,7 @@ Result<Forwarding> Links::FindForwarding(int tunnel, const std::string& mac) con
   const int error =
       socket_->Ask(message, [&](nlmsghdr* answer) { found.node = ReadEntry(answer).destination; });
   if (error == 0) return found;
-  return Refusal(error, "find out where " + mac + " is");
+  return KernelError(error, "find out where " + mac + " is");
 }
 
 Status Links::RemoveForwarding(int tunnel, const Forwarding& forwarding) {
@@ -145,7 +145,7 @@ Status Links::RemoveForwarding(int tunnel, const Forwarding& forwarding) {
   }
   const int error = socket_->Ask(message);
   return error == 0 || error == ENOENT ? Status::Ok()
-                                       : Refusal(error, "stop forwarding to " + forwarding.mac);
+                                       : KernelError(error, "stop forwarding to " + forwarding.mac);
 }
 
 Status Links::ForgetLearnt(int port, const std::string& mac) {
@@ -154,7 +154,7 @@ Status Links::ForgetLearnt(int port, const std::string& mac) {
     return {Code::kInvalidArgument, mac + " is not a MAC address"};
   }
   const int error = socket_->Ask(message);
-  return error == 0 || error == ENOENT ? Status::Ok() : Refusal(error, "forget " + mac);
+  return error == 0 || error == ENOENT ? Status::Ok() : KernelError(error, "forget " + mac);
 }
 
 }  // namespace swarm::links

@@ -94,7 +94,7 @@ void ElementChanges::Replace(const NftTable& table, const SetElements& before,
 
 Result<NftSocket> NftSocket::Open() {
   base::Fd opened(socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC, NETLINK_NETFILTER));
-  if (!opened) return Refusal(errno, "open a socket for nftables");
+  if (!opened) return KernelError(errno, "open a socket for nftables");
   // A transaction is one datagram. The buffer size only limits it, and allocates nothing.
   const int largest = 64 << 20;
   setsockopt(opened.get(), SOL_SOCKET, SO_SNDBUFFORCE, &largest, sizeof largest);
@@ -105,7 +105,7 @@ Status NftSocket::Apply(const ElementChanges& changes) const {
   static const std::string kBegin = BatchMark(NFNL_MSG_BATCH_BEGIN);
   static const std::string kEnd = BatchMark(NFNL_MSG_BATCH_END);
   const int error = Send(kBegin + changes.messages() + kEnd);
-  return error == 0 ? Status::Ok() : Refusal(error, "change elements of nftables");
+  return error == 0 ? Status::Ok() : KernelError(error, "change elements of nftables");
 }
 
 bool NftSocket::Contains(const NftTable& table, const SetElement& element) const {
@@ -116,7 +116,7 @@ Status NftSocket::FlushConnections() const {
   NetlinkMessage message(NFNL_SUBSYS_CTNETLINK << 8 | IPCTNL_MSG_CT_DELETE, NLM_F_REQUEST,
                          nfgenmsg{AF_UNSPEC, NFNETLINK_V0, 0});
   const int error = Send(BytesOf(message));
-  return error == 0 ? Status::Ok() : Refusal(error, "flush tracked connections");
+  return error == 0 ? Status::Ok() : KernelError(error, "flush tracked connections");
 }
 
 // The kernel does the work inside `send`, so its replies are queued when `send` returns.

@@ -69,7 +69,7 @@ Status SetRouteMtu(const std::string& interface, int mtu) {
   SWARM_ASSIGN_OR_RETURN(const Links links, Links::Of(here));
   SWARM_ASSIGN_OR_RETURN(const Link link, links.Find(interface));
   const auto socket = NetlinkSocket::Open();
-  if (!socket) return Refusal(errno, what);
+  if (!socket) return KernelError(errno, what);
   auto changes = Dump<NetlinkMessage>(
       *socket, "list routes", [] { return NetlinkMessage(RTM_GETROUTE, NLM_F_DUMP, rtmsg{}); },
       [&](nlmsghdr* answer, std::vector<NetlinkMessage>& out) {
@@ -78,7 +78,7 @@ Status SetRouteMtu(const std::string& interface, int mtu) {
       });
   if (!changes.ok()) return changes.status();
   for (NetlinkMessage& change : *changes) {
-    if (const int error = socket->Ask(change); error != 0) return Refusal(error, what);
+    if (const int error = socket->Ask(change); error != 0) return KernelError(error, what);
   }
   return Status::Ok();
 }

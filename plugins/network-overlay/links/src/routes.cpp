@@ -32,7 +32,7 @@ NetlinkMessage AddressMessage(int type, int flags, int link, const base::IpPrefi
   return message;
 }
 
-int Write(NetlinkSocket& socket, const Route& route, int flags) {
+int WriteRoute(NetlinkSocket& socket, const Route& route, int flags) {
   rtmsg header{};
   header.rtm_family = static_cast<std::uint8_t>(route.to.address.family());
   header.rtm_dst_len = static_cast<std::uint8_t>(route.to.bits);
@@ -94,8 +94,9 @@ Result<std::vector<Prefix>> Links::Addresses(int link) const {
 Status Links::AddAddress(int link, const base::IpPrefix& address) {
   NetlinkMessage message = AddressMessage(RTM_NEWADDR, NLM_F_CREATE | NLM_F_EXCL, link, address);
   const int error = socket_->Ask(message);
-  return error == 0 || error == EEXIST ? Status::Ok()
-                                       : Refusal(error, "add the address " + address.ToString());
+  return error == 0 || error == EEXIST
+             ? Status::Ok()
+             : KernelError(error, "add the address " + address.ToString());
 }
 
 Status Links::RemoveAddress(int link, const base::IpPrefix& address) {
@@ -103,7 +104,7 @@ Status Links::RemoveAddress(int link, const base::IpPrefix& address) {
   const int error = socket_->Ask(message);
   return error == 0 || error == EADDRNOTAVAIL
              ? Status::Ok()
-             : Refusal(error, "remove the address " + address.ToString());
+             : KernelError(error, "remove the address " + address.ToString());
 }
 
 Result<std::vector<Route>> Links::Routes() const {
@@ -142,17 +143,17 @@ Status Links::RemoveBroadcastRoute(int link, const Prefix& subnet) {
   const int error = socket_->Ask(message);
   return error == 0 || error == ESRCH
              ? Status::Ok()
-             : Refusal(error, "remove the broadcast route of " + subnet.ToString());
+             : KernelError(error, "remove the broadcast route of " + subnet.ToString());
 }
 
 Status Links::SetRoute(const Route& route) {
-  const int error = Write(*socket_, route, NLM_F_REPLACE);
-  return error == 0 ? Status::Ok() : Refusal(error, Describe(route));
+  const int error = WriteRoute(*socket_, route, NLM_F_REPLACE);
+  return error == 0 ? Status::Ok() : KernelError(error, Describe(route));
 }
 
 Status Links::AddRoute(const Route& route) {
-  const int error = Write(*socket_, route, NLM_F_EXCL);
-  return error == 0 ? Status::Ok() : Refusal(error, Describe(route));
+  const int error = WriteRoute(*socket_, route, NLM_F_EXCL);
+  return error == 0 ? Status::Ok() : KernelError(error, Describe(route));
 }
 
 Result<std::vector<MarkRule>> Links::MarkRules() const {
@@ -176,7 +177,7 @@ Status Links::AddMarkRule(const MarkRule& rule) {
   const int error = socket_->Ask(message);
   return error == 0 || error == EEXIST
              ? Status::Ok()
-             : Refusal(error, "add a rule for packets with mark " + std::to_string(rule.mark));
+             : KernelError(error, "add a rule for packets with mark " + std::to_string(rule.mark));
 }
 
 Status Links::RemoveMarkRule(const MarkRule& rule) {
@@ -184,7 +185,8 @@ Status Links::RemoveMarkRule(const MarkRule& rule) {
   const int error = socket_->Ask(message);
   return error == 0 || error == ENOENT
              ? Status::Ok()
-             : Refusal(error, "remove the rule for packets with mark " + std::to_string(rule.mark));
+             : KernelError(error,
+                           "remove the rule for packets with mark " + std::to_string(rule.mark));
 }
 
 Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule) {
@@ -204,7 +206,7 @@ Status Links::AddMarkRuleBeforeLocal(const MarkRule& rule) {
   for (NetlinkMessage* message : {&own, &arriving, &later, &first, &second}) {
     const int error = socket_->Ask(*message);
     if (error != 0 && error != (message == &first || message == &second ? ENOENT : EEXIST)) {
-      return Refusal(error, "add a rule for packets with mark " + std::to_string(rule.mark));
+      return KernelError(error, "add a rule for packets with mark " + std::to_string(rule.mark));
     }
   }
   return Status::Ok();

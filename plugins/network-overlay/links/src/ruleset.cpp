@@ -19,7 +19,7 @@
 namespace swarm::links {
 namespace {
 
-NetlinkMessage NftQuestion(int type, int flags, std::uint8_t family) {
+NetlinkMessage NftRequest(int type, int flags, std::uint8_t family) {
   return {NFNL_SUBSYS_NFTABLES << 8 | type, flags, nfgenmsg{family, NFNETLINK_V0, 0}};
 }
 
@@ -136,7 +136,7 @@ std::uint8_t FamilyOf(nlmsghdr* answer) {
 }
 
 int ReadTables(NetlinkSocket& socket, std::vector<FilterTable>& out) {
-  NetlinkMessage question = NftQuestion(NFT_MSG_GETTABLE, NLM_F_DUMP, NFPROTO_UNSPEC);
+  NetlinkMessage question = NftRequest(NFT_MSG_GETTABLE, NLM_F_DUMP, NFPROTO_UNSPEC);
   return socket.Ask(question, [&](nlmsghdr* answer) {
     const char* family = FamilyName(FamilyOf(answer));
     if (family) out.push_back({family, TextOf(FieldOf(answer, NFTA_TABLE_NAME))});
@@ -145,7 +145,7 @@ int ReadTables(NetlinkSocket& socket, std::vector<FilterTable>& out) {
 
 int ReadForwardingTables(NetlinkSocket& socket, std::vector<FilterTable>& out) {
   std::map<std::pair<std::uint8_t, std::string>, std::vector<FilterChain>> tables;
-  NetlinkMessage of_chains = NftQuestion(NFT_MSG_GETCHAIN, NLM_F_DUMP, NFPROTO_UNSPEC);
+  NetlinkMessage of_chains = NftRequest(NFT_MSG_GETCHAIN, NLM_F_DUMP, NFPROTO_UNSPEC);
   int error = socket.Ask(of_chains, [&](nlmsghdr* answer) {
     const std::uint8_t family = FamilyOf(answer);
     if (!FamilyName(family)) return;
@@ -159,7 +159,7 @@ int ReadForwardingTables(NetlinkSocket& socket, std::vector<FilterTable>& out) {
     if (error != 0) break;
     if (std::ranges::none_of(chains, &FilterChain::forward_hook)) continue;
     std::map<std::string, std::vector<FilterRule>> rules;
-    NetlinkMessage of_rules = NftQuestion(NFT_MSG_GETRULE, NLM_F_DUMP, table.first);
+    NetlinkMessage of_rules = NftRequest(NFT_MSG_GETRULE, NLM_F_DUMP, table.first);
     of_rules.PutText(NFTA_RULE_TABLE, table.second);
     error = socket.Ask(of_rules, [&](nlmsghdr* answer) {
       rules[TextOf(FieldOf(answer, NFTA_RULE_CHAIN))].push_back(ReadRule(answer));
@@ -183,7 +183,7 @@ NetlinkSocket* Ruleset::Socket() {
 std::uint32_t Ruleset::Generation() {
   std::uint32_t generation = 0;
   if (!Socket()) return generation;
-  NetlinkMessage question = NftQuestion(NFT_MSG_GETGEN, 0, NFPROTO_UNSPEC);
+  NetlinkMessage question = NftRequest(NFT_MSG_GETGEN, 0, NFPROTO_UNSPEC);
   socket_->Ask(question, [&](nlmsghdr* answer) {
     generation = NumberOf(FieldOf(answer, NFTA_GEN_ID)).value_or(0);
   });
@@ -193,7 +193,7 @@ std::uint32_t Ruleset::Generation() {
 std::uint64_t Ruleset::TableHandle(const std::string& name, bool ipv6) {
   std::uint64_t handle = 0;
   if (!Socket()) return handle;
-  NetlinkMessage question = NftQuestion(NFT_MSG_GETTABLE, 0, ipv6 ? NFPROTO_IPV6 : NFPROTO_IPV4);
+  NetlinkMessage question = NftRequest(NFT_MSG_GETTABLE, 0, ipv6 ? NFPROTO_IPV6 : NFPROTO_IPV4);
   question.PutText(NFTA_TABLE_NAME, name);
   socket_->Ask(question,
                [&](nlmsghdr* answer) { handle = HandleOf(FieldOf(answer, NFTA_TABLE_HANDLE)); });

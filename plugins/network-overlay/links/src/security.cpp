@@ -18,7 +18,7 @@ namespace {
 
 // The algorithm that Docker Engines use.
 constexpr const char* kAlgorithm = "rfc4106(gcm(aes))";
-constexpr std::uint32_t kCheckBits = 64;
+constexpr std::uint32_t kIcvBits = 64;
 
 xfrm_address_t Address(const base::IpAddress& address) {
   xfrm_address_t out{};
@@ -38,7 +38,7 @@ xfrm_id Id(const base::IpAddress& to, std::uint32_t index) {
   return id;
 }
 
-xfrm_lifetime_cfg Forever() {
+xfrm_lifetime_cfg UnlimitedLifetime() {
   xfrm_lifetime_cfg limits{};
   limits.soft_byte_limit = limits.hard_byte_limit = XFRM_INF;
   limits.soft_packet_limit = limits.hard_packet_limit = XFRM_INF;
@@ -90,7 +90,7 @@ int Security::Add(const SecurityState& state) {
   info.sel.family = state.to.family();
   info.id = Id(state.to, state.index);
   info.saddr = Address(state.from);
-  info.lft = Forever();
+  info.lft = UnlimitedLifetime();
   info.reqid = group_;
   info.family = state.to.family();
   info.mode = XFRM_MODE_TRANSPORT;
@@ -98,7 +98,7 @@ int Security::Add(const SecurityState& state) {
   xfrm_algo_aead algorithm{};
   std::strncpy(algorithm.alg_name, kAlgorithm, sizeof algorithm.alg_name - 1);
   algorithm.alg_key_len = static_cast<std::uint32_t>(state.key.size() * 8);
-  algorithm.alg_icv_len = kCheckBits;
+  algorithm.alg_icv_len = kIcvBits;
   std::string value(reinterpret_cast<const char*>(&algorithm), sizeof algorithm);
   value += state.key;
   message.Put(XFRMA_ALG_AEAD, value.data(), value.size());
@@ -134,7 +134,7 @@ int Security::List(std::vector<SecurityState>& out) const {
 int Security::Set(const SecurityPolicy& policy) {
   xfrm_userpolicy_info info{};
   info.sel = PacketsOf(policy);
-  info.lft = Forever();
+  info.lft = UnlimitedLifetime();
   info.dir = DirectionOf(policy);
   const bool blocks = policy.kind == SecurityPolicy::Kind::kBlockOthers;
   info.action = blocks ? XFRM_POLICY_BLOCK : XFRM_POLICY_ALLOW;

@@ -36,7 +36,7 @@ class CopiedDiskTest : public ::testing::Test {
       ASSERT_EQ(WriteFileAtomically(files, to, *ReadFile(files, from), 0600), Status::Ok());
     }
   }
-  bool MovesWith(const std::string& log) {
+  bool IsAdmittedAtNewAddress(const std::string& log) {
     const std::string address = "m9:4242";
     rig_.Wipe(2);
     Copy(log, "/state/raft");
@@ -51,17 +51,17 @@ class CopiedDiskTest : public ::testing::Test {
 };
 
 TEST_F(CopiedDiskTest, OnlyTheLogWithAllAcknowledgedEntriesMoves) {
-  EXPECT_FALSE(MovesWith("/copy"));
+  EXPECT_FALSE(IsAdmittedAtNewAddress("/copy"));
   rig_.Stop(2);
   ASSERT_TRUE(rig_.CommitOne());
-  EXPECT_TRUE(MovesWith("/original"));
+  EXPECT_TRUE(IsAdmittedAtNewAddress("/original"));
   EXPECT_TRUE(rig_.CommitOne() && rig_.Agree());
 }
 
 TEST_F(CopiedDiskTest, ALaterLeaderAdmitsTheCopyAndLosesNothing) {
   rig_.Crash(0);
   rig_.Start(0);
-  EXPECT_TRUE(MovesWith("/copy"));
+  EXPECT_TRUE(IsAdmittedAtNewAddress("/copy"));
   rig_.Crash(0);
   EXPECT_TRUE(rig_.CommitOne() && rig_.Agree());
 }

@@ -19,7 +19,9 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
   void WatchRemoval(int at) {
     rig_.raft(at).WatchRemoval([this] { ++removed_; });
   }
-  bool HasSetAside(int at) { return rig_.machine(at).disk().Exists("/state/replaced/log-1/raft"); }
+  bool HasRetainedOldLog(int at) {
+    return rig_.machine(at).disk().Exists("/state/replaced/log-1/raft");
+  }
   void BeginOtherLog(const std::vector<RaftId>& former = {}) {
     if (!forced()) {
       rig_.Wipe(0);
@@ -56,7 +58,7 @@ TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
     rig_.StartToJoin(at, at == 0 ? 1 : 0);
     WatchRemoval(at);
     Wait();
-    EXPECT_FALSE(HasSetAside(at));
+    EXPECT_FALSE(HasRetainedOldLog(at));
   }
   EXPECT_EQ(removed_, 0);
   EXPECT_TRUE(rig_.state(1).leads() || rig_.state(2).leads());
@@ -71,7 +73,7 @@ TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
     Wait();
     EXPECT_EQ(rig_.raft(0).Members().size(), 3U);
     for (const int at : {1, 2}) {
-      EXPECT_TRUE(HasSetAside(at));
+      EXPECT_TRUE(HasRetainedOldLog(at));
       EXPECT_FALSE(rig_.machine(at).disk().Exists("/state/replaced/log-2"));
       EXPECT_EQ(rig_.state(at).Names(), rig_.state(0).Names());
     }

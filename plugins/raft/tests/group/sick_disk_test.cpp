@@ -18,11 +18,11 @@ TEST(SickDiskTest, ALeaderWhoseDiskHangsHandsOverAndCatchesUpLater) {
     rig.SetDiskDelay(0, 1h);
     rig.Propose(0, 1);
     ASSERT_TRUE(rig.RunUntil([&] { return rig.Leader() > 0; }, 4s));
-    const int heir = rig.Leader();
-    EXPECT_FALSE(rig.RunUntil([&] { return rig.Leader() != heir; }, 70s));
+    const int new_leader = rig.Leader();
+    EXPECT_FALSE(rig.RunUntil([&] { return rig.Leader() != new_leader; }, 70s));
     ASSERT_TRUE(rig.CommitOne());
     EXPECT_TRUE(rig.Has(0, conditions::kDiskStalled));
-    EXPECT_FALSE(rig.Has(heir, conditions::kDiskStalled));
+    EXPECT_FALSE(rig.Has(new_leader, conditions::kDiskStalled));
     rig.SetDiskDelay(0, {});
     EXPECT_TRUE(rig.Agree());
     EXPECT_TRUE(rig.RunUntil([&] { return !rig.Has(0, conditions::kDiskStalled); }, 2s));

@@ -34,7 +34,7 @@ class SlowDiskRuntime final : public Runtime {
 
     void Post(Function<void()> fn) noexcept override {
       waiting_.push_back(std::move(fn));
-      if (waiting_.size() == 1) Pass({});
+      if (waiting_.size() == 1) RunDueWork({});
     }
     std::unique_ptr<Timer> After(Duration delay, Function<void()> fn) noexcept override {
       return inner_->After(delay, std::move(fn));
@@ -45,13 +45,13 @@ class SlowDiskRuntime final : public Runtime {
    private:
     static constexpr Duration kStep = std::chrono::milliseconds(50);
 
-    void Pass(Duration waited) {
+    void RunDueWork(Duration waited) {
       for (; !waiting_.empty() && waited >= delay_; waited = {}) {
         inner_->Post(std::move(waiting_.front()));
         waiting_.pop_front();
       }
       if (!waiting_.empty())
-        timer_ = inner_->After(kStep, [this, waited] { Pass(waited + kStep); });
+        timer_ = inner_->After(kStep, [this, waited] { RunDueWork(waited + kStep); });
     }
 
     const std::unique_ptr<Loop> inner_;
