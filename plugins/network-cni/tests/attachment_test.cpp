@@ -34,7 +34,7 @@ class AttachmentTest : public testing::Test {
   Attachment attachment_;
 };
 
-TEST_F(AttachmentTest, PluginsAreCalledInTheirOrderAndBack) {
+TEST_F(AttachmentTest, AddAndCheckRunInOrderAndDelInReverse) {
   ASSERT_TRUE(MakeAttacher().Add(&attachment_).ok());
   EXPECT_TRUE(MakeAttacher().Check(attachment_).ok());
   EXPECT_TRUE(MakeAttacher().Delete(attachment_).ok());
@@ -44,7 +44,7 @@ TEST_F(AttachmentTest, PluginsAreCalledInTheirOrderAndBack) {
                           "DEL portmap t1 eth0 /space", "DEL bridge t1 eth0 /space"));
 }
 
-TEST_F(AttachmentTest, EachPluginGetsWhatIsMeantForIt) {
+TEST_F(AttachmentTest, EachPluginGetsItsOwnConfigurationAndCapabilities) {
   const Status added = MakeAttacher().Add(&attachment_);
   ASSERT_TRUE(added.ok()) << added;
   const auto inputs = fake_plugins_.Inputs();
@@ -67,7 +67,7 @@ TEST_F(AttachmentTest, OldPluginsAreNotChecked) {
   EXPECT_FALSE(fake_plugins_.Inputs().at(0).contains("prevResult"));
 }
 
-TEST_F(AttachmentTest, ErrorsAreThePluginsOwn) {
+TEST_F(AttachmentTest, ErrorsCarryThePluginsMessage) {
   fake_plugins_.Add("bridge",
                     R"(echo '{"code": 7, "msg": "no subnet", "details": "it is full"}'; exit 1)");
   EXPECT_EQ(MakeAttacher().Add(&attachment_).message(),
@@ -88,7 +88,7 @@ TEST_F(AttachmentTest, DeletingGoesOnAfterAnError) {
   EXPECT_EQ(fake_plugins_.Calls().size(), 2U);
 }
 
-TEST_F(AttachmentTest, APluginThatHangsIsEnded) {
+TEST_F(AttachmentTest, APluginThatHangsTimesOut) {
   fake_plugins_.Add("bridge", "sleep 3600");
   const Programs programs({fake_plugins_.folder()}, 50ms);
   EXPECT_EQ(Attacher(programs, "t1", "/space").Add(&attachment_).code(), Code::kDeadlineExceeded);

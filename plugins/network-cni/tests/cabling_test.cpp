@@ -72,7 +72,7 @@ TEST_F(CablingTest, ATaskKeepsItsNetworkWhateverTheCheckSays) {
 }
 
 // The earlier run exited in the middle of connecting the task.
-TEST_F(CablingTest, WhatAnEarlierRunLeftUnfinishedIsMadeAnew) {
+TEST_F(CablingTest, AnUnfinishedConnectionIsDeletedAndAddedAgain) {
   ASSERT_TRUE(cabling_->Connect(request_).ok());
   const std::string record = fake_plugins_.folder() + "/state/t1.json";
   Json json = Json::parse(*ReadFile(runtime_->files(), record));
@@ -136,7 +136,7 @@ TEST_F(CablingTest, ThePluginRepeatsFailedDelsOfThisRunAndOfEarlierOnes) {
   EXPECT_THAT(cabling_->Tasks(), ElementsAre("running"));
 }
 
-TEST_F(CablingTest, AFailureLeavesNothing) {
+TEST_F(CablingTest, AFailedAddDeletesAllAttachments) {
   FakePrograms::Write(fake_plugins_.folder() + "/second.conf",
                       R"({"cniVersion": "1.0.0", "name": "second", "type": "broken"})");
   fake_plugins_.Add("broken", R"(echo '{"msg": "no device"}'; exit 1)");
@@ -149,14 +149,14 @@ TEST_F(CablingTest, AFailureLeavesNothing) {
   EXPECT_THAT(cabling_->Tasks(), IsEmpty());
 }
 
-TEST_F(CablingTest, WhatIsMissingIsNamed) {
+TEST_F(CablingTest, ErrorsNameTheMissingNetworkOrNamespace) {
   AddNetwork("other");
   EXPECT_EQ(Refusal(), "no CNI network other in " + fake_plugins_.folder() + ", which has: net");
   request_.network_namespace = "/none";
   EXPECT_THAT(Refusal(), HasSubstr("no network namespace /none"));
 }
 
-TEST_F(CablingTest, PortsNeedAPluginForThem) {
+TEST_F(CablingTest, PortsNeedThePortMappingsCapability) {
   auto* port = request_.task.mutable_endpoint()->add_ports();
   port->set_publish_mode(pb::PortConfig::HOST);
   port->set_target_port(80);

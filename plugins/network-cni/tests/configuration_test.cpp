@@ -10,7 +10,7 @@ namespace {
 
 using testing::ElementsAre;
 
-TEST(ConfigurationTest, AListAndASinglePlugin) {
+TEST(ConfigurationTest, ParsesAListAndASinglePlugin) {
   const auto list = ParseConfiguration(
       R"({"cniVersion": "1.0.0", "name": "a", "plugins": [{"type": "bridge"}, {"type": "tuning"}]})");
   ASSERT_TRUE(list.ok()) << list.status();
@@ -25,7 +25,7 @@ TEST(ConfigurationTest, AListAndASinglePlugin) {
   EXPECT_EQ(ToJson(*ParseConfiguration(ToJson(*one).dump())), ToJson(*one));
 }
 
-TEST(ConfigurationTest, WhatIsWrongIsSaid) {
+TEST(ConfigurationTest, ErrorsSayWhyAConfigurationIsInvalid) {
   const auto refusal = [](const std::string& text) {
     return ParseConfiguration(text).status().message();
   };
@@ -39,7 +39,7 @@ TEST(ConfigurationTest, WhatIsWrongIsSaid) {
             "\"/bin/sh\" is not the type of a plugin");
 }
 
-TEST(ConfigurationTest, AFolderOfThem) {
+TEST(ConfigurationTest, ReadsAFolderAndReportsInvalidFiles) {
   const FakePrograms place;
   const auto runtime = MakeRuntime();
   const auto write = [&place](const std::string& file, const std::string& text) {

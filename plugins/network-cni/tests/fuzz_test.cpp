@@ -11,7 +11,7 @@
 namespace swarm::network_cni {
 namespace {
 
-TEST(CniFuzzTest, ComesBackFromAnything) {
+TEST(CniFuzzTest, SurvivesMangledJson) {
   const std::string seeds[] = {
       R"({"interface":"eth0","configuration":{"cniVersion":"1.0.0","name":"a","disableCheck":false,)"
       R"("plugins":[{"type":"bridge","capabilities":{"portMappings":true}}]},)"

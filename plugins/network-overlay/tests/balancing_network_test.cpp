@@ -194,7 +194,7 @@ TEST_F(BalancingNetworkTest, APortIsPublishedAtOneAddressOnly) {
   EXPECT_NE(AskFrom(nodes_->Space("client"), "169.254.1.2", kPort).error, 0);
 }
 
-TEST_F(BalancingNetworkTest, APortOfOneNodeLeadsToItsTasksOnly) {
+TEST_F(BalancingNetworkTest, AHostModePortLeadsOnlyToLocalTasks) {
   nodes_->Publish({.published = kPort, .on_this_node_only = true}, {"a", "c"});
   EXPECT_EQ(Ask("client", kHost1), (Answer{0, "a", kClient}));
   EXPECT_EQ(Ask("client", kHost2), (Answer{0, "c", kClient}));
@@ -221,7 +221,7 @@ TEST_F(BalancingNetworkTest, TasksReachPublishedPortsAndTheOutside) {
   EXPECT_NE(AskFrom(nodes_->Space("a"), "10.0.0.14", kPort).error, 0);
 }
 
-TEST_F(BalancingNetworkTest, AClientMayHaveAnAddressOfANetworkHere) {
+TEST_F(BalancingNetworkTest, AClientsAddressMayLieInALocalOverlaySubnet) {
   nodes_->Publish({.published = kPort}, {"a"});
   EXPECT_EQ(Ask("client", kHost1, Protocol::kTcp, "10.0.1.200").server, "a");
 }
@@ -234,7 +234,7 @@ TEST_F(BalancingNetworkTest, EnginesReachTasksAtThePublishedPort) {
   EXPECT_EQ(Ask("engine", "10.0.0.12"), kRefused) << "a task of another service";
 }
 
-TEST_F(BalancingNetworkTest, ClientsWithIpv6AreServedAtKeptPorts) {
+TEST_F(BalancingNetworkTest, Ipv6ClientsAreRelayedAtReservedPorts) {
   nodes_->Publish({.published = kPort}, {"a"});
   const auto runtime = MakeRuntime();
   std::unique_ptr<PortKeeper> keeper;
@@ -284,7 +284,7 @@ TEST_F(BalancingNetworkTest, TheRulesOfATaskTellWhetherItHasCalledAVirtualIp) {
   EXPECT_TRUE(has_called());
 }
 
-TEST_F(BalancingNetworkTest, ATaskThatDoesNotListenYetRefusesNobody) {
+TEST_F(BalancingNetworkTest, AStartingTaskDropsConnectionsInsteadOfRefusingThem) {
   constexpr std::uint16_t kLate = 81;
   const auto ask = [](const std::string& from, const std::string& address, std::uint16_t port) {
     return AskFrom(nodes_->Space(from), address, port);

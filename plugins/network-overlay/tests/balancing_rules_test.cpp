@@ -144,7 +144,7 @@ TEST(BalancingChangesTest, AreSmallAndEmptyWhereNothingChanges) {
   EXPECT_LT(ReplaceInSwitch(kUplink, Web(8080), more).size(), 700U);
 }
 
-TEST(BalancingChangesTest, AnswersHaveRoutesToWhereConnectionsCameIn) {
+TEST(BalancingChangesTest, ReturnRoutesLeadToTheUplinkAndToEachNode) {
   const ReturnRoute uplink{.mark = 0xffffffff, .table = 1, .gateway = "169.254.1.1"};
   const ReturnRoute node{.mark = 0x0a000003, .table = 0x0a000003, .gateway = "10.0.0.3"};
   EXPECT_EQ(ReturnRoutes(kUplink), (std::vector<ReturnRoute>{uplink, node}));
@@ -152,7 +152,7 @@ TEST(BalancingChangesTest, AnswersHaveRoutesToWhereConnectionsCameIn) {
 
 // A task that is no longer ready gets no new connections from this node, but still accepts those
 // from nodes that have not heard of the change.
-TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillTakeWhatArrives) {
+TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillAcceptConnectionsFromOtherNodes) {
   PublishedService web = Web(8080);
   web.tasks.resize(1);
   web.tasks[0].ready = false;
@@ -161,7 +161,7 @@ TEST_F(BalancingRulesTest, TasksThatAreNotReadyStillTakeWhatArrives) {
   EXPECT_EQ(rules.find("jump draw_"), std::string::npos) << rules;
 }
 
-TEST_F(BalancingRulesTest, WhatIsNoAddressStaysOutOfScripts) {
+TEST_F(BalancingRulesTest, InvalidAddressesAreLeftOutOfScripts) {
   std::mt19937 random(1);
   const std::vector<std::string> odd = {"",
                                         "10.0.0.9 }\nflush ruleset",

@@ -48,7 +48,7 @@ TEST(FirewallPlanTest, AddsRulesOnlyWhereForwardedPacketsAreDroppedByDefault) {
             "FORWARD 1");
 }
 
-TEST(FirewallPlanTest, AnOperatorsRuleThatDropsEverythingHolds) {
+TEST(FirewallPlanTest, AnOperatorsRuleThatDropsEverythingIsNotBypassed) {
   for (const std::string chain : {"DOCKER-USER", "ufw-user-forward", "FORWARD_direct"}) {
     std::string rules = "-P FORWARD DROP\n-N ";
     rules.append(chain).append("\n-A FORWARD -j ").append(chain);

@@ -15,7 +15,7 @@ gossip::KnownMember Swarmd(const std::string& address, bool alive = true) {
   return {"at " + address, address, kSwarmdMeta, alive};
 }
 
-TEST(MembersTest, TellsWhoIsLostOrDoubtfulAndWhenThatChanges) {
+TEST(MembersTest, ReportsLostAndDoubtfulMembersAndTheirChanges) {
   Members members;
   gossip::KnownMember member = Swarmd("10.0.0.2");
   EXPECT_FALSE(members.Note(member));
@@ -29,7 +29,7 @@ TEST(MembersTest, TellsWhoIsLostOrDoubtfulAndWhenThatChanges) {
   EXPECT_TRUE(members.Note(Swarmd("10.0.0.2")));
 }
 
-TEST(MembersTest, TheFirstLivingSwarmdHasTheRoll) {
+TEST(MembersTest, OnlyTheLiveSwarmdWithTheLowestAddressListsTheMembers) {
   Members members;
   EXPECT_EQ(members.MemberListLabel("10.0.0.3"), "10.0.0.3");
   members.Note({"engine", "10.0.0.1", ""});
@@ -79,7 +79,7 @@ TEST_F(PeersTest, ADeadNodeKeepsOnlyAddressesThatNobodyElseClaims) {
   ExpectOwner("10.0.0.2");
 }
 
-TEST_F(PeersTest, LivingNodesWithOneAddressAreNamed) {
+TEST_F(PeersTest, ReportsLiveNodesThatClaimTheSameAddress) {
   EXPECT_THAT(peers_.Disputes(members_),
               ElementsAre(Pair(kAddress, ElementsAre("10.0.0.1", "10.0.0.2"))));
   members_.Note(Swarmd("10.0.0.1", false));

@@ -198,7 +198,7 @@ class NameForwardingTest : public NameServerFixture {
   }
 };
 
-TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
+TEST_F(NameForwardingTest, QueriesAreForwardedUnchanged) {
   Start();
   std::string got;
   other(0).Behave([&got](const std::string& query) {
@@ -219,7 +219,7 @@ TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
   EXPECT_EQ(other(1).asked(), 0);
 }
 
-TEST_F(NameForwardingTest, ANameThatDoesNotExistIsAnAnswer) {
+TEST_F(NameForwardingTest, NxdomainIsReturnedWithoutAskingTheNextServer) {
   Start();
   other(0).Behave(Fails(Outcome::kNoSuchName));
   EXPECT_EQ(Client("127.0.0.2").Ask("example.com").outcome, Outcome::kNoSuchName);
@@ -248,7 +248,7 @@ TEST_F(NameForwardingTest, TheNextServerIsAskedIfOneIsSilentOrAbsent) {
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, ElementsAre("192.0.2.3"));
 }
 
-TEST_F(NameForwardingTest, NobodyAnswers) {
+TEST_F(NameForwardingTest, ReturnsServfailIfNoServerAnswers) {
   options_.next_after = options_.patience = std::chrono::milliseconds(20);
   Start();
   EXPECT_EQ(Client("127.0.0.2").Ask("example.com").outcome, Outcome::kFailed);
@@ -273,7 +273,7 @@ TEST_F(NameForwardingTest, ASlowServerMayStillAnswerWhenOthersHaveBeenAsked) {
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, FalseAnswersAreIgnored) {
+TEST_F(NameForwardingTest, ForgedAnswersAreIgnored) {
   Start();
   other(0).Behave([this](const std::string& query) {
     std::string other_id = AnswerTo(query, "192.0.2.66");
@@ -293,7 +293,7 @@ TEST_F(NameForwardingTest, FalseAnswersAreIgnored) {
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, IdsAndPortsDiffer) {
+TEST_F(NameForwardingTest, ForwardedQueriesGetRandomIds) {
   Start();
   std::set<std::string> ids;
   other(0).Behave([&ids](const std::string& query) {
@@ -333,7 +333,7 @@ TEST_F(NameForwardingTest, OwnServersAreAskedOnlyFromTheTasksNamespace) {
   EXPECT_EQ(Client("127.0.0.6").AskByTcp("example.com").outcome, Outcome::kFailed);
 }
 
-TEST_F(NameForwardingTest, NoNameIsDeniedWhileNamesOfTasksMayBeMissing) {
+TEST_F(NameForwardingTest, ServfailReplacesNxdomainWhileNamesAreIncomplete) {
   Start();
   server_->SetIncomplete(true);
   Change([](Names&) {});
@@ -343,7 +343,7 @@ TEST_F(NameForwardingTest, NoNameIsDeniedWhileNamesOfTasksMayBeMissing) {
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, AQuestionUnderWayIsAnsweredAfterTheSocketsAreGivenUp) {
+TEST_F(NameForwardingTest, APendingQueryIsAnsweredAfterListeningStops) {
   Start();
   std::string query;
   other(0).Behave([&query](const std::string& got) -> std::vector<std::string> {

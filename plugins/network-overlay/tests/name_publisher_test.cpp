@@ -123,7 +123,7 @@ TEST_F(NamePublisherTest, NamesOfOtherNodesStayOverRestartsUntilTheNodeHasCaught
   EXPECT_THAT(Ask("cache").data, ElementsAre("10.0.1.2"));
 }
 
-TEST_F(NamePublisherTest, WithoutEarlierNamesNoNameIsDeniedUntilTheNodeHasCaughtUp) {
+TEST_F(NamePublisherTest, WithoutEarlierNamesServfailReplacesNxdomainUntilCaughtUp) {
   EndHelpers(lock_.get(), LockPart::kNames);
   Restart(bin_ + "swarm-names");
   names_->Restored(true);
@@ -156,7 +156,7 @@ TEST_F(NamePublisherTest, AHungHelperIsReplaced) {
   EXPECT_THAT(Ask("db").data, ElementsAre("10.0.1.1"));
 }
 
-TEST_F(NamePublisherTest, AMissingProgramIsReportedAndTheEarlierHelperAnswersOn) {
+TEST_F(NamePublisherTest, AMissingProgramIsReportedAndTheEarlierHelperKeepsAnswering) {
   const pid_t earlier = Helper();
   Restart(folder_ / "swarm-names");
   names_->Restored(true);

@@ -44,7 +44,7 @@ TEST_F(NameServerTest, EachTaskSeesItsOwnNetworks) {
   EXPECT_EQ(Client("127.0.0.3").Ask("web").outcome, Outcome::kRefused);
 }
 
-TEST_F(NameServerTest, ClientsKeepAddressesOfTasksShortly) {
+TEST_F(NameServerTest, TaskAddressesHaveAShortTtl) {
   Endpoint web = MakeTask("n1", "web", 1, "10.0.1.1");
   web.virtual_ip = "10.0.1.100";
   Set(web);
@@ -53,7 +53,7 @@ TEST_F(NameServerTest, ClientsKeepAddressesOfTasksShortly) {
   EXPECT_THAT(client.Ask("tasks.web").seconds, testing::AllOf(testing::Gt(0), testing::Le(5)));
 }
 
-TEST_F(NameServerTest, KnownNamesHaveNothingButIpv4Addresses) {
+TEST_F(NameServerTest, OtherRecordTypesOfKnownNamesGetEmptyAnswers) {
   Set(MakeTask("n1", "web", 1, "10.0.1.1"));
   const NameClient client = Client("127.0.0.2");
   for (const Type type : {Type::kAddress6, Type::kMail, Type{65}}) {
@@ -65,7 +65,7 @@ TEST_F(NameServerTest, KnownNamesHaveNothingButIpv4Addresses) {
   EXPECT_EQ(client.Ask("web", Type::kService).outcome, Outcome::kFailed);
 }
 
-TEST_F(NameServerTest, AddressesHaveNames) {
+TEST_F(NameServerTest, AnswersReverseLookups) {
   Set(MakeTask("n2", "web", 1, "10.0.2.1"));
   const NameClient client = Client("127.0.0.2");
   EXPECT_THAT(client.Ask("1.2.0.10.in-addr.arpa", Type::kPointer).data,
@@ -73,7 +73,7 @@ TEST_F(NameServerTest, AddressesHaveNames) {
   EXPECT_EQ(client.Ask("2.2.0.10.in-addr.arpa", Type::kPointer).outcome, Outcome::kFailed);
 }
 
-TEST_F(NameServerTest, EachTaskOfAServiceIsFirstAtTimes) {
+TEST_F(NameServerTest, AddressesOfTasksAreShuffled) {
   for (int i = 1; i <= 3; ++i) Set(MakeTask("n1", "db", i, "10.0.1." + std::to_string(i)));
   std::set<std::string> first;
   const NameClient client = Client("127.0.0.2");
@@ -81,7 +81,7 @@ TEST_F(NameServerTest, EachTaskOfAServiceIsFirstAtTimes) {
   EXPECT_THAT(first, SizeIs(3));
 }
 
-TEST_F(NameServerTest, LongAnswersAreCutAndWholeByTcp) {
+TEST_F(NameServerTest, LongAnswersAreTruncatedOverUdpAndCompleteOverTcp) {
   Change([](Names& names) {
     for (int i = 0; i < 10'000; ++i) {
       const std::string address = "10." + std::to_string(i / 2500) + "." +

@@ -30,7 +30,7 @@ class NamesTest : public testing::Test {
   Names names_;
 };
 
-TEST_F(NamesTest, AServiceWithoutTasksYieldsASharedAliasExceptInItsOwnStack) {
+TEST_F(NamesTest, AServiceWithoutTasksLosesASharedAliasExceptInItsOwnStack) {
   Endpoint idle = MakeTask("n1", "blue_web", 1, "");
   idle.ready = false;
   idle.virtual_ip = "10.0.1.100";
@@ -48,7 +48,7 @@ TEST_F(NamesTest, AServiceWithoutTasksYieldsASharedAliasExceptInItsOwnStack) {
   }
 }
 
-TEST_F(NamesTest, AnOwnNameComesFirstOrLast) {
+TEST_F(NamesTest, AnOwnNameWinsUnlessItIsALastResort) {
   const auto find = [this](bool last_resort) {
     return names_.Find({"n1"}, "DB.", "", {{"db", {"10.0.1.9"}, last_resort}}).addresses;
   };
@@ -58,7 +58,7 @@ TEST_F(NamesTest, AnOwnNameComesFirstOrLast) {
   EXPECT_THAT(find(false), ElementsAre("10.0.1.9"));
 }
 
-TEST_F(NamesTest, AServiceIsItsVirtualIpOrItsTasks) {
+TEST_F(NamesTest, AServiceResolvesToItsVirtualIpOrItsTasks) {
   for (int i = 1; i <= 2; ++i) {
     Endpoint web = MakeTask("n1", "web", i, "10.0.1." + std::to_string(i));
     web.virtual_ip = "10.0.1.100";
@@ -230,7 +230,7 @@ class Model {
   }
 };
 
-TEST(NamesPropertyTest, AnswersAreThoseOfAPlainSearch) {
+TEST(NamesPropertyTest, AnswersMatchTheReferenceModel) {
   Simulation simulation(3);
   Random& random = simulation.random();
   const auto pick = [&random](std::initializer_list<const char*> texts) {

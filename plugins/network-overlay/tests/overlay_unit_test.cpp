@@ -197,7 +197,7 @@ class OverlayUnitTest : public HostsTest {
   std::unique_ptr<OverlayUnit> unit_;
 };
 
-TEST_F(OverlayUnitTest, ATaskWithoutNetworksHasAWayOutAndItsPortsAlsoOverARestart) {
+TEST_F(OverlayUnitTest, ATaskWithoutNetworksKeepsEgressAndPortsAcrossARestart) {
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_TRUE(OffersDriver());
   ExpectHostAsItWas();
@@ -281,7 +281,7 @@ TEST_F(OverlayUnitTest, ATaskThatHasEndedUnnoticedDoesNotKeepTheSwitch) {
   ExpectHostAsItWas();
 }
 
-TEST_F(OverlayUnitTest, WhatAMissedEventHasLeftIsRemoved) {
+TEST_F(OverlayUnitTest, RepairRemovesExitedTasksAndLeftoverFiles) {
   options_.repair_interval = std::chrono::milliseconds(200);
   ASSERT_EQ(Start(), Status::Ok());
   ASSERT_TRUE(ConnectTask(NewTask(8080)).ok());
@@ -346,7 +346,7 @@ TEST_F(OverlayUnitTest, GossipStaysOnAVpnThatHasDropped) {
   hosts_->Shell(0, "ip link delete wg0");
 }
 
-TEST_F(OverlayUnitTest, ALaterTaskTakesTheAddressOfOneThatStillStops) {
+TEST_F(OverlayUnitTest, ALaterTaskTakesTheAddressOfAStoppingTask) {
   ASSERT_EQ(Start(), Status::Ok());
   ConnectRequest earlier = NewTaskOnOverlay();
   ConnectRequest later = NewTaskOnOverlay();
@@ -370,7 +370,7 @@ TEST_F(OverlayUnitTest, APortOfAnotherProgramFailsOnlyItsTask) {
   EXPECT_TRUE(AnswersAt(tasks_[0], 8081));
 }
 
-TEST_F(OverlayUnitTest, WithoutThePortForGossipThereIsOnlyTheWayOut) {
+TEST_F(OverlayUnitTest, WithoutTheGossipPortTasksHaveEgressButNoOverlays) {
   const base::Fd other = ListenIn(hosts_->At(0), 7946);
   ASSERT_EQ(Start(), Status::Ok());
   EXPECT_FALSE(OffersDriver());

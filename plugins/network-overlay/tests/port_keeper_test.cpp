@@ -75,7 +75,7 @@ TEST_F(PortKeeperTest, OtherProgramsCannotTakeKeptPorts) {
   });
 }
 
-TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedByName) {
+TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedWithItsNumber) {
   InNewNamespace([&] {
     int holder = -1;
     ASSERT_TRUE(Bindable(SOCK_STREAM, 8080, holder) && listen(holder, 1) == 0);
@@ -89,7 +89,7 @@ TEST_F(PortKeeperTest, APortOfAnotherProgramIsRefusedByName) {
   });
 }
 
-TEST_F(PortKeeperTest, AtOneAddressTheOthersStayFree) {
+TEST_F(PortKeeperTest, APortAtOneAddressLeavesOtherAddressesFree) {
   InNewNamespace([&] {
     PortKeeper keeper(*runtime_, "swarm-up");
     EXPECT_TRUE(keeper.Take(Protocol::kTcp, 8080).ok());
@@ -154,7 +154,7 @@ int ListenIpv6(std::uint16_t port) {
   return listener;
 }
 
-TEST_F(PortKeeperTest, ConnectionsOverIpv6GoOnOverIpv4) {
+TEST_F(PortKeeperTest, Ipv6ConnectionsAreRelayedOverIpv4) {
   InNewNamespace([&] {
     const int server = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     sockaddr_in own{};

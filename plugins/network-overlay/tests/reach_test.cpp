@@ -113,7 +113,7 @@ TEST_F(ReachTest, FindsThePathMtuToTheByteAndFollowsIt) {
   EXPECT_EQ(changes_, 0);
 }
 
-TEST_F(ReachTest, TheHostsRouteCountsBeforeAnyEchoAndBeyondTheirSize) {
+TEST_F(ReachTest, TheRouteMtuAppliesBeforeAnyEchoAndAboveTheEchoSize) {
   network_.route_mtu = 1400;
   Do([this] { reach_->SetPeers({{"10.0.0.5", "172.16.0.5"}}); });
   EXPECT_EQ(reach_->Measured().limit, 1400);
@@ -137,7 +137,7 @@ TEST_F(ReachTest, LostPacketsDoNotChangeThePathMtu) {
   }
 }
 
-TEST_F(ReachTest, TooSmallPacketsAreAFault) {
+TEST_F(ReachTest, ATooSmallPathMtuIsAFault) {
   network_.passes = [](const std::string& to, std::size_t size) {
     return to != "172.16.0.3" || size <= 450;
   };
@@ -187,7 +187,7 @@ TEST_F(ReachTest, ANodeThatIsDownIsNoFault) {
   EXPECT_EQ(reach_->Text(), "");
 }
 
-TEST_F(ReachTest, OthersTellOfPortsThatTheyUse) {
+TEST_F(ReachTest, RepeatedFailuresOfAReportedPortAreAFault) {
   const auto tell = [this](bool works) {
     Do([this, works] { reach_->RecordPortResult("10.0.0.3", "tcp/7946", works); });
   };
@@ -226,7 +226,7 @@ TEST_F(ReachTest, ManyNodesCostFewPacketsAndAShortText) {
 }
 
 // In a network namespace of its own, whose loopback takes packets of up to 1400 bytes.
-TEST(IcmpEchoesTest, AsksAsPingDoes) {
+TEST(IcmpEchoesTest, ReportsWhichEchoRequestsWereAnswered) {
   std::thread([] {
     if (unshare(CLONE_NEWNET) != 0) GTEST_SKIP() << "needs root";
     const int any = socket(AF_INET, SOCK_DGRAM | SOCK_CLOEXEC, 0);

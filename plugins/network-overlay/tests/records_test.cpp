@@ -36,7 +36,7 @@ Endpoint Web() {
   return web;
 }
 
-TEST(RecordsTest, PeersAreWhatEnginesWrite) {
+TEST(RecordsTest, PeersAreEncodedAsByDockerEngines) {
   const RemotePeer peer{"10.0.1.7/24", "02:42:0a:00:01:07", "192.0.2.1"};
   EXPECT_EQ(EncodePeer(peer), FromHex(kPeer));
   const auto read = DecodePeer(FromHex(kPeer));
@@ -45,7 +45,7 @@ TEST(RecordsTest, PeersAreWhatEnginesWrite) {
   EXPECT_EQ(MacOf(peer.address), peer.mac);
 }
 
-TEST(RecordsTest, EndpointsAreWhatEnginesWrite) {
+TEST(RecordsTest, EndpointsAreEncodedAsByDockerEngines) {
   EXPECT_EQ(EncodeEndpoint(Web()), FromHex(kEndpoint));
   const auto read = DecodeEndpoint({"n1", kEndpointTable, "e1", FromHex(kEndpoint), "m1"});
   ASSERT_TRUE(read.ok()) << read.status();
@@ -56,7 +56,7 @@ TEST(RecordsTest, EndpointsAreWhatEnginesWrite) {
   EXPECT_EQ(*read, wanted);
 }
 
-TEST(RecordsTest, WhatCannotBeIsRefused) {
+TEST(RecordsTest, InvalidAddressesInRecordsAreRejected) {
   const RemotePeer good{"10.0.1.7/24", "02:42:0a:00:01:07", "192.0.2.1"};
   for (auto [address, mac, node] : {std::tuple{"10.0.1.7", good.mac.c_str(), "192.0.2.1"},
                                     std::tuple{"10.0.1.777/24", good.mac.c_str(), "192.0.2.1"},

@@ -7,7 +7,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-TEST(SavedTasksTest, LoginsAreLeftOutAlsoOfOlderFiles) {
+TEST(SavedTasksTest, RegistryLoginsAreRemovedFromNewAndOldFiles) {
   Simulation simulation(1);
   FileSystem& files = simulation.AddMachine("node").runtime().files();
   pb::Task task;

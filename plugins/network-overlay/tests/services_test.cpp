@@ -63,7 +63,7 @@ TEST(ServicesTest, OnlyASingleReplicaCallsFromItsVirtualIp) {
   EXPECT_THAT(callers({&successor}), ElementsAre("10.0.1.7"));
 }
 
-TEST(ServicesTest, AVirtualIpWithoutTasksRefusesUntilItsAddressIsSomebodyElses) {
+TEST(ServicesTest, AVirtualIpWithoutTasksStaysUntilATaskHasItsAddress) {
   const std::map<std::string, VirtualIp> known = {{"10.0.1.5", {"10.0.1.5", {"10.0.1.7"}}}};
   const auto refusing = VirtualIpsOf({}, known);
   ASSERT_EQ(refusing.size(), 1u);
@@ -72,7 +72,7 @@ TEST(ServicesTest, AVirtualIpWithoutTasksRefusesUntilItsAddressIsSomebodyElses) 
 }
 
 // The task's node may have died, or may only be slow.
-TEST(ServicesTest, ADoubtfulTaskIsAskedOnlyIfThereIsNoOther) {
+TEST(ServicesTest, ADoubtfulTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
   for (auto& [id, endpoint] : endpoints) endpoint.ports = {{"", Protocol::kTcp, 80, 8080}};
@@ -85,7 +85,7 @@ TEST(ServicesTest, ADoubtfulTaskIsAskedOnlyIfThereIsNoOther) {
 }
 
 // The task may keep running while its swarmd is down.
-TEST(ServicesTest, ALostTaskIsAskedOnlyIfThereIsNoOther) {
+TEST(ServicesTest, ALostTaskIsUsedOnlyIfThereIsNoOther) {
   Endpoints endpoints = {{"a", Task("a", "10.0.0.7", "10.0.0.5")},
                          {"b", Task("b", "10.0.0.8", "10.0.0.5")}};
   for (auto& [id, endpoint] : endpoints) endpoint.ports = {{"", Protocol::kTcp, 80, 8080}};

@@ -23,7 +23,7 @@ class SubnetOverlapsTest : public testing::Test {
   TaskPlan task_;
 };
 
-TEST_F(SubnetOverlapsTest, NamesTheNetworkTheRouteAndTheCure) {
+TEST_F(SubnetOverlapsTest, NamesTheNetworkTheRouteAndTheFix) {
   EXPECT_EQ(With({"10.0.1.9", "10.0.0.0/16"}),
             "Tasks cannot reach some addresses that their node reaches: subnet 10.0.1.0/24 of "
             "network back overlaps its route to 10.0.0.0/16. Create such a network again with "
@@ -33,7 +33,7 @@ TEST_F(SubnetOverlapsTest, NamesTheNetworkTheRouteAndTheCure) {
   EXPECT_THAT(With({"fd00::/16"}), testing::HasSubstr("subnet fd00:1::/64 of network back"));
 }
 
-TEST_F(SubnetOverlapsTest, WhatHidesNothingIsNoProblem) {
+TEST_F(SubnetOverlapsTest, HarmlessOverlapsAreNotReported) {
   EXPECT_EQ(With({"0.0.0.0/0", "0.0.0.0/1", "169.254.0.0/16", "10.0.2.0/23", "a00::/8"}), "none");
   task_.ingress.emplace().network.subnets = {{"10.0.0.0/24", "", 1}};
   EXPECT_EQ(With({"10.0.0.0/24"}), "none");

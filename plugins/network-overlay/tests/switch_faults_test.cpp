@@ -70,7 +70,7 @@ class SwitchFaultsTest : public HostsTest {
   }
 };
 
-TEST_F(SwitchFaultsTest, NothingStaysBehindAnOwnerThatIsKilledAtAnyMoment) {
+TEST_F(SwitchFaultsTest, TheHostIsCleanedUpWheneverTheOwnerIsKilled) {
   std::uint32_t tunnel = 4097;
   for (int steps = 1; steps <= 4; ++steps) {
     Kill(StartOwner("steps" + std::to_string(steps), ++tunnel, steps, 0));
@@ -103,7 +103,7 @@ TEST_F(SwitchFaultsTest, AHelperThatIsKilledOrHangsIsReplaced) {
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
 }
 
-TEST_F(SwitchFaultsTest, TheNextRunMendsWhatTwoKillsHaveLeft) {
+TEST_F(SwitchFaultsTest, TheNextRunCleansUpAfterOwnerAndHelperWereKilled) {
   const pid_t owner = StartOwner("node", 4097, 4, 0);
   const pid_t other = StartOwner("other", 4098, 4, 0);
   KillHelper("node");
@@ -129,7 +129,7 @@ TEST_F(SwitchFaultsTest, TheNextRunMendsWhatTwoKillsHaveLeft) {
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
 }
 
-TEST_F(SwitchFaultsTest, EndsWithItsFolder) {
+TEST_F(SwitchFaultsTest, TheHelperExitsWhenItsFolderIsRemoved) {
   const auto node = hosts_->Make(0, "node");
   ASSERT_EQ(hosts_->Open(0, *node), Status::Ok());
   const pid_t helper = HelperOf("node");

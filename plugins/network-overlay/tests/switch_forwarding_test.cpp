@@ -93,7 +93,7 @@ TEST_F(SwitchForwardingTest, TheHostForwardsOnlyForTasksAndOnlyWhileItHasASwitch
   EXPECT_EQ(hosts_->Shell(0, "sysctl -n net.ipv4.conf.all.accept_redirects"), "0\n");
 }
 
-TEST_F(SwitchForwardingTest, InterfacesThatForwardedGoOnAndNoOthers) {
+TEST_F(SwitchForwardingTest, OnlyInterfacesThatForwardedBeforeKeepForwarding) {
   hosts_->Shell(0, "sysctl -q net.ipv4.conf.eth1.forwarding=1");
   ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
   EXPECT_TRUE(CarriesDatagram(private_->space, hosts_->At(1), hosts_->Ip(1), 10));
@@ -103,7 +103,7 @@ TEST_F(SwitchForwardingTest, InterfacesThatForwardedGoOnAndNoOthers) {
             "0\n0\n1\n");
 }
 
-TEST_F(SwitchForwardingTest, TheSameHoldsForIpv6) {
+TEST_F(SwitchForwardingTest, Ipv6IsForwardedOnlyForTasksToo) {
   if (!Switch::KernelHasIpv6()) GTEST_SKIP() << "this kernel has no IPv6";
   hosts_->Shell(0, "sysctl -q net.ipv4.ip_forward=1 net.ipv6.conf.all.forwarding=0");
   ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
@@ -115,7 +115,7 @@ TEST_F(SwitchForwardingTest, TheSameHoldsForIpv6) {
             "1\n0\n");
 }
 
-TEST_F(SwitchForwardingTest, WhoeverTurnsForwardingOnLaterKeepsIt) {
+TEST_F(SwitchForwardingTest, ForwardingStaysOnIfTheOperatorEnablesItLater) {
   ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
   hosts_->Shell(0, "sysctl -q net.ipv4.ip_forward=1");
   EXPECT_EQ(node_->Maintain(), Status::Ok());
@@ -207,7 +207,7 @@ TEST_F(SwitchForwardingTest, PassesEachChainThatDropsByDefaultAndLeavesTheOperat
   EXPECT_EQ(hosts_->Shell(0, "nft list ruleset | grep -c swarm; nft flush ruleset"), "2\n");
 }
 
-TEST_F(SwitchForwardingTest, OtherNetworksHideNoAddressOfTheLan) {
+TEST_F(SwitchForwardingTest, NetworksThatATaskIsNotOnHideNoLanAddress) {
   ASSERT_NO_FATAL_FAILURE(OpenAndPlug());
   // The switch itself has the neighbour's address, and a route to the private machine's.
   OverlayNetwork ingress = NetworkOf("ingress", "10.0.0.", 4096);

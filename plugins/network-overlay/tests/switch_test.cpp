@@ -165,7 +165,7 @@ TEST_F(SwitchTest, ALaterRunTakesOver) {
   EXPECT_TRUE(hosts_->Clean(0)) << hosts_->Rules(0);
 }
 
-TEST_F(SwitchTest, MendsTheEntriesOfPeers) {
+TEST_F(SwitchTest, RepairsTheKernelEntriesOfPeers) {
   Switch& node = Open(0, "node");
   ASSERT_EQ(node.SetNetwork(Web()), Status::Ok());
   const RemotePeer first = PeerAt(1, "10.1.1.8/24");
@@ -207,7 +207,7 @@ TEST_F(SwitchTest, ANodeMayHaveOneMacForSeveralAddresses) {
   EXPECT_EQ(*node.Repair("webid", {}), 0);
 }
 
-TEST_F(SwitchTest, AnswersReturnTheWayThatTheirMarkSays) {
+TEST_F(SwitchTest, SetReturnRoutesReplacesTheMarkRules) {
   Switch& node = Open(0, "node");
   ASSERT_EQ(node.SetNetwork(Web()), Status::Ok());
   const ReturnRoute uplink{77, 1, node.host_end()};
@@ -400,7 +400,7 @@ TEST_F(SwitchTest, TwoNodesShareAMachineUnlessTheyAreOfOneCluster) {
   EXPECT_THAT(hosts_->Open(0, *third).message(), HasSubstr("another swarmd uses"));
 }
 
-TEST_F(SwitchTest, SaysWhatCannotBe) {
+TEST_F(SwitchTest, RejectsInvalidNetworksTasksAndRules) {
   Switch& node = Open(0, "node");
   OverlayNetwork strange = Web();
   strange.subnets[0].gateway = "10.1.2.1";

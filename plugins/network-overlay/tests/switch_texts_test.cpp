@@ -35,7 +35,7 @@ TEST(SwitchTextsTest, BothEndsOfATunnelFindTheSameKeys) {
   EXPECT_EQ(SecurityIndex(kTwo, kOne, 5), 0x49ed43a3U);
 }
 
-TEST(SwitchTextsTest, ATasksAliasSaysAllOfIt) {
+TEST(SwitchTextsTest, APluggedTaskIsRecoveredFromItsAlias) {
   const PluggedTask task{.id = "t1", .address = 0xa9fe4007, .interfaces = 2, .outside = false};
   EXPECT_EQ(task.ToAlias(), "t1 169.254.64.7 2 inside");
   const auto read = PluggedTask::FromAlias(task.ToAlias());

@@ -75,7 +75,7 @@ TEST_F(TaskChecksTest, ATaskThatStopsListeningFailsOnlyAtItsOwnNode) {
   EXPECT_THAT(checks_.FailingPorts(), ElementsAre(Pair("", ElementsAre(80))));
 }
 
-TEST_F(TaskChecksTest, AThousandTasksCostNoMoreProbesAndTheirNodeIsFoundAsSoon) {
+TEST_F(TaskChecksTest, AThousandTasksNeitherRaiseTheProbeRateNorDelayAFault) {
   std::set<TaskTarget> targets;
   for (int port = 1; port <= 1000; ++port) targets.insert(Target("a", port));
   checks_.Set(targets);

@@ -41,7 +41,7 @@ ConnectRequest Request() {
   return request;
 }
 
-TEST(TaskPlanTest, AStandaloneContainerLeavesTheWayOutAndOtherNamesToItsEngine) {
+TEST(TaskPlanTest, AStandaloneContainerLeavesEgressAndOtherNamesToItsEngine) {
   ConnectRequest request;
   request.task.set_id("c1");
   request.task.mutable_annotations()->set_name("db");
@@ -58,7 +58,7 @@ TEST(TaskPlanTest, AStandaloneContainerLeavesTheWayOutAndOtherNamesToItsEngine) 
   EXPECT_TRUE(endpoint.aliases.empty());
 }
 
-TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
+TEST(TaskPlanTest, ThePlanIsDerivedFromTheTaskObject) {
   const auto plan = PlanTask(Request(), "nameserver 192.0.2.53\nsearch example.org\n");
   ASSERT_TRUE(plan.ok()) << plan.status();
   ASSERT_EQ(plan->networks.size(), 1u);
@@ -72,7 +72,7 @@ TEST(TaskPlanTest, ATaskIsWhatItsObjectSays) {
   EXPECT_TRUE(plan->outside);
 }
 
-TEST(TaskPlanTest, ATaskOfAStackLeavesThroughAnOrdinaryNetworkAndPrefersItsOwn) {
+TEST(TaskPlanTest, EgressUsesAnOrdinaryNetworkAndPrefersTheTasksOwnStack) {
   ConnectRequest request = Request();
   AddNetwork(&request.task, "n2", "10.0.2.0/24", "10.0.2.7/24");
   const auto way_out = [&request] { return PlanTask(request, "")->EgressNetwork(); };
@@ -103,7 +103,7 @@ TEST(TaskPlanTest, ATaskOfAProjectHasItsContainersNameUnderCompose) {
   EXPECT_THAT(names(), ElementsAre("0123456789ab", "my_shop-web-1"));
 }
 
-TEST(TaskPlanTest, OwnNameServersAndOptionsCount) {
+TEST(TaskPlanTest, TheServicesDnsSettingsOverrideTheHosts) {
   ConnectRequest request = Request();
   auto* dns = request.task.mutable_spec()->mutable_container()->mutable_dns_config();
   dns->add_nameservers("127.0.0.11");
@@ -143,7 +143,7 @@ TEST(TaskPlanTest, ATaskWithoutNetworksAsksTheServersThatItCanReach) {
   EXPECT_EQ(PlanTask(request, "nameserver 192.0.2.53\n")->resolv_conf, "nameserver 192.0.2.9\n");
 }
 
-TEST(TaskPlanTest, TheGatewayStandsOnlyForThePredefinedBridge) {
+TEST(TaskPlanTest, WithoutOverlaysOnlyThePredefinedBridgeIsAccepted) {
   ConnectRequest request;
   pb::NetworkSpec& spec = *request.task.add_networks()->mutable_network()->mutable_spec();
   spec.mutable_annotations()->set_name("bridge");
@@ -166,7 +166,7 @@ TEST(TaskPlanTest, NamesAreSoughtOnTheNetworksOfTheOwnStackFirst) {
   EXPECT_THAT(PlanTask(request, "")->SearchOrder(), ElementsAre("n2", "n1"));
 }
 
-TEST(TaskPlanTest, EncryptionAndTheMtuBelowCountForTheMtu) {
+TEST(TaskPlanTest, TheMtuDependsOnEncryptionAndTheMtuOption) {
   ConnectRequest request = Request();
   auto& options = *request.task.mutable_networks(0)
                        ->mutable_network()
@@ -233,7 +233,7 @@ TEST(TaskPlanTest, PortsArePublishedOnlyWhereTheyCanAnswer) {
   EXPECT_THAT(PlanTask(request, "")->host_addresses, ElementsAre(address));
 }
 
-TEST(TaskPlanTest, WhatIsMissingIsNamed) {
+TEST(TaskPlanTest, ErrorsNameTheNetworkWithoutAddresses) {
   ConnectRequest request = Request();
   request.task.mutable_networks(0)->clear_addresses();
   EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("no address on network n1-name"));
@@ -242,7 +242,7 @@ TEST(TaskPlanTest, WhatIsMissingIsNamed) {
   EXPECT_THAT(PlanTask(request, "").status().message(), HasSubstr("network n1-name"));
 }
 
-TEST(TaskPlanTest, AHostIsToldFromAProgramOrUserOfTheSameName) {
+TEST(TaskPlanTest, AHostIsDistinguishedFromAProgramOrUserOfTheSameName) {
   for (const char* command : {"wget http://db", "curl db:80", "curl db:$port", "nc -z db 5432",
                               "curl db/up", "ping -h db", "psql x://me@db", "psql --host=db"}) {
     EXPECT_TRUE(NamesHost(command, "db")) << command;
@@ -260,7 +260,7 @@ TEST(TaskPlanTest, ATaskWithoutAHealthCheckGetsTheVirtualIpFromItsStart) {
   EXPECT_TRUE(OwnNamesOf(*PlanTask(request, ""), true).empty());
 }
 
-TEST(TaskPlanTest, TheOnlyTaskOfAStacksServiceIsLedToItself) {
+TEST(TaskPlanTest, TheOnlyTaskOfAStacksServiceResolvesItsNameToItself) {
   TaskPlan plan = *PlanTask(Request(), "");
   plan.stack = "shop";
   Endpoint& self = plan.networks.at(0).endpoint;

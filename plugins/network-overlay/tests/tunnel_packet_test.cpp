@@ -27,7 +27,7 @@ TEST(TunnelPacket, NamesTheTask) {
             absl::HexStringToBytes("fd00000000000000000000000a000105"));
 }
 
-TEST(TunnelPacket, NoCutAndNoChangedByteNamesAnotherMac) {
+TEST(TunnelPacket, TruncatedOrCorruptedDatagramsYieldNoWrongMac) {
   for (const std::string& whole : {DatagramWith(kInnerIpv4), DatagramWith(kInnerIpv6)}) {
     for (std::size_t at = 0; at < whole.size(); ++at) {
       EXPECT_FALSE(ParseTunnelPacket(whole.substr(0, at)));

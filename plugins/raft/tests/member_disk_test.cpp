@@ -188,7 +188,7 @@ class TestMember final : public MemberDisk::Owner {
   Index applied_;
 };
 
-TEST(MemberDiskTest, WhatIsAddedBeforeAWriteBeginsSharesItsSync) {
+TEST(MemberDiskTest, BatchesAddedBeforeAWriteBeginsShareItsSync) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
@@ -198,7 +198,7 @@ TEST(MemberDiskTest, WhatIsAddedBeforeAWriteBeginsSharesItsSync) {
   EXPECT_EQ(member.files().sync_count() - before, 1U);
 }
 
-TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
+TEST(MemberDiskTest, BatchesAddedDuringAWriteShareTheNextSync) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
@@ -211,7 +211,7 @@ TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
   EXPECT_EQ(member.files().sync_count() - before, 2U);
 }
 
-TEST(MemberDiskTest, WhatWasToldOutlivesPowerCuts) {
+TEST(MemberDiskTest, AnEntryReportedAsWrittenOutlivesPowerCuts) {
   std::uint64_t torn = 0;
   int snapshots = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
@@ -281,7 +281,7 @@ TEST(MemberDiskTest, AFullDiskIsTriedAgain) {
   EXPECT_EQ(member.Check(Index(21)), "");
 }
 
-TEST(MemberDiskTest, WhatAFullDiskDidNotTakeCanBeDropped) {
+TEST(MemberDiskTest, BatchesThatAFullDiskRefusedCanBeDropped) {
   TestMember member;
   member.drops = true;
   ASSERT_EQ(member.Start(), Status::Ok());
@@ -297,7 +297,7 @@ TEST(MemberDiskTest, WhatAFullDiskDidNotTakeCanBeDropped) {
   EXPECT_EQ(member.Check(Index(2)), "");
 }
 
-TEST(MemberDiskTest, AfterAFailedSyncNothingIsToldAnyMore) {
+TEST(MemberDiskTest, AfterAFailedSyncNoWriteIsReported) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   member.Add(2);
@@ -317,7 +317,7 @@ TEST(MemberDiskTest, AfterAFailedSyncNothingIsToldAnyMore) {
 }
 
 // Whichever of the three installation steps a power cut interrupts, one complete log remains.
-TEST(MemberDiskTest, ASnapshotOfTheLeadersReplacesAllOrNothing) {
+TEST(MemberDiskTest, InstallingTheLeadersSnapshotIsAtomic) {
   constexpr Index kInstalled(100);
   int kept = 0;
   int replaced = 0;
@@ -419,7 +419,7 @@ TEST(MemberDiskTest, LargeEntriesMakeASnapshotDueBeforeTheInterval) {
   EXPECT_EQ(member.disk().entries().FirstIndex(), first);
 }
 
-TEST(MemberDiskTest, ALargeStoreWaitsForHalfItsSizeInEntriesAlsoAfterARestart) {
+TEST(MemberDiskTest, ASnapshotWaitsForEntriesOfHalfTheStoresSizeAlsoAfterARestart) {
   TestMember member;
   member.options.snapshot_interval = 10;
   member.GrowStoreBy(6 << 20);

@@ -34,7 +34,7 @@ bool CampaignsWhenAsked(Peer& peer) {
   return !Only(MessageType::kVote, peer.Work()).empty();
 }
 
-TEST(PatchedSnapshotTest, MembersThatAreLongGoneElectOnlyAReceiverThatTrustsIt) {
+TEST(PatchedSnapshotTest, RemovedMembersElectTheReceiverOnlyIfItTrustsThePatchedList) {
   for (const Fault fault : {Fault::kNone, Fault::kTrustsPatchedSnapshots}) {
     Peer::Setup setup;
     setup.options.variant = Variant::With(fault);
@@ -48,7 +48,7 @@ TEST(PatchedSnapshotTest, MembersThatAreLongGoneElectOnlyAReceiverThatTrustsIt) 
   }
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverVotesMeanwhile) {
+TEST(PatchedSnapshotTest, TheReceiverVotesWhileItCatchesUp) {
   Peer peer;
   SendPatched(peer);
   EXPECT_EQ(peer.raft->configuration().ToState().voters, Ids({1, 2, 3}));
@@ -62,7 +62,7 @@ TEST(PatchedSnapshotTest, ItsReceiverVotesMeanwhile) {
   EXPECT_FALSE(said[0].reject);
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverStandsOnceItHasWhatTheLeaderHadCommitted) {
+TEST(PatchedSnapshotTest, TheReceiverCampaignsOnceItReachesTheLeadersCommitIndex) {
   Peer peer;
   SendPatched(peer);
   SendChange(peer, ConfChangeType::kAddVoter, 4, Index(12));
@@ -71,7 +71,7 @@ TEST(PatchedSnapshotTest, ItsReceiverStandsOnceItHasWhatTheLeaderHadCommitted) {
   EXPECT_TRUE(CampaignsWhenAsked(peer));
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverStandsOnceTheLogHasLedToTheSendersGroup) {
+TEST(PatchedSnapshotTest, TheReceiverCampaignsOnceItsVotersMatchThePatchedList) {
   Peer peer;
   SendPatched(peer, Ids({1, 2, 6, 7}));
   EXPECT_FALSE(CampaignsWhenAsked(peer));

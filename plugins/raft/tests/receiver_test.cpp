@@ -55,14 +55,14 @@ class ReceiverTest : public ::testing::Test {
   std::shared_ptr<IncomingStream> stream_ = std::make_shared<IncomingStream>();
 };
 
-TEST_F(ReceiverTest, SmallFramesAreReadWhereTheyComeIn) {
+TEST_F(ReceiverTest, SmallFramesAreParsedOnTheConnectionsThread) {
   stream_->Deliver(::swarm::Payload::FromBytes(std::string(1000, '\xff')));
   ASSERT_TRUE(stream_->outcome);
   EXPECT_EQ(stream_->outcome->code(), Code::kInvalidArgument);
 }
 
 // Parsing a snapshot takes seconds, and meanwhile no connection would be served.
-TEST_F(ReceiverTest, LargeSnapshotsAreReadElsewhere) {
+TEST_F(ReceiverTest, LargeSnapshotsAreParsedOnAnotherThread) {
   const std::string store(200'000, '\xff');
   Snapshot snapshot;
   snapshot.position = {Index(100), Term(9)};
@@ -118,7 +118,7 @@ TEST_F(ReceiverTest, AMessageForAnotherMemberIsRefused) {
   EXPECT_THAT(stream_->outcome->message(), HasSubstr("not the raft member 8"));
 }
 
-TEST_F(ReceiverTest, LargeFramesAreParsedElsewhere) {
+TEST_F(ReceiverTest, LargeFramesAreParsedOnAnotherThread) {
   stream_->Deliver(::swarm::Payload::FromBytes(std::string(100'000, '\xff')));
   EXPECT_EQ(stream_->outcome, std::nullopt);
   rig_.simulation().Settle();

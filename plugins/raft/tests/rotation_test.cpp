@@ -76,7 +76,7 @@ class RotationTest : public ::testing::Test {
 
 // Managers reconnect after a network outage, even if their certificates or the root CA were
 // replaced since they started.
-TEST_F(RotationTest, TheWayToAManagerOutlivesTheCertificatesItBeganWith) {
+TEST_F(RotationTest, AChannelToAManagerOutlivesCertificateRotation) {
   const tls::TestCa before("before");
   const tls::TestCa after("after");
   SetOwnCredentials(before.Issue("m1", "swarm-manager"));

@@ -169,7 +169,7 @@ TEST_F(SingleTest, RequestsCarryRisingIdsInFrontOfTheChanges) {
 
 // As in SwarmKit, only this member is left, and the data is kept. The newest entry may have been
 // acknowledged, although the log does not mark it as committed.
-TEST_F(SingleTest, ForcedToGoOnAloneItKeepsWhatItHas) {
+TEST_F(SingleTest, ForceNewClusterKeepsAllEntriesAndOnlyThisMember) {
   WriteGroupOfTwo(4);
   rig_.setup.node.force_new_cluster = true;
   ASSERT_EQ(rig_.Boot(), Status::Ok());

@@ -47,7 +47,7 @@ class AnyTextTest : public testing::Test {
   StoreImpl store_{machine_.runtime(), consensus_, Logger()};
 };
 
-TEST_F(AnyTextTest, AnEntryOfADockerLeaderIsAppliedWhole) {
+TEST_F(AnyTextTest, AnEntryWithInvalidUtf8IsAppliedWhole) {
   pb::InternalRaftRequest request;
   for (const bool task : {true, false}) {
     auto& action = *request.add_action();
@@ -61,7 +61,7 @@ TEST_F(AnyTextTest, AnEntryOfADockerLeaderIsAppliedWhole) {
   EXPECT_TRUE(store_.Read()->Get<pb::Node>("n1")) << "the same entry's other changes";
 }
 
-TEST_F(AnyTextTest, ASnapshotGivesItBackByteForByte) {
+TEST_F(AnyTextTest, ASnapshotPreservesInvalidUtf8) {
   pb::StoreSnapshot snapshot;
   *snapshot.add_tasks() = Rejected();
   const std::string bytes = snapshot.SerializeAsString();

@@ -61,7 +61,7 @@ TEST_F(LargeStepsTest, AStepThatDoesNotFitBeginsTheNextTransaction) {
   EXPECT_EQ(store_.Read()->Get<pb::Node>("n0")->status().message(), "3");
 }
 
-TEST_F(LargeStepsTest, AStepThatFitsNowhereIsLeftOutAlone) {
+TEST_F(LargeStepsTest, OnlyStepsTooLargeForAnyEntryAreLeftOut) {
   const Status outcome = RunSteps({10, kMaxEntryBytes, kMaxEntryBytes, 10, kMaxEntryBytes});
   EXPECT_TRUE(store_errors::Is(outcome, store_errors::kTooLarge)) << outcome;
   EXPECT_EQ(store_.Read()->Count(Table::kNode), 2U);

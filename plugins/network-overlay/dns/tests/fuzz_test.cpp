@@ -38,7 +38,7 @@ std::string Mangle(std::string text, Random& random) {
   return text;
 }
 
-TEST(DnsFuzzTest, WhatIsReadCanBeAnswered) {
+TEST(DnsFuzzTest, EveryParsedQueryCanBeAnswered) {
   Simulation simulation(7);
   // Asks for web.net, with options and a record before them.
   const std::string query(

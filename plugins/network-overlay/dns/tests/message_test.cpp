@@ -27,7 +27,7 @@ std::string WithOptions(std::string query, unsigned udp_limit) {
   return query.append(options, sizeof options);
 }
 
-TEST(DnsMessageTest, ReadsWhatTheCLibraryAsks) {
+TEST(DnsMessageTest, ParsesQueriesOfTheCLibrary) {
   const auto head = ReadHead(Ask("Web.Example.com"));
   ASSERT_TRUE(head && head->question);
   EXPECT_FALSE(head->is_answer);
@@ -39,7 +39,7 @@ TEST(DnsMessageTest, ReadsWhatTheCLibraryAsks) {
   EXPECT_FALSE(Same(*head->question, {"web.example.com", Type::kMail}));
 }
 
-TEST(DnsMessageTest, ReadsTheLongestAnswerThatTheClientTakes) {
+TEST(DnsMessageTest, ParsesTheClientsUdpLimit) {
   EXPECT_EQ(ReadHead(WithOptions(Ask("web"), 1232))->udp_limit, 1232);
   EXPECT_EQ(ReadHead(WithOptions(Ask("web"), 100))->udp_limit, 512);
 }
@@ -87,7 +87,7 @@ TEST(DnsMessageTest, AnswersHaveTheRecordsThatFit) {
   EXPECT_THAT(Write(*extended, reply, 600), SizeIs(testing::Le(600)));
 }
 
-TEST(DnsMessageTest, PointersAskForAddresses) {
+TEST(DnsMessageTest, ParsesReverseLookupsAndBuildsRecords) {
   EXPECT_EQ(AddressInPointer("7.1.0.10.IN-addr.arpa"), "10.0.1.7");
   for (const char* name :
        {"", "web", ".in-addr.arpa", "1.0.10.in-addr.arpa", "1.2.3.4.5.in-addr.arpa",

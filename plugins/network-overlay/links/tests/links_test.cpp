@@ -49,7 +49,7 @@ TEST_F(LinksTest, AThreadReturnsFromANamespace) {
   EXPECT_FALSE(here_->Is(*there_));
 }
 
-TEST_F(LinksTest, SaysWhatIsNoNamespace) {
+TEST_F(LinksTest, RejectsPathsThatAreNotNetworkNamespaces) {
   EXPECT_EQ(NetworkNamespace::At("/dev/null").status().message(),
             "/dev/null is not a network namespace");
   EXPECT_EQ(NetworkNamespace::At("/proc/self/ns/uts").status().code(), Code::kInvalidArgument);
@@ -93,7 +93,7 @@ TEST_F(LinksTest, ConnectsTwoNamespaces) {
   EXPECT_EQ(others_->Find("eth0").status().code(), Code::kNotFound);
 }
 
-TEST_F(LinksTest, RefusesWhatCannotBe) {
+TEST_F(LinksTest, RejectsInvalidAndDuplicateLinks) {
   EXPECT_EQ(links_->AddBridge({.name = "sixteen-letters-"}).code(), Code::kInvalidArgument);
   EXPECT_EQ(links_->AddBridge({.name = "b", .mac = "02:42"}).code(), Code::kInvalidArgument);
   ASSERT_EQ(links_->AddBridge({.name = "b"}), Status::Ok());
@@ -118,7 +118,7 @@ TEST_F(LinksTest, KeepsAddressesAndRoutes) {
   EXPECT_THAT(*links_->Addresses(), testing::ElementsAre(P("10.0.1.1/24")));
 }
 
-TEST_F(LinksTest, MarkedPacketsTakeTheirOwnWay) {
+TEST_F(LinksTest, MarkedPacketsUseTheirOwnRoutingTable) {
   ASSERT_EQ(links_->AddBridge({.name = "b", .up = true}), Status::Ok());
   ASSERT_EQ(links_->AddAddress(links_->Find("b")->index, P("10.0.1.1/24")), Status::Ok());
   const MarkRule first{0x0a000107, 0x0a000107};
@@ -151,7 +151,7 @@ TEST_F(LinksTest, MarkedPacketsTakeTheirOwnWay) {
   EXPECT_EQ(reaches(0).code(), Code::kNotFound);
 }
 
-TEST_F(LinksTest, ATunnelLearnsOnlyWhatItIsTold) {
+TEST_F(LinksTest, SetsAndRemovesATunnelsNeighboursAndForwardings) {
   ASSERT_EQ(others_->AddBridge({.name = "b", .up = true}), Status::Ok());
   const Tunnel tunnel{4097, 4789, P("192.0.2.1").address};
   const int bridge = others_->Find("b")->index;
@@ -190,7 +190,7 @@ TEST_F(LinksTest, ATunnelLearnsOnlyWhatItIsTold) {
   EXPECT_EQ(others_->FindNeighbour(link->index, peer.address).status().code(), Code::kNotFound);
 }
 
-TEST_F(LinksTest, KeepsPoliciesOfItsGroup) {
+TEST_F(LinksTest, ListsAndRemovesOnlyThePoliciesOfItsGroup) {
   ASSERT_EQ(here_->Inside([] {
     const auto own = Security::Open(7);
     const auto others = Security::Open(8);
@@ -281,7 +281,7 @@ TEST_F(LinksTest, RemovesManyInterfacesAndNoOthers) {
 }
 
 // A new connection could replace a closed connection between listing and removing.
-TEST_F(LinksTest, ForgetsOpenConnectionsOfTcpOnly) {
+TEST_F(LinksTest, ForgetsOpenTcpConnectionsButNotClosedOnes) {
   ASSERT_EQ(links_->Change(links_->Find("lo")->index, {.up = true}), Status::Ok());
   ASSERT_EQ(here_->Inside([] {
     EXPECT_TRUE(RunNft("table ip t {\n chain c { type filter hook output priority 0; "

@@ -17,7 +17,7 @@ TEST(PrefixTest, ReadsAndWritesAddresses) {
   EXPECT_TRUE(ParsePrefix("0.0.0.0/0")->Contains(0xffffffffU));
 }
 
-TEST(PrefixTest, RefusesWhatIsNone) {
+TEST(PrefixTest, RejectsInvalidPrefixes) {
   for (const char* text : {"", "/", "10.0.1/24", "10.0.1.7/", "10.0.1.7/33", "10.0.1.7/-1",
                            "10.0.1.7/24 ", "fd00::1/64", "10.0.1.256/24", "10.0.1.7/24/3"}) {
     EXPECT_FALSE(ParsePrefix(text)) << text;

@@ -50,7 +50,7 @@ class CopiedDiskTest : public ::testing::Test {
   GroupRig rig_{3, 3};
 };
 
-TEST_F(CopiedDiskTest, OnlyTheLogWithAllAcknowledgedEntriesMoves) {
+TEST_F(CopiedDiskTest, OnlyTheLogWithAllAcknowledgedEntriesIsAdmittedAtANewAddress) {
   EXPECT_FALSE(IsAdmittedAtNewAddress("/copy"));
   rig_.Stop(2);
   ASSERT_TRUE(rig_.CommitOne());

@@ -46,7 +46,7 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
 };
 INSTANTIATE_TEST_SUITE_P(Forced, OtherLogTest, ::testing::Bool());
 
-TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
+TEST_P(OtherLogTest, AMajorityKeepsItsLogUntilItIsStoppedAndToldToJoin) {
   const std::vector former{rig_.IdOf(0), rig_.IdOf(1), rig_.IdOf(2)};
   rig_.Crash(0);
   ASSERT_TRUE(rig_.CommitOne());

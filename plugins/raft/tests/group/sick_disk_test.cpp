@@ -59,7 +59,7 @@ TEST(SickDiskTest, EquallySlowDisksKeepTheirLeader) {
   EXPECT_TRUE(rig.RunUntil([&] { return !rig.Has(1, conditions::kDiskSlow); }, 62s));
 }
 
-TEST(SickDiskTest, SlowDisksElect) {
+TEST(SickDiskTest, MembersWithSlowDisksStillElectALeader) {
   const std::pair<Duration, Duration> delays[] = {
       {2500ms, 2500ms}, {0s, 2500ms}, {2s, 5s}, {10s, 10s}};
   for (std::uint64_t seed = 0; seed < 24; ++seed) {
