@@ -21,7 +21,7 @@ using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 using google::protobuf::Message;
 
-// From the name of a file in an image made on an old system.
+// An error that quotes a file name in Latin-1, which is not valid UTF-8.
 constexpr char kLatin1[] = "write /data/caf\xe9: no space left on device";
 
 void ForEachMessage(const Descriptor* type, const std::function<void(const Descriptor*)>& fn) {

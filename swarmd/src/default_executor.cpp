@@ -16,7 +16,8 @@ namespace swarm::daemon {
 namespace {
 
 constexpr const char* kChoiceFile = "/default-executor";
-// systemd may start the engine only when somebody connects to its socket.
+// The timeout is long, because with socket activation the engine starts only at the first
+// connection.
 constexpr timeval kEngineTimeout = {20, 0};
 
 bool AnswersPing(int fd, const sockaddr_un& address) {

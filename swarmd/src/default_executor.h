@@ -17,8 +17,8 @@ class DefaultExecutor {
  public:
   explicit DefaultExecutor(const Flags& flags);
 
-  // See config::ChooseExecutor. Only a start of the node asks the engine. Other commands assume oci
-  // for a new node.
+  // See config::ChooseExecutor. Only a start of the node and `swarmd check` ask the engine. Other
+  // commands assume oci for a new node.
   Result<std::string> Choose(const std::string& state_dir);
   // Saves a new choice. Does nothing if Choose was not called.
   Status Remember(FileSystem& files, const Logger& logger) const;

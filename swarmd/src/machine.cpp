@@ -50,7 +50,8 @@ void AskPlugin(const host::ConfiguredPlugin& plugin, Report& report) {
 void CheckClock(std::int64_t clock, Report& report) {
   // The caller's time was read a while ago, so tolerate a small difference.
   constexpr std::int64_t kHarmlessSeconds = 60;
-  // A new cluster's root certificate is valid from five minutes ago.
+  // A larger difference is an error, because a new cluster's root certificate is backdated by only
+  // five minutes.
   constexpr std::int64_t kMostSeconds = 300;
   const std::string cure = "; turn on NTP, for instance with `timedatectl set-ntp true`";
   if (clock <= 0) {

@@ -12,7 +12,7 @@ namespace swarm::daemon {
 
 // Implements `swarmd check`. Returns the exit code.
 int PrintMachineCheck(const config::NodeConfig& config, std::int64_t clock);
-// For `swarmctl init` and `join`.
+// Runs only the quick checks, for `swarmctl init` and `join`. Returns the texts of the findings.
 std::vector<std::string> QuickMachineCheck(const config::NodeConfig& config, std::int64_t clock);
 
 }  // namespace swarm::daemon

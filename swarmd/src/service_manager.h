@@ -15,8 +15,8 @@ class ServiceManager {
   // [any] Sends `state`, which has lines such as "READY=1" and "STATUS=text". Does nothing without
   // a service manager.
   void Tell(const std::string& state) const;
-  // [blocking] Returns whether the service manager is shutting the system down. The signal does not
-  // tell, because a restart sends the same signal.
+  // [blocking] Returns whether the service manager is shutting the system down. SIGTERM alone does
+  // not show that, because a restart of the service sends it too.
   bool IsSystemStopping() const;
 
  private:

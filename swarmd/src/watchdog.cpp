@@ -16,8 +16,8 @@ constexpr Duration kLookInterval = std::chrono::seconds(1);
 constexpr int kLooksUntilSpareThread = 2;
 constexpr int kLooksUntilProblem = 10;
 constexpr int kLooksUntilEnd = 60;
-// The unit file does not set this timeout, because it may be used with a release that sends no
-// watchdog pings.
+// swarmd sets systemd's watchdog timeout itself. The unit file does not, because it may be used
+// with a release that sends no watchdog pings.
 constexpr const char* kSystemdTimeout = "WATCHDOG_USEC=120000000";
 
 }  // namespace
@@ -59,7 +59,8 @@ Watchdog::Suspect Watchdog::FindSuspect() const {
     return {longest.plugin != nullptr ? longest.plugin : "core", "in its loop " + longest.name,
             longest.done, false};
   }
-  // The start of a consensus may have to read a long log.
+  // A plugin's start or stop may take long, for example while consensus reads a long log. So it is
+  // reported, but ends the process only during a shutdown.
   const containment::PluginStep step = containment::PresentStep();
   return {step.plugin != nullptr ? step.plugin : "", "while it starts or stops", step.number, true};
 }

@@ -39,7 +39,8 @@ TEST(HeapTest, OnlyALargeHeapAsksForHugePages) {
             std::filesystem::exists("/sys/kernel/mm/transparent_hugepage"));
 }
 
-// The first job on a loop's thread may do this. A deadlock shows as a timeout of the suite.
+// The first job on a loop's thread may free memory before the thread has allocated any. A deadlock
+// shows as a timeout of the suite.
 TEST(HeapTest, AThreadMayFreeBeforeItAllocates) {
   std::vector<std::string> blocks(50, std::string(kBlockBytes, 'x'));
   for (std::string& block : blocks) {

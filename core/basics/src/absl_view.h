@@ -1,4 +1,4 @@
-// In Debian's build of Abseil, absl::string_view is not std::string_view.
+// Converts to absl::string_view, which differs from std::string_view in Debian's build of Abseil.
 #pragma once
 
 #include <absl/strings/string_view.h>

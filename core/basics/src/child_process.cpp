@@ -30,7 +30,8 @@ int AddDescriptors(const std::vector<int>& sources, posix_spawn_file_actions_t* 
   int spare = count;
   for (const int source : sources) spare = std::max(spare, source + 1);
   int error = 0;
-  // A source below its target would be overwritten before its turn, so it is copied first.
+  // Descriptors are assigned in ascending order, so a source with a lower number than its target
+  // would be overwritten before it is used. Copy such a source to a spare number first.
   const auto early = [&](int fd) { return sources[fd] != kDevNull && sources[fd] < fd; };
   for (int fd = 0; fd < count && error == 0; ++fd) {
     if (early(fd)) error = posix_spawn_file_actions_adddup2(actions, sources[fd], spare + fd);
@@ -96,7 +97,8 @@ Fd MemoryFile(std::string_view content) {
 }
 
 std::string ReadMemoryFile(const Fd& file, std::size_t limit) {
-  // A child that has gone to the background shares the file's position, which must not move.
+  // Use pread: a child that still runs in the background shares the file's position, so the
+  // position must not move.
   struct stat status{};
   if (fstat(file.get(), &status) != 0) return {};
   std::string out(std::min(static_cast<std::size_t>(status.st_size), limit), '\0');

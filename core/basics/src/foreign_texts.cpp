@@ -21,7 +21,8 @@ struct CauseText {
   Cause cause;
   Place place;
   std::string_view text;
-  // Most rows have no code, because Docker Engines use other codes than we do.
+  // If set, the error must have this status code. Most rows match any code, because Docker Engines
+  // use other codes than we do.
   std::optional<Code> code = std::nullopt;
 
   bool Matches(Code given, std::string_view message) const {
@@ -38,7 +39,7 @@ constexpr CauseText kImplied[] = {
     {Cause::kUnknownMethod, kStart, "unknown method", Code::kUnimplemented},
     {Cause::kUnknownMethod, kStart, "unknown service", Code::kUnimplemented}};
 
-// The first row that matches counts.
+// The first matching row wins.
 constexpr CauseText kOfPeers[] = {
     {Cause::kSequenceConflict, kAnywhere, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kAnywhere, store_errors::kNameConflict},

@@ -75,10 +75,11 @@ HangDetector::Verdict HangDetector::Look(const std::vector<pid_t>& threads) {
     wake_ups += status.wake_ups;
     if (status.state == 'T' && kill(thread, SIGCONT) == 0) resumed = true;
     if (status.state == 'D') blocked = true;
-    // A thread that always has more input, or that waits for a CPU, never goes to sleep.
+    // A runnable thread counts as progress, because a busy thread never sleeps and so has no
+    // wake-ups.
     if (status.state == 'R') computes = true;
   }
-  // Some sandboxes count no wake-ups.
+  // Some sandboxes always report 0 wake-ups. A hang cannot be detected there, so assume progress.
   const bool works = wake_ups == 0 || wake_ups != wake_ups_ || blocked != blocked_ || computes;
   wake_ups_ = wake_ups;
   blocked_ = blocked;

@@ -13,7 +13,7 @@ IpAddress::IpAddress(std::uint32_t number) {
 }
 
 std::optional<IpAddress> IpAddress::Parse(std::string_view text) {
-  // A zero byte would hide what follows it.
+  // Refuse zero bytes, because inet_pton would ignore the rest of the text.
   if (text.size() >= INET6_ADDRSTRLEN || text.find('\0') != text.npos) return std::nullopt;
   IpAddress out = Unspecified(text.find(':') != text.npos);
   if (inet_pton(out.family(), std::string(text).c_str(), out.bytes_.data()) != 1) {

@@ -12,8 +12,8 @@
 namespace swarm::base {
 namespace {
 
-// With this advantage, swarmd is killed before a task only if it uses half of the memory. The
-// packaged systemd unit has the same number.
+// How far swarmd's oom_score_adj is below that of a task. With this gap, swarmd is killed before a
+// task only if swarmd uses half of the memory. The packaged systemd unit has the same number.
 constexpr std::int64_t kScoreAdvantage = 500;
 constexpr std::int64_t kHighest = 1000;
 

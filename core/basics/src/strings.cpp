@@ -35,7 +35,7 @@ std::vector<std::string> SplitNonEmpty(std::string_view text, std::string_view s
 }
 
 std::size_t EditDistance(std::string_view a, std::string_view b) {
-  // Row i of the usual table compares a[0, i) with every prefix of b.
+  // Row i of the dynamic-programming table compares a[0, i) with every prefix of b.
   std::vector<std::size_t> before;
   std::vector<std::size_t> above(b.size() + 1);
   std::iota(above.begin(), above.end(), 0);

@@ -20,7 +20,8 @@ struct Decimal {
   // The number of digits before the point; may be negative or exceed their count.
   std::ptrdiff_t point = 0;
 
-  // Returns the product without its fraction, or nothing if the number alone exceeds 2^63.
+  // Multiplies the number by `factor`. Returns the product without its fraction, or nothing if the
+  // number alone exceeds 2^63.
   std::optional<Wide> Times(Wide factor) const {
     const auto size = std::ssize(digits);
     const auto digit = [&](std::ptrdiff_t i) { return i >= 0 && i < size ? digits[i] - '0' : 0; };
@@ -113,7 +114,8 @@ std::optional<Wide> DurationUnit(std::string_view name, DurationSyntax syntax) {
 std::optional<std::int64_t> ParseSize(std::string_view text, SizeSyntax syntax) {
   text = Trim(text);
   const bool negative = TakeSign(text);
-  // In a configuration, "1.5" lacks its unit. Docker reads it as one byte.
+  // The configuration refuses a fraction without a unit, such as "1.5". Docker reads that as one
+  // byte.
   if (syntax == SizeSyntax::kConfig && text.find('.') != text.npos &&
       text.find_first_not_of("0123456789.") == text.npos) {
     return std::nullopt;

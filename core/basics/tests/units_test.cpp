@@ -125,8 +125,8 @@ TEST(DurationTest, LabelsOfTheSimulatedExecutor) {
                {kRefused, {"soon", "1e3", "-1ms", "infs"}}});
 }
 
-// Sanitizers check the arithmetic. Every text that kGo accepts must have the same value in the
-// wider syntax.
+// Sanitizers check the arithmetic. Every text that kGo accepts must have the same value with
+// kConfig, unless it is negative.
 TEST(UnitsFuzzTest, AnyTextIsReadOrRefused) {
   constexpr std::string_view kPieces[] = {"0", "1", "9999999999", ".", "e", "-", "+",  " ",   "400",
                                           "h", "m", "s",          "k", "p", "b", "ib", "\xff"};

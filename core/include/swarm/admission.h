@@ -40,8 +40,8 @@ class SWARM_EXPORT Admission {
   //
   // Do not refuse a setting that the stored service already has and that the request leaves
   // unchanged: after a policy has become stricter, users must still be able to scale, label and
-  // stop the service. However, a permission was granted for a specific program. If the request also
-  // changes the program that the containers run, check it like a new service.
+  // stop the service. But if the request changes the program that the containers run, check it like
+  // a new service, because the setting was allowed only for the old program.
   virtual Status Check(const ServiceRequest& request) noexcept = 0;
   // Returns whether this provider decides about the features that Docker Swarm lacks: privileged
   // tasks, devices and GPUs. If no provider does, the control API refuses these features. The

@@ -18,8 +18,9 @@
 namespace swarm {
 
 // A call is *restricted* if its certificate has the organisational unit kGrantUnit, or if it is a
-// local call with kRestrictedKey in its metadata. The roles in the .proto files do not apply to
-// such a call. It is refused unless a deciding filter (see CallFilter::Decides) passes it on. It is
+// local call with kRestrictedKey in its metadata. Such calls come from holders of a grant, which is
+// a credential with limited rights. The roles in the .proto files do not apply to them. A
+// restricted call is refused unless a deciding filter (see CallFilter::Decides) passes it on. It is
 // then served like a call on the local socket.
 inline constexpr std::string_view kGrantUnit = "swarm-grant";
 inline constexpr std::string_view kRestrictedKey = "swarm-caller-restricted";

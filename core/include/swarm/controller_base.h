@@ -47,7 +47,7 @@ class SWARM_EXPORT ControllerBase : public Controller {
  protected:
   explicit ControllerBase(std::shared_ptr<Loop> loop);
 
-  // --- Write these. [loop] ---
+  // --- The derived class implements these. [loop] ---
 
   // Each function begins an operation, which is in progress until End is called.
   virtual void OnPrepare() = 0;
@@ -60,7 +60,7 @@ class SWARM_EXPORT ControllerBase : public Controller {
   // waited for, but do not undo its work.
   virtual void OnInterrupt();
 
-  // --- Call these. [loop] unless tagged ---
+  // --- The derived class calls these. [loop] unless tagged ---
 
   // Ends the current operation. Does nothing if there is none.
   void End(StepResult result);

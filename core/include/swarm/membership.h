@@ -12,6 +12,7 @@
 
 namespace swarm {
 
+// The node's state of membership.
 enum class Standing : unsigned char {
   kOutside,   // the node has left its cluster, and waits for Enter
   kLocked,    // the node's manager needs the cluster's unlock key to start
@@ -20,17 +21,19 @@ enum class Standing : unsigned char {
   kManager,
 };
 
+// The arguments of Membership::Enter.
 struct Entrance {
   std::string address;  // the manager to join; if empty, a new cluster is created
   std::string token;
   bool auto_lock = false;  // applies only to a new cluster
 };
 
-// Gateway::membership returns this interface. If a plugin that runs as long as the node has
-// obtained it, a node that is locked or outside a cluster waits for Unlock or Enter. Otherwise such
-// a node exits. Threading: [any]. Each `done` runs once, on any thread.
+// Gateway::membership returns this interface. Obtaining it has a side effect: once a plugin of the
+// scope kNode has done so, a node that is locked or outside a cluster waits for Unlock or Enter
+// instead of exiting. Threading: [any]. Each `done` runs once, on any thread.
 class SWARM_EXPORT Membership {
  public:
+  // A snapshot of the node's membership, which Look returns.
   struct Now {
     Standing standing = Standing::kEntering;
     std::string node_id;  // empty while the node is in no cluster

@@ -38,8 +38,8 @@ struct Problem {
   std::string name;     // "shop.test", or empty
   std::string summary;  // "gets no new certificate"
   std::string detail = {};
-  // The text for the problem's end, such as "has recovered". If empty, the end is not announced,
-  // and the key must not be used again.
+  // The text for the problem's end, such as "has recovered". If empty, no notification is sent when
+  // the problem ends, and the key must not be used again.
   std::string recovery = {};
   Duration notify_after = {};  // the chat is notified once the problem has lasted this long
   // If true, the problem concerns all stacks, and is listed first among those of its severity.
@@ -91,8 +91,8 @@ struct ProblemList {
   std::vector<Problem> problems;
   // The "KIND/ID" of each object whose health is not known yet, such as a service that is starting.
   std::set<std::string, std::less<>> undecided;
-  // True if the managers differ, so that an earlier leader may have had checks that this leader
-  // lacks.
+  // True if some checks may not have run, because the managers differ or a plugin does not answer.
+  // A problem that is missing from the list may then still exist.
   bool may_lack_checks = false;
   // The things that no check has examined, such as "the network paths from e1, which is a Docker
   // Engine".

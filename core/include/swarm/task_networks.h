@@ -4,8 +4,8 @@
 // The executor and the agent make these calls for each task that Carries accepts:
 //
 //   executor   makes a network namespace, calls Connect, and only then lets the program begin
-//   agent      Announce    the task runs and is healthy: others find it
-//              Withdraw    it is about to stop, or is no longer healthy: others look elsewhere
+//   agent      Announce    the task runs and is healthy: it gets traffic
+//              Withdraw    it is about to stop, or is unhealthy: it gets no new traffic
 //              Disconnect  it has ended or was removed
 //
 // An executor therefore makes only one call. It gets this interface as
@@ -71,7 +71,7 @@ class SWARM_EXPORT TaskNetworks {
   // node, keeps everything that is already correct.
   virtual void Connect(ConnectRequest request,
                        Function<void(Result<ConnectedTask>)> done) noexcept = 0;
-  // Lets others find the task by its service's names, virtual IPs and published ports.
+  // Makes the task reachable through its service's names, virtual IPs and published ports.
   virtual void Announce(std::string_view task_id) noexcept = 0;
   // Reverses Announce. `done` runs once no node sends new connections to the task; the agent waits
   // for it for at most 20 seconds. Existing connections continue.
@@ -84,8 +84,8 @@ class SWARM_EXPORT TaskNetworks {
   // down.
   virtual void Retain(std::vector<std::string> task_ids) noexcept = 0;
 
-  // Sets the IP address to which other nodes send the traffic of tasks, if one was named when the
-  // node entered its cluster. Called at most once, before Configure.
+  // Sets the IP address to which other nodes send the traffic of tasks, if the user gave one when
+  // the node created or joined its cluster. Called at most once, before Configure.
   virtual void SetDataPathAddress(std::string_view /*address*/) noexcept {}
 };
 

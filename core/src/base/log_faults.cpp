@@ -7,7 +7,8 @@
 namespace swarm {
 namespace {
 
-// Most faults that a restart or a change of leader causes are over within these times.
+// How long a raised fault must last, or a line must keep repeating, before it is reported. Most
+// faults that a restart or a change of leader causes are over sooner.
 constexpr auto kRaisedFor = std::chrono::seconds(20);
 constexpr auto kRepeatedFor = std::chrono::seconds(30);
 constexpr int kLeastLines = 3;

@@ -34,8 +34,8 @@ class SWARM_EXPORT LogLevels : public std::enable_shared_from_this<LogLevels> {
   // NotFound with the names of all modules.
   Status SetFor(std::string_view module, std::optional<LogLevel> level);
 
-  // Returns the root backend, which writes where `plain` does. MakeLogger calls this before any
-  // other function.
+  // Creates and returns the root backend, a spdlog logger with the same sinks as `plain`.
+  // MakeLogger calls this before any other function.
   std::shared_ptr<spdlog::logger> Begin(const std::shared_ptr<spdlog::logger>& plain,
                                         LogLevel level);
   // Returns the backend of a module, or `backend` itself if no LogLevels has created it.

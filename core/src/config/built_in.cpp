@@ -12,7 +12,7 @@
 namespace swarm::config {
 namespace {
 
-// The sections in which version 2 differs. Version 3 has the same plugins.
+// The sections in which version 2 differs from version 1. Version 3 has the same plugins.
 constexpr std::string_view kVersion2 = R"(plugins:
   executor: [{use: auto, default: true}, {use: process}]
   network: {use: overlay, optional: true}
@@ -86,7 +86,8 @@ void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
   list = std::move(complete);
 }
 
-// A user's plugin may replace the plugin that a built-in entry names, and may have other settings.
+// Sets `if_known` throughout, so that an unknown built-in setting is no error. A user's plugin may
+// replace the plugin that a built-in entry names, and may have other settings.
 void MarkAsBuiltIn(Node& node) {
   node.if_known = true;
   for (Node& item : node.items) MarkAsBuiltIn(item);

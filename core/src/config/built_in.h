@@ -10,14 +10,14 @@
 
 namespace swarm::config {
 
-// Stands for the file's name in the places of the built-in entries.
+// The file name that the source position (Place) of a built-in entry has.
 inline constexpr const char* kBuiltInName = "built-in configuration";
 // `use: defaults` in a list of plugins stands for the built-in entries of that list.
 inline constexpr std::string_view kDefaults = "defaults";
 // The name by which a section says that it wants no plugin.
 inline constexpr std::string_view kNone = "none";
 
-// `use: auto` in the list of executors stands for the one that suits the machine.
+// `use: auto` in the list of executors stands for the executor that suits the machine.
 inline constexpr std::string_view kAuto = "auto";
 
 // Returns the value of the key `version`, or 1 if it is absent.
@@ -40,7 +40,8 @@ std::vector<Override> ResolveAuto(Node& root, std::vector<Override> overrides,
 void AddImagesForOci(Node& root);
 
 // If the setting `engine` of `dockerapi` is `auto` or missing, sets it to the engine of the
-// executor `docker`, provided that this engine has a unix socket. This is for version 2.
+// executor `docker`, provided that this engine has a unix socket. Configurations before version 2
+// do not get this default.
 void ShareEngineWithDockerApi(Node& root);
 
 }  // namespace swarm::config

@@ -11,7 +11,7 @@
 
 namespace swarm::config {
 
-// Callers read one byte more, so that a larger file is noticed.
+// Callers read one byte more than this limit, so that FindTokens notices a larger file.
 inline constexpr std::size_t kMaxTokenFileBytes = 65'536;
 
 // Returns the distinct words of the file that begin with `prefix`, in order and without quotes. The

@@ -10,7 +10,8 @@
 namespace swarm::containment {
 namespace {
 
-// The stream ends with the lease, because a plugin that has failed may never finish it.
+// A stream that is finished with an error when the lease ends, because a plugin that has failed may
+// never finish it.
 class GuardedServerStream final : public ServerStream {
  public:
   GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)
@@ -71,7 +72,8 @@ class GuardedChannel final : public Channel {
     struct Dropped final : PendingCall {
       void Cancel() noexcept override {}
     };
-    // An instance that was blocked may wake up after its successor has started.
+    // Drop calls after the lease has ended: an instance that was blocked may wake up after its
+    // successor has started.
     if (!lease_->active()) return std::make_shared<Dropped>();
     options.metadata.insert(metadata_.begin(), metadata_.end());
     return channel_->Call(method, std::move(options), std::move(request),
@@ -124,8 +126,8 @@ class GuardedCall final : public WaitingCall {
   std::atomic<bool> is_passed_on_ = false;  // a filter passed the call on, so it may take effect
 };
 
-// The `next` handler that a filter gets. It keeps a filter that wakes up from passing on a call
-// that was refused while the filter was blocked.
+// The `next` handler that a filter gets. If a call was refused while the filter was blocked, this
+// handler drops the call when the filter later passes it on.
 template <class Handler>
 class Next : public Handler {
  public:

@@ -17,7 +17,8 @@ namespace swarm::containment {
 // Returns the refusal for a request that the plugin should check, but cannot because of `why`.
 Status RefuseUnchecked(const Status& why);
 
-// `on_filter` gets the methods that each new filter wants. "*" stands for the calls of grants.
+// `on_filter` gets the methods that each new filter wants. "*" stands for restricted calls, which
+// every filter gets.
 std::unique_ptr<Router> GuardRouter(Router& router, std::shared_ptr<Lease> lease,
                                     std::function<void(std::vector<std::string>)> on_filter);
 
@@ -30,8 +31,8 @@ std::shared_ptr<Channel> GuardChannel(std::shared_ptr<Channel> channel,
 std::shared_ptr<CallFilter> MakeRefusingFilter(std::set<std::string, std::less<>> methods,
                                                const Status& why);
 
-// Answers the commands of a plugin that does not run with `why`. Without a handler, a client would
-// conclude that the node lacks the plugin.
+// Registers handlers that refuse a stopped plugin's commands with the error `why`. Without a
+// handler, a client would conclude that the node lacks the plugin.
 std::vector<std::unique_ptr<Registration>> RefuseCommands(Router& router, std::string_view plugin,
                                                           const Status& why);
 

@@ -18,8 +18,8 @@
 namespace swarm::containment {
 namespace {
 
-// Shorter than the two seconds after which the control API reports a slow check, because that
-// report cannot name this plugin.
+// Shorter than the two seconds after which the control API reports a slow check, so that
+// CheckGuard's own report comes first. Only that report names the plugin.
 constexpr Duration kCheckTimeout = std::chrono::milliseconds(1700);
 
 // How long this thread has waited for the switches to plugins' threads and back.

@@ -62,7 +62,7 @@ class LentReader : public Interface {
   Loan<const Reader> reader_;
 };
 
-// `changes` may be null. Otherwise it is told the plugin's writes once they are durable.
+// `changes` may be null. Otherwise it records the plugin's writes once they are durable.
 std::unique_ptr<Store> GuardStore(Store& store, std::shared_ptr<Lease> lease,
                                   base::PluginChanges* changes);
 

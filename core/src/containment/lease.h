@@ -43,6 +43,7 @@ class Lease : public std::enable_shared_from_this<Lease> {
   PluginRun& run() const { return *run_; }
   // Returns the health of the PluginRun, or an error if the lease has ended.
   Status Health() const;
+  // Returns the error for calls after the lease has ended.
   Status Ended() const;
   // Returns `fn()`, or `otherwise` if the lease has ended. End waits for `fn`.
   template <class Value, class Fn>
@@ -77,7 +78,7 @@ class Lease : public std::enable_shared_from_this<Lease> {
     };
   }
 
-  // [node's loop]
+  // [node's loop] Sets a function that End runs first, while the lease is still active.
   void BeforeEnd(Function<void()> fn) { before_end_ = std::move(fn); }
   void End();
 

@@ -19,7 +19,8 @@ namespace {
 using std::chrono::seconds;
 
 constexpr int kRestartAfterBlockedSeconds = 60;
-// The problem stays for this long after a restart, so that a plugin which fails often is noticed.
+// The plugin's failure is still reported for this long after its restart, so that a plugin which
+// fails often is noticed.
 constexpr int kRecoveredAfterSeconds = 60;
 // A thread cannot be killed, so each stuck run leaks a thread.
 constexpr std::size_t kMostStuckRuns = 8;
@@ -28,12 +29,13 @@ std::span<const UnitDescriptor> UnitsOf(const host::ConfiguredPlugin& plugin) {
   return {plugin.descriptor->units, plugin.descriptor->unit_count};
 }
 
+// Returns whether `owner` defines the role itself, and no other plugin uses it.
 bool IsPrivateRole(std::string_view role, const host::ConfiguredPlugin& owner,
                    const std::vector<host::ConfiguredPlugin>& all, FileSystem& files) {
   // The product's own roles have no prefix, or the prefix "swarmd.".
   if (role.find('.') == std::string_view::npos || role.starts_with("swarmd.")) return false;
-  // Another plugin may look the role up without requiring it. In that case its binary contains the
-  // role's name.
+  // Another plugin may look the role up without requiring it. Its binary then contains the role's
+  // name, so search the binaries of the user's other plugins.
   return std::ranges::none_of(all, [&](const host::ConfiguredPlugin& other) {
     if (&other == &owner || other.users_file.empty()) return false;
     const Result<std::string> bytes = ReadFile(files, other.users_file);
@@ -218,7 +220,7 @@ Status OptionalPlugin::Unit::StartInstance() {
         });
   });
   const std::lock_guard lock(outcome->mutex);
-  // The scope goes on without a plugin that is slow to start.
+  // If the plugin is slow to start, report success now. on_late handles the real outcome.
   outcome->is_late = !outcome->status;
   outcome->status && outcome->status->ok() ? connect() : owner_->UpdateRefusingFilter();
   return outcome->status.value_or(Status::Ok());

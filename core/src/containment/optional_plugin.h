@@ -41,7 +41,7 @@ class OptionalPlugin : public std::enable_shared_from_this<OptionalPlugin> {
 
   void BeginRun();
   void OnTick();
-  // Stops and destroys all instances, if the run has failed.
+  // Stops and destroys all instances if the current run (see PluginRun) has failed.
   void RetireIfFailed();
   void Restart();
   void EndRun();

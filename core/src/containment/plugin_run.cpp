@@ -20,9 +20,12 @@ namespace {
 
 constexpr Duration kWaitSlice = std::chrono::milliseconds(100);
 constexpr int kLowestPriority = 19;
-// The store and the scheduler wait for a plugin for at most a fifth of their time.
+// The time that the store and the scheduler wait for a plugin is summed, and the sum decays every
+// second. The plugin fails if the sum exceeds the limit, so it can take at most a fifth of their
+// time.
 constexpr Duration kMostRecentWaits = std::chrono::seconds(5);
 constexpr Duration kWaitForgivenPerSecond = std::chrono::milliseconds(200);
+// Timeouts are this many times as long while no thread of the plugin is in a callback.
 constexpr int kPatienceWhileIdle = 6;
 
 // Returns the CPU time of a thread if it is running or runnable.
@@ -153,7 +156,7 @@ Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter, bool had_fa
     }
     if (!had_failed && !failure().empty()) break;
     // This thread may be the only one for the shared loops, which run consensus. Make sure that
-    // another can take over.
+    // another thread can run them while this one waits.
     EnsureIdleThread(host_);
     if (activity.thread == 0) continue;  // the lane's thread has not had the CPU yet
     const std::optional<Duration> cpu = CpuTimeIfRunnable(activity.thread);

@@ -31,7 +31,7 @@ class WaitingCall {
   virtual void Refuse(const Status& why) = 0;
 };
 
-// Threading: [any] unless tagged.
+// A run lasts from one start of the plugin to its failure or end. Threading: [any] unless tagged.
 class PluginRun final : public Runtime, public std::enable_shared_from_this<PluginRun> {
  public:
   using Done = Function<void()>;
@@ -50,8 +50,9 @@ class PluginRun final : public Runtime, public std::enable_shared_from_this<Plug
   // Runs `fn` on this thread. Returns false after an exception, which makes the run fail.
   bool Call(Function<void()>& fn);
   void Post(Lane lane, Function<void()> fn);
-  // [blocking] Runs `step` and waits until it calls its argument. Returns false if the run fails
-  // meanwhile, or if that takes longer than `limit`. The step may still run afterwards.
+  // [blocking] Runs `step` on the lane, and waits until it calls its Done callback. Returns false
+  // if the run fails meanwhile, or if that takes longer than `limit`. The step may still run
+  // afterwards.
   bool Wait(Lane lane, Duration limit, Function<void(Done)> step);
   // [blocking] Runs `fn` and waits for it, unless the plugin has failed or is blocked. After an
   // error `fn` may still be running, so it must own everything that it uses.

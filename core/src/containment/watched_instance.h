@@ -1,4 +1,5 @@
-// Tells the watchdog which of the user's essential plugins the node's loop is waiting for.
+// Tells the watchdog which plugin the node's loop is waiting for. This covers a user's plugins that
+// the node cannot run without. A step is one creation, start, stop or destruction of an instance.
 #pragma once
 
 #include <absl/functional/function_ref.h>

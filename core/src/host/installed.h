@@ -16,7 +16,7 @@ inline constexpr char kAddedPluginsFolder[] = "plugins.d";
 // Returns the folder for one ABI and toolchain, so that builds for several releases can be
 // installed side by side.
 inline std::string BuildsFolder(std::uint32_t abi, std::string_view fingerprint) {
-  // Releases must agree on this number, which rules out std::hash.
+  // All releases must compute the same hash, which rules out std::hash.
   std::uint32_t toolchain = 0;
   for (const char c : fingerprint) toolchain = toolchain * 31 + static_cast<unsigned char>(c);
   return "/usr/local/lib/swarmd-plugins/abi-" + base::FormatHex(abi, 8) + "-" +

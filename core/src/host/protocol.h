@@ -8,10 +8,10 @@
 
 namespace swarm::host {
 
-// Call it before the plugin is loaded, because protobuf aborts the process if a name is registered
-// twice.
+// Checks the files' names and access rules. Call it before the plugin is loaded, because protobuf
+// aborts the process if a name is registered twice.
 SWARM_EXPORT Status CheckProtocol(const google::protobuf::FileDescriptorSet& files);
-// Call it after the plugin is loaded.
+// Adds the methods. Call it after the plugin is loaded.
 Status AddProtocol(const google::protobuf::FileDescriptorSet& files);
 
 }  // namespace swarm::host

@@ -130,9 +130,10 @@ class JoinedParts final : public ServerStream {
   std::optional<Payload> request_;
   bool begun_ = false;
   bool ended_ = false;
+  // The total size of the list, if the first part has stated it.
   std::optional<std::uint64_t> announced_;
   std::uint64_t bytes_ = 0;            // the size of the parts so far
-  std::vector<std::string> gathered_;  // used only if no size was announced
+  std::vector<std::string> gathered_;  // used only if the total size is unknown
 };
 
 }  // namespace

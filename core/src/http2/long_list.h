@@ -10,10 +10,11 @@
 
 namespace swarm::http2 {
 
-// Returns whether the call needs ServeLongList. It does not if the client reads parts itself.
+// Returns whether the call needs ServeLongList. That is true of ListTasks, unless the client can
+// read parts itself.
 bool MayBeLongList(Call& call);
 
-// [any] Gives the call to `target`, which lives as long as `mailbox` is open.
+// [any] Passes the call to `target`, which must stay valid while `mailbox` is open.
 void ServeLongList(CallTarget& target, std::shared_ptr<Mailbox> mailbox, std::shared_ptr<Call> call,
                    const Payload& request);
 

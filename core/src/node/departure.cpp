@@ -9,8 +9,8 @@
 namespace swarm::node {
 namespace {
 
-// Spares the folder "volumes". A cluster volume is still mounted there if its plugin or its task
-// did not answer, and its files do not belong to the node.
+// Removes the agent's state, except for the folder "volumes". A cluster volume is still mounted
+// there if its plugin or its task did not answer, and its files do not belong to the node.
 Status RemoveAgentState(FileSystem& files, const std::string& folder) {
   if (!files.Exists(folder + "/volumes")) return files.RemoveAll(folder);
   SWARM_ASSIGN_OR_RETURN(const auto names, files.List(folder));
@@ -80,8 +80,8 @@ Status Departure::Record(const std::string& join_address) {
 }
 
 Status Departure::RemoveTasks() {
-  // If an operator has removed the membership by hand, the tasks still run. The next agent needs
-  // their records to stop them.
+  // If an operator has removed the membership by hand, the tasks still run. Keep their records
+  // then, because the next agent needs them to stop the tasks.
   return HasCluster() ? RemoveAgentState(files_, state_dir_ + "/worker") : Status::Ok();
 }
 

@@ -1,6 +1,6 @@
 // Makes --force-new-cluster and node.force_new_cluster act only once. They are meant for one start,
-// but tend to stay in unit files, and a second run would expel the managers that have joined since.
-// So the state folder records the first run.
+// but tend to stay in systemd unit files. Forcing a new cluster again would remove the managers
+// that have joined since, so a file in the state folder records that it was done.
 #pragma once
 
 #include <string>

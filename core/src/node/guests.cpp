@@ -12,7 +12,8 @@ namespace {
 // Connects a guest to the managers, whatever address the guest dials.
 class GuestNetwork : public Network {
  public:
-  // `who` returns the guest's node ID, or "" before it has an ID.
+  // Sets the source of the caller's identity. `who` returns the guest's node ID, or "" before it
+  // has an ID.
   virtual void Introduce(std::function<std::string()>&& /*who*/) {}
   virtual void Use(std::shared_ptr<const Credentials>) {}
 };

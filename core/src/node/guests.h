@@ -23,8 +23,8 @@ class GuestHost final : public Guests {
   GuestHost(Runtime& runtime, Logger logger, config::FindPlugin find, Network& network,
             rpc::Loopback& loopback, const NodeInfo& host);
 
-  // Sets the managers to which guests connect that start from now on. If null, this node is a
-  // manager and forwards their calls.
+  // Sets the managers that newly started guests connect to. If null, this node is a manager and
+  // forwards their calls.
   void UseManagers(std::shared_ptr<ManagerSource> managers);
 
   Result<std::unique_ptr<Guest>> Start(const GuestOptions& options,

@@ -8,8 +8,8 @@ namespace swarm::node {
 namespace {
 
 constexpr Duration kHandOverPoll = std::chrono::milliseconds(2);
-// The timeouts for the calls that this leader has begun, for the next leader to take over, and for
-// the remaining calls.
+// The timeouts of the three waits: for this leader to answer the calls in progress, for the next
+// leader to take over, and for the remaining calls to end.
 constexpr Duration kAnswersLimit = std::chrono::seconds(5);
 constexpr Duration kTransferLimit = std::chrono::seconds(3);
 constexpr Duration kDrainLimit = std::chrono::seconds(2);

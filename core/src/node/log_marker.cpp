@@ -30,7 +30,8 @@ Status LogMarker::CheckLog() const {
               "instead, remove certificates, raft and state.json from it"};
 }
 
-// A node that has joined anew may still have the marker of its earlier identity.
+// The marker must hold this node's ID. A node that has joined again may still have the marker of
+// its earlier identity.
 bool LogMarker::IsSet() const {
   const auto text = ReadFile(files_, path_);
   return text.ok() && *text == node_id_;

@@ -21,7 +21,7 @@ class LogMarker {
 
   // Returns DataLoss, with advice on how to recover, if this node had a log and has lost it.
   Status CheckLog() const;
-  // Whether RetainLog has something to do.
+  // Returns whether the marker or a log exists, so that RetainLog has something to do.
   bool HasTraces() const;
   // Writes the marker. Does nothing if consensus keeps no log in the state folder.
   Status Set();

@@ -60,7 +60,7 @@ void Node::Life::Act(const MembershipAction& action) {
         logger_.Warn("the next start may create or join a cluster", {{"error", gone.message()}});
       return;
     case MembershipAction::kRestartManager:
-      // Other nodes know the port that this manager has now.
+      // Keep the manager's current port, because the other nodes know it.
       state_.entering->options.mutable_node()->clear_default_port();
       addresses_.Use(state_.entering->options);
       return OnRole({RoleEvent::kRestart});
@@ -75,8 +75,9 @@ void Node::Life::Act(const MembershipAction& action) {
           loop_->After(kSettleTimeout, [this] { OnMembership({MembershipEvent::kTimeout}); });
       return;
     case MembershipAction::kShutDown:
-      // With --join-addr, other failures may be temporary, and the next start keeps the node's
-      // identity. So the node withdraws only in these cases.
+      // A manager that has just joined and never started removes itself from the cluster, but only
+      // if it departs or was refused (FailedPrecondition). Other failures may be temporary, and the
+      // next start with --join-addr keeps the node's identity.
       if (just_joined_ && identity_.role == pb::MANAGER && instances_.empty() && !HasLog() &&
           (state_.departs || action.status.code() == Code::kFailedPrecondition))
         steps_.emplace_back([this](Function<void()> next) { Withdraw(std::move(next)); });
@@ -87,7 +88,7 @@ void Node::Life::Act(const MembershipAction& action) {
 }
 
 void Node::Life::Submit(const RequestPtr& request) {
-  // Outside of a cluster there is no data to keep.
+  // Outside of a cluster there is no data to keep, so forcing a new cluster is a plain init.
   if (request->kind == MembershipRequest::kForceNewCluster && state_.standing == Standing::kOutside)
     request->kind = MembershipRequest::kInit;
   OnMembership({MembershipEvent::kRequest, CheckRequest(*request), request});
@@ -125,8 +126,9 @@ Status Node::Life::CheckRequest(const MembershipRequest& request) const {
   return addresses_.Check(options);
 }
 
-// Runs before the plugins start, because a client that has just started the node, or made it leave,
-// is waiting on a plugin's socket.
+// Finds out from the state folder whether the node is outside of any cluster. Runs before the
+// plugins start, because a client that has just started the node, or made it leave, is waiting on a
+// plugin's socket.
 Status Node::Life::ReadStanding() {
   // If a restore fails, a node that has left must stay outside. So its departure record is kept
   // until the restore succeeds.
@@ -150,8 +152,9 @@ Status Node::Life::WhyOutside() const {
           NotInCluster().message() + (starts_outside_ ? "" : other_cure)};
 }
 
-// A node that starts outside anyway needs no record of its departure. Such a record would make the
-// next start delete a backup that has been restored in the meantime.
+// Deletes the cluster's data. A node that waits for `init` or `join` by default (starts_outside_)
+// keeps no record of its departure. Such a record would make the next start delete a backup that
+// has been restored in the meantime.
 Status Node::Life::ForgetCluster(const std::string& join_address) {
   SWARM_RETURN_IF_ERROR(departure_.Leave(join_address));
   return starts_outside_ ? departure_.Forget() : Status::Ok();
@@ -169,7 +172,8 @@ Status Node::Life::ListenWithoutCertificate() {
 
 void Node::Life::WaitForRequest(const Status& why) {
   const bool locked = state_.standing == Standing::kLocked;
-  // If none of these conditions holds, a locked node exits, and scripts rely on that.
+  // A locked node listens for the unlock key only in these cases. Otherwise it exits, because
+  // existing scripts rely on that.
   if (locked &&
       (membership_.used() || config_.version >= 2 || !config_.node.unlock_key_file.empty())) {
     if (const Status listening = ListenWithoutCertificate(); !listening.ok())
@@ -188,7 +192,7 @@ void Node::Life::WaitForRequest(const Status& why) {
 }
 
 // A manager that is about to leave has itself demoted first. Otherwise the other managers would go
-// on counting it for their majority. StandBy reports the success.
+// on counting it for their majority. If the demotion succeeds, StandBy sends the event kDemoted.
 void Node::Life::Demote() {
   const auto updated = [this](const Result<Payload>& reply) {
     // Retry: the managers are still updating the object of a node that has just joined.

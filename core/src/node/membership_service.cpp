@@ -66,7 +66,8 @@ void MembershipService::Stream(ServerStreamPtr stream) noexcept {
   table_.Stream(std::move(stream));
 }
 
-// A listener passes every call that the rpc table does not know as a stream, even a unary call.
+// Serves a unary call that arrives as a stream. The rpc table does not list the Membership methods,
+// and a listener treats every unlisted method as a stream.
 void MembershipService::ServeStream(const ServerStreamPtr& stream) {
   stream->Read([this, stream](std::optional<Payload> request) {
     if (!request) return stream->Finish({Code::kInvalidArgument, "no request was sent"});

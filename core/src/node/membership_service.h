@@ -31,7 +31,8 @@ class MembershipService final : public CallTarget {
   bool ready() const { return ready_; }
   // Records that the node is stopping, so that its loop takes no more requests.
   void SetStopping() { stopping_ = true; }
-  // [loop] The node calls this before it answers a request to leave.
+  // [loop] Sets the folder of retained logs that the reply to LeaveCluster names. The node calls
+  // this before it answers that request.
   void SetKeptLogs(const std::string& folder) { kept_logs_ = folder; }
 
  private:

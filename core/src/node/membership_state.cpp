@@ -7,7 +7,7 @@ namespace {
 
 Status Refusal(std::string text) { return {Code::kFailedPrecondition, std::move(text)}; }
 
-// Answers the request if it is open, and closes it.
+// Answers the request unless the pointer is null, and resets the pointer.
 void Answer(MembershipStep& step, RequestPtr& open, const Status& status = {}) {
   if (open) step.actions.push_back({MembershipAction::kAnswer, status, std::move(open)});
   open = nullptr;
@@ -92,8 +92,8 @@ void OnRequest(MembershipStep& step, RequestPtr request, const Status& bad_argum
   step.actions.push_back({MembershipAction::kIdentify, {}, std::move(request)});
 }
 
-// After a failed request the client can try again, but a configuration that does not work stops the
-// node.
+// If a client's request led to the failure, the client gets the error and can try again. If the
+// configuration did, the node shuts down, unless it only lacks the unlock key.
 void OnNoCertificate(MembershipStep& step, const MembershipEvent& event) {
   MembershipState& state = step.state;
   if (!state.entering && event.kind != MembershipEvent::kLocked)
@@ -178,8 +178,8 @@ MembershipStep NextMembership(const MembershipState& before, const MembershipEve
     case kRecorded:
       (event.kind == kSession ? state.has_session : state.recorded) = true;
       if (!state.entering || state.restarting || !state.has_session) break;
-      // Until a node is recorded, it has no name and gets no tasks, and an update of its object may
-      // conflict.
+      // Answer only once the managers have written the node's object. Until then the node has no
+      // name and gets no tasks, and an update of its object may conflict.
       if (state.recorded) Answer(step, state.entering);
       if (!state.recorded && !before.has_session)
         step.actions.push_back({MembershipAction::kStartTimer});

@@ -35,10 +35,11 @@ struct MembershipState {
   Stage stage = kStarting;
   Standing standing = Standing::kEntering;
   std::string why = {};  // the reason why the node is outside or locked
-  // The node creates a cluster unasked: its configuration has no `version: 2`.
+  // True if a new node creates a cluster without a request, as it does before configuration version
+  // 2.
   bool creates_cluster_by_default = false;
   std::vector<RequestPtr> deferred = {};  // requests that came while the plugins started
-  RequestPtr entering = nullptr;          // the pending request, unless it is one of the next three
+  RequestPtr entering = nullptr;          // a pending kInit, kJoin, kForceNewCluster or kUnlock
   RequestPtr stepping_down = nullptr;
   RequestPtr leaving = nullptr;
   RequestPtr redirecting = nullptr;  // a kJoin that gives a worker a new manager address
@@ -61,7 +62,7 @@ struct MembershipEvent {
     kWorkerCertificate,
     kManagerCertificate,
     kManagerStarted,
-    kManagerFailed,  // at its first start or a restart, without having joined a consensus group
+    kManagerFailed,  // the manager failed to start or restart before it joined a group
     kSession,
     kRecorded,
     kTimeout,  // the pending request stops waiting for the cluster

@@ -41,8 +41,8 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   const swarmd::v1::NodeOptions& options = request.node();
   if (!request.advertise_address().empty()) texts_[kAdvertise] = request.advertise_address();
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
-  // Before configuration version 3, a node follows a change of its local address instead of waiting
-  // for the old address.
+  // Remember that the data path address belongs to this machine, so that later starts wait until it
+  // is up. Before configuration version 3, a node does not wait, and uses its current address.
   const std::string tunnels = base::HostOf(texts_[DataPathSlot()]);
   if (tunnels != texts_[kLocal])
     texts_[kLocal] = config_.version >= 3 && !IsAbsent(tunnels) ? tunnels : "";

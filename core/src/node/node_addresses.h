@@ -28,15 +28,15 @@ class SWARM_EXPORT NodeAddresses {
 
   // Returns InvalidArgument if this node cannot use the request's addresses.
   Status Check(const swarmd::v1::InitClusterRequest& request) const;
-  // Adopts the addresses that the request names, and keeps the others. Load reverts to the saved
-  // addresses.
+  // Adopts the addresses that the request names, and keeps the others. The change is in memory
+  // until Save is called; Load undoes it.
   void Use(const swarmd::v1::InitClusterRequest& request);
   Status Save() const;
   void Load();
 
   // Returns Unavailable, with advice, if the node needs an interface or address that the machine
-  // lacks. The next three functions return a missing interface's name unresolved, and never fall
-  // back to a wider default.
+  // lacks. In that case advertise, listen and data_path return the interface's name unresolved.
+  // They never fall back to a default such as 0.0.0.0.
   Status CheckPresent(bool manager) const;
   // The result may lack the port. If it is empty, the address has to be detected.
   std::string advertise() const;

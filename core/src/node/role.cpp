@@ -8,7 +8,8 @@ namespace {
 using std::chrono_literals::operator""s;
 using enum RolePhase;
 
-// How long SwarmKit waits for a worker's certificate after the group has removed a manager.
+// How long a manager that the group has removed waits for a worker's certificate. SwarmKit waits
+// equally long.
 constexpr Duration kRolePatience = 16s;
 constexpr Duration kRetryPause = 5s;
 constexpr Duration kLongestRetryPause = 60s;

@@ -21,7 +21,7 @@ enum class RolePhase : unsigned char {
   kStopping,    // the manager is stopping; the certificate decides what follows
   kLeaving,     // the manager is stopping because the group has removed it
   kAwaiting,    // removed from the group; the node waits for a worker's certificate
-  kAsking,      // that certificate did not come, so the node has asked for its role
+  kAsking,      // no certificate came, so the node has requested one for its recorded role
   kRestarting,  // the manager stops, keeps its log, and starts again
 };
 

@@ -41,7 +41,8 @@ void Node::Life::BeginSafeMode() {
   CheckLeaderInSafeMode();
 }
 
-// Without these refusals, callers would be told that this version does not have the method.
+// Registers a refusal for each method of the leader scope. Without a handler, callers would be told
+// that this version does not have the method.
 void Node::Life::RefuseLeaderCalls() {
   const auto refusal = std::make_shared<SafeModeRefusal>(info_.hostname);
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
@@ -71,7 +72,8 @@ void Node::Life::CheckLeaderInSafeMode() {
   managers_->Local()->Call(
       "/docker.swarmkit.v1.Dispatcher/Heartbeat", std::move(options),
       Payload::Of(pb::HeartbeatRequest()), Then([this, check_later](const Result<Payload>& reply) {
-        // A dispatcher answers a heartbeat without a session in one of these two ways.
+        // Only these two codes show that the leader runs a dispatcher: they are its answers to a
+        // heartbeat without a session.
         const Code code = reply.status().code();
         if (code != Code::kNotFound && code != Code::kInvalidArgument) return check_later();
         follows_in_safe_mode_ = logger_.Raise(

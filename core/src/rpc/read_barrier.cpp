@@ -13,7 +13,8 @@ struct ReadBarrier::State {
   void Confirm(Function<void(Status)> done) {
     Status known;
     if (const std::shared_lock lock(mutex); store != nullptr && consensus != nullptr) {
-      // Consensus may know that it leads before the store has caught up with it.
+      // Check the store too: consensus may already lead while the store still lacks committed
+      // entries.
       known = store->CurrentWriter().status();
       if (known.ok() && !LeadsAlone())
         return consensus->ConfirmLeadership(Bind(loop, loop, std::move(done)));
@@ -25,7 +26,7 @@ struct ReadBarrier::State {
     return members.size() == 1 && members.front().self && members.front().leader;
   }
 
-  std::weak_ptr<Loop> loop;  // keeps handlers off the consensus thread
+  std::weak_ptr<Loop> loop;  // runs the handlers, which must stay off the consensus thread
   std::shared_mutex mutex;   // Guards `store` and `consensus`. Use waits for running calls.
   Store* store = nullptr;
   Consensus* consensus = nullptr;

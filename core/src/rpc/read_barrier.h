@@ -21,6 +21,7 @@ class SWARM_EXPORT ReadBarrier {
   // immediately.
   void Use(Store* store, Consensus* consensus);
 
+  // Both return a handler that passes a call to `next` once leadership is confirmed.
   std::shared_ptr<UnaryHandler> Before(std::shared_ptr<UnaryHandler> next);
   std::shared_ptr<StreamHandler> Before(std::shared_ptr<StreamHandler> next);
 

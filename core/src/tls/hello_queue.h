@@ -1,4 +1,4 @@
-// Peers that have sent the first message of a handshake and wait for the answer.
+// Queues the peers that have sent a TLS ClientHello and wait for the answer.
 //
 // After a restart of a manager, thousands of agents may connect at once, and each gives up after a
 // few seconds. If they were served in order of arrival, each would be answered just as it gives up.

@@ -13,7 +13,7 @@ namespace {
 
 constexpr long kSelfSignedSeconds = 10L * 365 * 24 * 3600;
 
-// Empty if `write` fails.
+// Returns the PEM text that `write` puts into a BIO, or "" if `write` fails.
 template <class Write>
 std::string WrittenPem(Write write) {
   const std::unique_ptr<BIO, Freed<BIO_free_all>> memory(BIO_new(BIO_s_mem()));

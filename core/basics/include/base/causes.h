@@ -1,4 +1,4 @@
-// Groups of causes that callers treat alike.
+// Classifies error causes (swarm::Cause) into groups that callers treat alike.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -14,8 +14,9 @@
 namespace swarm::base {
 
 // Items of one kind and of about the same size form a class. Classes get equal shares of the work
-// (start-time fair queueing), and each class is first in, first out. If an item cannot be finished
-// in one turn, push it again. Threading: one user at a time.
+// (start-time fair queueing), and each class is first in, first out. Pop returns a Turn: the next
+// item with its class. Work on the item, report that work with Charge, and push the item again if
+// it is not finished. Threading: one user at a time.
 template <class Item>
 class FairQueue {
  public:
@@ -46,7 +47,7 @@ class FairQueue {
   std::optional<Turn> Pop(const MayGo& may_go) {
     auto next = classes_.end();
     for (auto it = classes_.begin(); it != classes_.end(); ++it) {
-      // A class earns no credit while it has no items.
+      // A class that was empty must not claim the share of work that it did not use.
       it->second.served = std::max(it->second.served, now_);
       if (it->second.items.empty() || !may_go(it->first.least)) continue;
       if (next == classes_.end() || it->second.served < next->second.served) next = it;
@@ -69,6 +70,7 @@ class FairQueue {
   };
 
   std::map<Class, State> classes_;
+  // The virtual time: the work of the class that was popped last, as of that Pop.
   std::uint64_t now_ = 0;
   std::size_t count_ = 0;
 };

@@ -14,16 +14,17 @@ namespace swarm::foreign {
 // Derives the cause of an error that arrived without a cause. The message may quote a user's text,
 // so do not use this for errors of this release.
 Cause CauseOfText(Code code, std::string_view message);
-// Like CauseOfText, but only for the few messages that a user's text cannot imitate. Plugins create
-// these errors without a cause.
+// Like CauseOfText, but only for the few messages that a user's text cannot imitate. It is safe for
+// errors of this release, whose plugins may create these errors without a cause.
 Cause ImpliedCause(Code code, std::string_view message);
 
+// Known wordings in other programs' messages. Says tests a text for one of them.
 enum class Phrase : std::uint8_t {
   kGrpcNotSent,
   kGrpcConnectionLost,
   kGrpcAnswerOfPeer,  // in a call's debug string
   kNetworkUsedByTask,
-  kEngineStopping,  // or the engine's containerd is unavailable
+  kEngineStopping,  // the engine is stopping, or its containerd is unavailable
   kEngineRefusesVersion,
   kEngineAllowsOneNetwork,
   kEngineLacksImage,

@@ -16,8 +16,9 @@ std::vector<pid_t> ThreadsOfTree(pid_t process);
 
 class HangDetector {
  public:
-  // The number of idle calls of Look before a verdict. Calls are counted instead of time, so that a
-  // suspended machine does not make a program look hung.
+  // How many consecutive calls of Look must find no progress before the verdict is kBlocked or
+  // kHung. Calls are counted instead of time, so that a suspended machine does not make a program
+  // look hung.
   static constexpr int kLooks = 6;
 
   enum class Verdict : unsigned char {
@@ -27,6 +28,7 @@ class HangDetector {
     kHung,     // it slept without waking up during kLooks calls
   };
 
+  // Samples the program's threads once. Call it at regular intervals.
   Verdict Look(const std::vector<pid_t>& threads);
 
  private:

@@ -1,7 +1,7 @@
-// How a call of Control.ListTasks is redirected to TaskLists.ListTasksInParts. The caller says in
-// its metadata that it can read a list in parts. If the list is long, the leader answers with
-// ReferralToParts. So a short list takes one call, and managers without this feature answer as
-// usual.
+// Constants and errors that redirect a call of Control.ListTasks to TaskLists.ListTasksInParts. The
+// caller says in its metadata that it can read a list in parts. If the list is long, the leader
+// answers with ReferralToParts. So a short list takes one call, and managers without this feature
+// answer as usual.
 #pragma once
 
 #include <string_view>

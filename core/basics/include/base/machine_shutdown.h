@@ -11,8 +11,9 @@ namespace swarm::base {
 class SWARM_EXPORT MachineShutdown {
  public:
   virtual ~MachineShutdown() = default;
-  // Stops all tasks, starts no new tasks, and tells the managers. `begun` gets the maximum time
-  // until `done` runs. If the agent is stopped in the meantime, the callbacks may never run.
+  // Stops all tasks, starts no new tasks, and tells the managers. If stopping begins, `begun` gets
+  // the longest time that it may take. `done` is called when stopping has finished. If the agent is
+  // stopped in the meantime, the callbacks may never run.
   virtual void StopTasks(Function<void(Duration)> begun, Function<void()> done) noexcept = 0;
 };
 

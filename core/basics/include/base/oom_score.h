@@ -11,12 +11,13 @@
 
 namespace swarm::base {
 
-// Lowers this process's adjustment if it is permitted to, unless an operator has set the
-// adjustment.
+// Lowers this process's oom_score_adj. Does nothing if the value is already set, or if the process
+// lacks the privilege.
 void ProtectFromOomKiller();
 
 // Returns the adjustment for a task that asks for `requested`. If this process could not lower its
-// own adjustment, the task's is raised by the same amount instead, which needs no privilege.
+// own adjustment, the task's adjustment is raised instead, so that the gap between the two is the
+// same. Raising needs no privilege.
 std::int64_t TaskOomScore(std::int64_t requested);
 
 // Gives a child that has just started, and its children so far, the adjustment of a task.

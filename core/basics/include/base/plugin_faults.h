@@ -19,13 +19,13 @@ class FallibleJudge {
   virtual std::string failure() const = 0;
 };
 
-// Optional second interface (dynamic_cast) of a placement filter or ranking that answers on another
-// thread.
+// Optional second interface (dynamic_cast) of a placement filter or ranking that runs on another
+// thread than its caller.
 class AnswersOnThread {
  public:
   virtual ~AnswersOnThread() = default;
-  // Returns how long the calling thread has waited for thread switches. That time is not the
-  // plugin's fault.
+  // Returns how long the calling thread has waited for thread switches. That time must not count
+  // against the plugin's time limit.
   virtual std::chrono::nanoseconds TimeInSwitches() const = 0;
 };
 

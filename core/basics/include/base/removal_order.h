@@ -13,14 +13,16 @@ namespace swarm::base {
 using ServiceDependencies = std::map<std::string, std::vector<std::string>>;
 
 // Returns the services that must stay for now, because a service in `present` depends on them and
-// may need them while it shuts down. At least one service in `present` is not returned.
+// may need them while it shuts down. The result never covers all of `present`, so the removal
+// always makes progress.
 inline std::set<std::string> ServicesStillNeeded(const std::set<std::string>& present,
                                                  const ServiceDependencies& dependencies) {
   std::set<std::string> needed;
   for (const auto& [name, names] : dependencies) {
     if (present.contains(name)) needed.insert(names.begin(), names.end());
   }
-  // Services of different deployments may form a dependency cycle.
+  // Services of different deployments may form a dependency cycle. If every service is needed,
+  // remove them all at once.
   if (std::ranges::includes(needed, present)) needed.clear();
   return needed;
 }

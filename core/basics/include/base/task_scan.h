@@ -35,7 +35,7 @@ class ScanningLogic : public ComponentLogic {
   virtual void BeforeScan(const View& view) = 0;
   virtual void OnScanned(const TaskPtr& task, const View& view) = 0;
   virtual void AfterScan(const View& view) = 0;
-  // Called for each commit after that view.
+  // Called after AfterScan, for each commit that is newer than the scanned view.
   virtual void Follow(const Commit& commit) = 0;
 
  private:

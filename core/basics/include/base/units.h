@@ -8,7 +8,8 @@
 
 namespace swarm::base {
 
-// Released versions read "512MB" in two ways. "512M" and "512MiB" always use powers of 1,024.
+// "512MB" has two meanings, and both must stay for compatibility. "512M" and "512MiB" always use
+// powers of 1,024.
 enum class SizeSyntax {
   kDocker,  // "MB" is 1,048,576 bytes, as in flags, Compose files and log options
   kConfig,  // "MB" is 1,000,000 bytes, as in the node's configuration

@@ -52,7 +52,7 @@ TEST_F(BindTest, ComesHomeToTheLoopAsOftenAsItIsCalled) {
       });
   bound(Status(Code::kNotFound, "one"));
   bound(Status(Code::kNotFound, "two"));
-  EXPECT_TRUE(heard_.empty()) << "not inside the call";
+  EXPECT_TRUE(heard_.empty()) << "the function must not run inside the call";
   simulation_.Settle();
   EXPECT_EQ(heard_, (std::vector<std::string>{"m one", "m two"}));
 }

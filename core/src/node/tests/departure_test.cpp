@@ -1,4 +1,5 @@
-// A node that has left its cluster keeps only a manager's log, whenever the power fails.
+// Tests that leaving a cluster removes its data, except for a manager's log, and survives a power
+// cut.
 #include "node/departure.h"
 
 #include <gtest/gtest.h>
@@ -42,7 +43,7 @@ TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
 
 TEST_F(DepartureTest, SetsTheLogAsideWithItsKey) {
   EXPECT_EQ(departure().KeptLogs(), "");
-  // Leave is repeated by the next start and the next join.
+  // The next start and the next join call Leave again, so it must be idempotent.
   for (int round = 0; round < 3; ++round) {
     ASSERT_EQ(departure().Leave(""), Status::Ok());
     machine_.Crash();
@@ -77,7 +78,7 @@ TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
   ASSERT_EQ(departure().Leave("h"), Status::Ok());
   EXPECT_TRUE(files().Exists("/state/replaced/log-1/certificates/swarm-node.key"));
   machine_.disk().SetCapacity(0);
-  EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "the next start repeats it";
+  EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "a repeated Leave needs no space";
 }
 
 TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfOthersTakeThatRoom) {

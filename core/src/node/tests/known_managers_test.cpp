@@ -50,7 +50,7 @@ TEST_F(KnownManagersTest, AManagerPrefersItself) {
   managers_.SetLocal(local_);
   for (int i = 0; i < 5; ++i) EXPECT_EQ(Session(true), "local");
   EXPECT_EQ(Session(false), "local");
-  EXPECT_EQ(Session(true), "local") << "one failure is nothing";
+  EXPECT_EQ(Session(true), "local") << "one failure does not cause a switch";
   EXPECT_EQ(managers_.OwnAddress(), "10.0.0.1:1");
 }
 
@@ -62,7 +62,7 @@ TEST_F(KnownManagersTest, CutOffFromTheLeaderItTurnsToTheOthersInBetween) {
   EXPECT_EQ(Session(false), "local");
   EXPECT_EQ(Session(false), "local");
   EXPECT_EQ(Session(true), "10.0.0.2:1");
-  EXPECT_EQ(Session(true), "local") << "it may lead again by now";
+  EXPECT_EQ(Session(true), "local") << "the local manager may have a leader again";
 }
 
 TEST_F(KnownManagersTest, AloneItHasOnlyItself) {

@@ -109,7 +109,7 @@ TEST_F(NodeAddressesTest, WhatIsMissingIsNamedAndNotReplacedByADefault) {
   swarmd::v1::InitClusterRequest request;
   request.set_advertise_address("203.0.113.9");
   addresses.Use(request);
-  EXPECT_EQ(addresses.CheckPresent(true), Status::Ok()) << "a NAT may have it";
+  EXPECT_EQ(addresses.CheckPresent(true), Status::Ok()) << "the address may belong to a NAT";
   request.set_advertise_address("nosuch0");
   addresses.Use(request);
   EXPECT_EQ(addresses.data_path(), "nosuch0");
@@ -166,7 +166,7 @@ TEST_F(NodeAddressesTest, AnEditedAddressIsWaitedForLikeTheOneThatItReplaces) {
     EXPECT_THAT(addresses.CheckPresent(false).message(), HasSubstr("remove /state/local-address"));
     advertise("203.0.113.10");
     addresses.Load();
-    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok()) << "forced anew behind a NAT";
+    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok()) << "a newly given address may belong to a NAT";
   }
 }
 

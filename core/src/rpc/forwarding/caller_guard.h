@@ -1,8 +1,8 @@
 // Wraps a plugin of the role proxy/1, which forwards calls to the leader itself.
 //
 // If a forwarded call names no caller, the leader treats it as the forwarding manager's own call,
-// with all the rights of a manager. So the guard tracks the callers of the calls that the plugin
-// holds, and adds the caller to each forwarded call that lacks this information.
+// with all the rights of a manager. So the guard remembers who made each call that the plugin has
+// not answered yet, and adds the caller to each forwarded call that lacks this information.
 #pragma once
 
 #include <memory>

@@ -69,7 +69,8 @@ class ReplyOrLostLeader {
   UnaryReply reply_;
 };
 
-// Each call holds a copy of a ticket, so the ticket's use count gives the number of calls.
+// A counter of calls in progress: each call holds a copy of the pointer, and use_count counts the
+// copies.
 using Ticket = std::shared_ptr<const int>;
 
 // A call on its way to the leader.
@@ -181,8 +182,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   // Retries the call if that is safe and time is left. If this returns false, the caller gets the
   // outcome.
   bool Retry(const LeaderCallPtr& call, const Status& outcome) {
-    // Waiting for the unreachable leader has used up the time of a call without a deadline, so
-    // extend that time.
+    // A call without a deadline has spent its timeout waiting for the unreachable leader, so give
+    // it a new timeout.
     if (call->abandoned.exchange(false) && !call->context->deadline()) {
       const bool led = SomebodyLeads(RouteOf(*call->context));
       call->give_up = clock_.SteadyNow() + (led ? kLeaderPatience : kDeposedPatience);
@@ -487,7 +488,8 @@ void Forwarder::Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> he
   Ticket admitted = state_->Admit();
   if (!admitted) return stream->Finish(ManagerStops(context));
   if (!OnlyReads(context.method())) {
-    // Such a stream may never end, so a stop does not wait for it.
+    // A stream that is not a read may never end. Release its ticket, so that idle() does not wait
+    // for it.
     admitted.reset();
     // Most such streams come from agents and are served here, which needs no bookkeeping.
     if (state_->AnswersHere(context)) return here->Open(std::move(stream));

@@ -10,11 +10,11 @@
 
 namespace swarm::rpc {
 
-// How ready this manager is for the calls that the RouteFinder routes to this manager itself. Calls
-// that it is not ready for wait.
+// How far this manager is ready to answer calls as the leader. A call waits until the manager is
+// ready for it.
 enum class Stage : unsigned char {
-  kHolding,   // its store does not lead yet
-  kStarting,  // its store leads, and the leader's components are starting
+  kHolding,   // its store accepts no writes yet
+  kStarting,  // its store accepts writes, and the leader's components are starting
   kServing,
   kLeaving,  // it is stopping, and hands leadership over
 };

@@ -62,8 +62,9 @@ bool NeverArrived(const Status& outcome) {
          cause != Cause::kConnectionLost;
 }
 
-// The error makes other managers retry at the next leader. Our earlier releases do so when a second
-// hop is refused, and a Docker Engine does so when an error contains "is closing".
+// The error makes other managers retry at the next leader. Its wording matters: our earlier
+// releases retry after the refusal of a second redirect, and a Docker Engine retries if an error
+// contains "is closing".
 Status ManagerStops(const CallContext& call) {
   const Status second_hop = CheckNotForwarded(call.metadata());
   if (second_hop.ok()) return {Code::kUnavailable, kStops};

@@ -16,8 +16,8 @@ namespace swarm::rpc {
 class StreamAttempt final : public ServerStream {
  public:
   // `request` has already been read from `caller`. `retry` is called at most once, if the attempt
-  // fails before its first reply, and returns whether another attempt follows. `kept` is kept alive
-  // as long as this attempt.
+  // fails before its first reply, and returns whether another attempt follows. The attempt holds
+  // `kept` only to keep it alive.
   StreamAttempt(ServerStreamPtr caller, std::optional<Payload> request,
                 Function<bool(const Status&)> retry, std::shared_ptr<const void> kept)
       : caller_(std::move(caller)),

@@ -1,5 +1,5 @@
-// Programs that a plugin starts can be stopped and piped like any other, whichever thread starts
-// them: no signal is blocked or ignored.
+// Tests that programs which a plugin starts have no signal blocked or ignored, whichever thread
+// starts them.
 #include <fcntl.h>
 #include <gtest/gtest.h>
 #include <signal.h>

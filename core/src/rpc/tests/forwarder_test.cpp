@@ -231,7 +231,7 @@ TEST_F(ForwarderTest, ARefusalOfOneWhoNoLongerLeadsIsNotTheAnswer) {
                             Cause::kNotServedNow};
   Elect("m2");
   Call();
-  EXPECT_FALSE(Answered(1s)) << "tries again while m2 is said to lead";
+  EXPECT_FALSE(Answered(1s)) << "the call is retried while the route names m2";
   Elect("m3");
   ASSERT_TRUE(Answered(1s));
   EXPECT_EQ(Answer(), "hello");
@@ -253,8 +253,8 @@ TEST_F(ForwarderTest, AReadIsRepeated) {
   Elect("m2");
   call_.method = kListServices;
   Call();
-  EXPECT_FALSE(Answered(1s)) << "tries again while m2 is said to lead";
-  EXPECT_LT(leaders_["m2"].calls, 10) << "with pauses";
+  EXPECT_FALSE(Answered(1s)) << "the call is retried while the route names m2";
+  EXPECT_LT(leaders_["m2"].calls, 10) << "retries back off";
   Elect("m3");
   ASSERT_TRUE(Answered(1s));
   EXPECT_EQ(Answer(), "hello");
@@ -265,7 +265,7 @@ TEST_F(ForwarderTest, AReadThatALeaderNeverAnswersGoesToTheNext) {
   Elect("m2");
   call_.method = kListServices;
   Call();
-  EXPECT_FALSE(Answered(60s)) << "while it leads, it may answer";
+  EXPECT_FALSE(Answered(60s)) << "m2 may still answer while it leads";
   Elect("m3");
   ASSERT_TRUE(Answered(5s));
   EXPECT_EQ(Answer(), "hello");

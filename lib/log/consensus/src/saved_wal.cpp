@@ -63,12 +63,14 @@ Status SavedWal::Write(const wal::StorageOptions& options, const NodeInfo& node,
   docker::swarmkit::v1::RaftMember self;
   self.set_raft_id(NewMemberId(*runtime_.NewRandom()));
   self.set_node_id(node.node_id);
-  // The member corrects its address in the log when it starts, but only if the log has an address.
+  // Use a placeholder if the address is unknown. The member corrects its address in the log when it
+  // starts, but only if that address is not empty.
   self.set_addr(node.advertise_address.empty() ? "0.0.0.0:0" : node.advertise_address);
   self.mutable_status();
   Membership membership;
   membership.members[self.raft_id()] = self;
-  // The former members are not listed as removed, because that would make them give up their logs.
+  // The only entry in `removed` is the new log's ID. The former members are not listed, because
+  // that would make them discard their logs.
   membership.removed.insert(membership.NextLogId(runtime_.clock().Now()));
 
   SWARM_RETURN_IF_ERROR(wal::CreateStorage(runtime_.files(), options, self.SerializeAsString()));

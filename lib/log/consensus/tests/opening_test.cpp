@@ -44,8 +44,8 @@ TEST_F(OpeningTest, WithoutAFolderAGroupOfOneBegins) {
   EXPECT_TRUE(opened->alone());
 }
 
-// Pinned by SwarmKit: a Docker Engine that exits right after it has joined leaves a log with
-// nothing but its metadata. The group has already admitted it.
+// A Docker Engine that exits right after it has joined leaves a log with nothing but its metadata.
+// The group has already admitted it.
 TEST_F(OpeningTest, AnEmptyLogOfAnEngineThatJoinedWaitsForItsGroup) {
   docker::swarmkit::v1::RaftMember self;
   self.set_raft_id(7);
@@ -62,7 +62,7 @@ TEST_F(OpeningTest, AnEmptyLogOfAnEngineThatJoinedWaitsForItsGroup) {
   options_.join_address = "";
   const Result<OpenedMember> opened = Open();
   ASSERT_TRUE(opened.ok()) << opened.status();
-  EXPECT_THAT(opened->membership.voters, ElementsAre(7U)) << "a first manager that was cut short";
+  EXPECT_THAT(opened->membership.voters, ElementsAre(7U)) << "without a join address, it creates a group";
 }
 
 TEST_F(OpeningTest, AnUnencryptedLogIsRefusedAndNamed) {
@@ -73,7 +73,7 @@ TEST_F(OpeningTest, AnUnencryptedLogIsRefusedAndNamed) {
     EXPECT_EQ(refused.code(), Code::kFailedPrecondition);
     EXPECT_THAT(refused.message(), HasSubstr("the log in " + folder + " was written by"));
     EXPECT_THAT(refused.message(), HasSubstr("start a Docker Engine"));
-    EXPECT_FALSE(wal::StorageExists(disk(), options_.storage)) << "nothing was begun beside it";
+    EXPECT_FALSE(wal::StorageExists(disk(), options_.storage)) << "no new log was created";
     ASSERT_EQ(disk().RemoveAll(folder), Status::Ok());
   }
   EXPECT_TRUE(Open().ok());

@@ -21,7 +21,8 @@ bool Calls(const Response& response, Type type) {
                      [type](const auto& one) { return one.rpc().type() == type; });
 }
 
-// Pending requests must not keep a plugin alive that its owner has released.
+// The error for a request whose plugin was released meanwhile. Pending requests hold only a weak
+// pointer, so that they do not keep the plugin alive.
 Status Gone() { return {Code::kCancelled, "the CSI plugin is no longer needed"}; }
 
 void AskForCalls(const PluginPtr& plugin, ControllerAbilities known,

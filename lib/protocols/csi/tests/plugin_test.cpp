@@ -76,7 +76,7 @@ TEST_F(PluginTest, APluginThatIsNotThereIsUnavailable) {
   EXPECT_EQ(absent.status().code(), Code::kUnavailable) << absent.status();
   EXPECT_THAT(absent.status().message(), HasSubstr(socket()));
   const StorageServer server(storage_, "n1", socket());
-  EXPECT_TRUE(Call(Reach(), wire::ProbeRequest()).ok()) << "once it is there";
+  EXPECT_TRUE(Call(Reach(), wire::ProbeRequest()).ok()) << "the plugin is now listening";
 }
 
 TEST_F(PluginTest, SaysWhatItCanDo) {

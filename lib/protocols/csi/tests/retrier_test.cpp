@@ -51,9 +51,9 @@ TEST_F(RetrierTest, FailuresWaitLongerAndLonger) {
   EXPECT_EQ(begun_.size(), 3U) << "at 0, 200 and 600 ms";
   retrier_->Wake("a");
   sim_.Settle();
-  EXPECT_EQ(begun_.size(), 4U) << "news count at once";
+  EXPECT_EQ(begun_.size(), 4U) << "Wake retries at once";
   sim_.RunFor(250ms);
-  EXPECT_EQ(begun_.size(), 5U) << "and begin the waits anew";
+  EXPECT_EQ(begun_.size(), 5U) << "Wake resets the backoff";
   outcome_ = {};
   sim_.RunFor(1h);
   EXPECT_EQ(begun_.size(), 6U);
@@ -72,7 +72,7 @@ TEST_F(RetrierTest, OnePieceOfWorkAtATimeForEach) {
   EXPECT_EQ(begun_.size(), 2U);
   held_[0]({});
   sim_.Settle();
-  EXPECT_THAT(begun_, ElementsAre("a", "b", "a")) << "once more, for the news";
+  EXPECT_THAT(begun_, ElementsAre("a", "b", "a")) << "a Wake during the work repeats it once";
 }
 
 TEST_F(RetrierTest, ForgetsWhatIsGone) {

@@ -60,7 +60,7 @@ class ConnectedCall final : public RawCall {
     Reply reply;
     reply.context = context_;
     reply.http_status = static_cast<int>(std::strtol(head_.c_str() + 9, nullptr, 10));
-    // An engine sends its short message together with the head.
+    // An engine sends its short error message together with the head, so no further read is needed.
     if (reply.http_status >= 400) return RefusedByEngine(context_, reply.http_status, after_head_);
     if (reply.http_status != 101 && reply.http_status / 100 != 2) return NotHttp();
     return reply;

@@ -7,7 +7,8 @@ namespace swarm::gossip {
 namespace {
 
 constexpr std::size_t kMostPassedOn = 500;
-// Shorter messages may follow a message that does not fit. Try this many, not the whole queue.
+// Take skips a message that does not fit, because a shorter one may follow. It stops after this
+// many skips, so that it does not scan the whole queue.
 constexpr int kMostTried = 16;
 constexpr std::size_t kMostAtOnce = 255;
 

@@ -15,10 +15,10 @@ std::string Wrap(wire::GossipType type, const google::protobuf::MessageLite& mes
 
 struct ContentOptions {
   bool own_only = false;    // include only this member's records
-  std::string also = {};    // and those of this named member, which may have forgotten them
+  std::string also = {};    // with own_only, include this other member's records too
   std::uint64_t after = 0;  // include only records newer than this time
   bool only_attachments = false;
-  bool to_all = false;  // every member of the network is told
+  bool to_all = false;  // the sender sends this to all members, so nobody passes it on
 };
 // Returns the networks' members and then their records, as one or more Gossip messages of the type
 // COMPOUND.

@@ -1,5 +1,6 @@
-// Decides how long the records of a dead member are shown. If only the member's daemon has exited,
-// its tasks keep running, and its machine still refuses or accepts connections.
+// Decides how long the records of a dead member are still shown to the participant's user. If only
+// the member's daemon has exited, its tasks keep running, and its machine still refuses or accepts
+// connections.
 #pragma once
 
 #include <map>

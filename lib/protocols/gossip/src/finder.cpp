@@ -11,7 +11,8 @@ namespace {
 using namespace std::chrono_literals;
 
 constexpr Duration kLostFor = 24h;
-// The longer a member has been away, the less often it is tried.
+// The pause between attempts is a lost member's absence divided by this number, within the two
+// limits below.
 constexpr int kPartOfAbsence = 10;
 constexpr Duration kLostPause = 1s;
 constexpr Duration kLongLostPause = 30s;

@@ -1,4 +1,5 @@
-// Searches for members, at the addresses given to Meet and at the addresses of lost members.
+// Searches for members, at the addresses given to Meet and at the addresses of lost members. A
+// member is lost if it has died without leaving.
 #pragma once
 
 #include <map>

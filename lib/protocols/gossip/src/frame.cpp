@@ -20,7 +20,7 @@ constexpr char kPadded = 0;
 constexpr std::size_t kKeyBytes = 16;
 constexpr std::size_t kTagBytes = 16;
 constexpr std::size_t kOverhead = 1 + sizeof(Nonce) + kTagBytes;
-// Members fill packets of 1400 bytes, and compress text.
+// The limit for a packet after decompression. On the wire, a packet has at most 1400 bytes.
 constexpr std::size_t kLargestPacket = 1u << 18;
 
 using Cipher = std::unique_ptr<EVP_CIPHER_CTX, decltype(&EVP_CIPHER_CTX_free)>;

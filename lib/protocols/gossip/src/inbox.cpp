@@ -130,7 +130,8 @@ void Inbox::OnNetworkEvent(const wire::NetworkEvent& event, std::string_view byt
 
 void Inbox::OnTableEvent(const wire::TableEvent& event, std::string_view bytes, Way way) {
   if (!parts_.tables.Apply(event) || way == Way::kToAll) return;
-  // The others already know what this member learns from its first syncs on a network.
+  // Do not pass on the records from the first syncs on a network, because the other members already
+  // have them.
   if (way == Way::kSync && parts_.sync.IsNewOn(event.network_id())) return;
   parts_.rounds.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
                             Broadcasts::Rank::kPassedOn, std::string(bytes));

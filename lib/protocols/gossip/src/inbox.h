@@ -28,12 +28,13 @@ class Inbox {
     States& states;
     Sync& sync;
     Broadcasts& news;
-    // Gets the stream of another member's Spread. That member waits until the argument is
-    // destroyed.
+    // Called when another member's Participant::Spread has arrived. The argument keeps the stream
+    // open, so that member waits until the argument is destroyed.
     Function<void(Function<void(std::string)>)> on_spread;
   };
   explicit Inbox(Parts parts) : parts_(std::move(parts)) {}
 
+  // OnMessage handles a message from a packet, and OnQuestion a message from a stream.
   void OnMessage(const Endpoint& from, std::string_view message);
   void OnQuestion(const Endpoint& from, std::string_view message,
                   Function<void(std::string)> answer);

@@ -15,7 +15,8 @@ constexpr int kRoundsToConfirm = 3;
 constexpr std::size_t kWitnesses = 3;
 // A member is suspected when it has left a ping unanswered for this long.
 constexpr Duration kSilentBeforeSuspected = std::chrono::seconds(1);
-// One failure is tolerated, because it may come from the very fault that is to be confirmed.
+// A path counts as closed after this many failed connections. One failure is not enough, because
+// the outage that is to be confirmed may have caused it.
 constexpr int kPathCredit = 2;
 constexpr Duration kOpenPathInterval = std::chrono::minutes(1);
 constexpr Duration kFailedPathInterval = std::chrono::seconds(10);
@@ -129,7 +130,7 @@ void MachineProber::EndRound(const std::string& name) {
   const std::string& address = probe.endpoint.address;
   if (++probe.round == 1 && watched_.contains(address)) on_silent_(address, probe.since, false);
   if (probe.confirms && probe.round < kRoundsToConfirm) return BeginRound(name);
-  // Without a witness, this member's own link may be at fault.
+  // Confirm only if a witness agrees. Otherwise this member's own link may be at fault.
   if (probe.witnesses > 0) on_silent_(address, probe.since, true);
   probes_.erase(name);
 }

@@ -35,7 +35,8 @@ class MachineProber {
   void OnSecond();
   // Tries to connect once. `done` gets kSilentMachine if the machine neither accepts nor refuses.
   void Connect(const std::string& name, const Endpoint& to, Function<void(Code)> done);
-  // Probes a machine on behalf of another member, as a witness.
+  // Acts as a witness: tries to connect to a machine for another member, and answers with the
+  // outcome.
   void OnQuestion(const IndirectPing& question, Function<void(std::string)> answer);
 
  private:
@@ -56,7 +57,7 @@ class MachineProber {
   };
 
   void BeginRound(const std::string& name);
-  // Returns what to call with the outcome of one attempt of the present round.
+  // Counts one more attempt of the current round, and returns the callback for its outcome.
   Function<void(bool answers, bool witnessed)> Await(const std::string& name);
   void EndRound(const std::string& name);
 

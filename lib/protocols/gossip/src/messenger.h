@@ -35,7 +35,8 @@ class Messenger {
   // Sends the message over a stream. `done` runs once, later, with the answer if one is awaited.
   void Ask(const Endpoint& to, std::string_view message, bool awaits_answer, Duration at_most,
            Function<void(Result<std::string>)> done);
-  // Works like Ask without an answer. `done` gets OK when the other member has taken the message.
+  // Sends a wire::Gossip over a stream, and expects no answer. `done` gets OK when the other member
+  // has taken the message.
   void Tell(const Endpoint& to, std::string_view gossip, Function<void(Status)> done);
 
  private:

@@ -1,5 +1,5 @@
-// The part of msgpack, in its old form, that members of a gossip cluster speak: structs are maps by
-// field name, text and bytes are one "raw" type.
+// The subset of msgpack that gossip members use. It follows the old specification, in which text
+// and bytes share the type "raw". A struct is a map whose keys are the field names.
 #pragma once
 
 #include <cstddef>
@@ -24,7 +24,7 @@ class Packer {
   std::string& out_;
 };
 
-// Reads from untrusted bytes, which must outlive it. After the first error, every call fails.
+// Reads from untrusted bytes, which must outlive it. Stop reading after the first error.
 class Unpacker {
  public:
   explicit Unpacker(std::string_view bytes) : rest_(bytes) {}

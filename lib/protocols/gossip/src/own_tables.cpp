@@ -13,7 +13,7 @@ using namespace std::chrono_literals;
 constexpr Duration kDeletedKept = 30min;
 constexpr std::int32_t kDeletedSeconds = kDeletedKept / 1s;
 constexpr Duration kLeftKept = kDeletedKept + 25s;
-// The time after the start within which all entries must be written again.
+// After a restart, old entries that are not written again (claimed) within this time are deleted.
 constexpr Duration kClaimLimit = 15s;
 
 }  // namespace
@@ -135,6 +135,7 @@ void Tables::EndRestore() {
   }
 }
 
+// Handles another member's report about this member's attachment, and refutes it if it is wrong.
 void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
   ++changes_;
   const bool joined = event.type() == wire::BEGIN;
@@ -155,6 +156,8 @@ void Tables::CorrectAttachment(const wire::NetworkEvent& event) {
   if (own.until <= clock_.SteadyNow()) AnnounceAttachment(event.network_id(), own, false);
 }
 
+// Handles another member's report about one of this member's records, and refutes it if it is
+// wrong.
 void Tables::CorrectRecord(Network& network, const wire::TableEvent& event) {
   ++changes_;
   const bool deleted = event.type() == wire::DELETE;

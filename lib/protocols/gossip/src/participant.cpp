@@ -39,7 +39,8 @@ constexpr Duration kClean = 5s;
 constexpr Duration kExchange = 30s;
 constexpr Duration kCompare = 10s;
 constexpr Duration kByStreamLimit = 10s;
-// The timeouts of the two steps of leaving.
+// Leaving sends two messages: NetworkDB's leave event, then memberlist's dead message. These are
+// the timeouts for sending them.
 constexpr Duration kLeaveLimit = 2s;
 constexpr Duration kDeadLimit = 1s;
 constexpr Duration kLeavePoll = 50ms;
@@ -378,7 +379,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   Finder finder_;
   Inbox inbox_;
   bool left_ = false;
-  // The streams of other members' Spread.
+  // The open streams of members that wait in Spread, by the id that ConfirmSpread takes.
   std::map<std::uint64_t, Function<void(std::string)>> unconfirmed_;
   std::uint64_t last_spread_ = 0;
   std::vector<Function<void()>> later_;

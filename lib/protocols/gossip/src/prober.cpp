@@ -116,7 +116,8 @@ void Prober::OnAck(std::uint32_t number) {
     return;
   }
   roster_.AddSlowness(-1);
-  // A later answer may have come by way of a helper.
+  // Only a quick ack proves that packets get through directly. A later ack may have been relayed by
+  // a helper.
   if (clock_.SteadyNow() - probe_.begun < kAckLimit) on_answer_(probe_.endpoint.address, true);
   Arm(kCycle, &Prober::Next);
 }

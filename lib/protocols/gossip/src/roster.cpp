@@ -16,7 +16,8 @@ constexpr std::size_t kLongestName = 256;
 constexpr std::size_t kLongestMeta = 512;
 constexpr std::size_t kVersions = 6;
 constexpr int kSlowest = 7;
-// For this long, a death is announced, also to the dead member in case it is alive.
+// How long a dead member stays in the list. Meanwhile it still gets news, so that it can refute its
+// death.
 constexpr Duration kAnnounceDeathFor = 30s;
 
 bool IsSound(const Member& member) {
@@ -158,7 +159,7 @@ void Roster::Alive(Member member) {
     return;
   }
   known->since = clock_.SteadyNow();
-  // If two names share an address, one of them is out of date and will not answer.
+  // If two names share an address, one of them is out of date. Probe both next, to find out which.
   const bool alone = ++alive_at_[known->endpoint] == 1;
   for (const auto& other : others_) {
     if (alone) break;
@@ -223,7 +224,7 @@ void Roster::Dead(const Accusation& accusation) {
 }
 
 void Roster::End(Known& known, std::uint32_t incarnation, MemberState state) {
-  // The caller may be the suspicion itself.
+  // Keep the suspicion alive until this returns, because its timer may be the caller.
   const auto suspicion = std::exchange(known.suspicion, nullptr);
   if (--alive_at_[known.endpoint] == 0) alive_at_.erase(known.endpoint);
   Become(known, state);
@@ -241,7 +242,8 @@ bool Roster::IsReplaced(const Known& known) const {
 
 void Roster::DoesNotAnswer(const std::string& name, std::uint32_t incarnation) {
   Known* known = Get(name);
-  // Another member answers at this member's address, so no suspicion is needed.
+  // If another member has taken over the probed member's address, skip the suspicion: the probed
+  // member is gone.
   if (known != nullptr && known->alive() && IsReplaced(*known)) {
     return End(*known, known->member.incarnation, MemberState::kLeft);
   }

@@ -1,5 +1,5 @@
-// Sends news to a few random members, round after round. The receivers do the same, so the news
-// soon reaches every member.
+// Sends queued broadcasts (news) to a few random members, round after round. The receivers do the
+// same, so the news soon reaches every member.
 #pragma once
 
 #include <map>

@@ -15,7 +15,8 @@ void SocketStream::Limit(Duration at_most) {
   limit_.expires_after(at_most);
   limit_.async_wait([self = shared_from_this()](error_code error) {
     if (error) return;
-    // On a busy machine, this timeout may run before the handler of a connect that has finished.
+    // Poll the socket: on a busy machine, this timeout may run before the handler of a connect that
+    // has finished.
     pollfd answer{self->socket_.native_handle(), POLLOUT, 0};
     const bool silent = self->connecting_ && poll(&answer, 1, 0) == 0;
     self->End(Status(silent ? kSilentMachine : Code::kDeadlineExceeded, "it does not answer"));
@@ -49,8 +50,8 @@ void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpo
   if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
   if (error) return Fail("no socket", error);
   base::LimitTcpSegments(socket_.native_handle(), to.data());
-  // A request that was queued may have too little time left to prove that the machine is
-  // unreachable.
+  // A timeout proves that the machine is unreachable only if the attempt had enough time. A request
+  // that was queued may have little time left.
   connecting_ = at_most >= std::chrono::milliseconds(500);
   socket_.async_connect(to, [self = shared_from_this(), frame = std::move(frame),
                              awaits_answer](error_code refused) mutable {

@@ -1,4 +1,4 @@
-// One stream between two members: a frame one way, and perhaps one back.
+// One stream between two members: it carries one request frame, and at most one answer.
 #pragma once
 
 #include <array>
@@ -15,7 +15,7 @@ namespace swarm::gossip {
 namespace asio = boost::asio;
 using boost::system::error_code;
 
-// Threading: that of `io`. The object stays alive until it has reported its result.
+// Threading: the thread that runs `io`. The object stays alive until it has reported its result.
 class SocketStream final : public std::enable_shared_from_this<SocketStream> {
  public:
   // Runs once, with a frame or an error.

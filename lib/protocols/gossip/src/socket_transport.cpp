@@ -21,10 +21,11 @@ using asio::ip::udp;
 
 constexpr Duration kStreamLimit = 10s;
 constexpr std::size_t kMostIncoming = 256;
-// The limit for incoming streams whose frame has not arrived. Beyond it, a new stream replaces one.
+// The limit for incoming streams whose frame has not arrived. At the limit, a new stream replaces
+// one of them.
 constexpr std::size_t kMostUnread = 128;
 constexpr std::size_t kMostIncomingOfOne = 16;  // from one address
-constexpr std::size_t kMostOutgoing = 64;       // at once; the others wait
+constexpr std::size_t kMostOutgoing = 64;       // concurrent streams; further requests wait
 constexpr int kMostPackets = 1024;              // packets queued for the participant
 constexpr int kReceiveBuffer = 2 << 20;
 
@@ -137,7 +138,7 @@ Status Sockets::Open(const Endpoint& listen) {
                            : "; check that an interface has that address";
     return {Code::kUnavailable, "cannot listen on " + where + ": " + error.message() + hint};
   }
-  error_code ignored;  // the system may allow less
+  error_code ignored;  // the system may allow only a smaller buffer
   packets_.set_option(asio::socket_base::receive_buffer_size(kReceiveBuffer), ignored);
   return Status::Ok();
 }

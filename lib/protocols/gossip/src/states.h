@@ -21,8 +21,8 @@ enum class Extent : std::uint8_t {
 // Threading: [loop].
 class States {
  public:
-  // `apply` gets each member's attachment to a network. `met` gets the name of each member that now
-  // knows this member.
+  // `apply` gets each member's attachment to a network. `met` gets the other side's name after each
+  // exchange, which has made this member known there.
   States(Messenger& messenger, Roster& roster, DeadMembers& dead, const Tables& tables,
          Function<void(const wire::NetworkEvent&)> apply, Function<void(const std::string&)> met)
       : messenger_(messenger),

@@ -8,8 +8,8 @@
 namespace swarm::gossip {
 namespace {
 
-constexpr std::size_t kEnough = 2;  // confirmations
-constexpr std::size_t kFewest = 4;  // members, before others are asked to confirm
+constexpr std::size_t kEnough = 2;  // with this many, the time is shortest
+constexpr std::size_t kFewest = 4;  // smaller clusters use no confirmations
 
 }  // namespace
 

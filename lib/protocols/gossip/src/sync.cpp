@@ -8,14 +8,15 @@ namespace {
 
 using namespace std::chrono_literals;
 
-// The limit exists because each Docker Engine sends its whole tables when asked.
+// How many Docker Engines are asked for their records after an attach. Each engine sends its whole
+// tables, so asking all of them would be costly.
 constexpr int kMostEnginesAsked = 16;
 constexpr Duration kNew = 60s;
 constexpr Duration kAnswerLimit = 10s;
 constexpr int kMostAsked = 3;
 constexpr Duration kShortestPause = 1s;
 constexpr Duration kLongestPause = 15s;
-constexpr int kMostAnswers = 8;  // at once
+constexpr int kMostAnswers = 8;
 // Only every third comparison includes Docker Engines, because they send their whole tables.
 constexpr int kEnginesEach = 3;
 
@@ -81,7 +82,8 @@ void Sync::OnReturned(const std::string& member) {
 }
 
 void Sync::OnRevived() {
-  // Docker Engines forget a dead member's records, whereas swarmd members only hide them.
+  // Send this member's records to the Docker Engines again. They forget a dead member's records,
+  // whereas swarmd members only hide them.
   for (const auto& known : parts_.roster.others()) {
     const std::string& name = known->member.name;
     if (known->alive() && !IsOwnKind(name)) OnReturned(name);

@@ -42,8 +42,9 @@ class Sync {
   // This member has attached to a network that other members are already on.
   void OnAttach(const std::string& network);
   void OnDetach(const std::string& network);
-  // While this is true, this member asks the others for their records. Later, newcomers do the
-  // asking.
+  // Returns whether this member attached to the network within the last minute. During that time it
+  // requests the records of each member that it finds there. Afterwards, members that join later
+  // start the exchange.
   bool IsNewOn(const std::string& network) const;
   // Another member turns out to be on a network.
   void OnJoined(const std::string& member, const std::string& network);
@@ -53,11 +54,11 @@ class Sync {
   void OnReturned(const std::string& member);
   void OnRevived();
   void OnGone(const std::string& member);
-  // Is called after the message's records have been applied.
+  // Called after the message's records have been applied.
   void OnBulkSync(const wire::BulkSync& message, const Endpoint& from);
 
   void Spread(const std::string& network, Duration at_most, Function<void()> done);
-  // Compares each network with one member.
+  // Compares the records of each network with those of one random member.
   void Compare();
   // Retries the work that has failed.
   void Retry();
@@ -115,7 +116,8 @@ class Sync {
   std::map<std::string, Contact> contacts_;
   std::list<Spreading> spreading_;
   std::deque<Answer> answers_;
-  // Caches the messages for the last member, because the next member usually gets the same.
+  // Caches the messages that were sent last, because the next member usually gets the same
+  // messages.
   struct Told {
     std::string network;
     std::uint64_t after = 0;

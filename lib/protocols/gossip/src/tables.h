@@ -1,8 +1,9 @@
 // The members of each network, and the tables of this member's networks. The class does no I/O:
 // events from other members come in, and changes go out through Output.
 //
-// A record is shown while its owner is on the network and present. A hidden record is kept for a
-// while, so that it reappears when its owner does.
+// A record is shown (passed to Output::OnShown) while its owner is on the network and present. A
+// member is present while it is alive, and after its death for as long as DeadMembers decides. A
+// hidden record is kept for a while, so that it reappears when its owner does.
 #pragma once
 
 #include <cstdint>
@@ -135,7 +136,7 @@ class Tables {
   std::set<std::string> present_;
   LamportClock network_clock_;
   LamportClock table_clock_;
-  std::size_t bytes_ = 0;  // the size of other members' records
+  std::size_t bytes_ = 0;  // the size of all records
   std::size_t attachments_ = 0;
   std::uint64_t changes_ = 0;
   bool restored_ = false;

@@ -58,8 +58,8 @@ TEST(FrameTest, CompressedMessagesOfAnEngineAreExpanded) {
   EXPECT_TRUE(expanded->starts_with(FromHex(
       "0703003200320032080801122d080110041a0c33666330323864366462633822196e677939623878656b71783965"
       "7035356d35397a6932306c39")));
-  EXPECT_FALSE(Expand(buffer, 157)) << "a limit";
-  EXPECT_FALSE(Expand(buffer.substr(0, buffer.size() - 3), 1000)) << "cut short";
+  EXPECT_FALSE(Expand(buffer, 157)) << "the result exceeds the limit";
+  EXPECT_FALSE(Expand(buffer.substr(0, buffer.size() - 3), 1000)) << "the input is truncated";
 }
 
 TEST(LzwTest, DamageIsNoticed) {
@@ -155,7 +155,7 @@ TEST(PushPullTest, SignedNumbersAreRead) {
   std::uint64_t c = 0;
   EXPECT_FALSE(in.Struct([&](std::string_view name) {
     return in.Number(name == "a" ? &a : name == "b" ? &b : &c);
-  })) << "negative";
+  })) << "a negative number is refused";
   EXPECT_EQ(a, 7946u);
   EXPECT_EQ(b, 256u);
 }

@@ -76,7 +76,7 @@ TEST_P(SilentMachineTest, RecordsStayUntilTheMachineIsSilentOrItsTasksAreGivenUp
   cluster_[3].Stop();
   cluster_.Start(3);
   take_part(3);
-  EXPECT_TRUE(later_has_record(3)) << "the others tell a new member of it";
+  EXPECT_TRUE(later_has_record(3)) << "a restarted member gets the record from the others";
   cluster_[3]->KeepWhileMachinesAnswer({Address(4)});
   EXPECT_FALSE(later_has_record(3));
   CutOff(4);

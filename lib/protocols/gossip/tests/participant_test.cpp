@@ -119,7 +119,8 @@ TEST(ParticipantTest, WhatIsNotWrittenAgainAfterARestartIsDeleted) {
 }
 
 TEST(ParticipantTest, AfterARestoreTheRestIsDeletedAtOnce) {
-  // End the restore both before and after the member has received its old state from the others.
+  // Call EndRestore once before and once after the member has received its old state from the
+  // others.
   for (const Duration restore : {0s, 3s}) {
     SimulatedCluster cluster(5, 4);
     Populate(cluster);

@@ -160,7 +160,7 @@ TEST_F(HttpServerTest, BeyondTheLimitTheOldestIdleClientGoesAndAStreamStays) {
 
 TEST_F(HttpServerTest, ALimitOfTimeReplacesALongerAndAShorterOne) {
   using std::chrono::milliseconds;
-  // Returns how long the server has kept a client that says `text`.
+  // Returns how long the server keeps the connection of a client that sends `text`.
   const auto kept = [this](milliseconds idle, milliseconds request, const std::string& text) {
     Server server{
         *runtime_,

@@ -51,7 +51,7 @@ Status ErrorOf(int status, bool anonymous = false, const std::string& reason = "
       return {Code::kResourceExhausted, "it limits the rate of requests" + reason};
     default:
       // The registry works and refuses this request, as Harbor does with 412 for a blocked image.
-      // Only a timeout may pass by itself.
+      // Of the remaining 4xx statuses, only 408 (timeout) is temporary.
       return {status < 500 && status != 408 ? Code::kFailedPrecondition : Code::kUnavailable,
               "the registry answered with HTTP status " + std::to_string(status) + reason};
   }
@@ -115,6 +115,7 @@ class SinkReceiver final : public http::Receiver {
 
 }  // namespace
 
+// The state of one operation, which may try several hosts, and several logins at each host.
 struct Client::Question {
   Reference image;
   Login login;
@@ -390,7 +391,8 @@ void Client::Authenticate(const QuestionPtr& question, const http::Reply& refusa
 }
 
 void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
-  // Another server must not choose where the registry's login is sent.
+  // After a redirect, ask without a login: another server must not choose where the registry's
+  // login is sent.
   http::Request request = TokenRequest(
       challenge, question->elsewhere.empty() ? question->shown : Login(), question->repository);
   const auto origin = OriginOf(request.url);
@@ -404,8 +406,9 @@ void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
                              "its login server " + origin->host +
                                  " has no TLS; add it to plain_http if that is intended"});
   }
-  // Use the registry's certificate, not the token server's. Otherwise any registry could name that
-  // server and get its token.
+  // Present the client certificate that is configured for the registry, not the one for the token
+  // server. Otherwise any registry could name that server and get a token that was issued for that
+  // certificate.
   request.certificate = CertificateFor(options_, question->host);
   Follow(nullptr, request, question->elsewhere.empty() ? ServerNameOf(request.url) : "", 0,
          [this, question](const Result<http::Reply>& reply) { OnToken(question, reply); });
@@ -427,12 +430,13 @@ void Client::OnToken(const QuestionPtr& question, const Result<http::Reply>& rep
   Ask(question);
 }
 
-// With a login from the caller, that login is tried first and then the node's. Without, the node's
-// login is tried first and then anonymous access.
+// Handles a failed attempt: tries the next login, or else the next host. If the caller gave a
+// login, the order is that login, then the node's. Otherwise it is the node's login, then anonymous
+// access.
 void Client::GiveUp(const QuestionPtr& question, const Status& why) {
   const bool denied = why.code() == Code::kUnauthenticated || why.code() == Code::kPermissionDenied;
   if (denied) tokens_.erase(question->token_key());
-  // Some registries hide what a login may not see.
+  // NotFound counts as a refusal, because some registries hide the images that a login may not see.
   const bool refused = denied || why.code() == Code::kNotFound;
   Status all = question->of_node && refused ? why.WithContext("with this node's login") : why;
   const bool try_node =

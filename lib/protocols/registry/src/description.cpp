@@ -20,7 +20,7 @@ std::string StringOf(const json& object, const char* key) {
   return value.is_string() ? value.get<std::string>() : std::string();
 }
 
-// An entry of an index and a configuration have the same keys for this.
+// `object` is the platform of an index entry, or an image's configuration. Both have the same keys.
 void AddPlatform(const json& object, Description* out) {
   Platform platform{StringOf(object, "os"), StringOf(object, "architecture"),
                     StringOf(object, "variant")};
@@ -32,7 +32,8 @@ void AddPlatform(const json& object, Description* out) {
 
 void Client::Describe(Reference image, Login login, Function<void(Result<Description>)> done) {
   if (!image.digest.empty()) return DescribeDigest(image, login, std::move(done));
-  // The digest alone is a useful result: a rate-limiting registry refuses only the manifest.
+  // If the manifest cannot be fetched, return only the digest. A rate-limiting registry still
+  // resolves tags.
   auto describe = [this, image, login, done = std::move(done)](const Result<Pinned>& tag) mutable {
     if (!tag.ok()) return done(tag.status());
     image.digest = tag->digest;

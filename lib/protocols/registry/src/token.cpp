@@ -83,7 +83,7 @@ Result<TokenAnswer> ReadToken(const http::Reply& reply) {
   if (reply.status != 200) {
     Code code =
         reply.status < 500 && reply.status != 408 ? Code::kFailedPrecondition : Code::kUnavailable;
-    // OAuth 2 refuses a refresh token that has expired in this way (RFC 6749, section 5.2).
+    // OAuth 2 answers an expired refresh token with 400 (RFC 6749, section 5.2).
     if (reply.status == 400) code = Code::kUnauthenticated;
     if (reply.status == 429) code = Code::kResourceExhausted;
     return Status(code, "its login server answered with HTTP status " +

@@ -122,7 +122,7 @@ TEST_F(ClientTest, FetchesATokenAndUsesItUntilItExpires) {
   EXPECT_EQ(script_.Header(3, "Authorization"), "Bearer t1");
   script_.replies = {Found()};
   ASSERT_TRUE(Ask("h.example/app").ok());
-  EXPECT_EQ(script_.Header(4, "Authorization"), "") << "it is another one's";
+  EXPECT_EQ(script_.Header(4, "Authorization"), "") << "the token belongs to another login";
   sim_.RunFor(std::chrono::minutes(10));
   script_.replies = {Wants(challenge), kToken, Found()};
   ASSERT_TRUE(Ask("h.example/app", login).ok());

@@ -66,7 +66,7 @@ TEST_F(HttpsTest, FindsWhatATagMeans) {
   server.Push("team/app:v1", "two");
   EXPECT_EQ(Ask(server, "team/app:v1", {}, *first)->digest, DigestOf("two"));
   EXPECT_EQ(Ask(server, "team/app:v2").status().code(), Code::kNotFound);
-  EXPECT_EQ(server.requests().size(), 5U) << "only the headers, except for the reason of a refusal";
+  EXPECT_EQ(server.requests().size(), 5U) << "four HEADs, and one GET for the reason of the 404";
 }
 
 TEST_F(HttpsTest, ReportsThePlatformsOfAnIndexOrOfASingleImage) {

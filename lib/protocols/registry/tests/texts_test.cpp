@@ -64,13 +64,13 @@ TEST(Reference, WhatWouldChangeTheUrlIsRefused) {
 }
 
 // Stored services have the names that released managers accepted, so this grammar must not change.
-// The groups below compare it with the released parsers of the managers, the executor docker and
-// this library.
+// Earlier releases had three parsers: in the managers, in the executor docker and in this library.
+// The groups below compare the grammar with them.
 TEST(Reference, KeepsTheReleasedSpellings) {
   const std::string sha512 = "sha512:" + std::string(128, 'b');
   const std::string longest(255, 'z');
   const std::pair<std::string, std::string> accepted[] = {
-      // All three parsers accepted these. An engine is asked for the name and the tag on the right.
+      // All three parsers accepted these. The second text is the name and the tag that are pulled.
       {"busybox", "busybox latest"},
       {"busybox:latest", "busybox latest"},
       {"library/busybox", "busybox latest"},

@@ -17,8 +17,8 @@ using Json = nlohmann::json;
 
 constexpr const char* kCapability = "secretprovider";
 constexpr std::size_t kLargestValue = 511'999;  // as for secrets that are stored
-// The timeout is short, because tasks wait for their secrets, and so do the rest of their node's
-// first assignments.
+// The timeout is short, because tasks wait for their secrets, and a node's first set of assignments
+// waits for all of its secrets.
 constexpr Duration kPatience = std::chrono::seconds(5);
 
 http::Request To(const std::string& socket, const std::string& method, const Json& body) {

@@ -19,7 +19,7 @@ struct RestoreRecord {
   std::uint64_t index = 0;  // an object of a higher version was written after the restore
 };
 
-// Nothing if the cluster was never restored.
+// Returns nothing if the cluster was never restored.
 inline std::optional<RestoreRecord> LastRestore(const Reader& reader) {
   const auto record = reader.Get<pb::Resource>(kRestoreId);
   if (!record) return std::nullopt;

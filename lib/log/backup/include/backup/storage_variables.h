@@ -1,11 +1,12 @@
-// The environment variables that swarmctl reads, and that the leader passes to restic.
+// The environment variables with credentials for backup storage, which swarmctl reads, and which
+// the leader passes to restic.
 #pragma once
 
 #include <string_view>
 
 namespace swarm::backup {
 
-// Credentials with such a token expire.
+// If this variable is set, the credentials are temporary and will expire.
 inline constexpr const char* kSessionToken = "AWS_SESSION_TOKEN";
 
 inline constexpr std::string_view kStorageVariables[] = {

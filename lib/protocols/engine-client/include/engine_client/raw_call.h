@@ -1,6 +1,6 @@
-// A call to an engine whose caller gets the connection. It serves exec, where bytes go both ways
-// after the response headers, and responses that consist only of headers. It has no thread and
-// never blocks. The caller calls again when `socket()` is ready.
+// A call to a Docker Engine that gives the caller direct use of the connection. It serves exec,
+// where bytes go both ways after the response headers, and responses that consist only of headers.
+// It has no thread and never blocks. The caller calls again when `socket()` is ready.
 #pragma once
 
 #include <cstddef>

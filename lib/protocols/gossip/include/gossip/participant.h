@@ -17,7 +17,8 @@
 
 namespace swarm::gossip {
 
-// An entry of a table. Only its owner changes it; the value is opaque here.
+// An entry of a table. A record is "shown" from OnRecord until OnRecordGone. Only its owner changes
+// it; the value is opaque here.
 struct Record {
   std::string network;  // the cluster's id of the network
   std::string table;    // "endpoint_table", "overlay_peer_table"
@@ -56,11 +57,12 @@ class ParticipantEvents {
   // stream, which means that packets between the two members are lost.
   virtual void OnAnswer(const std::string& /*address*/, bool /*by_packet*/) {}
   // The machine of a suspect member has been unreachable since `since`, or longer. If `confirmed`
-  // is false, the address is one of Participant::Meet, and this member has tried only once.
+  // is false, this member has tried to connect only once. Such early reports are made only for the
+  // addresses given to Participant::Meet.
   virtual void OnSilentMachine(const std::string& /*address*/, SteadyTime /*since*/,
                                bool /*confirmed*/) {}
-  // The preceding events came from another member's Spread. If this returns true, that member waits
-  // until Participant::ConfirmSpread is called with `id`.
+  // The preceding events came from another member's call of Participant::Spread. If this returns
+  // true, that member waits until Participant::ConfirmSpread is called with `id`.
   virtual bool OnSpread(std::uint64_t /*id*/) { return false; }
 };
 
@@ -101,7 +103,7 @@ class Participant {
   // From now on, a dead swarmd member's records are shown while its machine answers, unless its
   // address is in `given_up`.
   virtual void KeepWhileMachinesAnswer(std::vector<std::string> given_up) = 0;
-  // Records that this dead member's machine has answered other than on the gossip port.
+  // Records that this dead member's machine is up, because it has answered on some other port.
   virtual void NoteAnswer(const std::string& member) = 0;
   // Adds the members known before a restart. They are searched for, and count as dead until they
   // answer.
@@ -117,7 +119,7 @@ class Participant {
   virtual void Remove(const std::string& network, std::string_view table,
                       const std::string& key) = 0;
   // Sends the latest changes of a network to all its members directly. `done` runs when all have
-  // taken them (see OnSpread), or after `at_most`.
+  // confirmed them (see OnSpread), or after `at_most`.
   virtual void Spread(const std::string& network, Duration at_most, Function<void()> done) = 0;
   virtual void ConfirmSpread(std::uint64_t id) = 0;
   // Declares that all networks and records that survive a restart have been attached and written

@@ -26,8 +26,8 @@ struct Member {
   friend bool operator==(const Member&, const Member&) = default;
 };
 
-// States that a node is on a network. The bytes are kept as received, because only the node itself
-// may change them.
+// An entry which says that a node has joined or left a network. The bytes are kept as received,
+// because only the node itself may change them.
 struct Attachment {
   std::string node_name;
   std::string bytes;

@@ -29,8 +29,8 @@ class Transport {
  public:
   struct Handlers {
     Function<void(const Endpoint& from, std::string packet)> packet;
-    // A whole encrypted frame came over a stream. `answer` may be called once or not at all; the
-    // stream ends with it.
+    // A whole encrypted frame came over a stream. `answer` may be called at most once. The stream
+    // ends when `answer` is destroyed.
     Function<void(const Endpoint& from, std::string frame, Function<void(std::string)> answer)>
         frame;
   };

@@ -41,10 +41,10 @@ struct Response {
 };
 
 // Sets `target`, `path` and `query` from a text like "/log?module=raft". Returns false if the text
-// is no target of a request.
+// is not a valid request target.
 bool ReadTarget(std::string_view target, ServerRequest* out);
 
-// Whether only this machine reaches the address: "127.0.0.1:80", "localhost:80", "[::1]".
+// Returns whether the address is a loopback address: "127.0.0.1:80", "localhost:80", "[::1]".
 //
 // A server that trusts all local clients must also check the Host header with this function. A web
 // page can make its own domain resolve to this machine, but cannot call itself localhost.

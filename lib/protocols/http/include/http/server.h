@@ -64,12 +64,12 @@ struct Route {
 };
 
 struct Limits {
-  // At this number, a new client replaces the oldest connection of the host that has the most.
-  // Clients of streamed responses do not count, so stream only to clients that you have
-  // authenticated.
+  // The maximum number of clients. At the limit, a new client replaces the oldest connection of the
+  // host with the most connections. Clients of streamed responses do not count, so stream only to
+  // clients that you have authenticated.
   std::size_t clients = 256;
-  // Whether a client stops counting as soon as the head of its request has come. This is for
-  // servers that only trusted clients can reach.
+  // Whether a client stops counting towards `clients` as soon as the head of its request has
+  // arrived. This is for servers that only trusted clients can reach.
   bool count_only_idle_clients = false;
   // Beyond this number of streamed responses, clients get the status 503.
   std::size_t streams = 256;

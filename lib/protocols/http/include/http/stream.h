@@ -56,13 +56,13 @@ class IoThread {
   [[nodiscard]] virtual std::unique_ptr<Timer> After(Duration delay, Function<void()> fn) = 0;
 };
 
-// A connection on which the head of a request has come.
+// A connection that the server hands to Route::take_over, after it has read the head of a request.
 struct HandOver {
   IoThread& io;
   std::shared_ptr<Stream> client;
   MessageHead head;
   std::string rest;  // what the client has sent after the head
-  // The server's way to write errors: see ServerOptions.
+  // Builds error responses. See ServerOptions::error_response.
   std::function<Response(int status, const std::string& message)> error_response;
 };
 

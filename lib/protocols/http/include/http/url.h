@@ -10,6 +10,7 @@
 
 namespace swarm::http {
 
+// Returns the URL's host and port.
 base::HostPort ServerIn(std::string_view url);
 
 }  // namespace swarm::http

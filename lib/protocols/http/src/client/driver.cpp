@@ -52,7 +52,8 @@ Status Driver::Open() {
   curl_multi_setopt(multi_, CURLMOPT_SOCKETDATA, this);
   curl_multi_setopt(multi_, CURLMOPT_TIMERFUNCTION, &Driver::OnTimer);
   curl_multi_setopt(multi_, CURLMOPT_TIMERDATA, this);
-  // This limits only idle connections. A pool asks each of a thousand engines now and then.
+  // This limits only idle connections. It is high because the plugin engine-pool may poll a
+  // thousand engines.
   curl_multi_setopt(multi_, CURLMOPT_MAXCONNECTS, 1024L);
   curl_multi_setopt(multi_, CURLMOPT_PIPELINING, static_cast<long>(CURLPIPE_NOTHING));
   return Status::Ok();
@@ -67,7 +68,7 @@ void Driver::Quit() {
 void Driver::Stop() {
   Quit();
   if (loop_) loop_->Stop();
-  // Others may hold the driver for longer than the runtime exists.
+  // Release the loop now, because the driver may outlive the runtime.
   loop_.reset();
   timers_.clear();
   posted_.clear();

@@ -110,8 +110,8 @@ void SetTlsOptions(CURL* easy, const ClientTls& tls, std::function<bool(ssl_ctx_
     curl_easy_setopt(easy, CURLOPT_CAINFO, file.c_str());
   }
   if (!tls.more_authorities.empty()) {
-    // This text replaces the machine's CA file. On Debian, libcurl also finds the machine's CAs in
-    // a folder; elsewhere, append the file.
+    // CURLOPT_CAINFO_BLOB replaces the machine's CA file. On Debian, libcurl still finds the
+    // machine's CAs in a folder. On other systems, append the CA file to the blob.
     std::string all(tls.more_authorities);
     if (tls.authorities.empty() && !tls.configure &&
         ::access("/etc/ca-certificates.conf", F_OK) != 0) {

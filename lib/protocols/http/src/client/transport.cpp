@@ -45,8 +45,8 @@ class DriverTransport final : public Transport {
       BeginWaiting();
     });
     if (run_posted_.exchange(true)) return;
-    // The driver releases the loop when it is idle, since a simulation runs all loops on one
-    // thread.
+    // Run the driver only while there are requests. It must not block the loop when idle, because a
+    // simulation runs all loops on one thread.
     loop_->Post([this] {
       run_posted_ = false;
       driver_->RunWhile([this] { return !queues_.empty(); });
@@ -93,8 +93,8 @@ class DriverTransport final : public Transport {
    private:
     void AskReceiverLater() {
       timer_ = owner_.driver_->After(kAskReceiverEvery, [this] {
-        // With a slow start, libcurl's timeout is the long one for the first byte, so check later
-        // stalls here.
+        // With Request::slow_start, libcurl has a longer stall timeout, which is meant only for the
+        // first byte. So apply the normal timeout to later stalls here.
         if (silent_for_) *silent_for_ += kAskReceiverEvery;
         if (silent_for_ && *silent_for_ > owner_.options_.timeout) {
           return End(Status(Code::kDeadlineExceeded, "its answer has stalled"));

@@ -104,7 +104,7 @@ Result<TlsContext> MakeServerContext(const ServerTls& given) {
   TlsContext tls(owner, &owner->context);
   SSL_CTX* native = tls->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
-  // A session that a client resumes belongs to this server alone.
+  // OpenSSL resumes sessions with client certificates only if a session ID context is set.
   static constexpr unsigned char kSessions[] = "swarm";
   SSL_CTX_set_session_id_context(native, kSessions, sizeof kSessions - 1);
   error_code error;
@@ -166,7 +166,8 @@ class AsioTimer final : public Timer {
  public:
   AsioTimer(asio::io_context& io, Duration delay, Function<void()> fn)
       : timer_(io, delay), fn_(std::make_shared<Function<void()>>(std::move(fn))) {
-    // A timer that has expired already cannot be cancelled any more.
+    // Asio cannot cancel a timer that has already expired, so the handler checks that this object
+    // still exists.
     timer_.async_wait([weak = std::weak_ptr(fn_)](error_code) {
       if (const auto due = weak.lock()) (*due)();
     });
@@ -365,7 +366,7 @@ class SocketStream final : public AcceptedStream,
   TlsContext context_;
   std::optional<asio::ssl::stream<Socket&>> tls_;
   std::optional<tcp::resolver> resolver_;
-  std::optional<AsioTimer> linger_;  // set by Finish
+  std::optional<AsioTimer> linger_;  // set by Linger
   std::string buffer_;
   std::string sending_;
   bool filled_ = true;  // the last read has used the whole buffer

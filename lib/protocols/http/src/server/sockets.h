@@ -20,8 +20,8 @@ class AcceptedStream : public Stream {
   virtual bool certified() = 0;
   // Returns the client's certificate as PEM, or nothing.
   virtual std::string Certificate() = 0;
-  // Works like Finish, but waits briefly for every client to close, not only for a client with a
-  // certificate.
+  // Like Finish, but always waits briefly for the client to close its side. Finish waits only if
+  // the client has a certificate.
   virtual void Linger() = 0;
 
   std::string address;  // as in ServerRequest

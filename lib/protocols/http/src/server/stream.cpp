@@ -9,7 +9,8 @@ using StreamPtr = std::shared_ptr<Stream>;
 
 void CopyToServer(const StreamPtr& client, const StreamPtr& server, std::string bytes) {
   server->Write(std::move(bytes), [client, server](const Status& status) {
-    // A server that refuses an upload stops reading it, and its answer says why.
+    // Keep the connection open: a server that refuses an upload stops reading, but its answer must
+    // still reach the client.
     if (!status.ok()) return;
     client->Read([client, server](const Result<std::string_view>& read) {
       if (!read.ok() || read->empty()) return server->EndWriting();

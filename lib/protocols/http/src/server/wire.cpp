@@ -47,7 +47,7 @@ class BeastParser final : public Parser, private beast::http::basic_parser<kIsRe
     while (state_ == state && !error && used < input->size()) {
       used += this->put(boost::asio::buffer(*input) + used, error);
       if (error == beast::http::error::need_more) {
-        // Beast waits for the end of a chunk's header or of a trailer without any limit.
+        // Beast does not limit the size of a chunk's header or of a trailer, so limit it here.
         if (input->size() - used > largest_head_) state_ = State::kHeadTooLarge;
       } else if (error) {
         state_ =
@@ -76,7 +76,8 @@ class BeastParser final : public Parser, private beast::http::basic_parser<kIsRe
     head.version = version;
   }
   void on_field_impl(beast::http::field, Text name, Text value, Error& error) override {
-    // Beast's own limit holds for each call, so it misses a head that comes in pieces.
+    // Sum the sizes here. Beast's own limit applies to each call of put, so it misses a large head
+    // that arrives in pieces.
     head_size_ += name.size() + value.size();
     if (head_size_ > largest_head_) error = beast::http::error::header_limit;
     if (state_ == State::kInHead) head.headers.emplace_back(std::string(name), std::string(value));

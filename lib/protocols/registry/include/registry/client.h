@@ -35,13 +35,14 @@ struct ClientOptions {
   std::function<void(const std::string& host, Function<void(Result<Login>)> done)> find_login = {};
 };
 
-// Where a manifest or a blob goes. Threading: [any].
+// Receives the bytes of a manifest or a blob. Threading: [any].
 class Sink {
  public:
   virtual ~Sink() = default;
   // Returns how many bytes the sink has. A download resumes at that offset.
   virtual std::uint64_t size() = 0;
-  // `offset` is below size() if the registry starts over. Returning false ends the download.
+  // Stores bytes at `offset`, which is below size() if the registry starts over. Returning false
+  // ends the download.
   virtual bool Take(std::uint64_t offset, std::string_view bytes) = 0;
   // Returning false ends the download.
   virtual bool Wanted() = 0;

@@ -23,8 +23,8 @@ struct Reference {
   const std::string& digest_or_tag() const { return digest.empty() ? tag : digest; }
 };
 
-// Returns InvalidArgument if `image` is no reference. No part of a result can change the meaning of
-// a URL or leave a folder.
+// Returns InvalidArgument if `image` is not a valid reference. The parts of a result are safe to
+// put into URLs and file paths.
 Result<Reference> ParseReference(std::string_view image);
 
 // Whether `image` is the ID of an image on an engine, with or without "sha256:". It cannot be
