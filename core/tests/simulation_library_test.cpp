@@ -30,7 +30,7 @@ std::string Inspect(const std::string& files) {
   return pipe ? base::ReadAll(fileno(pipe.get())) : "";
 }
 
-TEST(SimulationLibraryTest, NeitherSwarmdNorAPluginLoadsIt) {
+TEST(SimulationLibraryTest, NeitherSwarmdNorAPluginContainsTheSimulation) {
   const std::string found =
       Inspect(R"("$SWARM_BUILD_DIR"/bin/swarmd "$SWARM_BUILD_DIR"/plugins/*.so)");
   EXPECT_THAT(found, HasSubstr("/swarmd: without"));
@@ -40,7 +40,7 @@ TEST(SimulationLibraryTest, NeitherSwarmdNorAPluginLoadsIt) {
 }
 
 // This program links only swarm::core explicitly.
-TEST(SimulationLibraryTest, ATestThatUsesItGetsIt) {
+TEST(SimulationLibraryTest, ATestThatUsesTheSimulationLinksIt) {
   Simulation simulation(1);
   EXPECT_FALSE(simulation.Step());
   const std::string self = std::filesystem::canonical("/proc/self/exe");

@@ -19,9 +19,9 @@ using machine_check::Report;
 
 // A context with only the settings, which is all that machine_check::Check promises its providers.
 // It works without a running node.
-class SettingsOnly final : public InstanceContext {
+class SettingsOnlyContext final : public InstanceContext {
  public:
-  explicit SettingsOnly(const Settings& settings) : settings_(settings) {}
+  explicit SettingsOnlyContext(const Settings& settings) : settings_(settings) {}
 
   const Settings& settings() const noexcept override { return settings_; }
   const InstanceParameters* parameters() const noexcept override { return nullptr; }
@@ -38,7 +38,7 @@ class SettingsOnly final : public InstanceContext {
 };
 
 void AskPlugin(const host::ConfiguredPlugin& plugin, Report& report) {
-  SettingsOnly context(plugin.settings);
+  SettingsOnlyContext context(plugin.settings);
   for (const auto& unit : std::span(plugin.descriptor->units, plugin.descriptor->unit_count)) {
     if (std::string_view(unit.role) != machine_check::Check::kRole) continue;
     const auto made = unit.create(context);
@@ -49,22 +49,22 @@ void AskPlugin(const host::ConfiguredPlugin& plugin, Report& report) {
 
 void CheckClock(std::int64_t clock, Report& report) {
   // The caller's time was read a while ago, so tolerate a small difference.
-  constexpr std::int64_t kHarmlessSeconds = 60;
+  constexpr std::int64_t kHarmlessSkewSeconds = 60;
   // A larger difference is an error, because a new cluster's root certificate is backdated by only
   // five minutes.
-  constexpr std::int64_t kMostSeconds = 300;
-  const std::string cure = "; turn on NTP, for instance with `timedatectl set-ntp true`";
+  constexpr std::int64_t kMaxClockSkewSeconds = 300;
+  const std::string remedy = "; turn on NTP, for instance with `timedatectl set-ntp true`";
   if (clock <= 0) {
     if (timex state{}; report.thorough && adjtimex(&state) == TIME_ERROR)
-      report.Warn("the clock is not synchronised, and the clocks of all nodes must agree" + cure);
+      report.Warn("the clock is not synchronised, and the clocks of all nodes must agree" + remedy);
     return;
   }
   const std::int64_t ahead = std::time(nullptr) - clock;
-  if (std::abs(ahead) <= kHarmlessSeconds) return;
-  report.findings.push_back(
-      {std::abs(ahead) > kMostSeconds, "the machine's clock is " + std::to_string(std::abs(ahead)) +
-                                           (ahead > 0 ? " s ahead of" : " s behind") +
-                                           " yours, so certificates may be refused" + cure});
+  if (std::abs(ahead) <= kHarmlessSkewSeconds) return;
+  report.findings.push_back({std::abs(ahead) > kMaxClockSkewSeconds,
+                             "the machine's clock is " + std::to_string(std::abs(ahead)) +
+                                 (ahead > 0 ? " s ahead of" : " s behind") +
+                                 " yours, so certificates may be refused" + remedy});
 }
 
 void CheckListener(const std::string& key, const std::string& address, Report& report) {

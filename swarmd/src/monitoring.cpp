@@ -18,8 +18,8 @@ using Request = http::ServerRequest;
 using Page = http::Response;
 
 // Callbacks of shared loops take microseconds. A callback that takes this long is considered stuck.
-constexpr Duration kStuck = std::chrono::seconds(10);
-constexpr Duration kListenAgain = std::chrono::seconds(10);
+constexpr Duration kStuckCallbackTime = std::chrono::seconds(10);
+constexpr Duration kListenRetryDelay = std::chrono::seconds(10);
 
 constexpr std::string_view kPages =
     "/metrics  metrics in Prometheus' text format\n"
@@ -54,10 +54,10 @@ double Seconds(Duration time) { return std::chrono::duration<double>(time).count
 
 // The listener for one address. If it cannot listen, it retries later: the address may come up
 // after the program starts, or another program may still hold it.
-class Monitoring::Door {
+class Monitoring::PageListener {
  public:
-  Door(Runtime& runtime, const char* key, std::string address, Logger logger,
-       decltype(http::ServerOptions::handler) handler)
+  PageListener(Runtime& runtime, const char* key, std::string address, Logger logger,
+               decltype(http::ServerOptions::handler) handler)
       : key_(key),
         address_(std::move(address)),
         logger_(std::move(logger)),
@@ -65,7 +65,7 @@ class Monitoring::Door {
         loop_(runtime.NewLoop(key, LoopKind::kBlocking)) {
     loop_->Post([this] { Listen(); });
   }
-  ~Door() {
+  ~PageListener() {
     loop_->Stop();
     server_.Stop();
   }
@@ -74,22 +74,22 @@ class Monitoring::Door {
   void Listen() {
     const Result<std::string> bound = server_.Listen(address_);
     if (bound.ok()) {
-      unserved_.reset();
+      listen_fault_.reset();
       return logger_.Info("serving the monitoring endpoints", {{"key", key_}, {"address", *bound}});
     }
-    if (!unserved_) {
-      unserved_ =
+    if (!listen_fault_) {
+      listen_fault_ =
           logger_.Raise("the monitoring endpoints are not served yet; retrying",
                         {{"key", key_}, {"error", bound.status().message()}}, LogLevel::kError);
     }
-    again_ = loop_->After(kListenAgain, [this] { Listen(); });
+    retry_timer_ = loop_->After(kListenRetryDelay, [this] { Listen(); });
   }
 
   const std::string key_;
   const std::string address_;
   const Logger logger_;
-  RaisedFault unserved_;
-  std::unique_ptr<Timer> again_;
+  RaisedFault listen_fault_;
+  std::unique_ptr<Timer> retry_timer_;
   http::Server server_;
   const std::unique_ptr<Loop> loop_;
 };
@@ -97,17 +97,17 @@ class Monitoring::Door {
 Monitoring::Monitoring(const config::NodeConfig::Listen& listen, Runtime& runtime, Logger logger,
                        LogLevels& levels)
     : runtime_(runtime), logger_(std::move(logger)), levels_(levels), registry_(logger_) {
-  registry_.AddSource([this](metrics::Families& families) { AddLoopNumbers(families); });
+  registry_.AddSource([this](metrics::Families& families) { AddLoopMetrics(families); });
   registry_.AddSource(metrics::AddProcessNumbers);
   const auto open = [this](const char* key, const std::string& address, bool debug) {
-    return std::make_unique<Door>(
+    return std::make_unique<PageListener>(
         runtime_, key, address, logger_,
         [this, debug](const std::shared_ptr<Exchange>& exchange) { Answer(exchange, debug); });
   };
-  if (!listen.metrics.empty()) metrics_door_ = open("listen.metrics", listen.metrics, false);
+  if (!listen.metrics.empty()) metrics_listener_ = open("listen.metrics", listen.metrics, false);
   if (listen.debug.empty()) return;
   if (http::IsLoopback(listen.debug)) {
-    debug_door_ = open("listen.debug", listen.debug, true);
+    debug_listener_ = open("listen.debug", listen.debug, true);
   } else {
     // The node starts anyway, because earlier releases accepted such an address and ignored it.
     logger_.Error(
@@ -120,7 +120,7 @@ Monitoring::Monitoring(const config::NodeConfig::Listen& listen, Runtime& runtim
 Monitoring::~Monitoring() = default;
 
 Metrics& Monitoring::metrics() {
-  return metrics_door_ || debug_door_ ? static_cast<Metrics&>(registry_) : NoMetrics();
+  return metrics_listener_ || debug_listener_ ? static_cast<Metrics&>(registry_) : NoMetrics();
 }
 
 void Monitoring::SetNode(CheckReady check) {
@@ -163,7 +163,7 @@ Page Monitoring::Health() const {
   std::string stuck;
   for (const LoopLoad& loop : LoadOfLoops(runtime_)) {
     // Only shared loops are checked. Other loops may block on files or serve sockets.
-    if (loop.kind != LoopKind::kShared || loop.busy < kStuck) continue;
+    if (loop.kind != LoopKind::kShared || loop.busy < kStuckCallbackTime) continue;
     stuck += "the loop " + loop.name + " has been busy with one callback for " +
              std::to_string(loop.busy / std::chrono::seconds(1)) + " s\n";
   }
@@ -216,7 +216,7 @@ Page Monitoring::Levels(const Request& request) {
 }
 
 // Many loops may share a name, and their figures are summed.
-void Monitoring::AddLoopNumbers(metrics::Families& families) const {
+void Monitoring::AddLoopMetrics(metrics::Families& families) const {
   struct Sum {
     double loops = 0;
     double waiting = 0;

@@ -34,7 +34,7 @@ class Monitoring {
   void SetNode(CheckReady check);
 
  private:
-  class Door;
+  class PageListener;
 
   void Answer(const std::shared_ptr<http::Exchange>& exchange, bool debug);
   http::Response Find(const http::ServerRequest& request, bool debug);
@@ -42,7 +42,7 @@ class Monitoring {
   http::Response Health() const;
   http::Response Loops() const;
   http::Response Levels(const http::ServerRequest& request);
-  void AddLoopNumbers(metrics::Families& families) const;
+  void AddLoopMetrics(metrics::Families& families) const;
 
   Runtime& runtime_;
   const Logger logger_;
@@ -50,8 +50,8 @@ class Monitoring {
   metrics::Registry registry_;
   std::mutex mutex_;
   CheckReady check_;  // guarded by mutex_
-  std::unique_ptr<Door> metrics_door_;
-  std::unique_ptr<Door> debug_door_;
+  std::unique_ptr<PageListener> metrics_listener_;
+  std::unique_ptr<PageListener> debug_listener_;
 };
 
 }  // namespace swarm::daemon

@@ -12,10 +12,10 @@
 namespace swarm::daemon {
 namespace {
 
-constexpr Duration kLookInterval = std::chrono::seconds(1);
-constexpr int kLooksUntilSpareThread = 2;
-constexpr int kLooksUntilProblem = 10;
-constexpr int kLooksUntilEnd = 60;
+constexpr Duration kWatchdogInterval = std::chrono::seconds(1);
+constexpr int kChecksBeforeSpareThread = 2;
+constexpr int kChecksBeforeProblem = 10;
+constexpr int kChecksBeforeExit = 60;
 // swarmd sets systemd's watchdog timeout itself. The unit file does not, because it may be used
 // with a release that sends no watchdog pings.
 constexpr const char* kSystemdTimeout = "WATCHDOG_USEC=120000000";
@@ -30,22 +30,22 @@ Watchdog::Watchdog(Runtime& runtime, Logger logger, const ServiceManager& servic
       exit_code_(exit_code),
       loop_(runtime.NewLoop("watchdog", LoopKind::kBlocking)) {
   service_manager_.Tell(kSystemdTimeout);
-  loop_->Post([this] { Look(); });
+  loop_->Post([this] { CheckLoops(); });
 }
 
-void Watchdog::Look() {
-  timer_ = loop_->After(kLookInterval, [this] { Look(); });
+void Watchdog::CheckLoops() {
+  timer_ = loop_->After(kWatchdogInterval, [this] { CheckLoops(); });
   service_manager_.Tell("WATCHDOG=1");
   const Suspect suspect = FindSuspect();
   const bool stayed = !suspect.plugin.empty() && suspect == suspect_;
   suspect_ = suspect;
-  blocked_looks_ = stayed ? blocked_looks_ + 1 : 0;
-  if (blocked_looks_ >= kLooksUntilSpareThread) EnsureIdleThread(runtime_);
-  if (blocked_looks_ < kLooksUntilProblem) return fault_.reset();
+  blocked_checks_ = stayed ? blocked_checks_ + 1 : 0;
+  if (blocked_checks_ >= kChecksBeforeSpareThread) EnsureIdleThread(runtime_);
+  if (blocked_checks_ < kChecksBeforeProblem) return fault_.reset();
   const Logger logger = logger_.ForModule(std::string(base::kFailedPluginModule) + suspect.plugin);
   const std::string text = "The plugin " + suspect.plugin + " is blocked " + suspect.place;
   if (!fault_) fault_ = logger.Raise(text);
-  if (!is_stopping_ && (suspect.may_take_long || blocked_looks_ < kLooksUntilEnd)) return;
+  if (!is_stopping_ && (suspect.may_take_long || blocked_checks_ < kChecksBeforeExit)) return;
   logger.Error(text + ". The node cannot run without it, so swarmd exits. Tasks keep running");
   EndProcess(exit_code_);
 }
@@ -55,7 +55,7 @@ Watchdog::Suspect Watchdog::FindSuspect() const {
   for (LoopLoad& loop : LoadOfLoops(runtime_)) {
     if (loop.kind == LoopKind::kShared && loop.busy > longest.busy) longest = std::move(loop);
   }
-  if (longest.busy >= kLookInterval) {
+  if (longest.busy >= kWatchdogInterval) {
     return {longest.plugin != nullptr ? longest.plugin : "core", "in its loop " + longest.name,
             longest.done, false};
   }

@@ -35,7 +35,7 @@ class Watchdog {
     bool operator==(const Suspect&) const = default;
   };
 
-  void Look();
+  void CheckLoops();
   Suspect FindSuspect() const;
 
   Runtime& runtime_;
@@ -44,9 +44,9 @@ class Watchdog {
   const int exit_code_;
   const std::unique_ptr<Loop> loop_;
   std::atomic<bool> is_stopping_ = false;
-  // Calls of Look are counted instead of time, so that a suspended machine does not make a plugin
-  // look blocked.
-  int blocked_looks_ = 0;
+  // Calls of CheckLoops are counted instead of time, so that a suspended machine does not make a
+  // plugin look blocked.
+  int blocked_checks_ = 0;
   Suspect suspect_;
   RaisedFault fault_;
   std::unique_ptr<Timer> timer_;

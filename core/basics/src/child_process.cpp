@@ -16,7 +16,7 @@
 namespace swarm::base {
 namespace {
 
-std::vector<char*> Pointers(std::vector<std::string>& texts) {
+std::vector<char*> ToArgv(std::vector<std::string>& texts) {
   std::vector<char*> out;
   out.reserve(texts.size() + 1);
   for (std::string& text : texts) out.push_back(text.data());
@@ -32,12 +32,12 @@ int AddDescriptors(const std::vector<int>& sources, posix_spawn_file_actions_t* 
   int error = 0;
   // Descriptors are assigned in ascending order, so a source with a lower number than its target
   // would be overwritten before it is used. Copy such a source to a spare number first.
-  const auto early = [&](int fd) { return sources[fd] != kDevNull && sources[fd] < fd; };
+  const auto needs_copy = [&](int fd) { return sources[fd] != kDevNull && sources[fd] < fd; };
   for (int fd = 0; fd < count && error == 0; ++fd) {
-    if (early(fd)) error = posix_spawn_file_actions_adddup2(actions, sources[fd], spare + fd);
+    if (needs_copy(fd)) error = posix_spawn_file_actions_adddup2(actions, sources[fd], spare + fd);
   }
   for (int fd = 0; fd < count && error == 0; ++fd) {
-    const int source = early(fd) ? spare + fd : sources[fd];
+    const int source = needs_copy(fd) ? spare + fd : sources[fd];
     error = source == kDevNull
                 ? posix_spawn_file_actions_addopen(actions, fd, "/dev/null", O_RDWR, 0)
                 : posix_spawn_file_actions_adddup2(actions, source, fd);
@@ -65,7 +65,7 @@ pid_t Spawn(SpawnOptions options) {
   if (error == 0) {
     const auto spawn = options.search_path ? posix_spawnp : posix_spawn;
     error = spawn(&child, options.command[0].c_str(), &actions, &attributes,
-                  Pointers(options.command).data(), Pointers(options.environment).data());
+                  ToArgv(options.command).data(), ToArgv(options.environment).data());
   }
   posix_spawn_file_actions_destroy(&actions);
   posix_spawnattr_destroy(&attributes);

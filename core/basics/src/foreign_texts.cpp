@@ -30,7 +30,7 @@ struct CauseText {
   }
 };
 
-constexpr CauseText kImplied[] = {
+constexpr CauseText kImpliedCauseTexts[] = {
     {Cause::kSequenceConflict, kWhole, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kWhole, store_errors::kNameConflict},
     {Cause::kTooLarge, kWhole, store_errors::kTooLarge},
@@ -40,7 +40,7 @@ constexpr CauseText kImplied[] = {
     {Cause::kUnknownMethod, kStart, "unknown service", Code::kUnimplemented}};
 
 // The first matching row wins.
-constexpr CauseText kOfPeers[] = {
+constexpr CauseText kPeerCauseTexts[] = {
     {Cause::kSequenceConflict, kAnywhere, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kAnywhere, store_errors::kNameConflict},
     {Cause::kTooLarge, kAnywhere, store_errors::kTooLarge},
@@ -110,14 +110,14 @@ constexpr PhraseText kPhrases[] = {
 }  // namespace
 
 Cause ImpliedCause(Code code, std::string_view message) {
-  for (const CauseText& row : kImplied) {
+  for (const CauseText& row : kImpliedCauseTexts) {
     if (row.Matches(code, message)) return row.cause;
   }
   return Cause::kOther;
 }
 
 Cause CauseOfText(Code code, std::string_view message) {
-  for (const CauseText& row : kOfPeers) {
+  for (const CauseText& row : kPeerCauseTexts) {
     if (row.Matches(code, message)) return row.cause;
   }
   return ImpliedCause(code, message);

@@ -69,7 +69,7 @@ HangDetector::Verdict HangDetector::Look(const std::vector<pid_t>& threads) {
   std::uint64_t wake_ups = 0;
   bool resumed = false;
   bool blocked = false;
-  bool computes = false;
+  bool runnable = false;
   for (const pid_t thread : threads) {
     const ThreadStatus status = StatusOfThread(thread);
     wake_ups += status.wake_ups;
@@ -77,14 +77,15 @@ HangDetector::Verdict HangDetector::Look(const std::vector<pid_t>& threads) {
     if (status.state == 'D') blocked = true;
     // A runnable thread counts as progress, because a busy thread never sleeps and so has no
     // wake-ups.
-    if (status.state == 'R') computes = true;
+    if (status.state == 'R') runnable = true;
   }
   // Some sandboxes always report 0 wake-ups. A hang cannot be detected there, so assume progress.
-  const bool works = wake_ups == 0 || wake_ups != wake_ups_ || blocked != blocked_ || computes;
+  const bool made_progress =
+      wake_ups == 0 || wake_ups != wake_ups_ || blocked != blocked_ || runnable;
   wake_ups_ = wake_ups;
   blocked_ = blocked;
-  idle_looks_ = works || resumed ? 0 : std::min(idle_looks_ + 1, kLooks);
-  if (idle_looks_ < kLooks) return resumed ? Verdict::kResumed : Verdict::kWorking;
+  idle_samples_ = made_progress || resumed ? 0 : std::min(idle_samples_ + 1, kLooks);
+  if (idle_samples_ < kLooks) return resumed ? Verdict::kResumed : Verdict::kWorking;
   return blocked ? Verdict::kBlocked : Verdict::kHung;
 }
 

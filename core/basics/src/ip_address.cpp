@@ -8,8 +8,8 @@
 namespace swarm::base {
 
 IpAddress::IpAddress(std::uint32_t number) {
-  const std::uint32_t in_packets = htonl(number);
-  std::memcpy(bytes_.data(), &in_packets, sizeof in_packets);
+  const std::uint32_t network_order = htonl(number);
+  std::memcpy(bytes_.data(), &network_order, sizeof network_order);
 }
 
 std::optional<IpAddress> IpAddress::Parse(std::string_view text) {
@@ -43,9 +43,9 @@ bool IpAddress::loopback() const {
 bool IpAddress::multicast() const { return ipv6_ ? bytes_[0] == 0xff : bytes_[0] >> 4 == 14; }
 
 std::uint32_t IpAddress::number() const {
-  std::uint32_t in_packets = 0;
-  std::memcpy(&in_packets, data() + size() - sizeof in_packets, sizeof in_packets);
-  return ntohl(in_packets);
+  std::uint32_t network_order = 0;
+  std::memcpy(&network_order, data() + size() - sizeof network_order, sizeof network_order);
+  return ntohl(network_order);
 }
 
 IpAddress IpAddress::WithNumber(std::uint32_t number) const {

@@ -15,15 +15,15 @@ namespace {
 // How far swarmd's oom_score_adj is below that of a task. With this gap, swarmd is killed before a
 // task only if swarmd uses half of the memory. The packaged systemd unit has the same number.
 constexpr std::int64_t kScoreAdvantage = 500;
-constexpr std::int64_t kHighest = 1000;
+constexpr std::int64_t kMaxOomScore = 1000;
 
-std::string ReadOfProcess(const std::string& process, const std::string& file) {
+std::string ReadProcFile(const std::string& process, const std::string& file) {
   const Fd in(open(("/proc/" + process + "/" + file).c_str(), O_RDONLY | O_CLOEXEC));
   return in ? ReadAll(in.get()) : "";
 }
 
 std::int64_t OwnOomScore() {
-  return std::strtoll(ReadOfProcess("self", "oom_score_adj").c_str(), nullptr, 10);
+  return std::strtoll(ReadProcFile("self", "oom_score_adj").c_str(), nullptr, 10);
 }
 
 void SetOomScore(const std::string& process, std::int64_t score) {
@@ -35,7 +35,7 @@ void SetOomScore(const std::string& process, std::int64_t score) {
 // new value.
 void SetOomScoreOfTree(const std::string& process, std::int64_t score) {
   SetOomScore(process, score);
-  const std::string children = ReadOfProcess(process, "task/" + process + "/children");
+  const std::string children = ReadProcFile(process, "task/" + process + "/children");
   for (const std::string& child : SplitNonEmpty(children, " ")) SetOomScoreOfTree(child, score);
 }
 
@@ -46,8 +46,10 @@ void ProtectFromOomKiller() {
 }
 
 std::int64_t TaskOomScore(std::int64_t requested) {
-  if (requested < -kHighest || requested > kHighest) return requested;  // the kernel refuses it
-  return std::min(requested + std::max<std::int64_t>(OwnOomScore() + kScoreAdvantage, 0), kHighest);
+  if (requested < -kMaxOomScore || requested > kMaxOomScore)
+    return requested;  // the kernel refuses it
+  return std::min(requested + std::max<std::int64_t>(OwnOomScore() + kScoreAdvantage, 0),
+                  kMaxOomScore);
 }
 
 void UnprotectFromOomKiller(pid_t child) {

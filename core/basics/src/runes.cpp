@@ -75,27 +75,28 @@ std::string EncodeRune(char32_t rune) {
 }
 
 bool IsPrintable(char32_t rune) {
-  constexpr std::array<std::pair<char32_t, char32_t>, 18> kHidden = {{{0x0, 0x1f},
-                                                                      {0x7f, 0xa0},
-                                                                      {0xad, 0xad},
-                                                                      {0x600, 0x605},
-                                                                      {0x61c, 0x61c},
-                                                                      {0x6dd, 0x6dd},
-                                                                      {0x70f, 0x70f},
-                                                                      {0x1680, 0x1680},
-                                                                      {0x180e, 0x180e},
-                                                                      {0x2000, 0x200f},
-                                                                      {0x2028, 0x202f},
-                                                                      {0x205f, 0x206f},
-                                                                      {0x3000, 0x3000},
-                                                                      {0xd800, 0xf8ff},
-                                                                      {0xfeff, 0xfeff},
-                                                                      {0xfff0, 0xfffb},
-                                                                      {0xfffe, 0xffff},
-                                                                      {0xe0000, 0x10ffff}}};
-  return rune <= kLastRune && std::none_of(kHidden.begin(), kHidden.end(), [rune](const auto& r) {
-           return rune >= r.first && rune <= r.second;
-         });
+  constexpr std::array<std::pair<char32_t, char32_t>, 18> kUnprintableRanges = {
+      {{0x0, 0x1f},
+       {0x7f, 0xa0},
+       {0xad, 0xad},
+       {0x600, 0x605},
+       {0x61c, 0x61c},
+       {0x6dd, 0x6dd},
+       {0x70f, 0x70f},
+       {0x1680, 0x1680},
+       {0x180e, 0x180e},
+       {0x2000, 0x200f},
+       {0x2028, 0x202f},
+       {0x205f, 0x206f},
+       {0x3000, 0x3000},
+       {0xd800, 0xf8ff},
+       {0xfeff, 0xfeff},
+       {0xfff0, 0xfffb},
+       {0xfffe, 0xffff},
+       {0xe0000, 0x10ffff}}};
+  return rune <= kLastRune &&
+         std::none_of(kUnprintableRanges.begin(), kUnprintableRanges.end(),
+                      [rune](const auto& r) { return rune >= r.first && rune <= r.second; });
 }
 
 }  // namespace swarm::gotext

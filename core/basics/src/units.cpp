@@ -11,7 +11,7 @@ namespace {
 
 __extension__ using Wide = __int128;
 
-constexpr Wide kLargest = INT64_MAX;
+constexpr Wide kMaxInt64 = INT64_MAX;
 constexpr int kLargestExponent = 400;
 
 // A decimal number, kept as text so that no digit is rounded away.
@@ -28,7 +28,7 @@ struct Decimal {
     Wide whole = 0;
     for (std::ptrdiff_t i = 0; i < point; ++i) {
       whole = whole * 10 + digit(i);
-      if (whole > kLargest + 1) return std::nullopt;
+      if (whole > kMaxInt64 + 1) return std::nullopt;
     }
     Wide fraction = 0;
     for (std::ptrdiff_t i = size - 1; i >= point; --i)
@@ -123,7 +123,7 @@ std::optional<std::int64_t> ParseSize(std::string_view text, SizeSyntax syntax) 
   const auto number = TakeDecimal(text, true);
   const auto unit = SizeUnit(ToLower(Trim(text)), syntax);
   const auto bytes = number && unit ? number->Times(*unit) : std::nullopt;
-  if (!bytes || *bytes > (negative ? 0 : kLargest)) return std::nullopt;
+  if (!bytes || *bytes > (negative ? 0 : kMaxInt64)) return std::nullopt;
   return static_cast<std::int64_t>(*bytes);
 }
 
@@ -137,7 +137,7 @@ std::optional<std::chrono::nanoseconds> ParseDuration(std::string_view text, Dur
   const bool go = syntax == DurationSyntax::kGo;
   const bool negative = TakeSign(text);
   if (text == "0") return std::chrono::nanoseconds(0);
-  const Wide limit = !negative ? kLargest : go ? kLargest + 1 : 0;
+  const Wide limit = !negative ? kMaxInt64 : go ? kMaxInt64 + 1 : 0;
   Wide total = 0;
   do {
     const auto number = TakeDecimal(text, !go);
@@ -148,8 +148,8 @@ std::optional<std::chrono::nanoseconds> ParseDuration(std::string_view text, Dur
     if (!unit) return fail(Kind::kUnknownUnit, name);
     // Go's floating point rounds "0.3333333333333333333h" up to 20 minutes. Adding a ten-thousandth
     // of a nanosecond has the same effect.
-    constexpr Wide kParts = 10'000;
-    total += (*number->Times(*unit * kParts) + (go ? 1 : 0)) / kParts;
+    constexpr Wide kPartsPerNanosecond = 10'000;
+    total += (*number->Times(*unit * kPartsPerNanosecond) + (go ? 1 : 0)) / kPartsPerNanosecond;
     if (total > limit) return fail(Kind::kInvalid);
   } while (!text.empty());
   return std::chrono::nanoseconds(static_cast<std::int64_t>(negative ? -total : total));

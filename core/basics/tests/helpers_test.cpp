@@ -21,7 +21,7 @@ namespace {
 using namespace std::chrono_literals;
 using testing::ElementsAre;
 
-TEST(HangDetectorTest, AThreadThatNeverSleepsWorks) {
+TEST(HangDetectorTest, ABusyThreadIsNotHung) {
   HangDetector detector;
   for (int look = 0; look < 3 * HangDetector::kLooks; ++look)
     EXPECT_EQ(detector.Look({gettid()}), HangDetector::Verdict::kWorking);
@@ -45,7 +45,7 @@ TEST(FairQueueTest, SmallAndLargeItemsGetEqualSharesOfTheWork) {
   EXPECT_EQ(TakeTurns(queue, 20), "aAbcdeBfghC");
 }
 
-TEST(FairQueueTest, AClassSavesNothingUpWhileItIsEmpty) {
+TEST(FairQueueTest, AnEmptyClassEarnsNoCredit) {
   FairQueue<char> queue;
   for (const char large : std::string("ABCDEF")) queue.Push(large, 8);
   EXPECT_EQ(TakeTurns(queue, 4), "ABCD");
@@ -53,14 +53,14 @@ TEST(FairQueueTest, AClassSavesNothingUpWhileItIsEmpty) {
   EXPECT_EQ(TakeTurns(queue, 20), "abcdeEfghF");
 }
 
-TEST(FairQueueTest, ClassesThatMayNotGoKeepTheirItems) {
+TEST(FairQueueTest, IneligibleClassesKeepTheirItems) {
   FairQueue<char> queue;
   queue.Push('a', 2);
   EXPECT_FALSE(queue.Pop([](std::uint64_t size) { return size > 2; }));
   EXPECT_EQ(TakeTurns(queue, 1), "a");
 }
 
-TEST(StringsTest, OnlyAsciiChanges) {
+TEST(StringsTest, CaseAndTrimAffectOnlyAscii) {
   EXPECT_EQ(ToLower("Ab\xC4Z"), "ab\xC4z");
   EXPECT_EQ(ToUpper("aB\xE4z"), "AB\xE4Z");
   EXPECT_TRUE(EqualsIgnoreCase("Host", "hOST"));
@@ -69,7 +69,7 @@ TEST(StringsTest, OnlyAsciiChanges) {
   EXPECT_EQ(Trim(" "), "");
 }
 
-TEST(StringsTest, EmptyPartsStayUnlessAskedOtherwise) {
+TEST(StringsTest, OnlySplitNonEmptyDropsEmptyParts) {
   EXPECT_THAT(Split("a,,b,", ','), ElementsAre("a", "", "b", ""));
   EXPECT_THAT(Split({}, ','), ElementsAre(""));
   EXPECT_THAT(SplitNonEmpty(" a\t b ", " \t"), ElementsAre("a", "b"));
@@ -137,7 +137,7 @@ TEST(IpPrefixTest, ContainsOnlyAddressesOfItsFamily) {
   EXPECT_FALSE(IpPrefix::Parse("::/0")->Contains(subnet.address));
 }
 
-TEST(ChildProcessTest, GetsOnlyWhatItIsGiven) {
+TEST(ChildProcessTest, InheritsNoEnvironmentOrDescriptors) {
   const Fd inheritable(fcntl(STDERR_FILENO, F_DUPFD, 7));
   const Fd input = MemoryFile("in ");
   const Fd output = MemoryFile();

@@ -9,11 +9,11 @@ namespace {
 
 // How long a raised fault must last, or a line must keep repeating, before it is reported. Most
 // faults that a restart or a change of leader causes are over sooner.
-constexpr auto kRaisedFor = std::chrono::seconds(20);
-constexpr auto kRepeatedFor = std::chrono::seconds(30);
-constexpr int kLeastLines = 3;
-constexpr auto kShortestQuiet = std::chrono::seconds(30);
-constexpr std::size_t kMostSeries = 256;
+constexpr auto kMinRaisedTime = std::chrono::seconds(20);
+constexpr auto kMinRepeatTime = std::chrono::seconds(30);
+constexpr int kMinRepeatedLines = 3;
+constexpr auto kMinGapToEndSeries = std::chrono::seconds(30);
+constexpr std::size_t kMaxSeries = 256;
 
 }  // namespace
 
@@ -21,11 +21,11 @@ void LogFaults::Count(LoggedFault line, Time now) {
   const std::lock_guard lock(mutex_);
   DropEnded(now);
   std::pair key(line.module, line.text);
-  if (series_.size() >= kMostSeries && !series_.contains(key)) return;
+  if (series_.size() >= kMaxSeries && !series_.contains(key)) return;
   Series& series =
       series_.try_emplace(std::move(key), Series{{std::move(line), now}, now}).first->second;
   series.longest_gap = std::max(series.longest_gap, now - std::exchange(series.last, now));
-  series.lines = std::min(series.lines + 1, kLeastLines);
+  series.lines = std::min(series.lines + 1, kMinRepeatedLines);
 }
 
 RaisedFault LogFaults::Raise(LoggedFault line, Time now) {
@@ -43,7 +43,8 @@ RaisedFault LogFaults::Raise(LoggedFault line, Time now) {
 void LogFaults::DropEnded(Time now) {
   std::erase_if(series_, [now](const auto& one) {
     const Series& series = one.second;
-    return now - series.last > std::max<Time::duration>(kShortestQuiet, series.longest_gap * 9 / 4);
+    return now - series.last >
+           std::max<Time::duration>(kMinGapToEndSeries, series.longest_gap * 9 / 4);
   });
 }
 
@@ -56,12 +57,12 @@ std::vector<LoggedFault> LogFaults::List(Time now) {
     if (fault.began < known.began) known = fault;
   };
   for (const auto& [key, series] : series_) {
-    if (series.lines >= kLeastLines && series.last - series.fault.began >= kRepeatedFor)
+    if (series.lines >= kMinRepeatedLines && series.last - series.fault.began >= kMinRepeatTime)
       add(series.fault);
   }
   for (const auto& weak : raised_) {
     const auto fault = weak.lock();
-    if (fault && (now - fault->began >= kRaisedFor ||
+    if (fault && (now - fault->began >= kMinRaisedTime ||
                   fault->line.module.starts_with(base::kFailedPluginModule)))
       add(*fault);
   }

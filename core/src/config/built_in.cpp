@@ -59,13 +59,13 @@ bool IsMarkedDefault(const Node& item) {
   return value && std::get<bool>(*value);
 }
 
-// Returns `usual` with the source position of `stand_in`.
-Node PutInPlaceOf(const Node& stand_in, Node usual) {
-  usual.place = stand_in.place;
-  for (Entry& entry : usual.entries) entry.place = entry.value.place = stand_in.place;
+// Returns `built_in_item` with the source position of `defaults_item`.
+Node WithPositionOf(const Node& defaults_item, Node built_in_item) {
+  built_in_item.place = defaults_item.place;
+  for (Entry& entry : built_in_item.entries) entry.place = entry.value.place = defaults_item.place;
   // Drop the key `default`, because one of the file's own executors may be the default.
-  std::erase_if(usual.entries, [](const Entry& entry) { return entry.key == "default"; });
-  return usual;
+  std::erase_if(built_in_item.entries, [](const Entry& entry) { return entry.key == "default"; });
+  return built_in_item;
 }
 
 void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
@@ -77,10 +77,10 @@ void ReplaceDefaults(Node& list, const Entry& built_in, Errors& errors) {
       continue;
     }
     CheckKeys(item, {"use"}, "plugins." + built_in.key + "." + std::string(kDefaults), errors);
-    for (const Node& usual : built_in.value.items) {
-      const std::string& name = usual.Find("use")->scalar;
+    for (const Node& built_in_item : built_in.value.items) {
+      const std::string& name = built_in_item.Find("use")->scalar;
       if (FindPluginEntry(list, name) == nullptr && FindPluginEntry(complete, name) == nullptr)
-        complete.items.push_back(PutInPlaceOf(item, usual));
+        complete.items.push_back(WithPositionOf(item, built_in_item));
     }
   }
   list = std::move(complete);

@@ -44,7 +44,7 @@ bool IsBlank(std::string_view line) {
   return first == std::string_view::npos || line[first] == '#';
 }
 
-bool IsWord(char c) {
+bool IsKeyCharacter(char c) {
   return std::isalnum(static_cast<unsigned char>(c)) != 0 || c == '_' || c == '-' || c == '.';
 }
 
@@ -60,22 +60,22 @@ std::string_view Content(std::string_view line) {
 
 // Returns the position of the colon in "key:value" if no space follows it and the text is not a
 // URL. Otherwise returns npos.
-std::size_t TightColon(std::string_view content) {
+std::size_t FindColonWithoutSpace(std::string_view content) {
   std::size_t at = 0;
-  while (at < content.size() && IsWord(content[at])) ++at;
+  while (at < content.size() && IsKeyCharacter(content[at])) ++at;
   const bool tight = at > 0 && at + 1 < content.size() && content[at] == ':' &&
                      content[at + 1] != ' ' && content[at + 1] != '/' && content[at + 1] != ':';
   return tight ? at : std::string_view::npos;
 }
 
-std::string WithSpace(std::string_view content, std::size_t colon) {
+std::string AddSpaceHint(std::string_view content, std::size_t colon) {
   return "write a space after the colon: \"" + std::string(content.substr(0, colon + 1)) + " " +
          std::string(content.substr(colon + 1)) + "\"";
 }
 
 // Returns the position of a quote that opens the line's value and is not closed on that line, or
 // npos.
-std::size_t OpenQuote(std::string_view line) {
+std::size_t FindUnclosedQuote(std::string_view line) {
   char quote = '\0';
   std::size_t opened = std::string_view::npos;
   for (std::size_t i = 0; i < line.size(); ++i) {
@@ -97,22 +97,22 @@ std::size_t OpenQuote(std::string_view line) {
 
 class Explainer {
  public:
-  Explainer(std::string_view text, int gave_up)
+  Explainer(std::string_view text, int error_line)
       : lines_(Lines(text)),
-        end_(std::min(lines_.size(), static_cast<std::size_t>(std::max(gave_up, 1)))) {}
+        end_(std::min(lines_.size(), static_cast<std::size_t>(std::max(error_line, 1)))) {}
 
   std::optional<SyntaxFault> Explain() const {
-    if (const auto fault = Fence()) return fault;
+    if (const auto fault = CheckMarkdownFence()) return fault;
     // The parser may notice a mistake only in the next line that is not blank.
     std::size_t looked_at = 0;
     for (std::size_t at = end_; at > 0 && looked_at < 2; --at) {
       if (IsBlank(lines_[at - 1]) && lines_[at - 1].find('\t') == std::string_view::npos) continue;
       ++looked_at;
-      if (const auto fault = InLine(at - 1)) return fault;
+      if (const auto fault = CheckLine(at - 1)) return fault;
     }
-    if (const auto fault = Quote()) return fault;
-    if (const auto fault = Bracket()) return fault;
-    return Indent();
+    if (const auto fault = CheckQuotes()) return fault;
+    if (const auto fault = CheckBrackets()) return fault;
+    return CheckIndentation();
   }
 
  private:
@@ -121,7 +121,7 @@ class Explainer {
     return {static_cast<int>(line + 1), static_cast<int>(column), std::move(text)};
   }
 
-  std::optional<SyntaxFault> Fence() const {
+  std::optional<SyntaxFault> CheckMarkdownFence() const {
     for (std::size_t at = 0; at < end_; ++at) {
       if (lines_[at].starts_with("```"))
         return At(at, 0, "the file holds a Markdown fence (```); remove such lines");
@@ -129,7 +129,7 @@ class Explainer {
     return std::nullopt;
   }
 
-  std::optional<SyntaxFault> InLine(std::size_t at) const {
+  std::optional<SyntaxFault> CheckLine(std::size_t at) const {
     const std::string_view line = lines_[at];
     const std::size_t indentation = std::min(line.find_first_not_of(" \t"), line.size());
     const std::size_t tab = line.substr(0, indentation).find('\t');
@@ -141,16 +141,16 @@ class Explainer {
         return At(at, found, std::string(character.name) + "; write an ordinary space");
     }
     const std::string_view content = Content(line);
-    const std::size_t colon = TightColon(content);
+    const std::size_t colon = FindColonWithoutSpace(content);
     if (colon == std::string_view::npos) return std::nullopt;
-    return At(at, line.size() - content.size() + colon, WithSpace(content, colon));
+    return At(at, line.size() - content.size() + colon, AddSpaceHint(content, colon));
   }
 
   // Finds the last line with an unclosed quote before the parser gave up. The parser took the
   // file's next quote as the closing quote.
-  std::optional<SyntaxFault> Quote() const {
+  std::optional<SyntaxFault> CheckQuotes() const {
     for (std::size_t at = end_; at > 0; --at) {
-      const std::size_t quote = OpenQuote(lines_[at - 1]);
+      const std::size_t quote = FindUnclosedQuote(lines_[at - 1]);
       if (quote != std::string_view::npos)
         return At(at - 1, quote, "a quote is not closed on this line");
     }
@@ -158,7 +158,7 @@ class Explainer {
   }
 
   // Finds the innermost bracket that is still open where the parser gave up.
-  std::optional<SyntaxFault> Bracket() const {
+  std::optional<SyntaxFault> CheckBrackets() const {
     struct Open {
       std::size_t line;
       std::size_t offset;
@@ -189,7 +189,7 @@ class Explainer {
   }
 
   // Finds the first line whose indentation matches none of the enclosing maps and lists.
-  std::optional<SyntaxFault> Indent() const {
+  std::optional<SyntaxFault> CheckIndentation() const {
     std::vector<std::size_t> levels;
     bool opens = true;  // whether this line may be indented deeper than the previous line
     for (std::size_t at = 0; at < end_; ++at) {
@@ -199,10 +199,10 @@ class Explainer {
       if (levels.empty() || (here > levels.back() && opens)) {
         levels.push_back(here);
       } else if (here > levels.back()) {
-        return Misplaced(at, here, levels.back());
+        return IndentationFault(at, here, levels.back());
       } else {
         while (levels.size() > 1 && levels.back() > here) levels.pop_back();
-        if (levels.back() != here) return Misplaced(at, here, levels.back());
+        if (levels.back() != here) return IndentationFault(at, here, levels.back());
       }
       std::string_view code = line.substr(0, line.find(" #"));
       while (code.ends_with(' ')) code.remove_suffix(1);
@@ -212,7 +212,7 @@ class Explainer {
     return std::nullopt;
   }
 
-  SyntaxFault Misplaced(std::size_t at, std::size_t here, std::size_t above) const {
+  SyntaxFault IndentationFault(std::size_t at, std::size_t here, std::size_t above) const {
     return At(at, here,
               "this line is indented by " + std::to_string(here) +
                   " spaces, but the lines it could belong to are indented by " +
@@ -225,13 +225,13 @@ class Explainer {
 
 }  // namespace
 
-std::optional<SyntaxFault> ExplainSyntax(std::string_view text, int gave_up) {
-  return Explainer(text, gave_up).Explain();
+std::optional<SyntaxFault> ExplainSyntax(std::string_view text, int error_line) {
+  return Explainer(text, error_line).Explain();
 }
 
 std::string MissingSpaceHint(std::string_view scalar) {
-  const std::size_t colon = TightColon(scalar);
-  return colon == std::string_view::npos ? "" : "; " + WithSpace(scalar, colon);
+  const std::size_t colon = FindColonWithoutSpace(scalar);
+  return colon == std::string_view::npos ? "" : "; " + AddSpaceHint(scalar, colon);
 }
 
 std::string PlainScalarFault(std::string_view scalar) {

@@ -14,9 +14,9 @@ struct SyntaxFault {
   std::string text;
 };
 
-// Returns the mistake that made the parser give up in line `gave_up` (from 1), or nothing if it is
-// not a usual mistake. `text` is UTF-8 with '\n' line ends.
-std::optional<SyntaxFault> ExplainSyntax(std::string_view text, int gave_up);
+// Returns the mistake that made the parser give up in `error_line` (counted from 1), or nothing if
+// it is not a usual mistake. `text` is UTF-8 with '\n' line ends.
+std::optional<SyntaxFault> ExplainSyntax(std::string_view text, int error_line);
 
 // If the scalar looks like "key:value" without a space, returns a hint such as `; write a space
 // after the colon: "hostname: web"`. Otherwise returns "".

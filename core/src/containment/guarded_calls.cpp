@@ -17,7 +17,8 @@ class GuardedServerStream final : public ServerStream {
   GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)
       : stream_(stream),
         lease_(std::move(lease)),
-        ending_(lease_->Hold<Registration>(std::make_unique<Ending>(stream, lease_.get()))) {}
+        finish_on_failure_(
+            lease_->Hold<Registration>(std::make_unique<FinishOnFailure>(stream, lease_.get()))) {}
 
   const CallContextPtr& context() const noexcept override { return stream_->context(); }
   void Read(Function<void(std::optional<Payload>)> done) noexcept override {
@@ -29,9 +30,9 @@ class GuardedServerStream final : public ServerStream {
   void Finish(Status status) noexcept override { stream_->Finish(std::move(status)); }
 
  private:
-  struct Ending final : Registration {
-    Ending(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
-    ~Ending() override {
+  struct FinishOnFailure final : Registration {
+    FinishOnFailure(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
+    ~FinishOnFailure() override {
       if (const Status health = lease->Health(); !health.ok()) stream->Finish(health);
     }
     ServerStreamPtr stream;
@@ -40,7 +41,7 @@ class GuardedServerStream final : public ServerStream {
 
   const ServerStreamPtr stream_;
   const std::shared_ptr<Lease> lease_;
-  const std::unique_ptr<Registration> ending_;
+  const std::unique_ptr<Registration> finish_on_failure_;
 };
 
 class GuardedClientStream final : public ClientStream {

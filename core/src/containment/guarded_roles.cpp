@@ -87,7 +87,7 @@ class AdmissionGuard final : public RoleGuard, private Admission {
 
  private:
   // A copy of the request, because the plugin may keep reading it after the timeout.
-  struct Question {
+  struct RequestCopy {
     pb::ServiceSpec spec;
     std::optional<pb::ServiceSpec> stored;
     std::optional<CopiedCallContext> caller;
@@ -101,7 +101,7 @@ class AdmissionGuard final : public RoleGuard, private Admission {
   Status Check(const ServiceRequest& request) noexcept override {
     const Result<Provider> provider = Current();
     if (!provider.ok()) return RefuseUnchecked(provider.status());
-    const auto question = std::make_shared<Question>();
+    const auto question = std::make_shared<RequestCopy>();
     question->spec = request.spec;
     if (request.stored != nullptr) question->stored = *request.stored;
     if (request.caller != nullptr) question->caller.emplace(*request.caller);
@@ -155,7 +155,7 @@ class CheckGuard final : public RoleGuard, private ProblemCheck {
   // If the plugin does not answer, its last known problems are reported.
   void Check(const View& view, WallTime now, std::vector<Problem>* out) noexcept override {
     const Status asked = Refresh(view, now);
-    out->insert(out->end(), found_.begin(), found_.end());
+    out->insert(out->end(), last_problems_.begin(), last_problems_.end());
     if (asked.ok()) return;
     out->push_back({.key = ProblemKey("plugin", plugin_, "hung"),
                     .subject = "Plugin",
@@ -177,12 +177,12 @@ class CheckGuard final : public RoleGuard, private ProblemCheck {
     };
     const auto found = Ask<ProblemCheck>(provider, check, Lane::kCalls, kCheckTimeout);
     lent->End();
-    if (found.ok()) found_ = **found;
+    if (found.ok()) last_problems_ = **found;
     return found.status();
   }
 
   const char* const plugin_;
-  std::vector<Problem> found_;
+  std::vector<Problem> last_problems_;
 };
 
 class LentNode final : public NodeFacts {
@@ -338,11 +338,11 @@ class DutyGuard final : public RoleGuard, private WorkerDuty {
   void BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept override {
     info_ = node;
     managers_ = managers;
-    Tell([node, managers](WorkerDuty& duty) { duty.BeginDuty(node, managers); });
+    PostToPlugin([node, managers](WorkerDuty& duty) { duty.BeginDuty(node, managers); });
   }
   void OnNode(const pb::Node& node) noexcept override {
     node_ = pb::Node(node);
-    Tell([copy = *node_](WorkerDuty& duty) { duty.OnNode(copy); });
+    PostToPlugin([copy = *node_](WorkerDuty& duty) { duty.OnNode(copy); });
   }
   void EndDuty(Function<void()> done) noexcept override {
     managers_.reset();
@@ -359,7 +359,7 @@ class DutyGuard final : public RoleGuard, private WorkerDuty {
   }
 
   template <class Fn>
-  void Tell(Fn fn) {
+  void PostToPlugin(Fn fn) {
     const Result<Provider> provider = Current();
     if (!provider.ok()) return;
     provider->lease->run().Post(Lane::kCalls, [provider = *provider, fn = std::move(fn)] {

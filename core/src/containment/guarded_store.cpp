@@ -101,7 +101,7 @@ class Operation {
     for (auto [key, event] : writes_) {
       const auto& [table, id] = key;
       if (event.object == event.old_object) continue;
-      if (now != nullptr && !IsVersion(now->GetMessage(table, id), event.object)) continue;
+      if (now != nullptr && !IsSameObject(now->GetMessage(table, id), event.object)) continue;
       event.table = table;
       event.change = event.old_object ? Change::kUpdate : Change::kCreate;
       if (!event.object) {
@@ -114,7 +114,7 @@ class Operation {
   }
 
  private:
-  static bool IsVersion(const MessagePtr& stored, const MessagePtr& written) {
+  static bool IsSameObject(const MessagePtr& stored, const MessagePtr& written) {
     if (!stored || !written) return stored == written;
     return google::protobuf::util::MessageDifferencer::Equals(*stored, *written);
   }
@@ -143,7 +143,7 @@ class GuardedWriter final : public Writer {
       return operation->Step(tx).status();
     };
     lease_->Use(false, [&] {
-      writer_->Update(transact, Recording(operation, std::move(done)));
+      writer_->Update(transact, RecordWritesThen(operation, std::move(done)));
       return true;
     });
   }
@@ -152,13 +152,13 @@ class GuardedWriter final : public Writer {
     auto operation = std::make_shared<Operation>(lease_, std::move(step));
     lease_->Use(false, [&] {
       writer_->Batch([operation](Transaction& tx) { return operation->Step(tx); },
-                     Recording(operation, std::move(done)));
+                     RecordWritesThen(operation, std::move(done)));
       return true;
     });
   }
 
  private:
-  UpdateDone Recording(std::shared_ptr<Operation> operation, UpdateDone done) {
+  UpdateDone RecordWritesThen(std::shared_ptr<Operation> operation, UpdateDone done) {
     return [operation = std::move(operation), done = lease_->Callback(std::move(done)),
             lease = lease_, store = &store_, changes = changes_](Result<Index> outcome) mutable {
       const ViewPtr now =

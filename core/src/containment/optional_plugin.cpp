@@ -51,7 +51,7 @@ struct StartOutcome {
 };
 
 // One instance of the plugin, with all that it refers to.
-struct Hosted {
+struct IsolatedInstance {
   std::shared_ptr<Lease> lease;
   std::unique_ptr<GuardedContext> context;
   // The plugin's thread writes these during a step, and the node's loop reads them after it.
@@ -62,9 +62,9 @@ struct Hosted {
 };
 
 // Leaks an instance whose threads may still run. The list keeps leak checkers from reporting it.
-void KeepForEver(std::shared_ptr<Hosted> hosted) {
+void LeakInstance(std::shared_ptr<IsolatedInstance> hosted) {
   static std::mutex mutex;
-  static auto* const kept = new std::vector<std::shared_ptr<Hosted>>();
+  static auto* const kept = new std::vector<std::shared_ptr<IsolatedInstance>>();
   const std::lock_guard lock(mutex);
   kept->push_back(std::move(hosted));
 }
@@ -81,7 +81,7 @@ class OptionalPlugin::Unit final : public Instance {
         position_(static_cast<std::size_t>(&descriptor - owner_->plugin_.descriptor->units)),
         guard_(MakeRoleGuard(descriptor.role, owner_->name_, position_, owner_->notes_)) {}
   ~Unit() override {
-    is_over_ = true;
+    is_ending_ = true;
     StopInstance();
     DestroyInstance();
     owner_->Forget(this);
@@ -89,14 +89,14 @@ class OptionalPlugin::Unit final : public Instance {
 
   void* role() noexcept override { return guard_ ? guard_->role() : nullptr; }
   void Start(Function<void(Status)> done) noexcept override {
-    is_wanted_ = true;
+    should_run_ = true;
     const Status started = StartInstance();
     owner_->RetireIfFailed();
     done(started);
   }
   void Stop(Function<void()> done) noexcept override {
-    is_wanted_ = false;
-    is_over_ = true;
+    should_run_ = false;
+    is_ending_ = true;
     StopInstance();
     owner_->RetireIfFailed();
     done();
@@ -104,9 +104,9 @@ class OptionalPlugin::Unit final : public Instance {
 
   Scope scope() const { return descriptor_.scope; }
   bool is_starting() const { return is_starting_; }
-  bool is_wanted() const { return is_wanted_; }
+  bool should_run() const { return should_run_; }
   // The scope has stopped the unit, and is about to destroy it.
-  bool is_over() const { return is_over_; }
+  bool is_ending() const { return is_ending_; }
   void Refuse(const Status& why) {
     if (guard_) guard_->Disconnect(why);
   }
@@ -128,9 +128,9 @@ class OptionalPlugin::Unit final : public Instance {
   host::Context& context_;
   const std::size_t position_;
   const std::unique_ptr<RoleGuard> guard_;
-  std::shared_ptr<Hosted> hosted_;
-  bool is_wanted_ = false;
-  bool is_over_ = false;
+  std::shared_ptr<IsolatedInstance> hosted_;
+  bool should_run_ = false;
+  bool is_ending_ = false;
   bool is_starting_ = false;
   bool is_stopped_ = false;
 };
@@ -157,7 +157,7 @@ GuardedContext::Roles OptionalPlugin::Unit::FindRoles() const {
 Status OptionalPlugin::Unit::CreateInstance() {
   const std::shared_ptr<PluginRun> run = owner_->run_;
   if (!run || !run->failure().empty()) return Status::Ok();
-  const auto hosted = std::make_shared<Hosted>();
+  const auto hosted = std::make_shared<IsolatedInstance>();
   hosted->lease = std::make_shared<Lease>(run);
   hosted->context = std::make_unique<GuardedContext>(
       context_, hosted->lease, [notes = owner_->notes_](std::vector<std::string> methods) {
@@ -176,7 +176,7 @@ Status OptionalPlugin::Unit::CreateInstance() {
     owner_->is_stuck_ = owner_->is_stuck_ || run->failure().empty();
     run->Fail("is blocked in its constructor");
     hosted->lease->End();
-    if (owner_->is_stuck_) KeepForEver(hosted);
+    if (owner_->is_stuck_) LeakInstance(hosted);
     return Status::Ok();
   }
   hosted_ = hosted;
@@ -261,7 +261,7 @@ void OptionalPlugin::Unit::DestroyInstance() {
     hosted->instance.reset();
     done();
   });
-  if (owner_->is_stuck_) KeepForEver(hosted_);
+  if (owner_->is_stuck_) LeakInstance(hosted_);
   hosted_.reset();
 }
 
@@ -352,7 +352,7 @@ void OptionalPlugin::RetireIfFailed() {
   if (why.empty()) return;
   SetDown(why);
   // Do not promise a restart if a scope is stopping, because the node may be shutting down.
-  Report(std::ranges::any_of(units_, &Unit::is_over) ? why : why + "; it is started again");
+  Report(std::ranges::any_of(units_, &Unit::is_ending) ? why : why + "; it is started again");
   run_->RefuseWaiting(down_);
   for (Unit* unit : units_ | std::views::reverse) unit->StopInstance();
   for (Unit* unit : units_ | std::views::reverse) unit->DestroyInstance();
@@ -388,10 +388,10 @@ void OptionalPlugin::Restart() {
   };
   for (const Scope scope : {Scope::kNode, Scope::kManager, Scope::kLeader}) {
     for (Unit* unit : units_) {
-      if (unit->scope() == scope && !unit->is_over()) step(unit->CreateInstance(), "created");
+      if (unit->scope() == scope && !unit->is_ending()) step(unit->CreateInstance(), "created");
     }
     for (Unit* unit : units_) {
-      if (unit->scope() == scope && unit->is_wanted()) step(unit->StartInstance(), "started");
+      if (unit->scope() == scope && unit->should_run()) step(unit->StartInstance(), "started");
     }
   }
   if (!run_->failure().empty()) return RetireIfFailed();

@@ -23,10 +23,10 @@ constexpr int kLowestPriority = 19;
 // The time that the store and the scheduler wait for a plugin is summed, and the sum decays every
 // second. The plugin fails if the sum exceeds the limit, so it can take at most a fifth of their
 // time.
-constexpr Duration kMostRecentWaits = std::chrono::seconds(5);
-constexpr Duration kWaitForgivenPerSecond = std::chrono::milliseconds(200);
+constexpr Duration kMaxRecentWaitTime = std::chrono::seconds(5);
+constexpr Duration kWaitDecayPerSecond = std::chrono::milliseconds(200);
 // Timeouts are this many times as long while no thread of the plugin is in a callback.
-constexpr int kPatienceWhileIdle = 6;
+constexpr int kIdleTimeoutFactor = 6;
 
 // Returns the CPU time of a thread if it is running or runnable.
 std::optional<Duration> CpuTimeIfRunnable(pid_t thread) {
@@ -163,7 +163,7 @@ Duration PluginRun::Await(Lane lane, Duration limit, Waiter& waiter, bool had_fa
     const bool is_idle = std::ranges::none_of(
         Activities(), [](const auto& one) { return one->busy() && !one->may_block; });
     spent +=
-        cpu ? *cpu - cpu_before.value_or(*cpu) : kWaitSlice / (is_idle ? kPatienceWhileIdle : 1);
+        cpu ? *cpu - cpu_before.value_or(*cpu) : kWaitSlice / (is_idle ? kIdleTimeoutFactor : 1);
     cpu_before = cpu;
   }
   return spent;
@@ -190,17 +190,17 @@ Status PluginRun::Ask(Lane lane, Duration limit, Function<void()> fn) {
     return Call(fn) ? Status::Ok() : Health();
   const auto waiter = std::make_shared<Waiter>();
   // Only the callers on this lane (the store and the scheduler) hold up other work while they wait.
-  const bool is_urgent = lane == Lane::kCallbacks;
-  Post(lane, [this, waiter, is_urgent, fn = std::move(fn)]() mutable {
+  const bool blocks_other_work = lane == Lane::kCallbacks;
+  Post(lane, [this, waiter, blocks_other_work, fn = std::move(fn)]() mutable {
     const bool returned = Health().ok() && Call(fn);
     const auto outcome = returned ? Waiter::State::kDone : Waiter::State::kFailed;
-    if (waiter->End(outcome) == Waiter::State::kTimedOut && is_urgent) --overdue_;
+    if (waiter->End(outcome) == Waiter::State::kTimedOut && blocks_other_work) --overdue_;
   });
   const Duration waited = Await(lane, limit, *waiter, false);
   const Waiter::State outcome = waiter->End(Waiter::State::kTimedOut);
-  if (is_urgent && outcome == Waiter::State::kTimedOut) ++overdue_;
-  if (is_urgent) recent_waits_ += waited.count();
-  if (Duration(recent_waits_.load()) > kMostRecentWaits)
+  if (blocks_other_work && outcome == Waiter::State::kTimedOut) ++overdue_;
+  if (blocks_other_work) recent_waits_ += waited.count();
+  if (Duration(recent_waits_.load()) > kMaxRecentWaitTime)
     Fail("is too slow in its transactions, admission or placement");
   if (outcome == Waiter::State::kDone) return Status::Ok();
   const Status health = Health();
@@ -258,7 +258,7 @@ std::vector<std::shared_ptr<PluginRun::Activity>> PluginRun::Activities() const 
 }
 
 int PluginRun::CountBlockedSeconds(std::string* where) {
-  recent_waits_ -= std::min(recent_waits_.load(), kWaitForgivenPerSecond.count());
+  recent_waits_ -= std::min(recent_waits_.load(), kWaitDecayPerSecond.count());
   int longest = 0;
   for (const auto& activity : Activities()) {
     const std::uint64_t steps = activity->steps;

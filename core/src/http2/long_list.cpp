@@ -18,7 +18,7 @@ namespace {
 constexpr std::uint64_t kLongestMessage = std::numeric_limits<std::int32_t>::max();
 // If a list is filtered for a grant, its size is known only at its end. It is buffered in memory,
 // up to this limit.
-constexpr std::uint64_t kLongestGathered = 128 << 20;
+constexpr std::uint64_t kMaxBufferedListBytes = 128 << 20;
 
 Status ListTooLong(std::uint64_t limit) {
   return {Code::kResourceExhausted,
@@ -28,9 +28,9 @@ Status ListTooLong(std::uint64_t limit) {
 }
 
 // Presents the client's call as a call of `method` from a caller that can read parts.
-class ReadsParts final : public CallContext {
+class ReadsPartsContext final : public CallContext {
  public:
-  ReadsParts(CallContextPtr inner, std::string method)
+  ReadsPartsContext(CallContextPtr inner, std::string method)
       : inner_(std::move(inner)), method_(std::move(method)), metadata_(inner_->metadata()) {
     metadata_.emplace(base::kReadsPartsKey, "true");
   }
@@ -58,7 +58,7 @@ class JoinedParts final : public ServerStream {
       : mailbox_(std::move(mailbox)),
         call_(std::move(call)),
         client_(std::move(client)),
-        context_(std::make_shared<ReadsParts>(client_->context(), base::kListTasksInParts)),
+        context_(std::make_shared<ReadsPartsContext>(client_->context(), base::kListTasksInParts)),
         request_(std::move(request)) {}
 
   const CallContextPtr& context() const noexcept override { return context_; }
@@ -89,10 +89,10 @@ class JoinedParts final : public ServerStream {
     if (std::exchange(ended_, true)) return;
     lock.unlock();
     // Now that `ended_` is set, no other thread changes the members.
-    if (status.ok() && !announced_) {
+    if (status.ok() && !total_size_) {
       call_->SendUnframed(PrefixOf(bytes_), [](bool) {});
-      for (std::string& part : gathered_) call_->SendUnframed(std::move(part), [](bool) {});
-    } else if (status.ok() && bytes_ != *announced_) {
+      for (std::string& part : buffered_parts_) call_->SendUnframed(std::move(part), [](bool) {});
+    } else if (status.ok() && bytes_ != *total_size_) {
       status = {Code::kInternal, "the list of tasks ended too early; ask again"};
     }
     client_->Finish(std::move(status));
@@ -107,17 +107,17 @@ class JoinedParts final : public ServerStream {
     if (!std::exchange(begun_, true)) {
       const auto first = part.As<swarmd::v1::TaskListPart>();
       if (first.ok() && (*first)->has_following_bytes()) {
-        announced_ = (*first)->following_bytes();
-        if (*announced_ > kLongestMessage) return ListTooLong(kLongestMessage);
-        return PrefixOf(*announced_);
+        total_size_ = (*first)->following_bytes();
+        if (*total_size_ > kLongestMessage) return ListTooLong(kLongestMessage);
+        return PrefixOf(*total_size_);
       }
     }
     std::string bytes = part.Bytes();
     bytes_ += bytes.size();
-    const std::uint64_t limit = announced_.value_or(kLongestGathered);
+    const std::uint64_t limit = total_size_.value_or(kMaxBufferedListBytes);
     if (bytes_ > limit) return ListTooLong(limit);
-    if (announced_) return bytes;
-    gathered_.push_back(std::move(bytes));
+    if (total_size_) return bytes;
+    buffered_parts_.push_back(std::move(bytes));
     return std::string();
   }
 
@@ -131,9 +131,9 @@ class JoinedParts final : public ServerStream {
   bool begun_ = false;
   bool ended_ = false;
   // The total size of the list, if the first part has stated it.
-  std::optional<std::uint64_t> announced_;
-  std::uint64_t bytes_ = 0;            // the size of the parts so far
-  std::vector<std::string> gathered_;  // used only if the total size is unknown
+  std::optional<std::uint64_t> total_size_;
+  std::uint64_t bytes_ = 0;                  // the size of the parts so far
+  std::vector<std::string> buffered_parts_;  // used only if the total size is unknown
 };
 
 }  // namespace
@@ -146,7 +146,7 @@ bool MayBeLongList(Call& call) {
 void ServeLongList(CallTarget& target, std::shared_ptr<Mailbox> mailbox, std::shared_ptr<Call> call,
                    const Payload& request) {
   ServerStreamPtr client = call->Stream();
-  auto context = std::make_shared<ReadsParts>(client->context(), base::kListTasks);
+  auto context = std::make_shared<ReadsPartsContext>(client->context(), base::kListTasks);
   auto reply = [&target, mailbox = std::move(mailbox), call = std::move(call),
                 client = std::move(client), request](const Result<Payload>& answer) {
     if (!base::IsReferralToParts(answer.status())) {

@@ -9,7 +9,7 @@ namespace swarm::http2 {
 namespace {
 
 // These headers exist only in HTTP/1.1 (RFC 9113, 8.2.2).
-constexpr std::array<std::string_view, 5> kOfConnections = {
+constexpr std::array<std::string_view, 5> kHttp1OnlyHeaders = {
     "connection", "keep-alive", "proxy-connection", "transfer-encoding", "upgrade"};
 
 const std::uint8_t* Bytes(std::string_view text) {
@@ -38,7 +38,7 @@ bool RequestHead::Add(std::string_view name, std::string_view value) {
 }
 
 void RequestHead::AddPseudo(std::string_view name, std::string_view value) {
-  if (regular_) return Refuse(name, "comes after others that it must precede");
+  if (has_regular_header_) return Refuse(name, "comes after others that it must precede");
   // These two headers play no part in routing a call.
   if (name == ":authority" || name == ":scheme") return;
   if (name != ":path" && name != ":method") return Refuse(name, "is not known");
@@ -48,8 +48,9 @@ void RequestHead::AddPseudo(std::string_view name, std::string_view value) {
 }
 
 void RequestHead::AddRegular(std::string_view name, std::string_view value) {
-  regular_ = true;
-  if (std::find(kOfConnections.begin(), kOfConnections.end(), name) != kOfConnections.end()) {
+  has_regular_header_ = true;
+  if (std::find(kHttp1OnlyHeaders.begin(), kHttp1OnlyHeaders.end(), name) !=
+      kHttp1OnlyHeaders.end()) {
     return Refuse(name, "does not exist in HTTP/2");
   }
   if (nghttp2_check_header_value(Bytes(value), value.size()) == 0) return;
@@ -63,13 +64,13 @@ void RequestHead::AddRegular(std::string_view name, std::string_view value) {
 }
 
 void RequestHead::Refuse(std::string_view name, std::string_view why) {
-  if (!wrong_.empty()) return;
-  wrong_ = "malformed request: ";
-  wrong_.append(name.empty() ? "a header" : name).append(" ").append(why);
+  if (!first_violation_.empty()) return;
+  first_violation_ = "malformed request: ";
+  first_violation_.append(name.empty() ? "a header" : name).append(" ").append(why);
 }
 
 Status RequestHead::Check() const {
-  if (!wrong_.empty()) return {Code::kInvalidArgument, wrong_};
+  if (!first_violation_.empty()) return {Code::kInvalidArgument, first_violation_};
   if (method.empty() || nghttp2_check_method(Bytes(method), method.size()) == 0) {
     return {Code::kInvalidArgument, "malformed request: :method is missing or not a word"};
   }

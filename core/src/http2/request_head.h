@@ -35,8 +35,8 @@ class SWARM_EXPORT RequestHead {
   void Refuse(std::string_view name, std::string_view why);
 
   std::size_t bytes_ = 0;
-  bool regular_ = false;  // a header that is not a pseudo header has arrived
-  std::string wrong_;     // describes the first violation
+  bool has_regular_header_ = false;  // a header that is not a pseudo header has arrived
+  std::string first_violation_;
 };
 
 }  // namespace swarm::http2

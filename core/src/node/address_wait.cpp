@@ -8,7 +8,7 @@
 namespace swarm::node {
 namespace {
 
-constexpr Duration kBetweenAddressChecks = std::chrono::milliseconds(500);
+constexpr Duration kAddressCheckInterval = std::chrono::milliseconds(500);
 
 }  // namespace
 
@@ -37,7 +37,7 @@ void Node::Life::AwaitAddresses(bool manager) {
     if (setup_.on_waiting) setup_.on_waiting(why.substr(0, why.find('\n')));
   }
   address_timer_ =
-      loop_->After(kBetweenAddressChecks, Then([this, manager] { AwaitAddresses(manager); }));
+      loop_->After(kAddressCheckInterval, Then([this, manager] { AwaitAddresses(manager); }));
 }
 
 }  // namespace swarm::node

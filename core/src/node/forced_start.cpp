@@ -2,19 +2,19 @@
 
 namespace swarm::node {
 
-ForcedStart::ForcedStart(FileSystem& files, const std::string& state_dir, bool asked,
+ForcedStart::ForcedStart(FileSystem& files, const std::string& state_dir, bool has_option,
                          const Logger& logger)
     : files_(files), path_(state_dir + "/forced-new-cluster"), logger_(logger) {
   const bool done = files_.Exists(path_);
-  wanted_ = asked && !done;
-  if (asked && done) {
+  wanted_ = has_option && !done;
+  if (has_option && done) {
     logger_.Warn(
         "force-new-cluster was carried out by an earlier start and is ignored: remove it from the "
         "command line or the configuration. To force a new cluster again, remove this file and "
         "start again",
         {{"file", path_}});
   }
-  if (asked || !done) return;
+  if (has_option || !done) return;
   const Status removed = files_.Remove(path_);
   if (!removed.ok()) {
     logger_.Warn("a later force-new-cluster will be ignored: its marker file could not be removed",

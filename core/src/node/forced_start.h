@@ -14,9 +14,9 @@ namespace swarm::node {
 // Threading: [blocking].
 class SWARM_EXPORT ForcedStart {
  public:
-  // `asked` says whether this start has the option. A start without the option clears the record,
-  // so that the option works again afterwards.
-  ForcedStart(FileSystem& files, const std::string& state_dir, bool asked, const Logger& logger);
+  // A start without the option clears the record, so that the option works again afterwards.
+  ForcedStart(FileSystem& files, const std::string& state_dir, bool has_option,
+              const Logger& logger);
 
   // Returns whether this start must force a new cluster.
   bool wanted() const { return wanted_; }

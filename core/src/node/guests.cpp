@@ -12,9 +12,8 @@ namespace {
 // Connects a guest to the managers, whatever address the guest dials.
 class GuestNetwork : public Network {
  public:
-  // Sets the source of the caller's identity. `who` returns the guest's node ID, or "" before it
-  // has an ID.
-  virtual void Introduce(std::function<std::string()>&& /*who*/) {}
+  // Sets the function that returns the guest's node ID, or "" before the guest has an ID.
+  virtual void SetIdSource(std::function<std::string()>&& /*get_node_id*/) {}
   virtual void Use(std::shared_ptr<const Credentials>) {}
 };
 
@@ -28,17 +27,19 @@ class LoopbackGuestNetwork final : public GuestNetwork {
   Result<std::shared_ptr<Channel>> Dial(std::string_view, DialOptions options) noexcept override {
     rpc::LoopbackPeer peer{Listener::kRemote, std::nullopt, address_};
     // A node that dials without a server name presents no certificate, so the call is anonymous.
-    const std::string id = options.server_name ? who_() : "";
+    const std::string id = options.server_name ? get_node_id_() : "";
     if (!id.empty()) peer.identity = Identity{id, cluster_id_, {"swarm-worker"}};
     return loopback_.NewChannel(std::move(peer));
   }
-  void Introduce(std::function<std::string()>&& who) override { who_ = std::move(who); }
+  void SetIdSource(std::function<std::string()>&& get_node_id) override {
+    get_node_id_ = std::move(get_node_id);
+  }
 
  private:
   rpc::Loopback& loopback_;
   const std::string cluster_id_;
   const std::string address_;
-  std::function<std::string()> who_;
+  std::function<std::string()> get_node_id_;
 };
 
 // The network of a guest whose host is a worker. The guest uses its own certificate to connect to
@@ -89,7 +90,7 @@ class GuestNode final : public Guest {
     setup.on_credentials = [this](auto now) { network_->Use(std::move(now)); };
     setup.on_closed = [this](Status why) { OnClosed(std::move(why)); };
     SWARM_ASSIGN_OR_RETURN(node_, Node::Make(std::move(setup)));
-    network_->Introduce([this, known_id] {
+    network_->SetIdSource([this, known_id] {
       std::string own = node_->id();
       return own.empty() ? known_id : own;
     });

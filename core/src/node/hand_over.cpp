@@ -29,7 +29,7 @@ HandOver::HandOver(Loop& loop, const Clock& clock, Logger logger, rpc::Forwarder
       consensus_(consensus) {}
 
 void HandOver::GiveUpLeadership(Function<void()> done) {
-  if (!consensus_.Leader().self || !ReachesAnother()) return done();
+  if (!consensus_.Leader().self || !CanReachOtherManager()) return done();
   logger_.Info("handing leadership over");
   // Finish all writes first: a write that is uncommitted when leadership moves has an unknown
   // outcome.
@@ -49,7 +49,7 @@ void HandOver::Transfer(Function<void()> done) {
     logger_.Warn("leadership cannot be handed over", {{"error", begun.message()}});
     return done();
   }
-  Await([this, replaced] { return replaced() || !ReachesAnother(); },
+  Await([this, replaced] { return replaced() || !CanReachOtherManager(); },
         clock_.SteadyNow() + kTransferLimit,
         [this, replaced, done = std::move(done)]() mutable {
           logger_.Info(replaced() ? "another manager is now the leader"
@@ -70,7 +70,7 @@ void HandOver::Drain(Function<void()> done) {
   });
 }
 
-bool HandOver::ReachesAnother() const {
+bool HandOver::CanReachOtherManager() const {
   return std::ranges::any_of(consensus_.Members(),
                              [](const Member& member) { return !member.self && member.reachable; });
 }

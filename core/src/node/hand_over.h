@@ -27,7 +27,7 @@ class HandOver {
   void Drain(Function<void()> done);
 
  private:
-  bool ReachesAnother() const;
+  bool CanReachOtherManager() const;
   void Transfer(Function<void()> done);
   void Await(Function<bool()> condition, SteadyTime limit, Function<void()> done);
 

@@ -134,10 +134,10 @@ Status Node::Life::ReadStanding() {
   // until the restore succeeds.
   if (!config_.node.restore.empty()) return {};
   SWARM_ASSIGN_OR_RETURN(const auto left, departure_.Read());
-  const bool told_to_enter =
+  const bool configured_to_enter =
       info_.force_new_cluster || (!configured_address_.empty() && configured_address_ != left);
-  if (left && told_to_enter) return departure_.Forget().WithContext("node.state_dir");
-  if (!left && (!starts_outside_ || told_to_enter || departure_.HasCluster())) return {};
+  if (left && configured_to_enter) return departure_.Forget().WithContext("node.state_dir");
+  if (!left && (!starts_outside_ || configured_to_enter || departure_.HasCluster())) return {};
   // This completes a departure that a crash may have interrupted.
   if (left) SWARM_RETURN_IF_ERROR(ForgetCluster(*left).WithContext("node.state_dir"));
   OnMembership({MembershipEvent::kNoCluster, starts_outside_ ? Status::Ok() : WhyOutside()});
@@ -147,9 +147,9 @@ Status Node::Life::ReadStanding() {
 }
 
 Status Node::Life::WhyOutside() const {
-  const std::string other_cure = ". Or remove " + departure_.path() + " and start it again";
+  const std::string other_remedy = ". Or remove " + departure_.path() + " and start it again";
   return {Code::kFailedPrecondition,
-          NotInCluster().message() + (starts_outside_ ? "" : other_cure)};
+          NotInCluster().message() + (starts_outside_ ? "" : other_remedy)};
 }
 
 // Deletes the cluster's data. A node that waits for `init` or `join` by default (starts_outside_)

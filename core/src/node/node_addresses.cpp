@@ -26,8 +26,9 @@ Status NodeAddresses::Check(const swarmd::v1::InitClusterRequest& request) const
     if (!address->wildcard() && !HasAddress(own, address->host))
       return refuse(what +
                     "this machine has no such address; use one of its addresses, or 0.0.0.0");
-    const bool moves = address->port != base::HostPort::Split(config_.listen.remote).port;
-    if (!configured.empty() && !address->port.empty() && moves) return conflict("--listen-addr");
+    const bool changes_port = address->port != base::HostPort::Split(config_.listen.remote).port;
+    if (!configured.empty() && !address->port.empty() && changes_port)
+      return conflict("--listen-addr");
   }
   const std::string& text = request.node().data_path_address();
   const auto address = ResolveAddress(text, own);
@@ -43,16 +44,17 @@ void NodeAddresses::Use(const swarmd::v1::InitClusterRequest& request) {
   if (!options.data_path_address().empty()) texts_[kDataPath] = options.data_path_address();
   // Remember that the data path address belongs to this machine, so that later starts wait until it
   // is up. Before configuration version 3, a node does not wait, and uses its current address.
-  const std::string tunnels = base::HostOf(texts_[DataPathSlot()]);
-  if (tunnels != texts_[kLocal])
-    texts_[kLocal] = config_.version >= 3 && !IsAbsent(tunnels) ? tunnels : "";
-  const bool takes_default = options.default_port() != 0 && config_.version >= 2 &&
-                             config_.listen.remote == "0.0.0.0:4242" &&
-                             config_.listen.advertise.empty();
+  const std::string data_path_host = base::HostOf(texts_[DataPathSlot()]);
+  if (data_path_host != texts_[kLocal])
+    texts_[kLocal] = config_.version >= 3 && !IsAbsent(data_path_host) ? data_path_host : "";
+  const bool uses_default_port = options.default_port() != 0 && config_.version >= 2 &&
+                                 config_.listen.remote == "0.0.0.0:4242" &&
+                                 config_.listen.advertise.empty();
   base::HostPort wanted = base::HostPort::Split(options.listen_address());
-  if (wanted.host.empty() && wanted.port.empty() && !takes_default) return;
+  if (wanted.host.empty() && wanted.port.empty() && !uses_default_port) return;
   if (wanted.host.empty()) wanted.host = "0.0.0.0";
-  if (wanted.port.empty() && takes_default) wanted.port = std::to_string(options.default_port());
+  if (wanted.port.empty() && uses_default_port)
+    wanted.port = std::to_string(options.default_port());
   if (wanted.port.empty()) wanted.port = base::HostPort::Split(texts_[kListen]).port;
   texts_[kListen] = wanted.port.empty() ? wanted.host : wanted.ToString();
   texts_[kConfigured] = config_.listen.remote;
@@ -107,11 +109,11 @@ std::string NodeAddresses::Resolve(Slot slot) const {
 
 Status NodeAddresses::CheckPresent(bool manager) const {
   if (!unreadable_.ok()) return unreadable_;
-  const auto missing = [](const std::string& what, const std::string& cure) {
+  const auto missing = [](const std::string& what, const std::string& remedy) {
     return Status(Code::kUnavailable,
                   "the " + what +
                       " is not up on this machine\nhint: bring it up. If it is gone for good, " +
-                      cure + " and restart swarmd");
+                      remedy + " and restart swarmd");
   };
   const auto check = [&](Slot slot, const std::string& flag) {
     const std::string given = base::HostOf(texts_[slot]);
@@ -121,10 +123,10 @@ Status NodeAddresses::CheckPresent(bool manager) const {
     if (given.empty() || !required || (base::IpAddress::Parse(host) && !IsAbsent(host)))
       return Status::Ok();
     const std::string& folder = config_.node.state_dir;
-    std::string cure = "replace it in " + folder + kAddressFiles[slot];
+    std::string remedy = "replace it in " + folder + kAddressFiles[slot];
     if (slot != kListen && given == texts_[kLocal])
-      cure += " (for the address of a NAT, remove " + folder + kAddressFiles[kLocal] + ")";
-    return missing((by_name ? "interface " : "address ") + given + " of " + flag, cure);
+      remedy += " (for the address of a NAT, remove " + folder + kAddressFiles[kLocal] + ")";
+    return missing((by_name ? "interface " : "address ") + given + " of " + flag, remedy);
   };
   if (manager) {
     SWARM_RETURN_IF_ERROR(check(kListen, "--listen-addr"));

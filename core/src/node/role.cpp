@@ -10,7 +10,7 @@ using enum RolePhase;
 
 // How long a manager that the group has removed waits for a worker's certificate. SwarmKit waits
 // equally long.
-constexpr Duration kRolePatience = 16s;
+constexpr Duration kWorkerCertificateTimeout = 16s;
 constexpr Duration kRetryPause = 5s;
 constexpr Duration kLongestRetryPause = 60s;
 
@@ -26,7 +26,7 @@ bool PromotedAgain(const RoleState& state) {
 }
 
 // Brings the phase in line with the certificate.
-void Settle(RoleStep& step) {
+void MatchPhaseToCertificate(RoleStep& step) {
   RoleState& state = step.state;
   if (state.certificate == pb::MANAGER && !state.expelled) {
     if (state.phase != kWorker) return;
@@ -97,12 +97,12 @@ RoleStep NextRole(const RoleState& before, const RoleEvent& event) {
       state.expelled = event.kind == RoleEvent::kExpelled;
       break;
   }
-  Settle(step);
+  MatchPhaseToCertificate(step);
   return step;
 }
 
 Duration PhaseLimit(const RoleState& state) {
-  if (AwaitsCertificate(state)) return kRolePatience;
+  if (AwaitsCertificate(state)) return kWorkerCertificateTimeout;
   if (state.phase != kRetrying) return Duration::zero();
   return Backoff(kRetryPause, kLongestRetryPause).At(state.failed_starts - 1);
 }

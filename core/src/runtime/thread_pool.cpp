@@ -7,7 +7,7 @@
 namespace swarm::runtime {
 
 ThreadPool::ThreadPool(const std::string& name, unsigned threads, AtEnd at_end)
-    : at_end_(at_end), name_(name.substr(0, 15)), most_threads_(std::size_t{threads} + 8) {
+    : at_end_(at_end), name_(name.substr(0, 15)), max_threads_(std::size_t{threads} + 8) {
   sem_init(&woken_, 0, 0);
   for (unsigned i = 0; i < threads; ++i) AddThread();
 }
@@ -19,7 +19,7 @@ void ThreadPool::AddThread() {
 
 void ThreadPool::EnsureIdleThread() {
   const std::lock_guard lock(mutex_);
-  if (!ending_ && asleep_ == 0 && !waking_ && threads_.size() < most_threads_) AddThread();
+  if (!ending_ && asleep_ == 0 && !waking_ && threads_.size() < max_threads_) AddThread();
 }
 
 ThreadPool::~ThreadPool() {
@@ -39,7 +39,7 @@ void ThreadPool::Submit(Job job) {
   {
     const std::lock_guard lock(mutex_);
     jobs_.push_back(std::move(job));
-    wake = TakeSleeper();
+    wake = ClaimThreadToWake();
   }
   if (wake) sem_post(&woken_);
 }
@@ -49,7 +49,7 @@ void ThreadPool::SubmitAll(std::vector<Job>& jobs) {
   {
     const std::lock_guard lock(mutex_);
     for (Job& job : jobs) jobs_.push_back(std::move(job));
-    wake = TakeSleeper();
+    wake = ClaimThreadToWake();
   }
   jobs.clear();
   if (wake) sem_post(&woken_);
@@ -60,7 +60,7 @@ void ThreadPool::SubmitNext(Job job) {
   jobs_.push_back(std::move(job));
 }
 
-bool ThreadPool::TakeSleeper() {
+bool ThreadPool::ClaimThreadToWake() {
   if (jobs_.empty() || asleep_ == 0 || waking_) return false;
   --asleep_;
   waking_ = true;
@@ -86,7 +86,7 @@ void ThreadPool::Run() {
     }
     Job job = std::move(jobs_.front());
     jobs_.pop_front();
-    const bool wake = TakeSleeper();
+    const bool wake = ClaimThreadToWake();
     lock.unlock();
     if (wake) sem_post(&woken_);
     job();

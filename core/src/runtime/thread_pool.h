@@ -44,7 +44,7 @@ class ThreadPool {
   void AddThread();
   void Run();
   // [under mutex_] Returns whether the caller must wake a thread after it releases the mutex.
-  bool TakeSleeper();
+  bool ClaimThreadToWake();
   void Sleep(std::unique_lock<std::mutex>& lock);
 
   std::mutex mutex_;
@@ -54,7 +54,7 @@ class ThreadPool {
   bool ending_ = false;   // guarded by mutex_
   const AtEnd at_end_;
   const std::string name_;
-  const std::size_t most_threads_;
+  const std::size_t max_threads_;
   sem_t woken_;
   std::vector<std::thread> threads_;  // last, because the threads use the other members
 };

@@ -18,8 +18,8 @@ bool PeerHasClosed(const Fd& socket) {
 
 }  // namespace
 
-HelloQueue::HelloQueue(std::size_t capacity, Duration patience, DroppedFn dropped)
-    : capacity_(capacity), patience_(patience), dropped_(std::move(dropped)) {}
+HelloQueue::HelloQueue(std::size_t capacity, Duration max_wait, DroppedFn dropped)
+    : capacity_(capacity), max_wait_(max_wait), dropped_(std::move(dropped)) {}
 
 std::size_t HelloQueue::DefaultCapacity() {
   rlimit descriptors{};
@@ -33,7 +33,7 @@ void HelloQueue::Add(Peer peer) {
 }
 
 std::optional<HelloQueue::Peer> HelloQueue::Take(SteadyTime now) {
-  while (!peers_.empty() && now - peers_.front().since > patience_) DropOldest();
+  while (!peers_.empty() && now - peers_.front().since > max_wait_) DropOldest();
   while (!peers_.empty()) {
     Peer peer = std::move(peers_.back());
     peers_.pop_back();

@@ -29,7 +29,7 @@ class HelloQueue {
   // it.
   using DroppedFn = Function<void(const std::string& address, const Status& why)>;
 
-  HelloQueue(std::size_t capacity, Duration patience, DroppedFn dropped);
+  HelloQueue(std::size_t capacity, Duration max_wait, DroppedFn dropped);
   // Returns a capacity that suffices for a large cluster, but leaves descriptors for other uses.
   static std::size_t DefaultCapacity();
 
@@ -44,7 +44,7 @@ class HelloQueue {
   void DropOldest();
 
   const std::size_t capacity_;
-  const Duration patience_;
+  const Duration max_wait_;
   DroppedFn dropped_;
   std::deque<Peer> peers_;  // oldest first
 };

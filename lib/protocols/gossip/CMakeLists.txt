@@ -28,4 +28,4 @@ if(SWARM_TESTS)
   swarm_add_test(gossip_socket_test LABEL unit TSAN SOURCES tests/socket_test.cpp
     LINK swarm_gossip_cluster swarm_core_internal)
 endif()
-swarm_long_cases(gossip_participant_test WHOLE *.AllTablesAreEqualSoonAfterTheLastChange *.NobodyIsHeldForDeadWithoutReason)
+swarm_long_cases(gossip_participant_test WHOLE *.AllTablesAreEqualSoonAfterTheLastChange *.KeyRotationKillsNoMember)

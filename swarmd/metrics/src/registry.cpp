@@ -15,7 +15,7 @@ using prometheus::ClientMetric;
 using prometheus::MetricType;
 
 // Checks a metric's name and labels. One invalid name would make Prometheus refuse the whole page.
-bool IsGood(const MetricName& name) {
+bool IsValidMetricName(const MetricName& name) {
   return prometheus::CheckMetricName(name.name) &&
          std::all_of(name.labels.begin(), name.labels.end(), [](const auto& label) {
            return prometheus::CheckLabelName(label.first) && text::IsUtf8(label.second);
@@ -43,7 +43,7 @@ Registry::Registry(Logger logger) : logger_(std::move(logger)) {}
 template <class Kept, class Make>
 auto Registry::Get(MetricName name, const Make& make) {
   using Pointer = decltype(make());
-  if (!IsGood(name)) {
+  if (!IsValidMetricName(name)) {
     logger_.Warn("a metric is not exported: its name or label is invalid in Prometheus",
                  {{"name", name.name}});
     return make();
@@ -52,7 +52,7 @@ auto Registry::Get(MetricName name, const Make& make) {
   const std::lock_guard lock(mutex_);
   Family& family = families_[name.name];
   const bool other_kind =
-      std::any_of(family.numbers.begin(), family.numbers.end(),
+      std::any_of(family.series.begin(), family.series.end(),
                   [](const auto& number) { return !std::holds_alternative<Kept>(number.second); });
   if (other_kind) {
     logger_.Warn("a metric is not exported: its name is already used by a metric of another type",
@@ -60,7 +60,7 @@ auto Registry::Get(MetricName name, const Make& make) {
     return make();
   }
   if (family.help.empty()) family.help = std::move(name.help);
-  auto [place, fresh] = family.numbers.try_emplace(std::move(name.labels), Kept());
+  auto [place, fresh] = family.series.try_emplace(std::move(name.labels), Kept());
   Kept& kept = std::get<Kept>(place->second);
   Pointer number;
   if constexpr (std::is_same_v<Kept, Pointer>) {
@@ -95,7 +95,7 @@ std::string Registry::Text() const {
   std::unique_lock lock(mutex_);
   for (const auto& [name, family] : families_) {
     prometheus::MetricFamily out{name, family.help, MetricType::Untyped, {}};
-    for (const auto& [labels, number] : family.numbers) {
+    for (const auto& [labels, number] : family.series) {
       ClientMetric metric;
       if (const auto* counter = std::get_if<std::shared_ptr<Counter>>(&number)) {
         out.type = MetricType::Counter;

@@ -11,7 +11,7 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-TEST(RegistryTest, ShowsEachKindOfNumber) {
+TEST(RegistryTest, ExportsCountersGaugesAndHistograms) {
   Registry registry{Logger()};
   registry.GetCounter({"mails_total", "Mails that were sent", {{"to", "a\"b"}}})->Add(3);
   const auto gauge = registry.GetGauge({"boxes", "Boxes"});
@@ -31,14 +31,14 @@ TEST(RegistryTest, ShowsEachKindOfNumber) {
                               "delivery_seconds_bucket{le=\"+Inf\"} 3\n"));
 }
 
-TEST(RegistryTest, WhoAsksAgainGetsTheSameNumber) {
+TEST(RegistryTest, TheSameNameAndLabelsGiveTheSameMetric) {
   Registry registry{Logger()};
   registry.GetCounter({"a_total", "A", {{"x", "1"}, {"y", "2"}}})->Add();
   registry.GetCounter({"a_total", "A", {{"y", "2"}, {"x", "1"}}})->Add();
   EXPECT_THAT(registry.Text(), HasSubstr("a_total{x=\"1\",y=\"2\"} 2\n"));
 }
 
-TEST(RegistryTest, AGaugeGoesWithItsLastOwner) {
+TEST(RegistryTest, AGaugeIsExportedOnlyWhileItIsHeld) {
   Registry registry{Logger()};
   auto gauge = registry.GetGauge({"tasks", "Tasks"});
   gauge->Set(4);
@@ -60,7 +60,7 @@ TEST(RegistryTest, BadNamesAreNotShown) {
   EXPECT_EQ(registry.Text(), "# HELP good_total A\n# TYPE good_total counter\ngood_total 1\n");
 }
 
-TEST(RegistryTest, NumbersChangeWhileSomebodyLooks) {
+TEST(RegistryTest, MetricsMayChangeDuringAScrape) {
   Registry registry{Logger()};
   const auto counter = registry.GetCounter({"a_total", "A"});
   const auto times = registry.GetHistogram({"b_seconds", "B"}, TimeRanges());
@@ -76,7 +76,7 @@ TEST(RegistryTest, NumbersChangeWhileSomebodyLooks) {
   EXPECT_THAT(registry.Text(), HasSubstr("b_seconds_count 10000\n"));
 }
 
-TEST(ProcessTest, TellsOfThisProcess) {
+TEST(ProcessTest, ReportsTheMetricsOfThisProcess) {
   Families families;
   AddProcessNumbers(families);
   std::map<std::string, double> values;

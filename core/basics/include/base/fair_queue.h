@@ -42,18 +42,18 @@ class FairQueue {
   std::optional<Turn> Pop() {
     return Pop([](std::uint64_t) { return true; });
   }
-  // Returns the next item, considering only classes for whose smallest size `may_go` returns true.
-  template <class MayGo>
-  std::optional<Turn> Pop(const MayGo& may_go) {
+  // Returns the next item, skipping each class for which `is_eligible(smallest size)` is false.
+  template <class Predicate>
+  std::optional<Turn> Pop(const Predicate& is_eligible) {
     auto next = classes_.end();
     for (auto it = classes_.begin(); it != classes_.end(); ++it) {
       // A class that was empty must not claim the share of work that it did not use.
-      it->second.served = std::max(it->second.served, now_);
-      if (it->second.items.empty() || !may_go(it->first.least)) continue;
-      if (next == classes_.end() || it->second.served < next->second.served) next = it;
+      it->second.work_done = std::max(it->second.work_done, virtual_time_);
+      if (it->second.items.empty() || !is_eligible(it->first.least)) continue;
+      if (next == classes_.end() || it->second.work_done < next->second.work_done) next = it;
     }
     if (next == classes_.end()) return std::nullopt;
-    now_ = next->second.served;
+    virtual_time_ = next->second.work_done;
     Turn turn{std::move(next->second.items.front()), next->first};
     next->second.items.pop_front();
     --count_;
@@ -61,17 +61,17 @@ class FairQueue {
   }
 
   // Records how much work the turn took.
-  void Charge(const Turn& turn, std::uint64_t work) { classes_[turn.of].served += work; }
+  void Charge(const Turn& turn, std::uint64_t work) { classes_[turn.of].work_done += work; }
 
  private:
   struct State {
     std::deque<Item> items;
-    std::uint64_t served = 0;
+    std::uint64_t work_done = 0;
   };
 
   std::map<Class, State> classes_;
   // The virtual time: the work of the class that was popped last, as of that Pop.
-  std::uint64_t now_ = 0;
+  std::uint64_t virtual_time_ = 0;
   std::size_t count_ = 0;
 };
 

@@ -33,7 +33,7 @@ class HangDetector {
 
  private:
   std::uint64_t wake_ups_ = 0;
-  int idle_looks_ = 0;
+  int idle_samples_ = 0;
   bool blocked_ = false;
 };
 

@@ -12,13 +12,13 @@ inline constexpr const char* kNodeNameRule =
     "or a digit";
 
 inline bool IsNodeName(std::string_view name) {
-  constexpr std::size_t kLongest = 63;
-  const auto plain = [](char c) {
+  constexpr std::size_t kMaxNameLength = 63;
+  const auto is_alphanumeric = [](char c) {
     return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z') || (c >= '0' && c <= '9');
   };
-  return !name.empty() && name.size() <= kLongest && plain(name.front()) &&
-         std::ranges::all_of(name,
-                             [&](char c) { return plain(c) || c == '-' || c == '_' || c == '.'; });
+  return !name.empty() && name.size() <= kMaxNameLength && is_alphanumeric(name.front()) &&
+         std::ranges::all_of(
+             name, [&](char c) { return is_alphanumeric(c) || c == '-' || c == '_' || c == '.'; });
 }
 
 }  // namespace swarm::base

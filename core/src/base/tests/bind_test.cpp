@@ -44,7 +44,7 @@ TEST_F(BindTest, KeepsTheOwnerUntilTheFunctionHasReturned) {
   EXPECT_TRUE(weak.expired());
 }
 
-TEST_F(BindTest, ComesHomeToTheLoopAsOftenAsItIsCalled) {
+TEST_F(BindTest, PostsEachCallToTheLoop) {
   Function<void(const Status&)> bound =
       Bind(loop_, std::weak_ptr(owner_), [this, name = std::string("m")](const Status& status) {
         EXPECT_TRUE(loop_->InLoop());
@@ -57,7 +57,7 @@ TEST_F(BindTest, ComesHomeToTheLoopAsOftenAsItIsCalled) {
   EXPECT_EQ(heard_, (std::vector<std::string>{"m one", "m two"}));
 }
 
-TEST_F(BindTest, CarriesWhatCanOnlyBeMoved) {
+TEST_F(BindTest, AcceptsMoveOnlyFunctionsAndArguments) {
   auto bound = Bind(loop_, std::weak_ptr(owner_),
                     [done = Function<void(int)>([this](int value) {
                        heard_.push_back(std::to_string(value));

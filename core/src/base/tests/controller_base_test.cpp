@@ -62,7 +62,7 @@ class ScriptedController final : public ControllerBase {
 class ControllerBaseTest : public testing::Test {
  protected:
   // Writes "LABEL=exit code" or "LABEL=status code" when the operation ends.
-  StepDone Tell(const std::string& label) {
+  StepDone TraceResult(const std::string& label) {
     return [this, label](const StepResult& result) {
       trace_ += label + "=" +
                 (result.exit_code ? std::to_string(*result.exit_code)
@@ -70,7 +70,7 @@ class ControllerBaseTest : public testing::Test {
                 ";";
     };
   }
-  Function<void()> TellClosed() {
+  Function<void()> TraceClosed() {
     return [this] { trace_ += "closed;"; };
   }
   // Settles the simulation, and returns the trace since the last call.
@@ -93,7 +93,7 @@ TEST_F(ControllerBaseTest, EachOperationCallsItsFunctionAndEndsWithItsResult) {
       {"terminate", &Controller::Terminate}, {"remove", &Controller::Remove}};
   task_->script = [this] { task_->End(ExitOf(3)); };
   for (const auto& [name, operation] : operations) {
-    ((*task_).*operation)(Tell("done"));
+    ((*task_).*operation)(TraceResult("done"));
     EXPECT_EQ(trace_, "") << "nothing runs inside the call";
     EXPECT_EQ(Settled(), name + ";done=3;");
   }
@@ -106,12 +106,12 @@ TEST_F(ControllerBaseTest, WhateverComesFirstEndsTheOperationOnce) {
     task_ = std::make_unique<ScriptedController>(loop_, trace_);
     Function<void(int)> answer;
     task_->script = [&] { answer = task_->Resume([this](int code) { task_->End(ExitOf(code)); }); };
-    task_->Wait(Tell("wait"));
+    task_->Wait(TraceResult("wait"));
     ASSERT_EQ(Settled(), "wait;");
     for (const std::string& event : order) {
       if (event == "result") answer(7);
       if (event == "cancel") task_->Cancel();
-      if (event == "close") task_->Close(TellClosed());
+      if (event == "close") task_->Close(TraceClosed());
     }
     const std::string expected =
         order[0] == "result" ? "wait=7;closed;" : "interrupt;wait=Canceled;closed;";
@@ -164,13 +164,13 @@ TEST_F(ControllerBaseTest, ALateCallbackDoesNotEndTheNextOperation) {
   task_->script = [&] {
     if (!late) late = task_->Resume([this] { task_->End(ExitOf(1)); });
   };
-  task_->Start(Tell("start"));
+  task_->Start(TraceResult("start"));
   task_->Cancel();
-  task_->Shutdown(Tell("shutdown"));
+  task_->Shutdown(TraceResult("shutdown"));
   EXPECT_EQ(Settled(), "start;interrupt;start=Canceled;shutdown;");
   late();
   EXPECT_EQ(Settled(), "");
-  task_->Close(TellClosed());
+  task_->Close(TraceClosed());
   EXPECT_EQ(Settled(), "interrupt;shutdown=Canceled;closed;");
   task_.reset();
   late();
@@ -186,7 +186,7 @@ TEST_F(ControllerBaseTest, ACallbackMayComeRepeatedly) {
       if (left == 0) task_->End(ExitOf(0));
     });
   };
-  task_->Wait(Tell("wait"));
+  task_->Wait(TraceResult("wait"));
   EXPECT_EQ(Settled(), "wait;");
   for (int i = 0; i < 5; ++i) changed(std::make_unique<int>(1));
   EXPECT_EQ(Settled(), "wait=0;");
@@ -195,13 +195,13 @@ TEST_F(ControllerBaseTest, ACallbackMayComeRepeatedly) {
 
 TEST_F(ControllerBaseTest, CancelWithoutAnOperationDoesNothing) {
   task_->Cancel();
-  task_->Wait(Tell("wait"));
+  task_->Wait(TraceResult("wait"));
   EXPECT_EQ(Settled(), "wait;");
 }
 
 TEST_F(ControllerBaseTest, ANewOperationInterruptsTheOneUnderWay) {
-  task_->Wait(Tell("wait"));
-  task_->Remove(Tell("remove"));
+  task_->Wait(TraceResult("wait"));
+  task_->Remove(TraceResult("remove"));
   EXPECT_EQ(Settled(), "wait;interrupt;wait=Canceled;remove;");
 }
 
@@ -210,23 +210,23 @@ TEST_F(ControllerBaseTest, AnOperationHasOneTimerWhichEndsWithIt) {
     task_->SetTimer(1s, [this] { trace_ += "first;"; });
     task_->SetTimer(2s, [this] { task_->End(ExitOf(137)); });
   };
-  task_->Shutdown(Tell("shutdown"));
+  task_->Shutdown(TraceResult("shutdown"));
   simulation_.RunFor(1h);
   EXPECT_EQ(Settled(), "shutdown;shutdown=137;");
-  task_->Shutdown(Tell("shutdown"));
+  task_->Shutdown(TraceResult("shutdown"));
   task_->Cancel();
   task_->script = nullptr;
-  task_->Wait(Tell("wait"));
+  task_->Wait(TraceResult("wait"));
   simulation_.RunFor(1h);
   EXPECT_EQ(Settled(), "shutdown;interrupt;shutdown=Canceled;wait;");
 }
 
 TEST_F(ControllerBaseTest, NothingRunsAfterClose) {
-  task_->Close(TellClosed());
+  task_->Close(TraceClosed());
   task_->Post([this] { trace_ += "posted;"; });
-  task_->Wait(Tell("wait"));
+  task_->Wait(TraceResult("wait"));
   task_->Cancel();
-  task_->Close(TellClosed());
+  task_->Close(TraceClosed());
   EXPECT_EQ(Settled(), "closed;closed;");
 }
 

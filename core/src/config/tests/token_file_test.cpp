@@ -11,7 +11,7 @@ Result<std::vector<std::string>> JoinTokensIn(std::string_view bytes) {
   return FindTokens(bytes, "/t", "SWMTKN-");
 }
 
-TEST(TokenFileTest, HowItWasSavedMakesNoDifference) {
+TEST(TokenFileTest, FindsTheTokenInAnyEncodingOrSurroundingText) {
   std::string little = "\xFF\xFE";
   std::string big;
   for (const char c : std::string_view("SWMTKN-1-a\r\n")) {
@@ -35,13 +35,13 @@ TEST(TokenFileTest, HowItWasSavedMakesNoDifference) {
   }
 }
 
-TEST(TokenFileTest, OtherWordsAreLeftToTheCaller) {
+TEST(TokenFileTest, ReturnsAllTokensOrElseTheFirstWord) {
   EXPECT_THAT(*JoinTokensIn("SWMTKN-1-b SWMTKN-1-a"),
               testing::ElementsAre("SWMTKN-1-b", "SWMTKN-1-a"));
   EXPECT_THAT(*JoinTokensIn(" other-form \n"), testing::ElementsAre("other-form"));
 }
 
-TEST(TokenFileTest, AFileWithoutAWordIsNamed) {
+TEST(TokenFileTest, ErrorsNameTheEmptyLargeOrBinaryFile) {
   EXPECT_EQ(JoinTokensIn("\xEF\xBB\xBF \r\n").status().message(),
             "/t is empty; it must hold SWMTKN-...");
   EXPECT_EQ(JoinTokensIn(std::string(kMaxTokenFileBytes + 1, 'x')).status().message(),

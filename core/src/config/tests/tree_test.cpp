@@ -49,7 +49,7 @@ TEST(TreeTest, SeveralDocumentsAreReadOnRequest) {
   EXPECT_EQ(TreeError(", a"), "f:1:1: not valid YAML: no value can begin here");
 }
 
-TEST(TreeTest, LimitsAreNamed) {
+TEST(TreeTest, ErrorsStateTheExceededLimit) {
   const auto nested = [](std::size_t depth, const std::string& inside) {
     return std::string(depth, '[') + inside + std::string(depth, ']');
   };

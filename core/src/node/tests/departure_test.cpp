@@ -28,7 +28,7 @@ class DepartureTest : public testing::Test {
   Machine& machine_ = simulation_.AddMachine("m");
 };
 
-TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
+TEST_F(DepartureTest, RemovesClusterDataAndRemembersTheAddress) {
   EXPECT_EQ(*departure().Read(), std::nullopt);
   ASSERT_EQ(departure().Leave("h:4242"), Status::Ok());
   EXPECT_FALSE(files().Exists("/state/certificates"));
@@ -41,7 +41,7 @@ TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
   EXPECT_EQ(*departure().Read(), std::nullopt);
 }
 
-TEST_F(DepartureTest, SetsTheLogAsideWithItsKey) {
+TEST_F(DepartureTest, RetainsTheLogWithItsKey) {
   EXPECT_EQ(departure().KeptLogs(), "");
   // The next start and the next join call Leave again, so it must be idempotent.
   for (int round = 0; round < 3; ++round) {
@@ -70,7 +70,7 @@ TEST_F(DepartureTest, KeepsTheFilesOfClusterVolumesThatAreStillMounted) {
   EXPECT_TRUE(files().Exists("/state/worker/volumes/file"));
 }
 
-TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
+TEST_F(DepartureTest, FreesSpaceToLeaveOnAFullDisk) {
   ASSERT_TRUE(files().CreateDirectory("/state/worker", 0700).ok());
   for (const char* file : {"/state/worker/tasks", "/state/certificates/swarm-node.crt"})
     ASSERT_TRUE(WriteFileAtomically(files(), file, "x", 0600).ok());
@@ -81,7 +81,7 @@ TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
   EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "a repeated Leave needs no space";
 }
 
-TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfOthersTakeThatRoom) {
+TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfTheDiskStaysFull) {
   machine_.disk().SetCapacity(0);
   EXPECT_TRUE(departure().Leave("").message().ends_with("to finish leaving the cluster"));
   machine_.disk().SetCapacity(100);

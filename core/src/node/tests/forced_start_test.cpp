@@ -24,26 +24,26 @@ class ForcedStartTest : public testing::Test {
   Machine& machine_ = simulation_.AddMachine("m");
 };
 
-TEST_F(ForcedStartTest, LeftInTheConfigurationItCountsOnce) {
+TEST_F(ForcedStartTest, AnOptionThatStaysSetActsOnlyOnce) {
   EXPECT_TRUE(Start(true));
   EXPECT_FALSE(Start(true));
   machine_.Crash();
   EXPECT_FALSE(Start(true));
 }
 
-TEST_F(ForcedStartTest, AStartThatFailedWasNone) {
+TEST_F(ForcedStartTest, AFailedStartDoesNotUseUpTheOption) {
   EXPECT_TRUE(Start(true, false));
   EXPECT_TRUE(Start(true));
 }
 
-TEST_F(ForcedStartTest, AStartWithoutItInBetweenMakesItCountAgain) {
+TEST_F(ForcedStartTest, AStartWithoutTheOptionRearmsIt) {
   EXPECT_TRUE(Start(true));
   EXPECT_FALSE(Start(false));
   EXPECT_TRUE(Start(true));
 }
 
 // The node's warning tells the operator to remove this file.
-TEST_F(ForcedStartTest, RemovingTheFileMakesItCountAgain) {
+TEST_F(ForcedStartTest, RemovingTheMarkerFileRearmsTheOption) {
   EXPECT_TRUE(Start(true));
   ASSERT_TRUE(files().Remove("/state/forced-new-cluster").ok());
   EXPECT_TRUE(Start(true));

@@ -56,7 +56,7 @@ TEST_F(KnownManagersTest, AManagerPrefersItself) {
 
 // The other managers cannot reach this manager, but it can reach them, so its node can still have a
 // session.
-TEST_F(KnownManagersTest, CutOffFromTheLeaderItTurnsToTheOthersInBetween) {
+TEST_F(KnownManagersTest, AManagerTriesAnotherAfterTwoLocalFailures) {
   managers_.Begin({{"self", "10.0.0.1:1"}, {"other", "10.0.0.2:1"}});
   managers_.SetLocal(local_);
   EXPECT_EQ(Session(false), "local");
@@ -65,7 +65,7 @@ TEST_F(KnownManagersTest, CutOffFromTheLeaderItTurnsToTheOthersInBetween) {
   EXPECT_EQ(Session(true), "local") << "the local manager may have a leader again";
 }
 
-TEST_F(KnownManagersTest, AloneItHasOnlyItself) {
+TEST_F(KnownManagersTest, ASingleManagerAlwaysSelectsItself) {
   managers_.Begin({{"self", "10.0.0.1:1"}});
   managers_.SetLocal(local_);
   for (int i = 0; i < 5; ++i) EXPECT_EQ(Session(false), "local");
@@ -76,7 +76,7 @@ TEST_F(KnownManagersTest, AloneItHasOnlyItself) {
 
 // The manager is on several networks, and advertises an address on a network that this node is not
 // on.
-TEST_F(KnownManagersTest, AnAddressThatWorksIsNotForgottenForOneThatDoesNot) {
+TEST_F(KnownManagersTest, AWorkingAddressSurvivesANewManagerList) {
   managers_.Begin({{"", "192.168.0.1:1"}});
   EXPECT_EQ(Session(true), "192.168.0.1:1");
   managers_.SetManagers({{"other", "10.0.0.2:1"}});
@@ -86,7 +86,7 @@ TEST_F(KnownManagersTest, AnAddressThatWorksIsNotForgottenForOneThatDoesNot) {
   EXPECT_TRUE(back);
 }
 
-TEST_F(KnownManagersTest, ALastResortIsTriedOnceTheOthersDoBadly) {
+TEST_F(KnownManagersTest, ALastResortIsTriedAfterTheOthersFail) {
   managers_.Begin({{"other", "10.0.0.2:1"}});
   managers_.AddLastResort({"", "10.0.0.9:1"});
   EXPECT_EQ(Session(false), "10.0.0.2:1");

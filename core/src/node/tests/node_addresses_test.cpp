@@ -39,7 +39,7 @@ class NodeAddressesTest : public testing::Test {
   config::NodeConfig config_;
 };
 
-TEST_F(NodeAddressesTest, ListensWhereItIsToldWithTheConfiguredPortIfThereIsNone) {
+TEST_F(NodeAddressesTest, TheListenAddressDefaultsToTheConfiguredPort) {
   EXPECT_EQ(Listen(""), "0.0.0.0:4242");
   EXPECT_EQ(Listen("0.0.0.0"), "0.0.0.0:4242");
   EXPECT_EQ(Listen("::"), "[::]:4242");
@@ -64,7 +64,7 @@ TEST_F(NodeAddressesTest, TheClientsDefaultPortReplacesOnlyTheDefaultOfVersion2)
   EXPECT_EQ(Listen("", 2377), "127.0.0.1:4242");
 }
 
-TEST_F(NodeAddressesTest, TheyAreKeptUntilTheConfigurationChanges) {
+TEST_F(NodeAddressesTest, SavedAddressesApplyUntilTheConfigurationChanges) {
   auto request = ListenAt("lo:5000");
   request.set_advertise_address("203.0.113.9");
   request.mutable_node()->set_data_path_address("lo");
@@ -81,7 +81,7 @@ TEST_F(NodeAddressesTest, TheyAreKeptUntilTheConfigurationChanges) {
   EXPECT_EQ(later.listen(), "0.0.0.0:6000");
 }
 
-TEST_F(NodeAddressesTest, TheDataPathIsOneAddressAndFollowsAnAdvertisedOneOfThisMachine) {
+TEST_F(NodeAddressesTest, TheDataPathIsOneIpAndDefaultsToALocalAdvertisedAddress) {
   NodeAddresses addresses(files(), config_, {});
   swarmd::v1::InitClusterRequest request;
   for (const char* bad : {"0.0.0.0", "lo:4789", "nosuch0"}) {
@@ -97,7 +97,7 @@ TEST_F(NodeAddressesTest, TheDataPathIsOneAddressAndFollowsAnAdvertisedOneOfThis
   EXPECT_EQ(addresses.data_path(), "127.0.0.1");
 }
 
-TEST_F(NodeAddressesTest, WhatIsMissingIsNamedAndNotReplacedByADefault) {
+TEST_F(NodeAddressesTest, AMissingAddressIsReportedAndNotReplacedByADefault) {
   for (const std::string missing : {"nosuch0", "203.0.113.9"}) {
     NodeAddresses addresses(files(), config_, {});
     addresses.Use(ListenAt(missing));
@@ -127,7 +127,7 @@ TEST_F(NodeAddressesTest, AnUnreadableFileIsNamed) {
   EXPECT_THAT(addresses.CheckPresent(true).message(), HasSubstr("make /state/listen-address"));
 }
 
-TEST_F(NodeAddressesTest, ADataPathThatIsGoneIsReplacedInItsFile) {
+TEST_F(NodeAddressesTest, EditingTheFileReplacesAMissingDataPathAddress) {
   for (const char* file : {kAddressFiles[2], kAddressFiles.back()})
     ASSERT_TRUE(
         WriteFileAtomically(files(), std::string("/state") + file, "203.0.113.9", 0600).ok());
@@ -150,7 +150,7 @@ TEST_F(NodeAddressesTest, WithVersion3AnotherPortDoesNotWidenTheAddress) {
   EXPECT_EQ(addresses.listen(), "127.0.0.1:6000");
 }
 
-TEST_F(NodeAddressesTest, AnEditedAddressIsWaitedForLikeTheOneThatItReplaces) {
+TEST_F(NodeAddressesTest, AnEditedLocalAddressMustAlsoBePresent) {
   config_.version = 3;
   for (const char* first : {"lo", "127.0.0.1"}) {
     NodeAddresses addresses(files(), config_, {});
@@ -166,7 +166,8 @@ TEST_F(NodeAddressesTest, AnEditedAddressIsWaitedForLikeTheOneThatItReplaces) {
     EXPECT_THAT(addresses.CheckPresent(false).message(), HasSubstr("remove /state/local-address"));
     advertise("203.0.113.10");
     addresses.Load();
-    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok()) << "a newly given address may belong to a NAT";
+    EXPECT_EQ(addresses.CheckPresent(false), Status::Ok())
+        << "a newly given address may belong to a NAT";
   }
 }
 

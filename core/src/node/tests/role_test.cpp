@@ -143,11 +143,11 @@ TEST(RoleTest, EveryEventInEveryState) { EXPECT_EQ(Table(), kTable); }
 // Returns the state after a sequence of events, one letter each. R: the group has removed the node,
 // and its manager has stopped. w or m: the desired role becomes worker or manager. M: like m, and
 // the observed role is manager too.
-RoleState After(std::string_view said) {
+RoleState After(std::string_view events) {
   RoleState state;
   state.phase = RolePhase::kManaging;
   state.certificate = state.desired = pb::MANAGER;
-  for (const char word : said) {
+  for (const char word : events) {
     if (word == 'R') {
       state = NextRole(state, {RoleEvent::kRemoved}).state;
       state = NextRole(state, {RoleEvent::kStopped}).state;
@@ -176,21 +176,21 @@ TEST(RoleTest, ARemovedManagerReturnsAtOnceOnlyIfItWasDemotedAndPromotedAgain) {
       {"wMRw", false},  // and demoted once more
       {"wMRwM", true},  //
   };
-  for (const auto& [said, returns] : kCases) {
-    const RoleStep step = NextRole(After(said), {RoleEvent::kCertificate, pb::MANAGER});
-    EXPECT_EQ(Show(step), returns ? "starting M, start" : "awaiting M") << said;
+  for (const auto& [events, returns] : kCases) {
+    const RoleStep step = NextRole(After(events), {RoleEvent::kCertificate, pb::MANAGER});
+    EXPECT_EQ(Show(step), returns ? "starting M, start" : "awaiting M") << events;
   }
 }
 
-TEST(RoleTest, ARemovedManagerJoinsAnewInTimeUnlessItIsDemoted) {
-  for (const auto& [said, last] : {std::pair("R", "starting M, start"), {"Rw", "asking M"}}) {
-    const RoleStep asking = NextRole(After(said), {RoleEvent::kTimeout});
-    EXPECT_EQ(Show(asking), "asking M, request any") << said;
-    EXPECT_EQ(Show(NextRole(asking.state, {RoleEvent::kTimeout})), last) << said;
+TEST(RoleTest, ARemovedManagerRejoinsAfterTimeoutsUnlessItIsDemoted) {
+  for (const auto& [events, last] : {std::pair("R", "starting M, start"), {"Rw", "asking M"}}) {
+    const RoleStep asking = NextRole(After(events), {RoleEvent::kTimeout});
+    EXPECT_EQ(Show(asking), "asking M, request any") << events;
+    EXPECT_EQ(Show(NextRole(asking.state, {RoleEvent::kTimeout})), last) << events;
   }
 }
 
-TEST(RoleTest, ACertificateIsRequestedWhenTheWishChanges) {
+TEST(RoleTest, ACertificateIsRequestedWhenTheDesiredRoleChanges) {
   const RoleEvent wants_worker{RoleEvent::kNode, pb::WORKER, pb::MANAGER};
   const RoleEvent wants_manager{RoleEvent::kNode, pb::MANAGER, pb::MANAGER};
   EXPECT_EQ(Show(NextRole(After(""), wants_manager)), "managing M");

@@ -33,7 +33,7 @@ class CallerGuard::Callers : public std::enable_shared_from_this<CallerGuard::Ca
 
   // Adds the caller to `metadata`, unless the plugin already has. The request identifies the
   // original call. An unknown request is forwarded as anonymous.
-  void Name(const Payload& request, Metadata& metadata) {
+  void AddCaller(const Payload& request, Metadata& metadata) {
     if (metadata.contains(forwarding::kCert)) return;
     CallContextPtr context;
     {
@@ -42,12 +42,12 @@ class CallerGuard::Callers : public std::enable_shared_from_this<CallerGuard::Ca
         if (call.request.SharesContentWith(request)) context = call.context;
       }
     }
-    NameAs(context.get(), metadata);
+    SetCaller(context.get(), metadata);
   }
 
   // A stream has no request that identifies it, so its caller is known only while it is the
   // method's only stream.
-  void Name(std::string_view method, Metadata& metadata) {
+  void AddCaller(std::string_view method, Metadata& metadata) {
     if (metadata.contains(forwarding::kCert)) return;
     std::vector<ServerStreamPtr> streams;
     {
@@ -57,7 +57,7 @@ class CallerGuard::Callers : public std::enable_shared_from_this<CallerGuard::Ca
       }
     }
     std::erase_if(streams, [&](const auto& s) { return s->context()->method() != method; });
-    NameAs(streams.size() == 1 ? streams.front()->context().get() : nullptr, metadata);
+    SetCaller(streams.size() == 1 ? streams.front()->context().get() : nullptr, metadata);
   }
 
  private:
@@ -66,7 +66,7 @@ class CallerGuard::Callers : public std::enable_shared_from_this<CallerGuard::Ca
     Payload request;
   };
 
-  static void NameAs(const CallContext* caller, Metadata& metadata) {
+  static void SetCaller(const CallContext* caller, Metadata& metadata) {
     if (caller == nullptr) {
       metadata.emplace(forwarding::kCert, "true");
       return;
@@ -87,12 +87,12 @@ class CallerGuard::NamingChannel final : public Channel {
 
   std::shared_ptr<PendingCall> Call(std::string_view method, CallOptions options, Payload request,
                                     Function<void(Result<Payload>)> done) noexcept override {
-    callers_->Name(request, options.metadata);
+    callers_->AddCaller(request, options.metadata);
     return channel_->Call(method, std::move(options), std::move(request), std::move(done));
   }
   std::shared_ptr<ClientStream> Open(std::string_view method,
                                      CallOptions options) noexcept override {
-    callers_->Name(method, options.metadata);
+    callers_->AddCaller(method, options.metadata);
     return channel_->Open(method, std::move(options));
   }
 

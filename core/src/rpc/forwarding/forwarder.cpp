@@ -26,23 +26,23 @@ namespace {
 using std::chrono::milliseconds;
 
 // How often a waiting call asks for its route again.
-constexpr Duration kAskPause = milliseconds(25);
+constexpr Duration kRoutePollInterval = milliseconds(25);
 // How long a call without a deadline waits. An election among Docker Engines may take 20 s.
-constexpr Duration kLeaderPatience = std::chrono::seconds(30);
+constexpr Duration kLeaderWaitTimeout = std::chrono::seconds(30);
 // An unreachable leader is retried with delays that double up to this limit.
-constexpr Duration kLongestPause = milliseconds(500);
+constexpr Duration kMaxForwardRetryDelay = milliseconds(500);
 // How often the forwarder checks that the managers it has sent calls to still lead, and how long it
 // waits for the answer of a manager that no longer does.
-constexpr Duration kCheckPause = milliseconds(250);
-constexpr Duration kDeposedPatience = std::chrono::seconds(2);
+constexpr Duration kLeaderCheckPeriod = milliseconds(250);
+constexpr Duration kDeposedLeaderTimeout = std::chrono::seconds(2);
 // How long calls wait for a new leader's components. Most components serve calls long before the
 // last component has started.
-constexpr Duration kComponentsPatience = std::chrono::seconds(1);
+constexpr Duration kComponentStartTimeout = std::chrono::seconds(1);
 // A call with a deadline is refused this long before the deadline, so that the caller learns the
 // reason.
-constexpr Duration kAnswerAhead = milliseconds(100);
+constexpr Duration kDeadlineMargin = milliseconds(100);
 
-bool SomebodyLeads(const Route& route) {
+bool HasKnownLeader(const Route& route) {
   return route.kind == Route::Kind::kHere || route.kind == Route::Kind::kManager;
 }
 
@@ -76,13 +76,13 @@ using Ticket = std::shared_ptr<const int>;
 // A call on its way to the leader.
 struct LeaderCall {
   CallContextPtr context;
-  SteadyTime give_up;
+  SteadyTime give_up_at;
   // The leader that was tried last, the outcome, and the time of the next attempt.
-  std::string tried;
+  std::string tried_leader;
   std::string address;
   Status outcome;
   SteadyTime next_try;
-  Backoff backoff{kAskPause, kLongestPause};
+  Backoff backoff{kRoutePollInterval, kMaxForwardRetryDelay};
   // True if the leader that has the call is unreachable, and the forwarder has stopped waiting for
   // it.
   std::atomic<bool> abandoned = false;
@@ -111,14 +111,15 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   void Begin(const LeaderCallPtr& call) {
     const auto deadline = call->context->deadline();
-    call->give_up = deadline ? *deadline - kAnswerAhead : clock_.SteadyNow() + kLeaderPatience;
-    Direct(call);
+    call->give_up_at =
+        deadline ? *deadline - kDeadlineMargin : clock_.SteadyNow() + kLeaderWaitTimeout;
+    RouteCall(call);
   }
 
   // Returns whether this manager can answer the call itself, without waiting.
   bool AnswersHere(const CallContext& context) const {
     return !context.cancelled() && RouteOf(context).kind == Route::Kind::kHere &&
-           EnterHere(context) != nullptr;
+           AdmitLocally(context) != nullptr;
   }
 
   void SetStage(Stage stage) {
@@ -126,9 +127,9 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       const std::lock_guard lock(mutex_);
       stage_ = stage;
       leaving_ = leaving_ || stage == Stage::kLeaving;
-      components_due_ = clock_.SteadyNow() + kComponentsPatience;
+      components_due_ = clock_.SteadyNow() + kComponentStartTimeout;
     }
-    AskSoon();
+    RouteWaitingCallsSoon();
   }
 
   void Drain() {
@@ -136,7 +137,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       const std::lock_guard lock(mutex_);
       draining_ = true;
     }
-    AskSoon();
+    RouteWaitingCallsSoon();
   }
 
   bool answering() const {
@@ -161,7 +162,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       const auto sent = sent_.find(call);
       if (sent == sent_.end()) return;  // the leader has already answered
       sent->second.abandon = std::move(abandon);
-      if (stopped_ || std::exchange(checking_, true)) return;
+      if (stopped_ || std::exchange(check_scheduled_, true)) return;
     }
     CheckLater();
   }
@@ -176,7 +177,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   }
 
   Status LeaderUnreachableError(const LeaderCallPtr& call) const {
-    return NoAnswer(call->tried, RouteOf(*call->context));
+    return NoAnswer(call->tried_leader, RouteOf(*call->context));
   }
 
   // Retries the call if that is safe and time is left. If this returns false, the caller gets the
@@ -185,8 +186,8 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     // A call without a deadline has spent its timeout waiting for the unreachable leader, so give
     // it a new timeout.
     if (call->abandoned.exchange(false) && !call->context->deadline()) {
-      const bool led = SomebodyLeads(RouteOf(*call->context));
-      call->give_up = clock_.SteadyNow() + (led ? kLeaderPatience : kDeposedPatience);
+      const bool led = HasKnownLeader(RouteOf(*call->context));
+      call->give_up_at = clock_.SteadyNow() + (led ? kLeaderWaitTimeout : kDeposedLeaderTimeout);
     }
     const bool safe = NeverArrived(outcome) || IsUnconfirmedRead(*call->context, outcome) ||
                       (outcome.code() == Code::kUnavailable && OnlyReads(call->context->method()));
@@ -217,7 +218,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     }
     for (const auto& call : waiting) call->refuse(ManagerStops(*call->context));
     loop_->Stop();
-    ask_timer_.reset();
+    route_timer_.reset();
     check_timer_.reset();
     const std::lock_guard lock(finder_mutex_);
     finder_ = nullptr;
@@ -246,11 +247,11 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   }
 
   bool HasTime(const LeaderCall& call) const {
-    return clock_.SteadyNow() < call.give_up && !stopped();
+    return clock_.SteadyNow() < call.give_up_at && !stopped();
   }
 
   // Returns a ticket, or null while this manager is not ready for the call.
-  Ticket EnterHere(const CallContext& context) const {
+  Ticket AdmitLocally(const CallContext& context) const {
     const std::lock_guard lock(mutex_);
     const bool ready = stage_ == Stage::kServing ||
                        (stage_ == Stage::kStarting &&
@@ -260,16 +261,17 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
 
   void WaitForLeader(const LeaderCallPtr& call, Status why) {
     if (!Admit()) return call->refuse(ManagerStops(*call->context));
-    if (clock_.SteadyNow() >= call->give_up) return call->refuse(std::move(why));
+    if (clock_.SteadyNow() >= call->give_up_at) return call->refuse(std::move(why));
     Wait(call);
   }
 
-  void Direct(const LeaderCallPtr& call) {
+  void RouteCall(const LeaderCallPtr& call) {
     if (stopped() || call->context->cancelled()) return call->refuse(ManagerStops(*call->context));
     Route route = RouteOf(*call->context);
     switch (route.kind) {
       case Route::Kind::kHere:
-        if (Ticket ticket = EnterHere(*call->context)) return call->answer_here(std::move(ticket));
+        if (Ticket ticket = AdmitLocally(*call->context))
+          return call->answer_here(std::move(ticket));
         return WaitForLeader(call, NotReady());
       case Route::Kind::kNowhere:
         return call->refuse(std::move(route.why));
@@ -278,9 +280,9 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       case Route::Kind::kManager:
         break;
     }
-    const bool failed_there = route.node_id == call->tried;
+    const bool failed_there = route.node_id == call->tried_leader;
     if (!failed_there || clock_.SteadyNow() >= call->next_try) return Forward(call, route);
-    if (clock_.SteadyNow() >= call->give_up) return call->refuse(call->outcome);
+    if (clock_.SteadyNow() >= call->give_up_at) return call->refuse(call->outcome);
     Wait(call);
   }
 
@@ -289,33 +291,35 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
       const std::lock_guard lock(mutex_);
       if (!stopped_) {
         waiting_.push_back(call);
-        if (std::exchange(asking_, true)) return;
+        if (std::exchange(routing_scheduled_, true)) return;
       }
     }
     if (stopped()) return call->refuse(ManagerStops(*call->context));
     loop_->Post(Bind(weak_from_this(), [this] {
-      ask_timer_ = loop_->After(kAskPause, Bind(weak_from_this(), [this] { AskAgain(); }));
+      route_timer_ =
+          loop_->After(kRoutePollInterval, Bind(weak_from_this(), [this] { RouteWaitingCalls(); }));
     }));
   }
 
-  void AskSoon() {
-    loop_->Post(Bind(weak_from_this(), [this] { AskAgain(); }));
+  void RouteWaitingCallsSoon() {
+    loop_->Post(Bind(weak_from_this(), [this] { RouteWaitingCalls(); }));
   }
 
   // [loop]
-  void AskAgain() {
+  void RouteWaitingCalls() {
     std::vector<LeaderCallPtr> waiting;
     {
       const std::lock_guard lock(mutex_);
       waiting.swap(waiting_);
-      asking_ = false;
+      routing_scheduled_ = false;
     }
-    for (const auto& call : waiting) Direct(call);
+    for (const auto& call : waiting) RouteCall(call);
   }
 
   void CheckLater() {
     loop_->Post(Bind(weak_from_this(), [this] {
-      check_timer_ = loop_->After(kCheckPause, Bind(weak_from_this(), [this] { CheckLeaders(); }));
+      check_timer_ =
+          loop_->After(kLeaderCheckPeriod, Bind(weak_from_this(), [this] { CheckLeaders(); }));
     }));
   }
 
@@ -332,29 +336,29 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     std::map<std::string, Route> routes;
     for (const auto& [leader, context] : samples) routes[leader] = RouteOf(*context);
     const SteadyTime now = clock_.SteadyNow();
-    std::vector<Function<void()>> silent;
+    std::vector<Function<void()>> to_abandon;
     {
       const std::lock_guard lock(mutex_);
       for (auto& [call, where] : sent_) {
         const auto route = routes.find(where.leader);
-        if (route == routes.end() || !IsSilent(where, route->second, now)) continue;
+        if (route == routes.end() || !ShouldAbandon(where, route->second, now)) continue;
         call->abandoned = true;
-        silent.push_back(std::exchange(where.abandon, nullptr));
+        to_abandon.push_back(std::exchange(where.abandon, nullptr));
       }
-      checking_ = !sent_.empty() && !stopped_;
-      if (!checking_) return;
+      check_scheduled_ = !sent_.empty() && !stopped_;
+      if (!check_scheduled_) return;
     }
-    for (auto& abandon : silent) abandon();
+    for (auto& abandon : to_abandon) abandon();
     CheckLater();
   }
 
-  static bool IsSilent(SentCall& where, const Route& route, SteadyTime now) {
+  static bool ShouldAbandon(SentCall& where, const Route& route, SteadyTime now) {
     if (route.kind == Route::Kind::kManager && route.node_id == where.leader) {
       where.deposed.reset();
       return false;
     }
     if (!where.deposed) where.deposed = now;
-    const Duration patience = SomebodyLeads(route) ? kDeposedPatience : kLeaderPatience;
+    const Duration patience = HasKnownLeader(route) ? kDeposedLeaderTimeout : kLeaderWaitTimeout;
     return now - *where.deposed >= patience && where.abandon;
   }
 
@@ -362,7 +366,7 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
     if (Status first = CheckNotForwarded(call->context->metadata()); !first.ok()) {
       return call->refuse(leaving() ? ManagerStops(*call->context) : std::move(first));
     }
-    if (std::exchange(call->tried, route.node_id) != route.node_id) call->backoff.Reset();
+    if (std::exchange(call->tried_leader, route.node_id) != route.node_id) call->backoff.Reset();
     call->address = route.address;
     Result<std::shared_ptr<Channel>> channel = ChannelTo(route.address);
     if (!channel.ok()) return call->refuse(channel.status());
@@ -423,9 +427,9 @@ class Forwarder::State : public std::enable_shared_from_this<Forwarder::State> {
   std::shared_ptr<Channel> channel_;
   std::vector<LeaderCallPtr> waiting_;
   std::map<LeaderCallPtr, SentCall> sent_;
-  bool asking_ = false;                 // AskAgain will run
-  bool checking_ = false;               // CheckLeaders will run
-  std::unique_ptr<Timer> ask_timer_;    // [loop]
+  bool routing_scheduled_ = false;      // RouteWaitingCalls will run
+  bool check_scheduled_ = false;        // CheckLeaders will run
+  std::unique_ptr<Timer> route_timer_;  // [loop]
   std::unique_ptr<Timer> check_timer_;  // [loop]
   const std::unique_ptr<Loop> loop_;
 };

@@ -12,8 +12,8 @@ namespace swarm::rpc {
 namespace {
 
 constexpr char kRedirect[] = "redirect";
-constexpr char kSecondHop[] = "more than one redirect to leader from: ";
-constexpr char kStops[] = "this manager is stopping; use another manager";
+constexpr char kSecondRedirectMessage[] = "more than one redirect to leader from: ";
+constexpr char kStoppingMessage[] = "this manager is stopping; use another manager";
 
 }  // namespace
 
@@ -50,7 +50,8 @@ Status CheckNotForwarded(const Metadata& metadata) {
   const auto redirect = metadata.find(kRedirect);
   if (redirect == metadata.end() && !metadata.contains(forwarding::kCert)) return Status::Ok();
   const std::string from = redirect == metadata.end() ? "" : redirect->second;
-  return {Code::kResourceExhausted, kSecondHop + ("[" + from + "]"), Cause::kNotServedNow};
+  return {Code::kResourceExhausted, kSecondRedirectMessage + ("[" + from + "]"),
+          Cause::kNotServedNow};
 }
 
 bool HasRedirect(const Metadata& metadata) { return metadata.contains(kRedirect); }
@@ -67,7 +68,7 @@ bool NeverArrived(const Status& outcome) {
 // contains "is closing".
 Status ManagerStops(const CallContext& call) {
   const Status second_hop = CheckNotForwarded(call.metadata());
-  if (second_hop.ok()) return {Code::kUnavailable, kStops};
+  if (second_hop.ok()) return {Code::kUnavailable, kStoppingMessage};
   return second_hop.WithMessage(second_hop.message() + "; the former leader is closing");
 }
 

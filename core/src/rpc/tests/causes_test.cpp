@@ -72,7 +72,7 @@ class CausesTest : public TransportTest {
   }
 };
 
-TEST_F(CausesTest, ACauseTravelsWithAnyWords) {
+TEST_F(CausesTest, ACauseArrivesWhateverTheMessageSays) {
   ExpectToArrive({Code::kFailedPrecondition, "in any words", Cause::kWrongKey}, Cause::kWrongKey);
 }
 
@@ -88,7 +88,7 @@ TEST_F(CausesTest, AFollowerDoesNotRepeatACallBecauseOfItsText) {
   ExpectToArrive({Code::kUnavailable, "failed to connect: connection refused"}, Cause::kOther);
 }
 
-TEST_F(CausesTest, TheCallerDoesNotTakeThePeersTroubleForItsOwn) {
+TEST_F(CausesTest, LocalCausesAreNotPassedToTheCaller) {
   ExpectToArrive({Code::kResourceExhausted, "full", Cause::kDiskFull}, Cause::kOther);
   ExpectToArrive({Code::kUnavailable, "no", Cause::kUnknownAuthority}, Cause::kPeerUnreachable);
 }

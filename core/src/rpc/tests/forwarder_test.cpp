@@ -134,12 +134,12 @@ class ForwarderTest : public testing::Test {
   Simulation simulation_{1};
   VirtualNetwork network_{simulation_};
   Machine& here_ = simulation_.AddMachine("m1");
-  std::unique_ptr<Network> way_ =
+  std::unique_ptr<Network> manager_network_ =
       network_.Attach(here_, Identity{"m1", "cluster", {"swarm-manager"}});
   std::map<std::string, Leader> leaders_;
   std::vector<std::unique_ptr<Registration>> listening_;
   ScriptedRoutes routes_;
-  Forwarder forwarder_{here_.runtime(), *way_, routes_};
+  Forwarder forwarder_{here_.runtime(), *manager_network_, routes_};
   FakeCall call_;
   std::optional<Result<Payload>> reply_;
 };
@@ -159,7 +159,7 @@ TEST_F(ForwarderTest, TellsTheLeaderWhoCalls) {
   EXPECT_EQ(leaders_["m2"].metadata, expected);
 }
 
-TEST_F(ForwarderTest, ACallOfTheLocalSocketIsThisManagersOwn) {
+TEST_F(ForwarderTest, ALocalCallIsForwardedWithoutACertificate) {
   Elect("m2");
   call_.listener = Listener::kLocal;
   call_.address = "@";
@@ -180,7 +180,7 @@ TEST_F(ForwarderTest, OnlyALocalCallNamesItsOwnCaller) {
   EXPECT_TRUE(leaders_["m2"].metadata.contains("swarm-caller-name"));
 }
 
-TEST_F(ForwarderTest, WhatWasForwardedIsNotForwardedAgain) {
+TEST_F(ForwarderTest, AForwardedCallIsNotForwardedAgain) {
   Elect("m2");
   for (const char* key : {"redirect", "forwarded_cert"}) {
     call_.metadata = {{key, "10.0.0.1:7"}};
@@ -193,7 +193,7 @@ TEST_F(ForwarderTest, WhatWasForwardedIsNotForwardedAgain) {
 }
 
 // Another manager already regards this manager as the leader, a moment before it is.
-TEST_F(ForwarderTest, WhatWasForwardedWaitsUntilThisManagerLeads) {
+TEST_F(ForwarderTest, AForwardedCallWaitsUntilThisManagerLeads) {
   call_.metadata = {{"redirect", "10.0.0.1:7"}};
   Call();
   EXPECT_FALSE(Answered(500ms));
@@ -211,21 +211,21 @@ TEST_F(ForwarderTest, ACallWithoutADeadlineOutlastsAnElection) {
   EXPECT_EQ(Answer(), "hello");
 }
 
-TEST_F(ForwarderTest, ACallWaitsForNoLeaderThatCannotCome) {
+TEST_F(ForwarderTest, ACallFailsAtOnceIfNoLeaderCanBeElected) {
   routes_.route = Route::Nowhere({Code::kUnknown, "2 of 3 managers are missing"});
   Call();
   ASSERT_TRUE(Answered(10ms));
   EXPECT_EQ(Answer(), "Unknown: 2 of 3 managers are missing");
 }
 
-TEST_F(ForwarderTest, SaysWhyBeforeTheCallersTimeIsUp) {
+TEST_F(ForwarderTest, RefusesWithTheReasonBeforeTheDeadline) {
   call_.deadline = simulation_.Now() + 2s;
   Call();
   ASSERT_TRUE(Answered(2s));
   EXPECT_EQ(Answer(), "Unknown: an election is under way");
 }
 
-TEST_F(ForwarderTest, ARefusalOfOneWhoNoLongerLeadsIsNotTheAnswer) {
+TEST_F(ForwarderTest, ACallRefusedByAFormerLeaderIsRetried) {
   leaders_["m2"].refusal = {Code::kResourceExhausted,
                             "more than one redirect to leader from: [10.0.0.9:5555]",
                             Cause::kNotServedNow};
@@ -238,7 +238,7 @@ TEST_F(ForwarderTest, ARefusalOfOneWhoNoLongerLeadsIsNotTheAnswer) {
   EXPECT_EQ(leaders_["m3"].calls, 1);
 }
 
-TEST_F(ForwarderTest, WhatMayHaveBeenCarriedOutIsNotRepeated) {
+TEST_F(ForwarderTest, AWriteWithAnUnknownOutcomeIsNotRetried) {
   leaders_["m2"].refusal = {Code::kUnavailable,
                             "raft: failed to process the request: node lost leader status"};
   Elect("m2");
@@ -272,7 +272,7 @@ TEST_F(ForwarderTest, AReadThatALeaderNeverAnswersGoesToTheNext) {
   EXPECT_EQ(leaders_["m3"].calls, 1);
 }
 
-TEST_F(ForwarderTest, AWriteThatALeaderNeverAnswersEndsInDoubt) {
+TEST_F(ForwarderTest, AnUnansweredWriteReportsAnUnknownOutcome) {
   leaders_["m2"].frozen = true;
   Elect("m2");
   call_.method = kCreateService;
@@ -319,7 +319,7 @@ TEST_F(ForwarderTest, AStreamPassesMessagesInBothDirections) {
   stream->read = nullptr;
 }
 
-TEST_F(ForwarderTest, AStreamEndsIfItsLeaderFallsSilent) {
+TEST_F(ForwarderTest, AStreamToAnUnresponsiveFormerLeaderEnds) {
   Elect("m2");
   const auto stream = std::make_shared<CallersStream>(call_);
   forwarder_.Stream(stream, std::make_shared<Here>());
@@ -368,7 +368,7 @@ TEST_F(ForwarderTest, OnlyAReadIsRepeatedAfterThisManagerHasLostLeadership) {
   }
 }
 
-TEST_F(ForwarderTest, CallsWaitForWhatANewLeaderStarts) {
+TEST_F(ForwarderTest, CallsWaitForANewLeadersStoreAndComponents) {
   routes_.route = Route::Here();
   forwarder_.SetStage(Stage::kHolding);
   call_.method = kCreateService;
@@ -384,7 +384,7 @@ TEST_F(ForwarderTest, CallsWaitForWhatANewLeaderStarts) {
   EXPECT_EQ(Answer(), "answered here");
 }
 
-TEST_F(ForwarderTest, AHeldCallIsToldWhyInTheEnd) {
+TEST_F(ForwarderTest, AHeldCallTimesOutWithTheReason) {
   routes_.route = Route::Here();
   forwarder_.SetStage(Stage::kHolding);
   Call();
@@ -413,7 +413,7 @@ TEST_F(ForwarderTest, ALeaderThatLeavesEndsItsCallsAndPassesNewOnesOn) {
   EXPECT_EQ(Answer(), "Unavailable: this manager is stopping; use another manager");
 }
 
-TEST_F(ForwarderTest, ALeaderThatLeavesSendsForwardedCallsBackInWordsThatEveryManagerKnows) {
+TEST_F(ForwarderTest, ALeavingLeaderRefusesForwardedCallsWithARetryableError) {
   routes_.route = Route::Here();
   forwarder_.SetStage(Stage::kLeaving);
   call_.metadata = {{"redirect", "@"}};

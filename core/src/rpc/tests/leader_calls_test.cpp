@@ -71,7 +71,7 @@ enum class Plugin : unsigned char { kRoutes, kNamesCallers, kNamesNobody };
 class LeaderCallsTest : public testing::TestWithParam<Plugin> {
  protected:
   // Records the caller as the leader sees it.
-  class Asked final : public UnaryHandler, public StreamHandler {
+  class CallerRecorder final : public UnaryHandler, public StreamHandler {
    public:
     void Handle(CallContextPtr context, Payload request, UnaryReply reply) noexcept override {
       Note(*context);
@@ -94,8 +94,8 @@ class LeaderCallsTest : public testing::TestWithParam<Plugin> {
     forwarder_.SetSelf(kForwarder);
     listening_ = *network_.Listen(simulation_.AddMachine("m2"), kLeaderAddress,
                                   std::shared_ptr<CallTarget>(std::shared_ptr<void>(), &leader_));
-    issue_ = *leader_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(asked_));
-    session_ = *leader_.Register(kSession, std::shared_ptr<StreamHandler>(asked_));
+    issue_ = *leader_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(recorder_));
+    session_ = *leader_.Register(kSession, std::shared_ptr<StreamHandler>(recorder_));
     if (GetParam() == Plugin::kRoutes) {
       calls_.Begin(&routes_, nullptr);
     } else {
@@ -108,40 +108,40 @@ class LeaderCallsTest : public testing::TestWithParam<Plugin> {
   // Returns who the leader thinks called.
   std::string CallerOf(FakeCall call, const Payload& request = Payload::FromBytes("csr")) {
     call.method = kIssueCertificate;
-    asked_->caller = "not asked";
+    recorder_->caller = "not asked";
     std::optional<Result<Payload>> reply;
     forwarder_.Unary(call.Context(), request, [&](Result<Payload> r) { reply = std::move(r); });
     EXPECT_TRUE(simulation_.RunUntil([&] { return reply.has_value(); }, 10s));
-    return asked_->caller;
+    return recorder_->caller;
   }
 
   Simulation simulation_{1};
   VirtualNetwork network_{simulation_};
   Machine& here_ = simulation_.AddMachine("m1");
-  std::unique_ptr<Network> way_ = network_.Attach(here_, kForwarder);
+  std::unique_ptr<Network> manager_network_ = network_.Attach(here_, kForwarder);
   RouterImpl leader_;
   RouterImpl forwarder_;
   std::unique_ptr<Registration> listening_;
-  const std::shared_ptr<Asked> asked_ = std::make_shared<Asked>();
+  const std::shared_ptr<CallerRecorder> recorder_ = std::make_shared<CallerRecorder>();
   std::unique_ptr<Registration> issue_;
   std::unique_ptr<Registration> session_;
   ToTheLeader routes_;
-  LeaderCalls calls_{forwarder_, here_.runtime(), *way_};
+  LeaderCalls calls_{forwarder_, here_.runtime(), *manager_network_};
   std::optional<ForwardingPlugin> plugin_;
 };
 
-TEST_P(LeaderCallsTest, ARequestWithoutACertificateComesFromNobody) {
+TEST_P(LeaderCallsTest, ARequestWithoutACertificateStaysAnonymous) {
   EXPECT_EQ(CallerOf({}), "nobody");
   EXPECT_EQ(CallerOf({}, Payload()), "nobody") << "an empty request too";
 }
 
-TEST_P(LeaderCallsTest, AWorkersCallIsItsOwn) {
+TEST_P(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfACall) {
   FakeCall call;
   call.peer = kWorker;
   EXPECT_EQ(CallerOf(call), "w1");
 }
 
-TEST_P(LeaderCallsTest, AWorkersStreamIsItsOwn) {
+TEST_P(LeaderCallsTest, TheLeaderSeesTheWorkerAsCallerOfAStream) {
   FakeCall call;
   call.method = kSession;
   call.peer = kWorker;
@@ -149,10 +149,10 @@ TEST_P(LeaderCallsTest, AWorkersStreamIsItsOwn) {
   forwarder_.Stream(stream);
   ASSERT_TRUE(simulation_.RunUntil([&] { return stream->end().has_value(); }, 10s));
   EXPECT_EQ(*stream->end(), Status(Code::kAborted, "the end"));
-  EXPECT_EQ(asked_->caller, "w1");
+  EXPECT_EQ(recorder_->caller, "w1");
 }
 
-TEST_P(LeaderCallsTest, ACallOfTheLocalSocketIsThisManagers) {
+TEST_P(LeaderCallsTest, TheLeaderSeesTheFollowerAsCallerOfALocalCall) {
   FakeCall call;
   call.listener = Listener::kLocal;
   call.address = "@";
@@ -162,7 +162,7 @@ TEST_P(LeaderCallsTest, ACallOfTheLocalSocketIsThisManagers) {
 TEST_P(LeaderCallsTest, WithoutAPluginThisManagerAnswers) {
   calls_.End();
   const auto registered =
-      forwarder_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(asked_));
+      forwarder_.Register(kIssueCertificate, std::shared_ptr<UnaryHandler>(recorder_));
   ASSERT_TRUE(registered.ok());
   calls_.Begin(nullptr, nullptr);
   EXPECT_EQ(CallerOf({}), "nobody");

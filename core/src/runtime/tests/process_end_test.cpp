@@ -8,7 +8,7 @@
 namespace swarm {
 namespace {
 
-TEST(EndProcessTest, WritesWhatIsBufferedAndDestroysNothing) {
+TEST(EndProcessTest, FlushesOutputAndSkipsExitHandlers) {
   EXPECT_EXIT(
       {
         std::atexit([] { std::abort(); });

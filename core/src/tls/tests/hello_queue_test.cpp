@@ -15,7 +15,7 @@ using std::chrono::seconds;
 
 class HelloQueueTest : public testing::Test {
  protected:
-  void Come(const std::string& name, seconds at = {}) {
+  void AddPeer(const std::string& name, seconds at = {}) {
     std::array<int, 2> ends{};
     ASSERT_EQ(socketpair(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0, ends.data()), 0);
     ASSERT_EQ(send(ends[0], "\x16", 1, 0), 1);
@@ -37,15 +37,15 @@ class HelloQueueTest : public testing::Test {
 };
 
 TEST_F(HelloQueueTest, TheNewestIsAnsweredFirstAndTheOldestMakesRoom) {
-  for (const char* name : {"a", "b", "c", "d"}) Come(name);
+  for (const char* name : {"a", "b", "c", "d"}) AddPeer(name);
   EXPECT_EQ(TakeAll(), "dcb");
   EXPECT_EQ(dropped_, (std::map<std::string, Code>{{"a", Code::kResourceExhausted}}));
 }
 
-TEST_F(HelloQueueTest, WhoHasGoneOrWaitedTooLongIsNotAnswered) {
-  Come("a");
-  Come("b", seconds(5));
-  Come("c", seconds(6));
+TEST_F(HelloQueueTest, DisconnectedAndExpiredPeersAreDropped) {
+  AddPeer("a");
+  AddPeer("b", seconds(5));
+  AddPeer("c", seconds(6));
   clients_.erase("c");
   EXPECT_EQ(TakeAll(seconds(11)), "b");
   EXPECT_EQ(dropped_, (std::map<std::string, Code>{{"a", Code::kResourceExhausted},

@@ -12,7 +12,7 @@
 namespace swarm::tls {
 namespace {
 
-TEST(IoThreadTest, SlowJobsRunInOrderAlsoIfOneAddsAnother) {
+TEST(IoThreadTest, SlowJobsRunInOrderEvenIfAJobPostsAnother) {
   std::vector<int> ran;
   std::promise<void> done;
   IoThread io;

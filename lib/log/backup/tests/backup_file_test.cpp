@@ -39,7 +39,7 @@ class BackupFileTest : public testing::Test {
   std::string file_;
 };
 
-TEST_F(BackupFileTest, HoldsWhatWasWrittenAndShowsNothing) {
+TEST_F(BackupFileTest, RoundTripsAndContainsNoPlaintext) {
   const auto contents = Read(file_, key_);
   ASSERT_TRUE(contents.ok()) << contents.status();
   EXPECT_EQ(contents->header.cluster_id(), "cluster");
@@ -72,7 +72,7 @@ TEST_F(BackupFileTest, RandomSplicesAreRefused) {
   }
 }
 
-TEST_F(BackupFileTest, OtherFilesAndKeysAreNamed) {
+TEST_F(BackupFileTest, ErrorsExplainAWrongKeyOrFormat) {
   EXPECT_THAT(Read(file_, NewKey()).status().message(), HasSubstr("another key"));
   EXPECT_THAT(Read("\x1f\x8b a tar archive", key_).status().message(), HasSubstr("not a backup"));
   EXPECT_THAT(Read("swarmd backup 2\n", key_).status().message(), HasSubstr("later release"));

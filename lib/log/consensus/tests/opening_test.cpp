@@ -37,7 +37,7 @@ class OpeningTest : public testing::Test {
   Options options_;
 };
 
-TEST_F(OpeningTest, WithoutAFolderAGroupOfOneBegins) {
+TEST_F(OpeningTest, WithoutALogASingleMemberGroupIsCreated) {
   const Result<OpenedMember> opened = Open();
   ASSERT_TRUE(opened.ok()) << opened.status();
   EXPECT_EQ(opened->last, Index(1));
@@ -62,7 +62,8 @@ TEST_F(OpeningTest, AnEmptyLogOfAnEngineThatJoinedWaitsForItsGroup) {
   options_.join_address = "";
   const Result<OpenedMember> opened = Open();
   ASSERT_TRUE(opened.ok()) << opened.status();
-  EXPECT_THAT(opened->membership.voters, ElementsAre(7U)) << "without a join address, it creates a group";
+  EXPECT_THAT(opened->membership.voters, ElementsAre(7U))
+      << "without a join address, it creates a group";
 }
 
 TEST_F(OpeningTest, AnUnencryptedLogIsRefusedAndNamed) {

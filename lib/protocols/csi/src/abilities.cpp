@@ -6,8 +6,8 @@
 namespace swarm::csi {
 namespace {
 
-bool Has(const wire::GetPluginCapabilitiesResponse& response,
-         wire::PluginCapability::Service::Type type) {
+bool HasServiceCapability(const wire::GetPluginCapabilitiesResponse& response,
+                          wire::PluginCapability::Service::Type type) {
   const auto& all = response.capabilities();
   return std::any_of(all.begin(), all.end(),
                      [type](const auto& one) { return one.service().type() == type; });
@@ -15,7 +15,7 @@ bool Has(const wire::GetPluginCapabilitiesResponse& response,
 
 // Returns whether a CSI service lists this call among its capabilities.
 template <class Response, class Type>
-bool Calls(const Response& response, Type type) {
+bool SupportsCall(const Response& response, Type type) {
   const auto& all = response.capabilities();
   return std::any_of(all.begin(), all.end(),
                      [type](const auto& one) { return one.rpc().type() == type; });
@@ -23,7 +23,7 @@ bool Calls(const Response& response, Type type) {
 
 // The error for a request whose plugin was released meanwhile. Pending requests hold only a weak
 // pointer, so that they do not keep the plugin alive.
-Status Gone() { return {Code::kCancelled, "the CSI plugin is no longer needed"}; }
+Status PluginReleased() { return {Code::kCancelled, "the CSI plugin is no longer needed"}; }
 
 void AskForCalls(const PluginPtr& plugin, ControllerAbilities known,
                  Function<void(Result<ControllerAbilities>)> done) {
@@ -32,8 +32,8 @@ void AskForCalls(const PluginPtr& plugin, ControllerAbilities known,
                    const Result<wire::ControllerGetCapabilitiesResponse>& response) mutable {
                  if (!response.ok()) return done(response.status());
                  using Rpc = wire::ControllerServiceCapability::RPC;
-                 known.creates = Calls(*response, Rpc::CREATE_DELETE_VOLUME);
-                 known.publishes = Calls(*response, Rpc::PUBLISH_UNPUBLISH_VOLUME);
+                 known.creates = SupportsCall(*response, Rpc::CREATE_DELETE_VOLUME);
+                 known.publishes = SupportsCall(*response, Rpc::PUBLISH_UNPUBLISH_VOLUME);
                  done(known);
                });
 }
@@ -44,11 +44,13 @@ void AskForServices(const PluginPtr& plugin, Function<void(Result<ControllerAbil
                    const Result<wire::GetPluginCapabilitiesResponse>& response) mutable {
                  if (!response.ok()) return done(response.status());
                  const PluginPtr plugin = weak.lock();
-                 if (!plugin) return done(Gone());
+                 if (!plugin) return done(PluginReleased());
                  using Service = wire::PluginCapability::Service;
                  ControllerAbilities known;
-                 known.has_places = Has(*response, Service::VOLUME_ACCESSIBILITY_CONSTRAINTS);
-                 if (!Has(*response, Service::CONTROLLER_SERVICE)) return done(known);
+                 known.has_places =
+                     HasServiceCapability(*response, Service::VOLUME_ACCESSIBILITY_CONSTRAINTS);
+                 if (!HasServiceCapability(*response, Service::CONTROLLER_SERVICE))
+                   return done(known);
                  AskForCalls(plugin, known, std::move(done));
                });
 }
@@ -60,7 +62,7 @@ void AskController(const PluginPtr& plugin, Function<void(Result<ControllerAbili
                                          const Result<wire::ProbeResponse>& response) mutable {
     if (!response.ok()) return done(response.status());
     const PluginPtr plugin = weak.lock();
-    if (!plugin) return done(Gone());
+    if (!plugin) return done(PluginReleased());
     if (response->has_ready() && !response->ready().value()) {
       return done(Status(Code::kUnavailable, "the CSI plugin is still starting"));
     }
@@ -73,7 +75,7 @@ void AskNode(const PluginPtr& plugin, Function<void(Result<bool>)> done) {
       wire::NodeGetCapabilitiesRequest(),
       [done = std::move(done)](const Result<wire::NodeGetCapabilitiesResponse>& response) mutable {
         if (!response.ok()) return done(response.status());
-        done(Calls(*response, wire::NodeServiceCapability::RPC::STAGE_UNSTAGE_VOLUME));
+        done(SupportsCall(*response, wire::NodeServiceCapability::RPC::STAGE_UNSTAGE_VOLUME));
       });
 }
 

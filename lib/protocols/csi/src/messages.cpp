@@ -16,7 +16,7 @@ Mode::Mode ModeOf(const pb::VolumeAccessMode& mode) {
 }
 
 template <class From, class To>
-void CopyPlaces(const From& from, To* to) {
+void CopyTopologies(const From& from, To* to) {
   for (const auto& place : from) *to->Add()->mutable_segments() = place.segments();
 }
 
@@ -46,8 +46,8 @@ wire::CreateVolumeRequest CreationOf(const pb::VolumeSpec& spec) {
   }
   if (spec.has_accessibilityrequirements()) {
     auto* places = out.mutable_accessibility_requirements();
-    CopyPlaces(spec.accessibilityrequirements().requisite(), places->mutable_requisite());
-    CopyPlaces(spec.accessibilityrequirements().preferred(), places->mutable_preferred());
+    CopyTopologies(spec.accessibilityrequirements().requisite(), places->mutable_requisite());
+    CopyTopologies(spec.accessibilityrequirements().preferred(), places->mutable_preferred());
   }
   return out;
 }
@@ -57,7 +57,7 @@ pb::VolumeInfo InfoOf(const wire::Volume& volume) {
   out.set_volume_id(volume.volume_id());
   out.set_capacity_bytes(volume.capacity_bytes());
   *out.mutable_volume_context() = volume.volume_context();
-  CopyPlaces(volume.accessible_topology(), out.mutable_accessible_topology());
+  CopyTopologies(volume.accessible_topology(), out.mutable_accessible_topology());
   return out;
 }
 

@@ -9,7 +9,7 @@ constexpr std::size_t kLongestError = 1000;
 constexpr std::size_t kLargestAnswer = std::size_t{1} << 20;
 constexpr std::string_view kUnix = "unix://";
 
-Status Storable(const Status& error) {
+Status ToStorableError(const Status& error) {
   std::string message = text::Repaired(std::string_view(error.message()).substr(0, kLongestError));
   if (error.code() == Code::kDeadlineExceeded) {
     message += "; raise csi_timeout if the plugin needs more time";
@@ -41,7 +41,7 @@ void Plugin::Send(std::string_view path, std::string request,
   options.timeout = timeout_;
   channel_->Call(path, std::move(options), Payload::FromBytes(std::move(request)),
                  [done = std::move(done)](Result<Payload> reply) mutable {
-                   if (!reply.ok()) return done(Storable(reply.status()));
+                   if (!reply.ok()) return done(ToStorableError(reply.status()));
                    done(reply->Bytes());
                  });
 }

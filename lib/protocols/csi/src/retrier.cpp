@@ -10,7 +10,7 @@ namespace swarm::csi {
 namespace {
 
 // Plugins are small programs; more concurrent calls would only queue up there.
-constexpr std::size_t kMostBusy = 16;
+constexpr std::size_t kMaxJobsPerPlugin = 16;
 
 }  // namespace
 
@@ -26,11 +26,11 @@ Retrier::~Retrier() { *self_ = nullptr; }
 void Retrier::Wake(const std::string& key, const std::string& plugin) {
   Item& item = items_[key];
   if (!item.busy && !item.queued) item.plugin = plugin;
-  item.gone = false;
+  item.forgotten = false;
   item.failures = 0;
   item.timer.reset();
   if (item.busy) {
-    item.news = true;
+    item.run_again = true;
   } else {
     Queue(key, &item);
   }
@@ -40,8 +40,8 @@ void Retrier::Forget(const std::string& key) {
   const auto found = items_.find(key);
   if (found == items_.end()) return;
   if (found->second.busy) {
-    found->second.gone = true;
-    found->second.news = false;
+    found->second.forgotten = true;
+    found->second.run_again = false;
   } else {
     items_.erase(found);
   }
@@ -62,7 +62,7 @@ void Retrier::Schedule(const std::string& plugin) {
 
 void Retrier::Begin(const std::string& plugin) {
   PluginQueue& queue = queues_[plugin];
-  while (queue.busy < kMostBusy && !queue.keys.empty()) {
+  while (queue.busy < kMaxJobsPerPlugin && !queue.keys.empty()) {
     const std::string key = std::move(queue.keys.front());
     queue.keys.pop_front();
     const auto found = items_.find(key);
@@ -83,9 +83,9 @@ void Retrier::OnDone(const std::string& key, const Status& status) {
   item.busy = false;
   --queues_.at(item.plugin).busy;
   Schedule(item.plugin);
-  if (!item.gone && std::exchange(item.news, false)) {
+  if (!item.forgotten && std::exchange(item.run_again, false)) {
     Queue(key, &item);
-  } else if (item.gone || status.ok()) {
+  } else if (item.forgotten || status.ok()) {
     items_.erase(found);
   } else {
     item.timer = loop_.After(RetryDelay(++item.failures), [this, key] {

@@ -53,7 +53,7 @@ Result<std::string> FakeStorage::Answer(const std::string& node, std::string_vie
   return (this->*found->second)(node, request);
 }
 
-FakeStorage::Held* FakeStorage::Find(const std::string& id) {
+FakeStorage::StoredVolume* FakeStorage::Find(const std::string& id) {
   for (auto& [name, held] : held_) {
     if (held.id == id) return &held;
   }
@@ -88,7 +88,7 @@ Result<wire::ControllerGetCapabilitiesResponse> FakeStorage::Do(
 Result<wire::CreateVolumeResponse> FakeStorage::Do(const std::string&,
                                                    const wire::CreateVolumeRequest& request) {
   last_creation_ = request;
-  Held& held = held_[request.name()];
+  StoredVolume& held = held_[request.name()];
   const auto mode = request.volume_capabilities(0).access_mode().mode();
   held.id = "storage-" + request.name();
   held.single_node = mode == Access::SINGLE_NODE_WRITER || mode == Access::SINGLE_NODE_READER_ONLY;
@@ -102,9 +102,10 @@ Result<wire::CreateVolumeResponse> FakeStorage::Do(const std::string&,
 
 Result<wire::DeleteVolumeResponse> FakeStorage::Do(const std::string&,
                                                    const wire::DeleteVolumeRequest& request) {
-  const Held* held = Find(request.volume_id());
+  const StoredVolume* held = Find(request.volume_id());
   if (!held) return wire::DeleteVolumeResponse();
-  if (!held->attached.empty() || !held->published.empty()) Note("a volume in use was deleted");
+  if (!held->attached.empty() || !held->published.empty())
+    RecordDamage("a volume in use was deleted");
   if (!folder.empty()) std::filesystem::remove_all(folder + "/" + held->id);
   std::erase_if(held_, [&](const auto& one) { return one.second.id == request.volume_id(); });
   return wire::DeleteVolumeResponse();
@@ -112,7 +113,7 @@ Result<wire::DeleteVolumeResponse> FakeStorage::Do(const std::string&,
 
 Result<wire::ControllerPublishVolumeResponse> FakeStorage::Do(
     const std::string&, const wire::ControllerPublishVolumeRequest& request) {
-  Held* held = Find(request.volume_id());
+  StoredVolume* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
   if (held->single_node && !held->attached.empty() && !held->attached.contains(request.node_id())) {
     return Status(Code::kFailedPrecondition, "the volume is attached to another node");
@@ -125,10 +126,10 @@ Result<wire::ControllerPublishVolumeResponse> FakeStorage::Do(
 
 Result<wire::ControllerUnpublishVolumeResponse> FakeStorage::Do(
     const std::string&, const wire::ControllerUnpublishVolumeRequest& request) {
-  if (request.node_id().empty()) Note("a volume was detached from all nodes");
-  if (Held* held = Find(request.volume_id())) {
+  if (request.node_id().empty()) RecordDamage("a volume was detached from all nodes");
+  if (StoredVolume* held = Find(request.volume_id())) {
     if (held->published.contains(request.node_id()) || held->staged.contains(request.node_id())) {
-      Note("a volume was detached from " + request.node_id() + ", which still had it");
+      RecordDamage("a volume was detached from " + request.node_id() + ", which still had it");
     }
     held->attached.erase(request.node_id());
   }
@@ -156,10 +157,11 @@ Result<wire::NodeGetCapabilitiesResponse> FakeStorage::Do(const std::string&,
 
 Result<wire::NodeStageVolumeResponse> FakeStorage::Do(const std::string& node,
                                                       const wire::NodeStageVolumeRequest& request) {
-  Held* held = Find(request.volume_id());
+  StoredVolume* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
   const std::string id = "csi-" + node;
-  if (publishes && !held->attached.contains(id)) Note("a volume was staged before it was attached");
+  if (publishes && !held->attached.contains(id))
+    RecordDamage("a volume was staged before it was attached");
   if (!folder.empty() && !std::filesystem::is_directory(root + request.staging_target_path())) {
     return Status(Code::kInternal, "there is no folder " + request.staging_target_path());
   }
@@ -169,25 +171,29 @@ Result<wire::NodeStageVolumeResponse> FakeStorage::Do(const std::string& node,
 
 Result<wire::NodeUnstageVolumeResponse> FakeStorage::Do(
     const std::string& node, const wire::NodeUnstageVolumeRequest& request) {
-  Held* held = Find(request.volume_id());
+  StoredVolume* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
-  if (held->published.contains("csi-" + node)) Note("a volume was unstaged while published");
+  if (held->published.contains("csi-" + node))
+    RecordDamage("a volume was unstaged while published");
   held->staged.erase("csi-" + node);
   return wire::NodeUnstageVolumeResponse();
 }
 
 Result<wire::NodePublishVolumeResponse> FakeStorage::Do(
     const std::string& node, const wire::NodePublishVolumeRequest& request) {
-  Held* held = Find(request.volume_id());
+  StoredVolume* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
   const std::string id = "csi-" + node;
-  if (stages && !held->staged.contains(id)) Note("a volume was published before it was staged");
+  if (stages && !held->staged.contains(id))
+    RecordDamage("a volume was published before it was staged");
   if (publishes && request.publish_context().count("attached to") == 0) {
-    Note("a volume was published without its context");
+    RecordDamage("a volume was published without its context");
   }
-  if (request.publish_context().size() > 1) Note("a volume was published with another context");
+  if (request.publish_context().size() > 1)
+    RecordDamage("a volume was published with another context");
   held->published[id] = request.target_path();
-  if (held->single_node && held->published.size() > 1) Note("two nodes have a volume for one");
+  if (held->single_node && held->published.size() > 1)
+    RecordDamage("two nodes have a volume for one");
   const std::filesystem::path target = root + request.target_path();
   if (!folder.empty() && !std::filesystem::is_symlink(target)) {
     std::filesystem::create_directories(target.parent_path());
@@ -198,7 +204,7 @@ Result<wire::NodePublishVolumeResponse> FakeStorage::Do(
 
 Result<wire::NodeUnpublishVolumeResponse> FakeStorage::Do(
     const std::string& node, const wire::NodeUnpublishVolumeRequest& request) {
-  Held* held = Find(request.volume_id());
+  StoredVolume* held = Find(request.volume_id());
   if (!held) return NoVolume(request.volume_id());
   held->published.erase("csi-" + node);
   if (!folder.empty()) std::filesystem::remove(root + request.target_path());

@@ -47,7 +47,7 @@ class FakeStorage {
   std::optional<wire::CreateVolumeRequest> last_creation() const;
 
  private:
-  struct Held {
+  struct StoredVolume {
     std::string id;
     bool single_node = false;
     std::set<std::string> attached;  // ControllerPublishVolume
@@ -57,8 +57,8 @@ class FakeStorage {
 
   template <class Request>
   Result<std::string> Take(const std::string& node, const std::string& bytes);
-  Held* Find(const std::string& id);
-  void Note(const std::string& what) { damage_.push_back(what); }
+  StoredVolume* Find(const std::string& id);
+  void RecordDamage(const std::string& what) { damage_.push_back(what); }
 
   Result<wire::ProbeResponse> Do(const std::string& node, const wire::ProbeRequest&);
   Result<wire::GetPluginCapabilitiesResponse> Do(const std::string& node,
@@ -83,8 +83,8 @@ class FakeStorage {
   Result<wire::NodeUnpublishVolumeResponse> Do(const std::string& node,
                                                const wire::NodeUnpublishVolumeRequest&);
 
-  mutable std::mutex mutex_;          // guards all below
-  std::map<std::string, Held> held_;  // by name
+  mutable std::mutex mutex_;                  // guards all below
+  std::map<std::string, StoredVolume> held_;  // by name
   std::vector<std::string> calls_;
   std::vector<std::string> damage_;
   std::optional<wire::CreateVolumeRequest> last_creation_;

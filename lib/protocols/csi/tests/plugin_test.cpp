@@ -79,7 +79,7 @@ TEST_F(PluginTest, APluginThatIsNotThereIsUnavailable) {
   EXPECT_TRUE(Call(Reach(), wire::ProbeRequest()).ok()) << "the plugin is now listening";
 }
 
-TEST_F(PluginTest, SaysWhatItCanDo) {
+TEST_F(PluginTest, ReportsTheControllersAbilities) {
   const StorageServer server(storage_, "n1", socket());
   const auto plugin = Reach();
   auto all = Ask(plugin);
@@ -100,7 +100,7 @@ TEST_F(PluginTest, ASocketHasAnAbsolutePath) {
   EXPECT_FALSE(Plugin::At(*network_, "tcp://127.0.0.1:9").ok());
 }
 
-TEST_F(PluginTest, ErrorsAreFitToBeStored) {
+TEST_F(PluginTest, ErrorsAreShortAndValidUtf8) {
   storage_.refuse = [](const std::string&, const std::string&) {
     return Status(Code::kInternal, "caf\xe9 " + std::string(4000, 'x'));
   };

@@ -59,7 +59,7 @@ TEST_F(RetrierTest, FailuresWaitLongerAndLonger) {
   EXPECT_EQ(begun_.size(), 6U);
 }
 
-TEST_F(RetrierTest, OnePieceOfWorkAtATimeForEach) {
+TEST_F(RetrierTest, RunsOneJobAtATimeForEachObject) {
   hold_ = true;
   retrier_->Wake("a");
   retrier_->Wake("a");
@@ -75,7 +75,7 @@ TEST_F(RetrierTest, OnePieceOfWorkAtATimeForEach) {
   EXPECT_THAT(begun_, ElementsAre("a", "b", "a")) << "a Wake during the work repeats it once";
 }
 
-TEST_F(RetrierTest, ForgetsWhatIsGone) {
+TEST_F(RetrierTest, ForgetStopsRetries) {
   outcome_ = {Code::kUnavailable, "gone"};
   retrier_->Wake("a");
   sim_.Settle();
@@ -91,7 +91,7 @@ TEST_F(RetrierTest, ForgetsWhatIsGone) {
   EXPECT_THAT(begun_, ElementsAre("a", "b"));
 }
 
-TEST_F(RetrierTest, LimitsWhatIsUnderWay) {
+TEST_F(RetrierTest, LimitsConcurrentJobs) {
   hold_ = true;
   for (int i = 0; i < 100; ++i) retrier_->Wake(std::to_string(i));
   sim_.Settle();
@@ -102,7 +102,7 @@ TEST_F(RetrierTest, LimitsWhatIsUnderWay) {
   EXPECT_EQ(begun_.size(), 100U);
 }
 
-TEST_F(RetrierTest, NothingComesAfterItsEnd) {
+TEST_F(RetrierTest, ALateResultAfterDestructionIsIgnored) {
   hold_ = true;
   retrier_->Wake("a");
   sim_.Settle();

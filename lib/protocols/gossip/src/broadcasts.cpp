@@ -9,14 +9,15 @@ namespace {
 constexpr std::size_t kMostPassedOn = 500;
 // Take skips a message that does not fit, because a shorter one may follow. It stops after this
 // many skips, so that it does not scan the whole queue.
-constexpr int kMostTried = 16;
-constexpr std::size_t kMostAtOnce = 255;
+constexpr int kMaxSkippedMessages = 16;
+constexpr std::size_t kMaxMessagesPerPacket = 255;
 
 }  // namespace
 
 int SendsAmong(std::size_t members) {
-  constexpr int kTimes = 4;
-  return kTimes * static_cast<int>(std::ceil(std::log10(static_cast<double>(members + 1))));
+  constexpr int kRetransmitFactor = 4;
+  return kRetransmitFactor *
+         static_cast<int>(std::ceil(std::log10(static_cast<double>(members + 1))));
 }
 
 void Broadcasts::Queue(Rank rank, const std::string& key, std::string message) {
@@ -37,7 +38,7 @@ std::vector<std::string> Broadcasts::Take(std::size_t bytes, std::size_t overhea
   std::vector<std::pair<Place, Item>> again;
   int tried = 0;
   for (auto i = queue_.begin();
-       i != queue_.end() && tried < kMostTried && out.size() < kMostAtOnce;) {
+       i != queue_.end() && tried < kMaxSkippedMessages && out.size() < kMaxMessagesPerPacket;) {
     const std::size_t size = i->second.message.size() + overhead;
     if (size > bytes) {
       ++tried;

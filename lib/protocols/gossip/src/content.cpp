@@ -83,7 +83,7 @@ void AddRecords(const std::string& network, const std::string& member, const Att
   }
 }
 
-bool IsTold(const Tables& tables, const std::string& member, const Attached& attached) {
+bool IsActiveOnNetwork(const Tables& tables, const std::string& member, const Attached& attached) {
   return attached.state == Attached::State::kJoined && tables.IsPresent(member);
 }
 
@@ -127,9 +127,9 @@ std::vector<std::string> ContentOf(const Tables& tables, const std::string& self
     const auto network = tables.networks().find(id);
     if (network == tables.networks().end()) continue;
     for (const auto& [member, attached] : network->second.members) {
-      const bool told =
-          IsTold(tables, member, attached) || attached.state == Attached::State::kLeft;
-      if (told && IsWanted(member, self, options)) {
+      const bool is_reported =
+          IsActiveOnNetwork(tables, member, attached) || attached.state == Attached::State::kLeft;
+      if (is_reported && IsWanted(member, self, options)) {
         pieces.Add(AttachmentEvent(id, member, attached));
       }
     }
@@ -139,7 +139,7 @@ std::vector<std::string> ContentOf(const Tables& tables, const std::string& self
     const Tables::Network* network = tables.FindAttached(id);
     if (network == nullptr) continue;
     for (const auto& [member, attached] : network->members) {
-      if (IsTold(tables, member, attached) && IsWanted(member, self, options)) {
+      if (IsActiveOnNetwork(tables, member, attached) && IsWanted(member, self, options)) {
         AddRecords(id, member, attached, options.after, clock.SteadyNow(), &pieces);
       }
     }
@@ -152,7 +152,7 @@ std::uint64_t DigestOf(const Tables& tables, const std::string& id) {
   const Tables::Network* network = tables.FindAttached(id);
   if (network == nullptr) return sum;
   for (const auto& [member, attached] : network->members) {
-    if (!IsTold(tables, member, attached)) continue;
+    if (!IsActiveOnNetwork(tables, member, attached)) continue;
     const std::uint64_t owner = HashOf(member);
     sum += Scramble(owner ^ Scramble(attached.time));
     for (const auto& [name, table] : attached.tables) {

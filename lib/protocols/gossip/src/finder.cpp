@@ -10,19 +10,19 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kLostFor = 24h;
+constexpr Duration kForgetLostAfter = 24h;
 // The pause between attempts is a lost member's absence divided by this number, within the two
 // limits below.
-constexpr int kPartOfAbsence = 10;
+constexpr int kAbsenceDivisor = 10;
 constexpr Duration kLostPause = 1s;
 constexpr Duration kLongLostPause = 30s;
 
 // The pauses between attempts while this member is alone.
 constexpr Duration kAlonePause = 1s;
 constexpr Duration kLongAlonePause = 10s;
-constexpr std::size_t kSoon = 30;
+constexpr std::size_t kQuickAttemptsWhileAlone = 30;
 // The pause if this member has peers, but none at the given addresses. The cluster may be split.
-constexpr Duration kApartPause = 60s;
+constexpr Duration kSplitClusterPause = 60s;
 
 }  // namespace
 
@@ -30,7 +30,7 @@ void Finder::Meet(std::vector<std::string> addresses) {
   const std::string own = AddressText(roster_.self().address);
   std::erase(addresses, own);
   addresses_ = std::move(addresses);
-  tried_ = 0;
+  attempts_ = 0;
   next_ = {};
 }
 
@@ -52,24 +52,25 @@ std::vector<std::string> Finder::TakeReplaced(const Known& known) {
 }
 
 void Finder::Look() {
-  LookForLost();
-  LookForFirst();
+  TryLostMember();
+  TryGivenAddress();
 }
 
-void Finder::LookForLost() {
+void Finder::TryLostMember() {
   const SteadyTime now = clock_.SteadyNow();
   std::vector<Lost*> due;
-  std::erase_if(lost_, [now](const auto& lost) { return now - lost.second.since > kLostFor; });
+  std::erase_if(lost_,
+                [now](const auto& lost) { return now - lost.second.since > kForgetLostAfter; });
   for (auto& [name, lost] : lost_) {
     if (lost.next <= now) due.push_back(&lost);
   }
   if (due.empty()) return;
   Lost& lost = *due[random_.Below(due.size())];
-  lost.next = now + std::clamp((now - lost.since) / kPartOfAbsence, kLostPause, kLongLostPause);
+  lost.next = now + std::clamp((now - lost.since) / kAbsenceDivisor, kLostPause, kLongLostPause);
   Try(lost.endpoint, true);
 }
 
-void Finder::LookForFirst() {
+void Finder::TryGivenAddress() {
   const SteadyTime now = clock_.SteadyNow();
   if (addresses_.empty() || now < next_) return;
   bool alone = true;
@@ -79,21 +80,23 @@ void Finder::LookForFirst() {
     const auto& address = known->endpoint.address;
     if (std::find(addresses_.begin(), addresses_.end(), address) != addresses_.end()) return;
   }
-  const std::string& address = addresses_[tried_ % addresses_.size()];
-  next_ = now + (!alone ? kApartPause : tried_ < kSoon ? kAlonePause : kLongAlonePause);
-  ++tried_;
+  const std::string& address = addresses_[attempts_ % addresses_.size()];
+  next_ = now + (!alone                                 ? kSplitClusterPause
+                 : attempts_ < kQuickAttemptsWhileAlone ? kAlonePause
+                                                        : kLongAlonePause);
+  ++attempts_;
   Try({address, static_cast<std::uint16_t>(roster_.self().port)}, true);
 }
 
-void Finder::Try(const Endpoint& endpoint, bool again) {
-  const std::uint64_t denials = roster_.denials();
+void Finder::Try(const Endpoint& endpoint, bool may_repeat) {
+  const std::uint64_t refutations = roster_.refutations();
   states_.Exchange(endpoint, true, Extent::kAll,
-                   [this, endpoint, again, denials](const Result<std::string>& name) {
-                     if (!name.ok() || !again) return;
+                   [this, endpoint, may_repeat, refutations](const Result<std::string>& name) {
+                     if (!name.ok() || !may_repeat) return;
                      // A member that was considered dead has now refuted that, so exchange the
                      // state once more.
                      const bool met = name->empty() || roster_.FindAlive(*name) != nullptr;
-                     if (!met || denials != roster_.denials()) Try(endpoint, false);
+                     if (!met || refutations != roster_.refutations()) Try(endpoint, false);
                    });
 }
 

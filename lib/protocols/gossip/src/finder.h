@@ -36,9 +36,9 @@ class Finder {
   const std::map<std::string, Lost>& lost() const { return lost_; }
 
  private:
-  void LookForLost();
-  void LookForFirst();
-  void Try(const Endpoint& endpoint, bool again);
+  void TryLostMember();
+  void TryGivenAddress();
+  void Try(const Endpoint& endpoint, bool may_repeat);
 
   const Clock& clock_;
   Random& random_;
@@ -46,7 +46,7 @@ class Finder {
   States& states_;
   std::map<std::string, Lost> lost_;  // by name
   std::vector<std::string> addresses_;
-  std::size_t tried_ = 0;
+  std::size_t attempts_ = 0;
   SteadyTime next_;
 };
 

@@ -13,7 +13,7 @@ namespace {
 
 constexpr char kEncrypted = 10;
 constexpr char kCompressed = 9;
-constexpr char kChecked = 12;
+constexpr char kHasChecksum = 12;
 constexpr std::size_t kChecksumBytes = 4;
 constexpr char kUnpadded = 1;  // version of the encryption
 constexpr char kPadded = 0;
@@ -55,7 +55,7 @@ std::optional<std::string> DecryptWith(std::string_view blob, std::string_view k
   return out;
 }
 
-Result<std::string> Expanded(std::string message, std::size_t limit) {
+Result<std::string> DecompressIfNeeded(std::string message, std::size_t limit) {
   if (message.empty() || message.front() != kCompressed) return message;
   Unpacker in(std::string_view(message).substr(1));
   std::uint64_t algorithm = 0;
@@ -147,7 +147,7 @@ Result<std::string> OpenFrame(std::string_view frame, const std::vector<std::str
   if (!size || *size != frame.size()) return Malformed("its answer is cut short");
   SWARM_ASSIGN_OR_RETURN(std::string plain,
                          Decrypt(frame.substr(kHeaderBytes), keys, frame.substr(0, kHeaderBytes)));
-  return Expanded(std::move(plain), kLargestMessage);
+  return DecompressIfNeeded(std::move(plain), kLargestMessage);
 }
 
 Result<std::string> SealPacket(std::string_view plain, std::string_view key, const Nonce& nonce) {
@@ -156,7 +156,7 @@ Result<std::string> SealPacket(std::string_view plain, std::string_view key, con
 
 Result<std::string> OpenPacket(std::string_view packet, const std::vector<std::string>& keys) {
   SWARM_ASSIGN_OR_RETURN(std::string plain, Decrypt(packet, keys, ""));
-  if (plain.starts_with(kChecked)) {
+  if (plain.starts_with(kHasChecksum)) {
     const std::size_t begin = 1 + kChecksumBytes;
     if (plain.size() < begin) return Malformed("shorter than its checksum");
     boost::crc_32_type sum;
@@ -165,7 +165,7 @@ Result<std::string> OpenPacket(std::string_view packet, const std::vector<std::s
       return Malformed("a wrong checksum");
     plain.erase(0, begin);
   }
-  return Expanded(std::move(plain), kLargestPacket);
+  return DecompressIfNeeded(std::move(plain), kLargestPacket);
 }
 
 }  // namespace swarm::gossip

@@ -72,7 +72,7 @@ void Inbox::OnQuestion(const Endpoint& from, std::string_view message,
     const auto theirs = Decode(message);
     if (!theirs.ok()) return;
     // Answer before merging, so that both sides send their state from before the exchange.
-    answer(parts_.states.Mine(theirs->join, Extent::kAll));
+    answer(parts_.states.EncodeOwnState(theirs->join, Extent::kAll));
     parts_.states.Merge(*theirs);
   } else if (type == MessageType::kUser) {
     std::string_view gossip;

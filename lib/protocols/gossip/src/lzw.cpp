@@ -50,11 +50,11 @@ class Codes {
   bool Use(std::uint32_t code, std::string* out) {
     if (code > newest_ || (code >= kClear && code <= kEnd)) return false;
     // The code that is being defined right now stands for the last text plus its own first byte.
-    const bool learning = code == newest_;
-    if (learning && last_ == kNone) return false;
+    const bool is_being_defined = code == newest_;
+    if (is_being_defined && last_ == kNone) return false;
     const std::size_t begin = out->size();
-    Append(learning ? last_ : code, out);
-    if (learning) out->push_back((*out)[begin]);
+    Append(is_being_defined ? last_ : code, out);
+    if (is_being_defined) out->push_back((*out)[begin]);
     if (last_ != kNone) {
       prefix_[newest_] = last_;
       suffix_[newest_] = (*out)[begin];

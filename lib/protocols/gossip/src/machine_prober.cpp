@@ -14,7 +14,7 @@ constexpr Duration kRoundLimit = std::chrono::milliseconds(1250);
 constexpr int kRoundsToConfirm = 3;
 constexpr std::size_t kWitnesses = 3;
 // A member is suspected when it has left a ping unanswered for this long.
-constexpr Duration kSilentBeforeSuspected = std::chrono::seconds(1);
+constexpr Duration kUnansweredPingTime = std::chrono::seconds(1);
 // A path counts as closed after this many failed connections. One failure is not enough, because
 // the outage that is to be confirmed may have caused it.
 constexpr int kPathCredit = 2;
@@ -79,7 +79,7 @@ void MachineProber::OnChanged(const Known& known) {
   if (!confirms && !watched_.contains(known.endpoint.address)) return;
   const auto probe = probes_[name] = std::make_shared<Probe>();
   probe->endpoint = known.endpoint;
-  probe->since = clock_.SteadyNow() - kSilentBeforeSuspected;
+  probe->since = clock_.SteadyNow() - kUnansweredPingTime;
   probe->confirms = confirms;
   BeginRound(name);
 }

@@ -10,9 +10,9 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kDeletedKept = 30min;
-constexpr std::int32_t kDeletedSeconds = kDeletedKept / 1s;
-constexpr Duration kLeftKept = kDeletedKept + 25s;
+constexpr Duration kDeletedRetention = 30min;
+constexpr std::int32_t kDeletedSeconds = kDeletedRetention / 1s;
+constexpr Duration kLeftRetention = kDeletedRetention + 25s;
 // After a restart, old entries that are not written again (claimed) within this time are deleted.
 constexpr Duration kClaimLimit = 15s;
 
@@ -22,7 +22,7 @@ void Tables::AnnounceAttachment(const std::string& network, Attached& own, bool 
   ++changes_;
   own.time = network_clock_.Next();
   own.state = joined ? Attached::State::kJoined : Attached::State::kLeft;
-  own.until = joined ? SteadyTime::max() : clock_.SteadyNow() + kLeftKept;
+  own.until = joined ? SteadyTime::max() : clock_.SteadyNow() + kLeftRetention;
   wire::NetworkEvent event;
   event.set_type(joined ? wire::BEGIN : wire::CHANGE);
   event.set_l_time(own.time);
@@ -36,7 +36,7 @@ void Tables::MarkDeleted(Entry& entry) {
   entry.time = table_clock_.Next();
   entry.deleted = true;
   entry.unclaimed = false;
-  entry.until = clock_.SteadyNow() + kDeletedKept;
+  entry.until = clock_.SteadyNow() + kDeletedRetention;
 }
 
 void Tables::AnnounceRecord(const std::string& network, const std::string& table,
@@ -181,7 +181,7 @@ void Tables::CorrectRecord(Network& network, const wire::TableEvent& event) {
   if (entry.unclaimed && deleted) {
     entry.deleted = true;
     entry.unclaimed = false;
-    entry.until = clock_.SteadyNow() + kDeletedKept;
+    entry.until = clock_.SteadyNow() + kDeletedRetention;
   }
   const bool agreed = entry.deleted == deleted && (deleted || entry.value == event.value());
   if (agreed || entry.unclaimed) {

@@ -33,16 +33,16 @@ constexpr std::string_view kProtocol("\x01\x05\x02\0\0\0", 6);
 constexpr std::size_t kLongestMemberName = 256;
 // Members accept 512 bytes, which include the prefix kSwarmdMetaPrefix.
 constexpr std::size_t kLargestMeta = 500;
-constexpr Duration kLook = 1s;
-constexpr Duration kRetry = 5s;
-constexpr Duration kClean = 5s;
-constexpr Duration kExchange = 30s;
-constexpr Duration kCompare = 10s;
-constexpr Duration kByStreamLimit = 10s;
+constexpr Duration kTickInterval = 1s;
+constexpr Duration kSyncRetryInterval = 5s;
+constexpr Duration kCleanInterval = 5s;
+constexpr Duration kExchangeInterval = 30s;
+constexpr Duration kCompareInterval = 10s;
+constexpr Duration kSpreadTimeout = 10s;
 // Leaving sends two messages: NetworkDB's leave event, then memberlist's dead message. These are
 // the timeouts for sending them.
-constexpr Duration kLeaveLimit = 2s;
-constexpr Duration kDeadLimit = 1s;
+constexpr Duration kLeaveEventTimeout = 2s;
+constexpr Duration kDeadMessageTimeout = 1s;
 constexpr Duration kLeavePoll = 50ms;
 
 Status CheckOptions(const ParticipantOptions& options) {
@@ -82,10 +82,11 @@ KnownMember Describe(const Known& known) {
 
 // In large clusters, members exchange their full state less often.
 Duration ExchangePause(std::size_t members) {
-  constexpr double kFew = 32;
-  if (static_cast<double>(members) <= kFew) return kExchange;
-  return kExchange *
-         (1 + static_cast<int>(std::ceil(std::log2(static_cast<double>(members) / kFew))));
+  constexpr double kSmallClusterSize = 32;
+  if (static_cast<double>(members) <= kSmallClusterSize) return kExchangeInterval;
+  return kExchangeInterval *
+         (1 +
+          static_cast<int>(std::ceil(std::log2(static_cast<double>(members) / kSmallClusterSize))));
 }
 
 class ParticipantImpl final : public Participant, private Roster::Watcher, private Tables::Output {
@@ -123,13 +124,13 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
         finder_(clock_, *random_, roster_, states_),
         inbox_({roster_, prober_, machines_, tables_, rounds_, states_, sync_, news_,
                 [this](Function<void(std::string)> stream) { OnSpread(std::move(stream)); }}) {
-    Every(kLook, [this] { OnSecond(); });
-    Every(kRetry, [this] { sync_.Retry(); });
-    Every(kClean, [this] { tables_.Clean(); });
-    Every(kCompare, [this] { sync_.Compare(); });
+    Every(kTickInterval, [this] { OnSecond(); });
+    Every(kSyncRetryInterval, [this] { sync_.Retry(); });
+    Every(kCleanInterval, [this] { tables_.Clean(); });
+    Every(kCompareInterval, [this] { sync_.Compare(); });
     repeats_.push_back(std::make_unique<Repeat>(
         loop_, *random_, [this] { return ExchangePause(roster_.size()); },
-        [this] { ExchangeWithOne(); }));
+        [this] { ExchangeWithRandomMember(); }));
   }
 
   Status Open() {
@@ -219,16 +220,17 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     const std::string key = "leaving:" + options_.name;
     news_.Queue(Broadcasts::Rank::kMembers, key, EncodePacket(Wrap(wire::NODE_EVENT, event)));
     // Send the leave event first, or Docker Engines search for this member for a day.
-    WhenSent(key, clock_.SteadyNow() + kLeaveLimit, [this, done = std::move(done)]() mutable {
-      roster_.Leave();
-      WhenSent("member:" + options_.name, clock_.SteadyNow() + kDeadLimit,
-               [this, done = std::move(done)]() mutable {
-                 left_ = true;
-                 repeats_.clear();
-                 messenger_.SetKeys({});
-                 Later(std::move(done));
-               });
-    });
+    WhenSent(key, clock_.SteadyNow() + kLeaveEventTimeout,
+             [this, done = std::move(done)]() mutable {
+               roster_.Leave();
+               WhenSent("member:" + options_.name, clock_.SteadyNow() + kDeadMessageTimeout,
+                        [this, done = std::move(done)]() mutable {
+                          left_ = true;
+                          repeats_.clear();
+                          messenger_.SetKeys({});
+                          Later(std::move(done));
+                        });
+             });
   }
 
  private:
@@ -262,7 +264,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     if (alone || !messenger_.has_keys() || !news_.Holds(key) || clock_.SteadyNow() >= limit) {
       return next();
     }
-    farewell_ = loop_.After(kLeavePoll, [this, key, limit, next = std::move(next)]() mutable {
+    leave_timer_ = loop_.After(kLeavePoll, [this, key, limit, next = std::move(next)]() mutable {
       WhenSent(key, limit, std::move(next));
     });
   }
@@ -282,7 +284,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
       Known known;
       known.member = member;
       known.endpoint = {AddressText(member.address), static_cast<std::uint16_t>(member.port)};
-      TellOf(known);
+      ReportMember(known);
       finder_.OnGone(known);
     }
     tables_.SetPresent(member.name, shown);
@@ -295,7 +297,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     Later([this, name] { events_.OnExpired(name); });
   }
 
-  void ExchangeWithOne() {
+  void ExchangeWithRandomMember() {
     if (!messenger_.has_keys()) return;
     const auto one = roster_.Pick(
         1, [](const Known& known) { return known.member.state == MemberState::kAlive; });
@@ -306,7 +308,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   // --- Roster::Watcher ---
   void OnAlive(const Known& known) override {
     const std::string& name = known.member.name;
-    TellOf(known);
+    ReportMember(known);
     machines_.OnChanged(known);
     const bool returned = finder_.OnAlive(known);
     for (const std::string& replaced : finder_.TakeReplaced(known)) Forget(replaced);
@@ -316,13 +318,13 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
     log_.Debug(returned ? "a member is back" : "a new member", Fields(known));
   }
   void OnChanged(const Known& known) override {
-    TellOf(known);
+    ReportMember(known);
     machines_.OnChanged(known);
   }
   void OnGone(const Known& known) override {
     const std::string& name = known.member.name;
     const bool left = known.member.state == MemberState::kLeft;
-    TellOf(known);
+    ReportMember(known);
     machines_.OnGone(known);
     finder_.OnGone(known);
     sync_.OnGone(name);
@@ -336,7 +338,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   static std::vector<LogField> Fields(const Known& known) {
     return {{"member", known.member.name}, {"address", known.endpoint.address}};
   }
-  void TellOf(const Known& known) {
+  void ReportMember(const Known& known) {
     Later([this, member = Describe(known)] { events_.OnMember(member); });
   }
 
@@ -356,7 +358,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
         rounds_.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
                             Broadcasts::Rank::kOwn, Wrap(wire::TABLE_EVENT, event));
     if (!fits || rounds_.IsBehind(event.network_id())) {
-      sync_.Spread(event.network_id(), kByStreamLimit, nullptr);
+      sync_.Spread(event.network_id(), kSpreadTimeout, nullptr);
     }
   }
 
@@ -384,7 +386,7 @@ class ParticipantImpl final : public Participant, private Roster::Watcher, priva
   std::uint64_t last_spread_ = 0;
   std::vector<Function<void()>> later_;
   std::unique_ptr<Timer> later_timer_;
-  std::unique_ptr<Timer> farewell_;
+  std::unique_ptr<Timer> leave_timer_;
   std::vector<std::unique_ptr<Repeat>> repeats_;
 };
 

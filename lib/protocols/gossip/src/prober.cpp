@@ -10,13 +10,13 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kCycle = 1s;
+constexpr Duration kProbeInterval = 1s;
 constexpr Duration kAckLimit = 500ms;
 constexpr std::size_t kHelpers = 3;
-constexpr std::size_t kMostErrands = 256;
+constexpr std::size_t kMaxRelayedPings = 256;
 // The protocol versions from which a member answers pings over streams, and sends nacks.
-constexpr int kPingsOverStreams = 3;
-constexpr int kNacks = 4;
+constexpr int kStreamPingVersion = 3;
+constexpr int kNackVersion = 4;
 
 int VersionOf(const Member& member) { return member.versions[1]; }
 
@@ -31,7 +31,7 @@ Prober::Prober(Loop& loop, const Clock& clock, Random& random, Messenger& messen
       on_answer_(std::move(on_answer)),
       // Start at a random number, so that late answers to the previous process match no probe.
       last_number_(static_cast<std::uint32_t>(random.Next())) {
-  timer_ = loop_.After(random.Between(Duration::zero(), kCycle), [this] { Next(); });
+  timer_ = loop_.After(random.Between(Duration::zero(), kProbeInterval), [this] { Next(); });
 }
 
 Endpoint Prober::OwnEndpoint() const {
@@ -48,13 +48,13 @@ void Prober::Next() {
   probe_ = {};
   probe_.begun = clock_.SteadyNow();
   const Known* known = messenger_.has_keys() ? roster_.NextToProbe() : nullptr;
-  if (known == nullptr) return Arm(kCycle, &Prober::Next);
+  if (known == nullptr) return Arm(kProbeInterval, &Prober::Next);
   probe_.number = ++last_number_;
   probe_.name = known->member.name;
   probe_.endpoint = known->endpoint;
   probe_.incarnation = known->member.incarnation;
-  probe_.has_stream = VersionOf(known->member) >= kPingsOverStreams;
-  probe_.limit = kCycle * (roster_.slowness() + 1);
+  probe_.has_stream = VersionOf(known->member) >= kStreamPingVersion;
+  probe_.limit = kProbeInterval * (roster_.slowness() + 1);
   std::vector<std::string> messages{
       Encode(Ping{probe_.number, probe_.name, OwnEndpoint(), roster_.self().name})};
   // Tell a suspect of the suspicion, so that it can refute it at once.
@@ -63,15 +63,15 @@ void Prober::Next() {
                               Accusation{probe_.incarnation, probe_.name, roster_.self().name}));
   }
   messenger_.Send(probe_.endpoint, Join(messages));
-  Arm(kAckLimit, &Prober::AskOthers);
+  Arm(kAckLimit, &Prober::PingIndirectly);
 }
 
-void Prober::AskOthers() {
+void Prober::PingIndirectly() {
   const auto helpers = roster_.Pick(kHelpers, [this](const Known& known) {
     return known.member.state == MemberState::kAlive && known.member.name != probe_.name;
   });
   for (const Known* helper : helpers) {
-    const bool nack = VersionOf(helper->member) >= kNacks;
+    const bool nack = VersionOf(helper->member) >= kNackVersion;
     probe_.awaited_nacks += nack ? 1 : 0;
     messenger_.Send(helper->endpoint,
                     Encode(IndirectPing{probe_.number, probe_.endpoint, probe_.name, nack,
@@ -91,10 +91,10 @@ void Prober::AskOthers() {
           }
         });
   }
-  Arm(probe_.limit, &Prober::Judge);
+  Arm(probe_.limit, &Prober::FinishProbe);
 }
 
-void Prober::Judge() {
+void Prober::FinishProbe() {
   if (probe_.answered_stream) {
     roster_.AddSlowness(-1);
   } else {
@@ -107,9 +107,9 @@ void Prober::Judge() {
 }
 
 void Prober::OnAck(std::uint32_t number) {
-  if (const auto errand = errands_.find(number); errand != errands_.end()) {
-    messenger_.Send(errand->second.asker, EncodeAnswer(MessageType::kAck, errand->second.number));
-    errands_.erase(errand);
+  if (const auto relayed = relayed_pings_.find(number); relayed != relayed_pings_.end()) {
+    messenger_.Send(relayed->second.asker, EncodeAnswer(MessageType::kAck, relayed->second.number));
+    relayed_pings_.erase(relayed);
     return;
   }
   if (number != probe_.number || probe_.name.empty() || std::exchange(probe_.answered, true)) {
@@ -119,7 +119,7 @@ void Prober::OnAck(std::uint32_t number) {
   // Only a quick ack proves that packets get through directly. A later ack may have been relayed by
   // a helper.
   if (clock_.SteadyNow() - probe_.begun < kAckLimit) on_answer_(probe_.endpoint.address, true);
-  Arm(kCycle, &Prober::Next);
+  Arm(kProbeInterval, &Prober::Next);
 }
 
 void Prober::OnNack(std::uint32_t number) {
@@ -128,8 +128,8 @@ void Prober::OnNack(std::uint32_t number) {
 
 void Prober::OnPing(const Endpoint& from, const Ping& ping) {
   const std::string answer = OnQuestion(ping);
-  const bool told = !ping.source.address.empty() && ping.source.port != 0;
-  if (!answer.empty()) messenger_.Send(told ? ping.source : from, answer);
+  const bool has_source = !ping.source.address.empty() && ping.source.port != 0;
+  if (!answer.empty()) messenger_.Send(has_source ? ping.source : from, answer);
 }
 
 std::string Prober::OnQuestion(const Ping& ping) const {
@@ -141,20 +141,21 @@ std::string Prober::OnQuestion(const Ping& ping) const {
 void Prober::OnIndirectPing(const Endpoint& from, const IndirectPing& ping) {
   // Ping only known members, so that a request cannot make this member send elsewhere.
   const Known* target = roster_.Find(ping.node);
-  if (target == nullptr || target->endpoint != ping.target || errands_.size() >= kMostErrands) {
+  if (target == nullptr || target->endpoint != ping.target ||
+      relayed_pings_.size() >= kMaxRelayedPings) {
     return;
   }
   const std::uint32_t number = ++last_number_;
-  RelayedPing& errand = errands_[number];
-  const bool told = !ping.source.address.empty() && ping.source.port != 0;
-  errand.asker = told ? ping.source : from;
-  errand.number = ping.number;
+  RelayedPing& relayed = relayed_pings_[number];
+  const bool has_source = !ping.source.address.empty() && ping.source.port != 0;
+  relayed.asker = has_source ? ping.source : from;
+  relayed.number = ping.number;
   if (ping.nack) {
-    errand.nack = loop_.After(kAckLimit, [this, asker = errand.asker, theirs = ping.number] {
+    relayed.nack = loop_.After(kAckLimit, [this, asker = relayed.asker, theirs = ping.number] {
       messenger_.Send(asker, EncodeAnswer(MessageType::kNack, theirs));
     });
   }
-  errand.end = loop_.After(kCycle, [this, number] { errands_.erase(number); });
+  relayed.end = loop_.After(kProbeInterval, [this, number] { relayed_pings_.erase(number); });
   messenger_.Send(ping.target, Encode(Ping{number, ping.node, OwnEndpoint(), roster_.self().name}));
 }
 

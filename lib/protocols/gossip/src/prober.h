@@ -54,8 +54,8 @@ class Prober {
 
   Endpoint OwnEndpoint() const;
   void Next();
-  void AskOthers();
-  void Judge();
+  void PingIndirectly();
+  void FinishProbe();
   void Arm(Duration since_begin, void (Prober::*step)());
 
   Loop& loop_;
@@ -66,7 +66,7 @@ class Prober {
   std::uint32_t last_number_;
   Probe probe_;
   std::unique_ptr<Timer> timer_;
-  std::map<std::uint32_t, RelayedPing> errands_;
+  std::map<std::uint32_t, RelayedPing> relayed_pings_;
 };
 
 }  // namespace swarm::gossip

@@ -11,23 +11,23 @@ namespace {
 using namespace std::chrono_literals;
 
 // Far more than any cluster has.
-constexpr std::size_t kMostKnown = 20'000;
+constexpr std::size_t kMaxKnownMembers = 20'000;
 constexpr std::size_t kLongestName = 256;
 constexpr std::size_t kLongestMeta = 512;
-constexpr std::size_t kVersions = 6;
-constexpr int kSlowest = 7;
+constexpr std::size_t kVersionBytes = 6;
+constexpr int kMaxSlowness = 7;
 // How long a dead member stays in the list. Meanwhile it still gets news, so that it can refute its
 // death.
 constexpr Duration kAnnounceDeathFor = 30s;
 
-bool IsSound(const Member& member) {
+bool IsValidMember(const Member& member) {
   if (member.name.empty() || member.name.size() > kLongestName ||
       member.name.find('/') != std::string::npos || member.meta.size() > kLongestMeta) {
     return false;
   }
   // `versions` begins with the oldest and the newest protocol version that the member speaks.
   const std::string& versions = member.versions;
-  return versions.size() == kVersions && versions[0] != 0 && versions[1] != 0 &&
+  return versions.size() == kVersionBytes && versions[0] != 0 && versions[1] != 0 &&
          versions[0] <= versions[1] && member.port != 0 && !AddressText(member.address).empty();
 }
 
@@ -78,9 +78,9 @@ std::vector<const Known*> Roster::Pick(std::size_t count,
 }
 
 const Known* Roster::NextToProbe() {
-  while (!urgent_.empty()) {
-    const Known* known = FindAlive(urgent_.back());
-    urgent_.pop_back();
+  while (!probe_first_.empty()) {
+    const Known* known = FindAlive(probe_first_.back());
+    probe_first_.pop_back();
     if (known != nullptr) return known;
   }
   for (int rounds = 0; rounds < 2; ++rounds) {
@@ -88,7 +88,7 @@ const Known* Roster::NextToProbe() {
       const Known* known = others_[next_++].get();
       if (known->alive()) return known;
     }
-    ForgetTheDead();
+    ForgetDeadMembers();
     for (std::size_t i = others_.size(); i > 1; --i) {
       std::swap(others_[i - 1], others_[random_.Below(i)]);
     }
@@ -97,7 +97,7 @@ const Known* Roster::NextToProbe() {
   return nullptr;
 }
 
-void Roster::ForgetTheDead() {
+void Roster::ForgetDeadMembers() {
   const SteadyTime now = clock_.SteadyNow();
   std::erase_if(others_, [&](const std::shared_ptr<Known>& known) {
     if (known->alive() || now - known->since <= kAnnounceDeathFor) return false;
@@ -106,19 +106,21 @@ void Roster::ForgetTheDead() {
   });
 }
 
-void Roster::AddSlowness(int change) { slowness_ = std::clamp(slowness_ + change, 0, kSlowest); }
+void Roster::AddSlowness(int change) {
+  slowness_ = std::clamp(slowness_ + change, 0, kMaxSlowness);
+}
 
 void Roster::Announce(const std::string& name, std::string message) {
   news_.Queue(Broadcasts::Rank::kMembers, "member:" + name, std::move(message));
 }
 
-void Roster::Become(Known& known, MemberState state) {
+void Roster::SetState(Known& known, MemberState state) {
   known.member.state = state;
   known.since = clock_.SteadyNow();
 }
 
 Known* Roster::Add(Member member) {
-  if (by_name_.size() >= kMostKnown) return nullptr;
+  if (by_name_.size() >= kMaxKnownMembers) return nullptr;
   auto known = std::make_shared<Known>();
   known->endpoint = EndpointOf(member);
   known->member = std::move(member);
@@ -131,7 +133,7 @@ Known* Roster::Add(Member member) {
 }
 
 void Roster::Alive(Member member) {
-  if (!IsSound(member)) return;
+  if (!IsValidMember(member)) return;
   member.address = AddressBytes(AddressText(member.address));
   if (member.name == self_.name) return AliveSelf(member);
   // Ignore an earlier member that had this member's address.
@@ -164,8 +166,8 @@ void Roster::Alive(Member member) {
   for (const auto& other : others_) {
     if (alone) break;
     if (other.get() == known || !other->alive() || other->endpoint != known->endpoint) continue;
-    urgent_.push_back(known->member.name);
-    urgent_.push_back(other->member.name);
+    probe_first_.push_back(known->member.name);
+    probe_first_.push_back(other->member.name);
   }
   watcher_.OnAlive(*known);
 }
@@ -179,20 +181,20 @@ void Roster::AliveSelf(const Member& member) {
   }
   const bool same = member.incarnation == self_.incarnation && member.meta == self_.meta &&
                     member.versions == self_.versions;
-  if (!same) Deny(member.incarnation, false);
+  if (!same) Refute(member.incarnation, false);
 }
 
-void Roster::Deny(std::uint32_t incarnation, bool dead) {
+void Roster::Refute(std::uint32_t incarnation, bool dead) {
   if (leaving_ || incarnation < self_.incarnation) return;
   self_.incarnation = incarnation + 1;
-  ++denials_;
+  ++refutations_;
   AddSlowness(1);
   Announce(self_.name, EncodeAlive(self_));
   if (dead) watcher_.OnRevived();
 }
 
 void Roster::Suspect(const Accusation& accusation) {
-  if (accusation.node == self_.name) return Deny(accusation.incarnation, false);
+  if (accusation.node == self_.name) return Refute(accusation.incarnation, false);
   Known* known = Get(accusation.node);
   if (known == nullptr || accusation.incarnation < known->member.incarnation) return;
   if (known->suspicion) {
@@ -203,7 +205,7 @@ void Roster::Suspect(const Accusation& accusation) {
   }
   if (known->member.state != MemberState::kAlive) return;
   Announce(accusation.node, Encode(MessageType::kSuspect, accusation));
-  Become(*known, MemberState::kSuspect);
+  SetState(*known, MemberState::kSuspect);
   known->member.incarnation = accusation.incarnation;
   known->suspicion = std::make_unique<Suspicion>(
       loop_, clock_, size(), accusation.from, [this, name = accusation.node] {
@@ -214,7 +216,7 @@ void Roster::Suspect(const Accusation& accusation) {
 }
 
 void Roster::Dead(const Accusation& accusation) {
-  if (accusation.node == self_.name) return Deny(accusation.incarnation, true);
+  if (accusation.node == self_.name) return Refute(accusation.incarnation, true);
   Known* known = Get(accusation.node);
   if (known == nullptr || accusation.incarnation < known->member.incarnation) return;
   if (!known->alive()) return;
@@ -227,7 +229,7 @@ void Roster::End(Known& known, std::uint32_t incarnation, MemberState state) {
   // Keep the suspicion alive until this returns, because its timer may be the caller.
   const auto suspicion = std::exchange(known.suspicion, nullptr);
   if (--alive_at_[known.endpoint] == 0) alive_at_.erase(known.endpoint);
-  Become(known, state);
+  SetState(known, state);
   known.member.incarnation = incarnation;
   watcher_.OnGone(known);
 }

@@ -78,18 +78,18 @@ class Roster {
   int slowness() const { return slowness_; }
   void AddSlowness(int change);
   // Returns how often this member has had to refute that it is suspect or dead.
-  std::uint64_t denials() const { return denials_; }
+  std::uint64_t refutations() const { return refutations_; }
 
  private:
   Known* Get(const std::string& name);
   Known* Add(Member member);
   void AliveSelf(const Member& member);
-  void Deny(std::uint32_t incarnation, bool dead);
+  void Refute(std::uint32_t incarnation, bool dead);
   void Announce(const std::string& name, std::string message);
-  void Become(Known& known, MemberState state);
+  void SetState(Known& known, MemberState state);
   void End(Known& known, std::uint32_t incarnation, MemberState state);
   bool IsReplaced(const Known& known) const;
-  void ForgetTheDead();
+  void ForgetDeadMembers();
 
   Loop& loop_;
   const Clock& clock_;
@@ -103,9 +103,9 @@ class Roster {
   std::vector<std::shared_ptr<Known>> others_;  // in the order in which they are probed
   std::map<Endpoint, int> alive_at_;            // the number of living members at each endpoint
   std::size_t next_ = 0;
-  std::vector<std::string> urgent_;  // to be probed first
+  std::vector<std::string> probe_first_;
   int slowness_ = 0;
-  std::uint64_t denials_ = 0;
+  std::uint64_t refutations_ = 0;
 };
 
 }  // namespace swarm::gossip

@@ -11,25 +11,25 @@ namespace {
 
 using namespace std::chrono_literals;
 
-constexpr Duration kRound = 200ms;
+constexpr Duration kRoundInterval = 200ms;
 // Wait briefly before a round, because news often comes in bursts.
-constexpr Duration kGather = 5ms;
-constexpr std::size_t kTold = 3;
-constexpr Duration kToldWhenDead = 30s;
+constexpr Duration kBatchDelay = 5ms;
+constexpr std::size_t kFanout = 3;
+constexpr Duration kGossipToDeadFor = 30s;
 // The size of a Docker Engine's packets, the overhead of encryption, and the space that remains.
-constexpr std::size_t kPacket = 1400;
+constexpr std::size_t kPacketBytes = 1400;
 constexpr std::size_t kSealBytes = 29;
-constexpr std::size_t kNewsBytes = kPacket - kSealBytes - kJoinedBytes;
+constexpr std::size_t kNewsBytes = kPacketBytes - kSealBytes - kJoinedBytes;
 // The overhead is one byte for the type, and nine for the nested messages and their lengths.
-constexpr std::size_t kRecordsBytes = kPacket - kSealBytes - 1 - 9;
+constexpr std::size_t kRecordsBytes = kPacketBytes - kSealBytes - 1 - 9;
 constexpr std::size_t kRecordOverhead = 6;
 
 }  // namespace
 
 void Rounds::Wake() {
   if (timer_) return;
-  const Duration pause = last_ + kRound - clock_.SteadyNow();
-  timer_ = loop_.After(std::max(pause, kGather), [this] { Round(); });
+  const Duration pause = last_ + kRoundInterval - clock_.SteadyNow();
+  timer_ = loop_.After(std::max(pause, kBatchDelay), [this] { Round(); });
 }
 
 bool Rounds::TellNetwork(const std::string& network, const std::string& key, Broadcasts::Rank rank,
@@ -59,32 +59,32 @@ bool Rounds::SendNews() {
   if (news_.empty()) return false;
   const SteadyTime now = clock_.SteadyNow();
   // Include recently dead members: they may be alive, and can then refute their death.
-  const auto told = roster_.Pick(kTold, [now](const Known& known) {
+  const auto receivers = roster_.Pick(kFanout, [now](const Known& known) {
     return known.alive() ||
-           (known.member.state == MemberState::kDead && now - known.since <= kToldWhenDead);
+           (known.member.state == MemberState::kDead && now - known.since <= kGossipToDeadFor);
   });
-  for (const Known* known : told) {
+  for (const Known* known : receivers) {
     const auto messages = news_.Take(kNewsBytes, kJoinBytes, SendsAmong(roster_.size()));
     if (messages.empty()) break;
     messenger_.Send(known->endpoint, Join(messages));
   }
-  return !told.empty() && !news_.empty();
+  return !receivers.empty() && !news_.empty();
 }
 
 bool Rounds::SendRecords(const std::string& network, Broadcasts& records) {
   if (records.empty()) return false;
   const auto others = tables_.OthersOn(network);
   const std::set<std::string> names(others.begin(), others.end());
-  const auto told = roster_.Pick(kTold, [&names](const Known& known) {
+  const auto receivers = roster_.Pick(kFanout, [&names](const Known& known) {
     return known.alive() && names.contains(known.member.name);
   });
-  if (told.empty()) return false;
+  if (receivers.empty()) return false;
   const auto events = records.Take(kRecordsBytes, kRecordOverhead, SendsAmong(names.size() + 1));
   if (events.empty()) return false;
   wire::Compound compound;
   for (const std::string& event : events) compound.add_messages()->set_payload(event);
   const std::string packet = EncodePacket(Wrap(wire::COMPOUND, compound));
-  for (const Known* known : told) messenger_.Send(known->endpoint, packet);
+  for (const Known* known : receivers) messenger_.Send(known->endpoint, packet);
   return !records.empty();
 }
 

@@ -11,9 +11,9 @@
 
 namespace swarm::gossip {
 
-void SocketStream::Limit(Duration at_most) {
-  limit_.expires_after(at_most);
-  limit_.async_wait([self = shared_from_this()](error_code error) {
+void SocketStream::SetTimeout(Duration at_most) {
+  timeout_.expires_after(at_most);
+  timeout_.async_wait([self = shared_from_this()](error_code error) {
     if (error) return;
     // Poll the socket: on a busy machine, this timeout may run before the handler of a connect that
     // has finished.
@@ -37,14 +37,14 @@ void SocketStream::Fail(const char* what, const error_code& error) {
 
 void SocketStream::Close() {
   error_code ignored;
-  limit_.cancel();
+  timeout_.cancel();
   socket_.close(ignored);
 }
 
 void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpoint& to,
                        std::string frame, bool awaits_answer, Duration at_most, Done done) {
   done_ = std::move(done);
-  Limit(at_most);
+  SetTimeout(at_most);
   error_code error;
   socket_.open(to.protocol(), error);
   if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
@@ -79,7 +79,7 @@ void SocketStream::Write(std::string frame, Function<void()> then) {
 
 void SocketStream::Read(Duration at_most, Done done) {
   done_ = std::move(done);
-  Limit(at_most);
+  SetTimeout(at_most);
   ReadFrame();
 }
 

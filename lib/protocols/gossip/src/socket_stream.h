@@ -21,9 +21,9 @@ class SocketStream final : public std::enable_shared_from_this<SocketStream> {
   // Runs once, with a frame or an error.
   using Done = Function<void(Result<std::string>)>;
 
-  explicit SocketStream(asio::io_context& io) : socket_(io), limit_(io) {}
+  explicit SocketStream(asio::io_context& io) : socket_(io), timeout_(io) {}
   explicit SocketStream(asio::ip::tcp::socket socket)
-      : socket_(std::move(socket)), limit_(socket_.get_executor()) {}
+      : socket_(std::move(socket)), timeout_(socket_.get_executor()) {}
 
   // Connects and sends `frame`. The source address is `from`, unless that is unspecified.
   void Ask(const asio::ip::address& from, const asio::ip::tcp::endpoint& to, std::string frame,
@@ -37,12 +37,12 @@ class SocketStream final : public std::enable_shared_from_this<SocketStream> {
   void Write(std::string frame, Function<void()> then);
   void ReadFrame();
   void AwaitEnd();
-  void Limit(Duration at_most);
+  void SetTimeout(Duration at_most);
   void End(Result<std::string> result);
   void Fail(const char* what, const error_code& error);
 
   asio::ip::tcp::socket socket_;
-  asio::steady_timer limit_;
+  asio::steady_timer timeout_;
   Done done_;
   bool connecting_ = false;
   std::string frame_;  // what is written, or has been read so far

@@ -24,20 +24,20 @@ constexpr std::size_t kMostIncoming = 256;
 // The limit for incoming streams whose frame has not arrived. At the limit, a new stream replaces
 // one of them.
 constexpr std::size_t kMostUnread = 128;
-constexpr std::size_t kMostIncomingOfOne = 16;  // from one address
-constexpr std::size_t kMostOutgoing = 64;       // concurrent streams; further requests wait
-constexpr int kMostPackets = 1024;              // packets queued for the participant
+constexpr std::size_t kMaxIncomingPerAddress = 16;
+constexpr std::size_t kMostOutgoing = 64;  // concurrent streams; further requests wait
+constexpr int kMostPackets = 1024;         // packets queued for the participant
 constexpr int kReceiveBuffer = 2 << 20;
 
 // Converts an IPv4-mapped address, as a dual-stack socket reports it, to IPv4.
-asio::ip::address Plain(const asio::ip::address& address) {
+asio::ip::address UnmapIpv4(const asio::ip::address& address) {
   if (!address.is_v6() || !address.to_v6().is_v4_mapped()) return address;
   return asio::ip::make_address_v4(asio::ip::v4_mapped, address.to_v6());
 }
 
 template <class From>
 Endpoint EndpointFrom(const From& from) {
-  return {Plain(from.address()).to_string(), from.port()};
+  return {UnmapIpv4(from.address()).to_string(), from.port()};
 }
 
 // The state on the participant's loop. It lives as long as the transport.
@@ -94,7 +94,7 @@ class Sockets final : public std::enable_shared_from_this<Sockets> {
   std::map<std::string, std::size_t> incoming_;  // streams by address
   std::size_t all_incoming_ = 0;
   std::deque<Question> waiting_;
-  std::size_t asking_ = 0;
+  std::size_t outgoing_count_ = 0;
 };
 
 // Closes the stream when the participant has answered or has dropped this object.
@@ -206,7 +206,7 @@ void Sockets::Accept() {
 }
 
 void Sockets::Serve(const std::shared_ptr<SocketStream>& stream, const Endpoint& from) {
-  if (all_incoming_ >= kMostIncoming || incoming_[from.address] >= kMostIncomingOfOne) {
+  if (all_incoming_ >= kMostIncoming || incoming_[from.address] >= kMaxIncomingPerAddress) {
     return unread_.LogRefusal(from.address, "too many streams are open");
   }
   auto ticket = unread_.Add(from.address, [open = stream.get()] { open->Close(); });
@@ -243,7 +243,7 @@ void Sockets::Ask(Question question) {
 }
 
 void Sockets::AskNext() {
-  while (asking_ < kMostOutgoing && !waiting_.empty()) {
+  while (outgoing_count_ < kMostOutgoing && !waiting_.empty()) {
     Question question = std::move(waiting_.front());
     waiting_.pop_front();
     const Duration rest = question.end - clock_.SteadyNow();
@@ -253,7 +253,7 @@ void Sockets::AskNext() {
       question.done(Status(Code::kInvalidArgument, error ? "not an address" : "nothing to send"));
       continue;
     }
-    ++asking_;
+    ++outgoing_count_;
     auto stream = std::make_shared<SocketStream>(io);
     streams_.insert(stream);
     stream->Ask(address_, {address, question.to.port}, std::move(question.frame),
@@ -267,7 +267,7 @@ void Sockets::AskNext() {
                     open->Close();
                     self->streams_.erase(open);
                   }
-                  --self->asking_;
+                  --self->outgoing_count_;
                   asio::post(self->io, [weak] {
                     if (const auto again = weak.lock()) again->AskNext();
                   });
@@ -311,8 +311,9 @@ class SocketTransport final : public Transport {
   void Ask(const Endpoint& to, std::string frame, bool awaits_answer, Duration at_most,
            Function<void(Result<std::string>)> done) override {
     // Asio copies handlers, so the move-only question is shared.
-    auto question = std::make_shared<Sockets::Question>(Sockets::Question{
-        to, std::move(frame), awaits_answer, clock_.SteadyNow() + at_most, Back(std::move(done))});
+    auto question = std::make_shared<Sockets::Question>(
+        Sockets::Question{to, std::move(frame), awaits_answer, clock_.SteadyNow() + at_most,
+                          OnParticipantLoop(std::move(done))});
     asio::post(sockets_->io, [sockets = std::weak_ptr(sockets_), question] {
       if (const auto open = sockets.lock()) open->Ask(std::move(*question));
     });
@@ -320,7 +321,7 @@ class SocketTransport final : public Transport {
 
  private:
   // Wraps `done` so that it runs on the participant's loop.
-  SocketStream::Done Back(Function<void(Result<std::string>)> done) {
+  SocketStream::Done OnParticipantLoop(Function<void(Result<std::string>)> done) {
     return [&loop = loop_, receiver = std::weak_ptr(receiver_),
             done = std::move(done)](Result<std::string> answer) mutable {
       loop.Post([receiver, done = std::move(done), answer = std::move(answer)]() mutable {

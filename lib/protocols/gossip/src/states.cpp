@@ -23,8 +23,8 @@ bool IsReplaced(const Member& dead, const Roster& roster) {
 
 }  // namespace
 
-std::string States::Mine(bool join, Extent extent) const {
-  const bool brief = extent == Extent::kOnlyThisOne;
+std::string States::EncodeOwnState(bool join, Extent extent) const {
+  const bool brief = extent == Extent::kOnlySelf;
   PushPull state;
   state.join = join;
   state.members = brief ? std::vector<Member>{roster_.self()} : roster_.All();
@@ -60,7 +60,7 @@ void States::Merge(const PushPull& theirs) {
 
 void States::Exchange(const Endpoint& with, bool join, Extent extent,
                       Function<void(const Result<std::string>& name)> done) {
-  messenger_.Ask(with, Mine(join, extent), true, kExchangeLimit,
+  messenger_.Ask(with, EncodeOwnState(join, extent), true, kExchangeLimit,
                  [this, done = std::move(done)](const Result<std::string>& answer) mutable {
                    if (!answer.ok()) return done(answer.status());
                    const auto theirs = Decode(*answer);

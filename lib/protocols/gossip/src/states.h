@@ -15,7 +15,7 @@ namespace swarm::gossip {
 
 enum class Extent : std::uint8_t {
   kAll,
-  kOnlyThisOne,  // only what the other member needs to accept this member's records
+  kOnlySelf,  // only what the other member needs to accept this member's records
 };
 
 // Threading: [loop].
@@ -32,7 +32,7 @@ class States {
         apply_(std::move(apply)),
         met_(std::move(met)) {}
 
-  std::string Mine(bool join, Extent extent) const;
+  std::string EncodeOwnState(bool join, Extent extent) const;
   void Merge(const PushPull& theirs);
   // `done` gets the other side's name, which is empty if it is not a member.
   void Exchange(const Endpoint& with, bool join, Extent extent,

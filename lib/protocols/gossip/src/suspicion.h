@@ -16,9 +16,9 @@ Duration TimeToDefend(std::size_t members, std::size_t confirmations);
 // Threading: [loop].
 class Suspicion {
  public:
-  // `over` runs when the time is up.
+  // `on_timeout` runs when the time is up.
   Suspicion(Loop& loop, const Clock& clock, std::size_t members, std::string from,
-            Function<void()> over);
+            Function<void()> on_timeout);
   // Records that another member shares the suspicion. Returns whether that is new.
   bool Confirm(const std::string& from);
 
@@ -29,8 +29,8 @@ class Suspicion {
   const Clock& clock_;
   const std::size_t members_;
   const SteadyTime begun_;
-  std::set<std::string> from_;
-  Function<void()> over_;
+  std::set<std::string> accusers_;
+  Function<void()> on_timeout_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -11,18 +11,18 @@ using namespace std::chrono_literals;
 // How many Docker Engines are asked for their records after an attach. Each engine sends its whole
 // tables, so asking all of them would be costly.
 constexpr int kMostEnginesAsked = 16;
-constexpr Duration kNew = 60s;
+constexpr Duration kNewOnNetworkFor = 60s;
 constexpr Duration kAnswerLimit = 10s;
-constexpr int kMostAsked = 3;
+constexpr int kMaxRequestsPerNetwork = 3;
 constexpr Duration kShortestPause = 1s;
 constexpr Duration kLongestPause = 15s;
-constexpr int kMostAnswers = 8;
+constexpr int kMaxConcurrentAnswers = 8;
 // Only every third comparison includes Docker Engines, because they send their whole tables.
-constexpr int kEnginesEach = 3;
+constexpr int kCompareEnginesEvery = 3;
 
 }  // namespace
 
-bool Sync::IsOwnKind(const std::string& member) const {
+bool Sync::IsSwarmd(const std::string& member) const {
   const Known* known = parts_.roster.Find(member);
   return known != nullptr && known->member.meta.starts_with(kSwarmdMetaPrefix);
 }
@@ -43,42 +43,43 @@ void Sync::OnAttach(const std::string& network) {
   int engines = 0;
   for (const std::string& member : others) {
     Contact& contact = contacts_[member];
-    if (IsOwnKind(member) || ++engines <= kMostEnginesAsked) {
-      contact.ask[network] = {};
+    if (IsSwarmd(member) || ++engines <= kMostEnginesAsked) {
+      contact.to_request[network] = {};
     } else {
-      contact.tell.insert(network);
+      contact.to_send.insert(network);
     }
-    Work(member);
+    RunNextExchange(member);
   }
 }
 
 void Sync::OnDetach(const std::string& network) {
   for (auto& [member, contact] : contacts_) {
-    contact.ask.erase(network);
-    contact.tell.erase(network);
-    contact.told.erase(network);
+    contact.to_request.erase(network);
+    contact.to_send.erase(network);
+    contact.sent_up_to.erase(network);
   }
   EndSpreading([&](const Spreading& spreading) { return spreading.network == network; });
 }
 
 bool Sync::IsNewOn(const std::string& network) const {
   const Tables::Network* attached = parts_.tables.FindAttached(network);
-  return attached != nullptr && parts_.clock.SteadyNow() - attached->since <= kNew;
+  return attached != nullptr && parts_.clock.SteadyNow() - attached->since <= kNewOnNetworkFor;
 }
 
 void Sync::OnJoined(const std::string& member, const std::string& network) {
   if (!IsNewOn(network)) return;
-  contacts_[member].ask.try_emplace(network);
-  Work(member);
+  contacts_[member].to_request.try_emplace(network);
+  RunNextExchange(member);
 }
 
 void Sync::OnReturned(const std::string& member) {
   Contact& contact = contacts_[member];
-  contact.knows = false;
+  contact.knows_us = false;
   contact.was_away = true;
-  contact.told.clear();
-  for (const std::string& network : parts_.tables.CommonWith(member)) contact.tell.insert(network);
-  Work(member);
+  contact.sent_up_to.clear();
+  for (const std::string& network : parts_.tables.CommonWith(member))
+    contact.to_send.insert(network);
+  RunNextExchange(member);
 }
 
 void Sync::OnRevived() {
@@ -86,7 +87,7 @@ void Sync::OnRevived() {
   // whereas swarmd members only hide them.
   for (const auto& known : parts_.roster.others()) {
     const std::string& name = known->member.name;
-    if (known->alive() && !IsOwnKind(name)) OnReturned(name);
+    if (known->alive() && !IsSwarmd(name)) OnReturned(name);
   }
 }
 
@@ -99,36 +100,37 @@ void Sync::OnGone(const std::string& member) {
 void Sync::Retry() {
   std::vector<std::string> waiting;
   for (const auto& [member, contact] : contacts_) {
-    if (!contact.ask.empty() || !contact.tell.empty()) waiting.push_back(member);
+    if (!contact.to_request.empty() || !contact.to_send.empty()) waiting.push_back(member);
   }
-  for (const std::string& member : waiting) Work(member);
+  for (const std::string& member : waiting) RunNextExchange(member);
 }
 
-void Sync::Work(const std::string& member) {
+void Sync::RunNextExchange(const std::string& member) {
   const Known* known = parts_.roster.FindAlive(member);
   if (known == nullptr || !parts_.messenger.has_keys()) return;
   Contact& contact = contacts_[member];
   if (contact.busy || contact.again) return;
   const SteadyTime now = parts_.clock.SteadyNow();
-  std::erase_if(contact.ask, [now](const auto& question) {
-    return question.second.asked >= kMostAsked && question.second.next <= now;
+  std::erase_if(contact.to_request, [now](const auto& question) {
+    return question.second.asked >= kMaxRequestsPerNetwork && question.second.next <= now;
   });
   std::vector<std::string> due;
-  for (const auto& [network, question] : contact.ask) {
+  for (const auto& [network, question] : contact.to_request) {
     if (question.next <= now) due.push_back(network);
   }
-  if (due.empty() && contact.tell.empty()) return;
+  if (due.empty() && contact.to_send.empty()) return;
   contact.busy = true;
-  if (!contact.knows && !IsOwnKind(member)) {
+  if (!contact.knows_us && !IsSwarmd(member)) {
     // Introduce this member first, or the Docker Engine would ignore its records.
-    parts_.states.Exchange(known->endpoint, false, Extent::kOnlyThisOne,
+    parts_.states.Exchange(known->endpoint, false, Extent::kOnlySelf,
                            [this, member](const Result<std::string>& name) {
                              const auto found = contacts_.find(member);
-                             if (name.ok() && found != contacts_.end()) found->second.knows = true;
+                             if (name.ok() && found != contacts_.end())
+                               found->second.knows_us = true;
                              Finish(member, name.status());
                            });
   } else if (!due.empty()) {
-    Ask(member, *known, std::move(due));
+    RequestRecords(member, *known, std::move(due));
   } else {
     Tell(member, *known);
   }
@@ -141,13 +143,13 @@ void Sync::Finish(const std::string& member, const Status& status) {
   contact.busy = false;
   if (status.ok()) {
     contact.pause = {};
-    return Work(member);
+    return RunNextExchange(member);
   }
   contact.pause = std::clamp(contact.pause * 2, kShortestPause, kLongestPause);
   contact.again = parts_.loop.After(contact.pause, [this, member] {
     const auto contact = contacts_.find(member);
     if (contact != contacts_.end()) contact->second.again.reset();
-    Work(member);
+    RunNextExchange(member);
   });
 }
 
@@ -159,10 +161,11 @@ wire::BulkSync Sync::Message(const std::vector<std::string>& networks) const {
   return message;
 }
 
-void Sync::Ask(const std::string& member, const Known& known, std::vector<std::string> networks) {
+void Sync::RequestRecords(const std::string& member, const Known& known,
+                          std::vector<std::string> networks) {
   // A swarmd member sends only its own records. A Docker Engine sends all records that it knows,
   // and is sent all records too.
-  const bool own_only = IsOwnKind(member);
+  const bool own_only = IsSwarmd(member);
   wire::BulkSync message = Message(networks);
   message.set_unsolicited(true);
   message.set_only_yours(own_only);
@@ -174,12 +177,12 @@ void Sync::Ask(const std::string& member, const Known& known, std::vector<std::s
          const auto found = contacts_.find(member);
          if (status.ok() && found != contacts_.end()) {
            for (const std::string& network : networks) {
-             const auto question = found->second.ask.find(network);
-             if (question != found->second.ask.end()) {
+             const auto question = found->second.to_request.find(network);
+             if (question != found->second.to_request.end()) {
                ++question->second.asked;
                question->second.next = parts_.clock.SteadyNow() + kAnswerLimit;
              }
-             OnTold(member, network, time);
+             OnRecordsSent(member, network, time);
            }
          }
          Finish(member, status);
@@ -188,39 +191,41 @@ void Sync::Ask(const std::string& member, const Known& known, std::vector<std::s
 
 void Sync::Tell(const std::string& member, const Known& known) {
   Contact& contact = contacts_[member];
-  const std::string network = *contact.tell.begin();
-  contact.tell.erase(contact.tell.begin());
+  const std::string network = *contact.to_send.begin();
+  contact.to_send.erase(contact.to_send.begin());
   const std::uint64_t time = parts_.tables.table_time();
-  const auto told = contact.told.find(network);
-  const std::uint64_t after = told == contact.told.end() ? 0 : told->second;
+  const auto sent_up_to = contact.sent_up_to.find(network);
+  const std::uint64_t after = sent_up_to == contact.sent_up_to.end() ? 0 : sent_up_to->second;
   ContentOptions options{.own_only = true, .after = after, .to_all = true};
-  if (std::exchange(contact.was_away, false) && IsOwnKind(member)) options.also = member;
+  if (std::exchange(contact.was_away, false) && IsSwarmd(member)) options.also = member;
   const std::uint64_t changes = options.also.empty() ? parts_.tables.changes() + 1 : 0;
-  if (changes == 0 || last_told_.network != network || last_told_.after != after ||
-      last_told_.changes != changes) {
-    last_told_ = {
+  if (changes == 0 || last_sent_.network != network || last_sent_.after != after ||
+      last_sent_.changes != changes) {
+    last_sent_ = {
         network, after, changes,
         ContentOf(parts_.tables, parts_.roster.self().name, {network}, parts_.clock, options)};
   }
-  const std::vector<std::string>& pieces = last_told_.pieces;
+  const std::vector<std::string>& pieces = last_sent_.pieces;
   SendPieces(known.endpoint, {pieces.begin(), pieces.end()},
              [this, member, network, time](const Status& status) {
                const auto found = contacts_.find(member);
                if (found == contacts_.end()) return;
                if (status.ok()) {
-                 OnTold(member, network, time);
+                 OnRecordsSent(member, network, time);
                } else if (parts_.tables.FindAttached(network) != nullptr) {
-                 found->second.tell.insert(network);
+                 found->second.to_send.insert(network);
                }
                Finish(member, status);
              });
 }
 
-void Sync::OnTold(const std::string& member, const std::string& network, std::uint64_t time) {
-  std::uint64_t& told = contacts_[member].told[network];
-  told = std::max(told, time);
+void Sync::OnRecordsSent(const std::string& member, const std::string& network,
+                         std::uint64_t time) {
+  std::uint64_t& sent_up_to = contacts_[member].sent_up_to[network];
+  sent_up_to = std::max(sent_up_to, time);
   for (Spreading& spreading : spreading_) {
-    if (spreading.network == network && spreading.time <= told) spreading.waiting.erase(member);
+    if (spreading.network == network && spreading.time <= sent_up_to)
+      spreading.waiting.erase(member);
   }
   EndSpreading([](const Spreading& spreading) { return spreading.waiting.empty(); });
 }
@@ -233,21 +238,21 @@ void Sync::Spread(const std::string& network, Duration at_most, Function<void()>
   spreading.done = std::move(done);
   for (const std::string& member : others) {
     Contact& contact = contacts_[member];
-    const auto told = contact.told.find(network);
-    if (told != contact.told.end() && told->second >= spreading.time) continue;
-    contact.tell.insert(network);
+    const auto sent_up_to = contact.sent_up_to.find(network);
+    if (sent_up_to != contact.sent_up_to.end() && sent_up_to->second >= spreading.time) continue;
+    contact.to_send.insert(network);
     spreading.waiting.insert(member);
   }
   spreading.limit = parts_.loop.After(at_most, [this, which = &spreading] {
     EndSpreading([which](const Spreading& other) { return &other == which; });
   });
   EndSpreading([](const Spreading& other) { return other.waiting.empty(); });
-  for (const std::string& member : others) Work(member);
+  for (const std::string& member : others) RunNextExchange(member);
 }
 
-void Sync::EndSpreading(const std::function<bool(const Spreading&)>& over) {
+void Sync::EndSpreading(const std::function<bool(const Spreading&)>& has_ended) {
   for (auto i = spreading_.begin(); i != spreading_.end();) {
-    if (!over(*i)) {
+    if (!has_ended(*i)) {
       ++i;
       continue;
     }
@@ -257,7 +262,7 @@ void Sync::EndSpreading(const std::function<bool(const Spreading&)>& over) {
 }
 
 void Sync::Compare() {
-  const bool engines = ++comparisons_ % kEnginesEach == 0;
+  const bool engines = ++comparisons_ % kCompareEnginesEvery == 0;
   std::vector<std::string> attached;
   for (const auto& [id, network] : parts_.tables.networks()) {
     if (network.attached) attached.push_back(id);
@@ -276,14 +281,14 @@ std::uint64_t Sync::DigestOf(const std::string& network) {
 
 void Sync::CompareWith(const std::string& network, bool engines, int tries) {
   auto others = AliveOn(network);
-  if (!engines) std::erase_if(others, [this](const std::string& m) { return !IsOwnKind(m); });
+  if (!engines) std::erase_if(others, [this](const std::string& m) { return !IsSwarmd(m); });
   if (others.empty() || tries == 0 || !parts_.messenger.has_keys()) return;
   const std::string& member = others[parts_.random.Below(others.size())];
   const Endpoint endpoint = parts_.roster.Find(member)->endpoint;
   wire::BulkSync message = Message({network});
   message.set_unsolicited(true);
   ContentOptions options;
-  if (IsOwnKind(member)) {
+  if (IsSwarmd(member)) {
     message.add_digests(DigestOf(network));
     // Include the other member's attachment, so that it notices if that is out of date.
     options.own_only = true;
@@ -303,7 +308,7 @@ void Sync::OnBulkSync(const wire::BulkSync& message, const Endpoint& from) {
   const Known* known = parts_.roster.Find(member);
   const bool digests = message.digests_size() > 0;
   if (const auto contact = contacts_.find(member); contact != contacts_.end() && !digests) {
-    for (const std::string& network : message.networks()) contact->second.ask.erase(network);
+    for (const std::string& network : message.networks()) contact->second.to_request.erase(network);
   }
   if (!message.unsolicited()) return;
   Answer answer;
@@ -324,7 +329,7 @@ void Sync::OnBulkSync(const wire::BulkSync& message, const Endpoint& from) {
 }
 
 void Sync::RunAnswers() {
-  while (answering_ < kMostAnswers && !answers_.empty()) {
+  while (answering_ < kMaxConcurrentAnswers && !answers_.empty()) {
     const Answer answer = std::move(answers_.front());
     answers_.pop_front();
     ++answering_;

@@ -49,8 +49,8 @@ class Sync {
   // Another member turns out to be on a network.
   void OnJoined(const std::string& member, const std::string& network);
   // Records that `member` now considers this member alive.
-  void OnKnows(const std::string& member) { contacts_[member].knows = true; }
-  void OnMet(const std::string& member) { Work(member); }
+  void OnKnows(const std::string& member) { contacts_[member].knows_us = true; }
+  void OnMet(const std::string& member) { RunNextExchange(member); }
   void OnReturned(const std::string& member);
   void OnRevived();
   void OnGone(const std::string& member);
@@ -64,18 +64,18 @@ class Sync {
   void Retry();
 
  private:
-  struct Question {
+  struct PendingRequest {
     int asked = 0;
     SteadyTime next;
   };
   // The pending exchanges with another member, which run one after the other.
   struct Contact {
-    bool knows = false;     // the contact considers this member alive
+    bool knows_us = false;  // the contact considers this member alive
     bool was_away = false;  // the contact was away, and may have forgotten its own records
-    std::map<std::string, Question> ask;  // the networks whose records to request
-    std::set<std::string> tell;           // the networks for which to send this member's records
+    std::map<std::string, PendingRequest> to_request;  // the networks whose records to request
+    std::set<std::string> to_send;  // the networks for which to send this member's records
     // The time up to which records were sent, by network.
-    std::map<std::string, std::uint64_t> told;
+    std::map<std::string, std::uint64_t> sent_up_to;
     bool busy = false;
     Duration pause{};  // the delay after a failure
     std::unique_ptr<Timer> again;
@@ -95,13 +95,14 @@ class Sync {
     bool ask_back = false;
   };
 
-  bool IsOwnKind(const std::string& member) const;
+  bool IsSwarmd(const std::string& member) const;
   std::vector<std::string> AliveOn(const std::string& network) const;
-  void Work(const std::string& member);
-  void Ask(const std::string& member, const Known& known, std::vector<std::string> networks);
+  void RunNextExchange(const std::string& member);
+  void RequestRecords(const std::string& member, const Known& known,
+                      std::vector<std::string> networks);
   void Tell(const std::string& member, const Known& known);
   void Finish(const std::string& member, const Status& status);
-  void OnTold(const std::string& member, const std::string& network, std::uint64_t time);
+  void OnRecordsSent(const std::string& member, const std::string& network, std::uint64_t time);
   void CompareWith(const std::string& network, bool engines, int tries);
   std::uint64_t DigestOf(const std::string& network);
   void RunAnswers();
@@ -110,7 +111,7 @@ class Sync {
             Function<void(const Status&)> done);
   void SendPieces(const Endpoint& to, std::deque<std::string> pieces,
                   Function<void(const Status&)> done);
-  void EndSpreading(const std::function<bool(const Spreading&)>& over);
+  void EndSpreading(const std::function<bool(const Spreading&)>& has_ended);
 
   Parts parts_;
   std::map<std::string, Contact> contacts_;
@@ -118,13 +119,13 @@ class Sync {
   std::deque<Answer> answers_;
   // Caches the messages that were sent last, because the next member usually gets the same
   // messages.
-  struct Told {
+  struct SentMessages {
     std::string network;
     std::uint64_t after = 0;
     std::uint64_t changes = 0;
     std::vector<std::string> pieces;
   };
-  Told last_told_;
+  SentMessages last_sent_;
   int answering_ = 0;
   int comparisons_ = 0;
   // Caches each network's digest, with the value of Tables::changes() at which it was computed.

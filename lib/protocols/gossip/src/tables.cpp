@@ -9,10 +9,10 @@ using namespace std::chrono_literals;
 
 // Deletions are remembered this long, so that stale gossip cannot undo them. Attachments are
 // remembered a little longer, because the records depend on them.
-constexpr Duration kRemembered = 30min;
-constexpr Duration kAttachmentRemembered = kRemembered + 25s;
+constexpr Duration kRecordRetention = 30min;
+constexpr Duration kAttachmentRetention = kRecordRetention + 25s;
 // How long records are kept without a report that their owner is on the network.
-constexpr Duration kUnheardKept = 2min;
+constexpr Duration kUnheardRetention = 2min;
 constexpr std::size_t kLongestId = 256;
 // A task's record lists its published ports, which may take a third of a task of 640 KiB.
 constexpr std::size_t kLargestValue = 256u << 10;
@@ -88,21 +88,21 @@ bool Tables::Apply(const wire::NetworkEvent& event) {
   }
   attached.state = Attached::State::kJoined;
   attached.until =
-      IsPresent(event.node_name()) ? SteadyTime::max() : clock_.SteadyNow() + kRemembered;
+      IsPresent(event.node_name()) ? SteadyTime::max() : clock_.SteadyNow() + kRecordRetention;
   Show(event.network_id(), event.node_name(), attached);
   return true;
 }
 
 void Tables::Leave(const std::string& network, const std::string& member, Attached& attached) {
   attached.state = Attached::State::kLeft;
-  attached.until = clock_.SteadyNow() + kAttachmentRemembered;
+  attached.until = clock_.SteadyNow() + kAttachmentRetention;
   Show(network, member, attached);
   // Keep the records as deleted, with their old times. A member that has missed the leave may still
   // report them.
   for (auto& [name, table] : attached.tables) {
     for (auto& [key, entry] : table) {
       if (std::exchange(entry.deleted, true)) continue;
-      entry.until = clock_.SteadyNow() + kRemembered;
+      entry.until = clock_.SteadyNow() + kRecordRetention;
     }
   }
 }
@@ -137,7 +137,7 @@ bool Tables::Apply(const wire::TableEvent& event) {
     if (!HasRoom(kEntryBytes)) return false;
     ++attachments_;
     owner = network.members.try_emplace(event.node_name()).first;
-    owner->second.until = clock_.SteadyNow() + kUnheardKept;
+    owner->second.until = clock_.SteadyNow() + kUnheardRetention;
   }
   Attached& attached = owner->second;
   if (attached.state == Attached::State::kLeft) return false;
@@ -158,7 +158,8 @@ bool Tables::Apply(const wire::TableEvent& event) {
   entry.until = SteadyTime::max();
   if (entry.deleted) {
     const Duration rest = std::chrono::seconds(event.residual_reap_time());
-    entry.until = clock_.SteadyNow() + (rest > 0s && rest < kRemembered ? rest : kRemembered);
+    entry.until =
+        clock_.SteadyNow() + (rest > 0s && rest < kRecordRetention ? rest : kRecordRetention);
   }
   if (attached.shown && !entry.deleted && (!was_there || before.value != entry.value)) {
     output_.OnShown({before.network, before.table, before.key, entry.value, before.owner});
@@ -177,7 +178,7 @@ void Tables::SetPresent(const std::string& member, bool present) {
     if (found == network.members.end()) continue;
     Attached& attached = found->second;
     if (attached.state == Attached::State::kJoined) {
-      attached.until = present ? SteadyTime::max() : clock_.SteadyNow() + kRemembered;
+      attached.until = present ? SteadyTime::max() : clock_.SteadyNow() + kRecordRetention;
     }
     Show(id, member, attached);
   }

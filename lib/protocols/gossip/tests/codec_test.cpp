@@ -73,7 +73,7 @@ TEST(LzwTest, DamageIsNoticed) {
   EXPECT_FALSE(Expand(std::string("\xff\xff", 2), 100));
 }
 
-TEST(FrameTest, WhatIsSealedIsOpened) {
+TEST(FrameTest, ASealedFrameOpensUnlessItIsDamaged) {
   const auto frame = Seal("hello", kKey, kNonce);
   ASSERT_TRUE(frame.ok());
   EXPECT_EQ(frame->size(), 5 + 29 + 5u);
@@ -125,7 +125,7 @@ TEST(PushPullTest, MembersAreReadAsEnginesWriteThem) {
   EXPECT_EQ(read->members[0].versions.size(), 6u);
 }
 
-TEST(PushPullTest, WhatIsWrittenIsRead) {
+TEST(PushPullTest, AnEncodedMessageDecodesUnchanged) {
   PushPull message;
   message.join = true;
   for (int i = 0; i < 200; ++i) message.members.push_back(AMember("node" + std::to_string(i)));
@@ -160,7 +160,7 @@ TEST(PushPullTest, SignedNumbersAreRead) {
   EXPECT_EQ(b, 256u);
 }
 
-TEST(PushPullTest, AnErrorOfAnEngineIsTold) {
+TEST(PushPullTest, AnEnginesErrorMessageIsReturned) {
   const auto refused = Decode(
       "\x0d\x81\xa5"
       "Error\xa3"

@@ -152,7 +152,7 @@ TEST_F(FuzzTest, DamagedMessagesDoNoHarm) {
       [&] { return cluster_[1].Knows({kNetwork, "table", "after", "all", "m0"}); }, 10s));
 }
 
-TEST_F(FuzzTest, ManyMembersAndRecordsAreNotAllKept) {
+TEST_F(FuzzTest, MembersAndRecordBytesAreLimited) {
   Member member;
   member.address = std::string("\x0a\x09\x09\x09", 4);
   member.incarnation = 1;

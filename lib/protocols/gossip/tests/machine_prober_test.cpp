@@ -25,7 +25,7 @@ class SilentMachineTest : public testing::TestWithParam<int> {
     });
   }
   // Runs for a minute, and returns the unreachable machines reported to the member.
-  std::string ToldTo(int number) {
+  std::string ReportsAfterAMinute(int number) {
     cluster_.sim().RunFor(1min);
     return cluster_[number].silent_machines;
   }
@@ -41,20 +41,20 @@ TEST_P(SilentMachineTest, AManagerConfirmsAMachineThatIsOff) {
   EXPECT_EQ(cluster_[0].silent_machines, "");
   cluster_.sim().RunFor(7s);
   EXPECT_EQ(cluster_[0].silent_machines, Address(4) + " confirmed;");
-  EXPECT_EQ(ToldTo(3), "");
+  EXPECT_EQ(ReportsAfterAMinute(3), "");
 }
 
-TEST_P(SilentMachineTest, EveryMemberHearsOfAManagersMachine) {
+TEST_P(SilentMachineTest, EveryMemberReportsAnUnreachableManager) {
   Start();
   CutOff(1);
-  EXPECT_EQ(ToldTo(0), Address(1) + ";" + Address(1) + " confirmed;");
-  EXPECT_EQ(ToldTo(5), Address(1) + ";");
+  EXPECT_EQ(ReportsAfterAMinute(0), Address(1) + ";" + Address(1) + " confirmed;");
+  EXPECT_EQ(ReportsAfterAMinute(5), Address(1) + ";");
 }
 
-TEST_P(SilentMachineTest, AMachineWhoseProgramHasEndedIsNotSilent) {
+TEST_P(SilentMachineTest, AMachineWhoseDaemonHasExitedIsNotReported) {
   Start();
   cluster_[1].Stop();
-  EXPECT_EQ(ToldTo(0) + ToldTo(5), "");
+  EXPECT_EQ(ReportsAfterAMinute(0) + ReportsAfterAMinute(5), "");
   EXPECT_FALSE(cluster_[0].alive[cluster_[1].name]);
 }
 
@@ -83,29 +83,29 @@ TEST_P(SilentMachineTest, RecordsStayUntilTheMachineIsSilentOrItsTasksAreGivenUp
   EXPECT_FALSE(later_has_record(5));
 }
 
-TEST_P(SilentMachineTest, NorIsOneThatOthersStillReach) {
+TEST_P(SilentMachineTest, AMachineThatOthersStillReachIsNotReported) {
   Start();
   cluster_.network().Cut([a = Address(0), b = Address(4)](const auto& from, const auto& to) {
     return (from == a && to == b) || (from == b && to == a);
   });
   cluster_[4].Stop();
-  EXPECT_EQ(ToldTo(0), "");
+  EXPECT_EQ(ReportsAfterAMinute(0), "");
 }
 
 TEST_P(SilentMachineTest, AManagerThatIsCutOffConfirmsNothing) {
   Start();
   CutOff(0);
-  EXPECT_EQ(ToldTo(0).find("confirmed"), std::string::npos);
+  EXPECT_EQ(ReportsAfterAMinute(0).find("confirmed"), std::string::npos);
 }
 
-TEST_P(SilentMachineTest, SilenceMeansNothingWhereConnectionsDidNotGetThroughBefore) {
+TEST_P(SilentMachineTest, AMachineThatWasAlreadyFirewalledIsNotReported) {
   Start();
   cluster_.network().Cut([a = Address(0), b = Address(4)](const auto& from, const auto& to) {
     return from == a && to == b;
   });
   cluster_.sim().RunFor(2min);
   CutOff(4);
-  EXPECT_EQ(ToldTo(0), "");
+  EXPECT_EQ(ReportsAfterAMinute(0), "");
 }
 
 TEST_P(SilentMachineTest, AShortOutageIsNotConfirmedAndALaterOneIs) {
@@ -113,9 +113,9 @@ TEST_P(SilentMachineTest, AShortOutageIsNotConfirmedAndALaterOneIs) {
   CutOff(4);
   cluster_.sim().RunFor(3s);
   cluster_.network().Cut(nullptr);
-  EXPECT_EQ(ToldTo(0), "");
+  EXPECT_EQ(ReportsAfterAMinute(0), "");
   CutOff(4);
-  EXPECT_EQ(ToldTo(0), Address(4) + " confirmed;");
+  EXPECT_EQ(ReportsAfterAMinute(0), Address(4) + " confirmed;");
 }
 
 INSTANTIATE_TEST_SUITE_P(Seeds, SilentMachineTest, testing::Range(1, 6));

@@ -62,7 +62,7 @@ TEST(ParticipantTest, ALateMemberGetsAllRecordsAtOnce) {
   EXPECT_TRUE(cluster.UntilAllAgree(2s)) << Why(cluster);
 }
 
-TEST(ParticipantTest, NobodyIsHeldForDeadWithoutReason) {
+TEST(ParticipantTest, KeyRotationKillsNoMember) {
   SimulatedCluster cluster(3, 50);
   Populate(cluster);
   ASSERT_TRUE(cluster.UntilAllAgree(10s)) << Why(cluster);
@@ -100,7 +100,7 @@ TEST(ParticipantTest, ARestartGoesUnnoticed) {
   EXPECT_TRUE(cluster.UntilAllAgree(3s)) << Why(cluster);
 }
 
-TEST(ParticipantTest, WhatIsNotWrittenAgainAfterARestartIsDeleted) {
+TEST(ParticipantTest, RecordsNotRewrittenAfterARestartAreDeleted) {
   SimulatedCluster cluster(5, 4);
   Populate(cluster);
   cluster[2].Put(kNet, kPeers, "forgotten", "x");
@@ -118,7 +118,7 @@ TEST(ParticipantTest, WhatIsNotWrittenAgainAfterARestartIsDeleted) {
   EXPECT_TRUE(cluster[3]->MembersOf("net2").empty());
 }
 
-TEST(ParticipantTest, AfterARestoreTheRestIsDeletedAtOnce) {
+TEST(ParticipantTest, EndRestoreDeletesUnclaimedRecordsAtOnce) {
   // Call EndRestore once before and once after the member has received its old state from the
   // others.
   for (const Duration restore : {0s, 3s}) {
@@ -167,7 +167,7 @@ TEST(ParticipantTest, ASpreadEndsWhenAllHaveConfirmedIt) {
   EXPECT_TRUE(done);
 }
 
-TEST(ParticipantTest, RecordsOfTheDeadStayForAWhileAndComeBackWithThem) {
+TEST(ParticipantTest, ADeadMembersRecordsExpireAndReturnWithIt) {
   SimulatedCluster cluster(6, 4);
   Populate(cluster);
   ASSERT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
@@ -181,7 +181,7 @@ TEST(ParticipantTest, RecordsOfTheDeadStayForAWhileAndComeBackWithThem) {
   EXPECT_TRUE(cluster.UntilAllAgree(30s)) << Why(cluster);
 }
 
-TEST(ParticipantTest, WhoLeavesIsForgottenAtOnce) {
+TEST(ParticipantTest, AMemberThatLeavesIsForgottenAtOnce) {
   SimulatedCluster cluster(7, 4);
   Populate(cluster);
   ASSERT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
@@ -207,7 +207,7 @@ TEST(ParticipantTest, ANewNameAtAnAddressReplacesTheOldOne) {
   EXPECT_TRUE(cluster.UntilAllAgree(5s)) << Why(cluster);
 }
 
-TEST(ParticipantTest, SpreadEndsWhenAllHaveTaken) {
+TEST(ParticipantTest, SpreadEndsOnDeliveryToAllOrOnTimeout) {
   SimulatedCluster cluster(9, 20);
   Populate(cluster);
   ASSERT_TRUE(cluster.UntilAllAgree(10s)) << Why(cluster);

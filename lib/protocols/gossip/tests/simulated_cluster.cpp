@@ -15,7 +15,7 @@ std::string AddressOf(int number) {
 }
 
 std::size_t HashOfText(const std::string& text) { return std::hash<std::string>()(text); }
-std::size_t PlaceOf(const Record& record) {
+std::size_t KeyHashOf(const Record& record) {
   return HashOfText(record.owner + "/" + record.table + "/" + record.key);
 }
 
@@ -55,7 +55,7 @@ void SimulatedMember::Stop() {
   if (loop_) loop_->Stop();
   participant_.reset();
   loop_.reset();
-  told_.clear();
+  reported_.clear();
   alive.clear();
 }
 
@@ -70,7 +70,7 @@ void SimulatedMember::Attach(const std::string& id) {
 
 void SimulatedMember::Detach(const std::string& id) {
   own_.erase(id);
-  told_.erase(id);
+  reported_.erase(id);
   participant_->Detach(id);
 }
 
@@ -88,23 +88,23 @@ void SimulatedMember::Remove(const std::string& id, const std::string& table,
 
 const RecordHashes& SimulatedMember::Told(const std::string& id) const {
   static const RecordHashes none;
-  const auto found = told_.find(id);
-  return found == told_.end() ? none : found->second;
+  const auto found = reported_.find(id);
+  return found == reported_.end() ? none : found->second;
 }
 
 bool SimulatedMember::Knows(const Record& record) const {
   const RecordHashes& told = Told(record.network);
-  const auto found = told.find(PlaceOf(record));
+  const auto found = told.find(KeyHashOf(record));
   return found != told.end() && found->second == HashOfText(record.value);
 }
 
 void SimulatedMember::OnRecord(const Record& record) {
-  told_[record.network][PlaceOf(record)] = HashOfText(record.value);
+  reported_[record.network][KeyHashOf(record)] = HashOfText(record.value);
 }
 
 void SimulatedMember::OnRecordGone(const Record& record) {
   ++records_gone;
-  told_[record.network].erase(PlaceOf(record));
+  reported_[record.network].erase(KeyHashOf(record));
 }
 
 void SimulatedMember::OnMember(const KnownMember& member) {
@@ -138,23 +138,24 @@ void SimulatedCluster::SetKeys(std::vector<std::string> keys) {
   }
 }
 
-std::map<std::string, RecordHashes> SimulatedCluster::Truth() const {
+std::map<std::string, RecordHashes> SimulatedCluster::WrittenRecords() const {
   std::map<std::string, RecordHashes> out;
   for (const auto& member : members_) {
-    if (!IsThere(*member)) continue;
+    if (!IsActive(*member)) continue;
     for (const auto& [id, own] : member->own()) {
       for (const auto& [place, value] : own) {
-        out[id][PlaceOf({id, place.first, place.second, "", member->name})] = HashOfText(value);
+        out[id][KeyHashOf({id, place.first, place.second, "", member->name})] = HashOfText(value);
       }
     }
   }
   return out;
 }
 
-std::string SimulatedCluster::Wrong(SimulatedMember& member, const std::string& id) const {
+std::string SimulatedCluster::DescribeMismatch(SimulatedMember& member,
+                                               const std::string& id) const {
   std::map<std::string, const SimulatedMember*> by_name;
   for (const auto& other : members_) {
-    if (IsThere(*other) && other.get() != &member) by_name[other->name] = other.get();
+    if (IsActive(*other) && other.get() != &member) by_name[other->name] = other.get();
   }
   for (const Record& record : member->RecordsOf(id)) {
     const std::string name = record.owner + "/" + record.table + "/" + record.key;
@@ -184,13 +185,13 @@ bool SimulatedCluster::AllAgree(std::string* why) const {
   std::size_t there = 0;
   std::map<std::string, std::size_t> written;
   for (const auto& member : members_) {
-    if (!IsThere(*member)) continue;
+    if (!IsActive(*member)) continue;
     ++there;
     for (const auto& [id, own] : member->own()) written[id] += own.size();
   }
   // Compare the counts first, because comparing everything is slow.
   for (const auto& member : members_) {
-    if (!IsThere(*member)) continue;
+    if (!IsActive(*member)) continue;
     std::size_t alive = 1;
     for (const auto& [name, lives] : member->alive) alive += lives ? 1 : 0;
     if (alive != there) {
@@ -202,12 +203,13 @@ bool SimulatedCluster::AllAgree(std::string* why) const {
       if (known == written[id]) continue;
       if (why == nullptr) return false;
       return differs(member->name + " knows " + std::to_string(known) + " of " +
-                     std::to_string(written[id]) + " records of " + id + ": " + Wrong(*member, id));
+                     std::to_string(written[id]) + " records of " + id + ": " +
+                     DescribeMismatch(*member, id));
     }
   }
-  const auto truth = Truth();
+  const auto truth = WrittenRecords();
   for (const auto& member : members_) {
-    if (!IsThere(*member)) continue;
+    if (!IsActive(*member)) continue;
     for (const auto& [id, own] : member->own()) {
       for (const auto& [place, value] : member->Told(id)) {
         const auto found = truth.at(id).find(place);

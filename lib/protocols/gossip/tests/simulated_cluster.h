@@ -75,7 +75,7 @@ class SimulatedMember final : public ParticipantEvents {
   std::unique_ptr<Loop> loop_;
   std::unique_ptr<Participant> participant_;
   std::map<std::string, OwnRecords> own_;
-  std::map<std::string, RecordHashes> told_;
+  std::map<std::string, RecordHashes> reported_;
   bool left_ = false;
 };
 
@@ -100,13 +100,13 @@ class SimulatedCluster {
   std::optional<Duration> UntilAllAgree(Duration limit);
 
  private:
-  bool IsThere(const SimulatedMember& member) const {
+  bool IsActive(const SimulatedMember& member) const {
     return member.running() && !member.has_left();
   }
   // Returns the records that the running members have written.
-  std::map<std::string, RecordHashes> Truth() const;
+  std::map<std::string, RecordHashes> WrittenRecords() const;
   // Describes a record that the member wrongly has or lacks.
-  std::string Wrong(SimulatedMember& member, const std::string& id) const;
+  std::string DescribeMismatch(SimulatedMember& member, const std::string& id) const;
 
   Simulation simulation_;
   SimulatedNetwork network_;

@@ -66,7 +66,7 @@ class Node final : public ParticipantEvents {
     });
     done.get_future().wait();
   }
-  bool Hears(const std::set<std::string>& owners) {
+  bool AwaitRecordsOf(const std::set<std::string>& owners) {
     std::unique_lock lock(mutex_);
     return changed_.wait_for(lock, 30s, [&] { return owners_ == owners; });
   }
@@ -112,7 +112,7 @@ class Stranger {
     (void)!send(socket_, bytes.data(), bytes.size(), MSG_NOSIGNAL);
   }
   // Returns whether the other side closes the stream within a second, without sending anything.
-  bool IsSentAway() {
+  bool IsDisconnected() {
     pollfd polled{socket_, POLLIN, 0};
     char byte = 0;
     return connected_ && poll(&polled, 1, 1000) == 1 && recv(socket_, &byte, 1, 0) <= 0;
@@ -130,9 +130,9 @@ TEST(SocketTest, MembersExchangeRecords) {
   ASSERT_TRUE(first.status().ok()) << first.status();
   {
     Node third(*runtime, 3);
-    EXPECT_TRUE(first.Hears({"m2", "m3"}));
-    EXPECT_TRUE(second.Hears({"m1", "m3"}));
-    EXPECT_TRUE(third.Hears({"m1", "m2"}));
+    EXPECT_TRUE(first.AwaitRecordsOf({"m2", "m3"}));
+    EXPECT_TRUE(second.AwaitRecordsOf({"m1", "m3"}));
+    EXPECT_TRUE(third.AwaitRecordsOf({"m1", "m2"}));
     std::promise<void> spread;
     third.OnLoop([&] {
       third.participant().Put({kNetwork, "table", "more", "y", ""});
@@ -143,8 +143,8 @@ TEST(SocketTest, MembersExchangeRecords) {
     third.OnLoop([&] { third.participant().Leave([&] { left.set_value(); }); });
     left.get_future().wait();
   }
-  EXPECT_TRUE(first.Hears({"m2"}));
-  EXPECT_TRUE(second.Hears({"m1"}));
+  EXPECT_TRUE(first.AwaitRecordsOf({"m2"}));
+  EXPECT_TRUE(second.AwaitRecordsOf({"m1"}));
 }
 
 TEST(SocketTest, ATakenPortIsNamed) {
@@ -154,34 +154,34 @@ TEST(SocketTest, ATakenPortIsNamed) {
   EXPECT_NE(again.status().message().find("port 17946"), std::string::npos) << again.status();
 }
 
-TEST(SocketTest, StrangersAreSentAway) {
+TEST(SocketTest, InvalidAndExcessClientsAreDisconnected) {
   const auto runtime = MakeRuntime();
   Node node(*runtime, 1);
   Stranger plain(Address(1));
   plain.Say("GET / HTTP/1.1\r\n\r\n");
-  EXPECT_TRUE(plain.IsSentAway());
+  EXPECT_TRUE(plain.IsDisconnected());
   Stranger large(Address(1));
   large.Say("\x0a\x7f\xff\xff\xff");
-  EXPECT_TRUE(large.IsSentAway());
+  EXPECT_TRUE(large.IsDisconnected());
   Stranger wrong_key(Address(1));
   wrong_key.Say(std::string("\x0a\0\0\0\x1d\x01", 6) + std::string(28, 'x'));
-  EXPECT_TRUE(wrong_key.IsSentAway());
+  EXPECT_TRUE(wrong_key.IsDisconnected());
   // Clients that only connect must not take the places of others.
   std::vector<std::unique_ptr<Stranger>> silent;
   silent.reserve(16);
   for (int i = 0; i < 16; ++i) silent.push_back(std::make_unique<Stranger>(Address(1)));
-  EXPECT_TRUE(Stranger(Address(1)).IsSentAway());
+  EXPECT_TRUE(Stranger(Address(1)).IsDisconnected());
 }
 
-TEST(SocketTest, SilentStrangersAtManyAddressesMakeRoom) {
+TEST(SocketTest, IdleClientsAreEvictedForAMember) {
   const auto runtime = MakeRuntime();
   Node first(*runtime, 1);
   std::vector<std::unique_ptr<Stranger>> silent(128);
   int number = 0;
   for (auto& one : silent) one = std::make_unique<Stranger>(Address(1), Address(10 + number++ % 8));
   Node second(*runtime, 2);
-  EXPECT_TRUE(first.Hears({"m2"}));
-  EXPECT_TRUE(silent.front()->IsSentAway());
+  EXPECT_TRUE(first.AwaitRecordsOf({"m2"}));
+  EXPECT_TRUE(silent.front()->IsDisconnected());
 }
 
 }  // namespace

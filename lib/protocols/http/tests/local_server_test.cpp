@@ -250,7 +250,7 @@ TEST_F(LocalServerTest, StopClosesConnectionsThatWereHandedOver) {
   EXPECT_EQ(base::ReadAll(fd.get()), "");
 }
 
-TEST_F(LocalServerTest, AClientThatAsksIsToldToSendItsBody) {
+TEST_F(LocalServerTest, AnswersExpectWith100Continue) {
   const base::Fd fd = Say("PUT /a HTTP/1.1\r\nExpect: 100-continue\r\nContent-Length: 2\r\n\r\n");
   EXPECT_EQ(ReadUntil(fd.get(), "\r\n\r\n"), "HTTP/1.1 100 Continue\r\n\r\n");
 }

@@ -115,7 +115,7 @@ TEST_F(HttpServerTest, AnswersInPieces) {
   close(fd);
 }
 
-TEST_F(HttpServerTest, NoticesThatAListenerHasGone) {
+TEST_F(HttpServerTest, NoticesThatAStreamsClientHasDisconnected) {
   const int fd = Connect();
   Say(fd, "GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
   char byte = 0;
@@ -141,7 +141,7 @@ TEST_F(HttpServerTest, SlowClientsHoldUpNobody) {
   for (const int fd : slow) close(fd);
 }
 
-TEST_F(HttpServerTest, BeyondTheLimitTheOldestIdleClientGoesAndAStreamStays) {
+TEST_F(HttpServerTest, TheClientLimitEvictsTheOldestIdleClientButNoStream) {
   const int stream = Connect();
   Say(stream, "GET /stream HTTP/1.1\r\nHost: a\r\n\r\n");
   std::string text;
@@ -158,7 +158,7 @@ TEST_F(HttpServerTest, BeyondTheLimitTheOldestIdleClientGoesAndAStreamStays) {
   close(stream);
 }
 
-TEST_F(HttpServerTest, ALimitOfTimeReplacesALongerAndAShorterOne) {
+TEST_F(HttpServerTest, ANewDeadlineReplacesALongerOrShorterDeadline) {
   using std::chrono::milliseconds;
   // Returns how long the server keeps the connection of a client that sends `text`.
   const auto kept = [this](milliseconds idle, milliseconds request, const std::string& text) {
@@ -212,7 +212,7 @@ TEST(MessageTest, ATargetHasPathAndQuery) {
   }
 }
 
-TEST(MessageTest, LoopbackAddressesAreKnown) {
+TEST(MessageTest, RecognisesLoopbackAddresses) {
   for (const char* address : {"127.0.0.1:1", "localhost:1", "[::1]:1", "127.9.9.9", "localhost"})
     EXPECT_TRUE(IsLoopback(address)) << address;
   for (const char* address :
@@ -220,7 +220,7 @@ TEST(MessageTest, LoopbackAddressesAreKnown) {
     EXPECT_FALSE(IsLoopback(address)) << address;
 }
 
-TEST(MessageTest, RequestsOfOtherSitesAreKnown) {
+TEST(MessageTest, RecognisesCrossSiteRequests) {
   const auto with = [](std::map<std::string, std::string, std::less<>> headers) {
     ServerRequest request;
     request.headers = std::move(headers);

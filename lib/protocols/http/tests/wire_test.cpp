@@ -56,13 +56,13 @@ TEST(WireTest, OnlyAResponseWithoutALengthEndsWithItsConnection) {
   }
 }
 
-TEST(WireTest, AHeaderCannotBeginAnother) {
+TEST(WireTest, LineBreaksInAHeaderValueBecomeSpaces) {
   EXPECT_EQ(FormatResponseHead({404, "", "a", {{"content-type", "b\r\nc: d"}}}, {}, 2),
             "HTTP/1.1 404 Not Found\r\ncontent-type: b  c: d\r\nConnection: close\r\n"
             "Content-Length: 2\r\n\r\n");
 }
 
-TEST(WireTest, MutatedMessagesYieldNoMoreThanTheyHold) {
+TEST(WireTest, AMutatedMessagesBodyIsSmallerThanItsInput) {
   std::mt19937 random(1);
   int whole = 0;
   for (int i = 0; i < 5000; ++i) {

@@ -7,7 +7,7 @@
 namespace swarm::registry {
 namespace {
 
-constexpr std::size_t kMost = 16;  // the most challenges, and the most values in each
+constexpr std::size_t kMaxChallengeItems = 16;  // the most challenges, and the most values in each
 
 class Reader {
  public:
@@ -57,13 +57,13 @@ std::vector<Challenge> ParseChallenges(std::string_view header) {
     if (!reader.Take('=')) {
       // Skip a stray quote, and stop at any other unexpected character.
       if (word.empty() && !reader.Take('"')) return out;
-      if (out.size() == kMost) return out;
+      if (out.size() == kMaxChallengeItems) return out;
       if (!word.empty()) out.push_back({std::move(word), {}});
       continue;
     }
     reader.SkipBlanks();
     std::string value = reader.Take('"') ? reader.Quoted() : reader.Token();
-    if (out.empty() || word.empty() || out.back().values.size() == kMost) continue;
+    if (out.empty() || word.empty() || out.back().values.size() == kMaxChallengeItems) continue;
     out.back().values.emplace(std::move(word), std::move(value));
   }
 }

@@ -16,9 +16,9 @@ namespace swarm::registry {
 namespace {
 
 constexpr std::size_t kMostTokens = 1000;
-constexpr Duration kPasswordsLife = std::chrono::hours(1);
+constexpr Duration kBasicAuthCacheTime = std::chrono::hours(1);
 // A token is renewed this much before its expiry, since requests take time.
-constexpr Duration kMargin = std::chrono::seconds(10);
+constexpr Duration kTokenExpiryMargin = std::chrono::seconds(10);
 constexpr Duration kLongestRateLimit = std::chrono::hours(1);
 // How long a refused login is skipped. Trying it for each layer could lock its account.
 constexpr Duration kSkipRefusedLogin = std::chrono::minutes(1);
@@ -129,32 +129,33 @@ struct Client::Question {
   // The state for the host that is being asked.
   std::string host;
   bool mirror = false;
-  std::string root;         // the root of the host's API, such as "/v2/"
-  std::string repository;   // the repository's name on this host
-  bool node_asked = false;  // the node's own login has been looked up
-  std::string node_fault;   // why that lookup gave no login
-  Status refusal;           // the error for an earlier login
-  std::string refused_key;  // that login's token_key()
+  std::string root;        // the root of the host's API, such as "/v2/"
+  std::string repository;  // the repository's name on this host
+  bool node_login_looked_up = false;
+  std::string node_login_error;  // why that lookup gave no login
+  Status refusal;                // the error for an earlier login
+  std::string refused_key;       // that login's token_key()
 
   // The state for the login that is being tried.
-  Login shown;
-  bool of_node = false;
-  std::string elsewhere;  // the server that has answered, if the host has redirected to another
+  Login current_login;
+  bool uses_node_login = false;
+  std::string redirect_host;  // the server that has answered, if the host has redirected to another
   bool logged_in_elsewhere = false;
   bool plain = false;
-  Status other_scheme;  // why a host on loopback did not answer the first attempt
-  bool whole = false;   // ask for the manifest itself, not only for its headers
+  Status first_attempt_error;  // why a host on loopback did not answer the first attempt
+  bool use_get = false;        // ask for the manifest itself, not only for its headers
   bool logged_in = false;
   std::string authorization;
 
-  bool only_login() const { return image.repository.empty(); }
+  bool is_login_check() const { return image.repository.empty(); }
   bool downloads() const { return !download.digest.empty(); }
-  bool has_own_login() const { return !mirror && !login.empty(); }
+  bool has_caller_login() const { return !mirror && !login.empty(); }
   // The key uses the caller's login, because the caller passes that login to RetryAfter.
   std::string limit_key() const { return host + "\n" + (mirror ? "" : login.username); }
   std::string token_key() const {
-    return host + "\n" + repository + "\n" + shown.username + "\n" + shown.password + "\n" +
-           shown.identity_token + "\n" + shown.registry_token;
+    return host + "\n" + repository + "\n" + current_login.username + "\n" +
+           current_login.password + "\n" + current_login.identity_token + "\n" +
+           current_login.registry_token;
   }
   std::string token_key_at(const std::string& other) const {
     return host + " " + other + "\n" + repository;
@@ -169,8 +170,8 @@ struct Client::Question {
     const std::size_t api = path.find("/v2/");
     root = api == path.npos ? "/v2/" : path.substr(0, api + 4);
     repository = path.substr(api == path.npos ? 1 : root.size()) + image.repository;
-    node_asked = of_node = false;
-    node_fault.clear();
+    node_login_looked_up = uses_node_login = false;
+    node_login_error.clear();
     refusal = Status::Ok();
   }
 };
@@ -242,41 +243,41 @@ void Client::AskNext(const QuestionPtr& question) {
   if (question->hosts.empty()) return question->done(question->why);
   question->TakeNextHost();
   if (RetryAfter(question->host, question->mirror ? Login() : question->login) > Duration::zero()) {
-    return GiveUp(question, ErrorOf(429));
+    return OnAttemptFailed(question, ErrorOf(429));
   }
-  if (question->has_own_login()) return AskWith(question, question->login);
-  if (!options_.find_login || question->only_login()) return AskWith(question, {});
+  if (question->has_caller_login()) return AskWith(question, question->login);
+  if (!options_.find_login || question->is_login_check()) return AskWith(question, {});
   AskWithNodeLogin(question);
 }
 
 void Client::AskWithNodeLogin(const QuestionPtr& question) {
-  question->node_asked = true;
+  question->node_login_looked_up = true;
   auto ask = [this, question](const Result<Login>& login) {
-    question->node_fault = login.status().message();
-    question->of_node =
+    question->node_login_error = login.status().message();
+    question->uses_node_login =
         login.ok() && !login->empty() && (question->mirror || *login != question->login);
-    if (question->of_node) return AskWith(question, *login);
+    if (question->uses_node_login) return AskWith(question, *login);
     if (question->refusal.ok()) return AskWith(question, {});
-    GiveUp(question, std::exchange(question->refusal, Status::Ok()));
+    OnAttemptFailed(question, std::exchange(question->refusal, Status::Ok()));
   };
   options_.find_login(question->host, Bind(std::weak_ptr(alive_), std::move(ask)));
 }
 
 void Client::AskWith(const QuestionPtr& question, Login login) {
-  question->shown = std::move(login);
-  question->plain = IsPlain(question->host) || found_plain_.contains(question->host);
-  question->other_scheme = Status::Ok();
-  question->whole = question->downloads();
+  question->current_login = std::move(login);
+  question->plain = IsPlain(question->host) || plain_loopback_hosts_.contains(question->host);
+  question->first_attempt_error = Status::Ok();
+  question->use_get = question->downloads();
   question->logged_in = question->logged_in_elsewhere = false;
-  question->authorization = KeptToken(question->token_key());
-  const std::string& own = question->shown.registry_token;
+  question->authorization = CachedToken(question->token_key());
+  const std::string& own = question->current_login.registry_token;
   if (question->authorization.empty() && !own.empty()) question->authorization = "Bearer " + own;
   Ask(question);
 }
 
 void Client::Ask(const QuestionPtr& question) {
   http::Request request;
-  request.method = question->whole || question->only_login() ? "GET" : "HEAD";
+  request.method = question->use_get || question->is_login_check() ? "GET" : "HEAD";
   request.url = question->host == kDockerHub ? std::string("https://") + kDockerHubHost
                 : question->plain            ? "http://" + question->host
                                              : "https://" + question->host;
@@ -285,7 +286,7 @@ void Client::Ask(const QuestionPtr& question) {
   if (question->downloads()) {
     request.url +=
         question->repository + (download.manifest ? "/manifests/" : "/blobs/") + download.digest;
-  } else if (!question->only_login()) {
+  } else if (!question->is_login_check()) {
     request.url += question->repository + "/manifests/" + question->image.tag;
   }
   // Tell a mirror of several registries which registry is meant, as containerd does.
@@ -299,64 +300,69 @@ void Client::Ask(const QuestionPtr& question) {
   }
   if (!question->downloads() || download.manifest) request.headers.emplace_back("Accept", kAccept);
   const Pinned& known = question->known;
-  if (!question->whole && !known.etag.empty() && known.host == question->host) {
+  if (!question->use_get && !known.etag.empty() && known.host == question->host) {
     request.headers.emplace_back("If-None-Match", known.etag);
   }
   if (!question->authorization.empty()) {
     request.headers.emplace_back("Authorization", question->authorization);
   }
   request.certificate = CertificateFor(options_, question->host);
-  Follow(question, request, ServerNameOf(request.url), 0,
-         [this, question](Result<http::Reply> reply) { OnReply(question, std::move(reply)); });
+  SendFollowingRedirects(
+      question, request, ServerNameOf(request.url), 0,
+      [this, question](Result<http::Reply> reply) { OnReply(question, std::move(reply)); });
 }
 
 void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
   const std::string& host = question->host;
   const bool either_scheme = IsLoopback(host) && !IsPlain(host);
   if (!reply.ok()) {
-    const bool try_plain = either_scheme && !question->plain && question->elsewhere.empty() &&
+    const bool try_plain = either_scheme && !question->plain && question->redirect_host.empty() &&
                            reply.status().code() == Code::kUnavailable;
     if (!try_plain) {
-      found_plain_.erase(host);
-      return GiveUp(question,
-                    question->other_scheme.ok() ? reply.status() : question->other_scheme);
+      plain_loopback_hosts_.erase(host);
+      return OnAttemptFailed(question, question->first_attempt_error.ok()
+                                           ? reply.status()
+                                           : question->first_attempt_error);
     }
-    question->other_scheme = reply.status();
+    question->first_attempt_error = reply.status();
     question->plain = true;
     return Ask(question);
   }
   if (either_scheme && question->plain) {
     // Servers with TLS answer a plain request with 400.
-    if (reply->status == 400 && question->elsewhere.empty()) {
-      found_plain_.erase(host);
-      return GiveUp(question, question->other_scheme.ok() ? ErrorOf(400) : question->other_scheme);
+    if (reply->status == 400 && question->redirect_host.empty()) {
+      plain_loopback_hosts_.erase(host);
+      return OnAttemptFailed(question, question->first_attempt_error.ok()
+                                           ? ErrorOf(400)
+                                           : question->first_attempt_error);
     }
-    found_plain_.insert(host);
-    question->other_scheme = Status::Ok();
+    plain_loopback_hosts_.insert(host);
+    question->first_attempt_error = Status::Ok();
   }
   NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
   const int status = reply->status;
-  const bool here = question->elsewhere.empty();
+  const bool here = question->redirect_host.empty();
   if (status == 304 && question->known.host == host) return Succeed(question, question->known);
   if (status == 401 &&
       !std::exchange(here ? question->logged_in : question->logged_in_elsewhere, true)) {
     return Authenticate(question, *reply);
   }
-  const bool tag = !question->only_login() && !question->downloads();
+  const bool tag = !question->is_login_check() && !question->downloads();
   std::string digest = HeaderOf(*reply, "docker-content-digest");
   // Retry with GET: not every registry answers HEAD or sends the digest, and the reason for a
   // refusal is in the body. But a wrong password is not tried twice.
   const bool refused = status == 401 ? question->authorization.starts_with("Bearer")
                                      : status / 100 == 4 && status != 408 && status != 429;
-  if (tag && !question->whole &&
+  if (tag && !question->use_get &&
       (refused || status == 501 || (status == 200 && !IsDigest(digest)))) {
-    question->whole = true;
+    question->use_get = true;
     return Ask(question);
   }
   if (status != 200 && (tag || status != 206)) {
     const Status why =
-        ErrorOf(status, !here || question->shown.empty(), QuotedReason(*reply, here));
-    return GiveUp(question, here ? why : why.WithContext("it redirects to " + question->elsewhere));
+        ErrorOf(status, !here || question->current_login.empty(), QuotedReason(*reply, here));
+    return OnAttemptFailed(
+        question, here ? why : why.WithContext("it redirects to " + question->redirect_host));
   }
   if (!tag) {
     question->document = *std::move(reply);
@@ -368,92 +374,97 @@ void Client::OnReply(const QuestionPtr& question, Result<http::Reply> reply) {
 
 void Client::Succeed(const QuestionPtr& question, Pinned answer) {
   if (!question->refusal.ok()) {
-    KeepToken(question->refused_key,
-              {question->authorization, clock_.SteadyNow() + kSkipRefusedLogin});
+    CacheToken(question->refused_key,
+               {question->authorization, clock_.SteadyNow() + kSkipRefusedLogin});
   }
   question->done(std::move(answer));
 }
 
 void Client::Authenticate(const QuestionPtr& question, const http::Reply& refusal) {
-  const bool here = question->elsewhere.empty();
-  const Login& login = question->shown;
+  const bool here = question->redirect_host.empty();
+  const Login& login = question->current_login;
   for (const Challenge& challenge : ParseChallenges(HeaderOf(refusal, "www-authenticate"))) {
     if (challenge.scheme == "bearer") return AskToken(question, challenge);
     if (challenge.scheme != "basic" || login.username.empty() || !here) continue;
     question->authorization = "Basic " + base::EncodeBase64(login.username + ":" + login.password);
-    KeepToken(question->token_key(),
-              {question->authorization, clock_.SteadyNow() + kPasswordsLife});
+    CacheToken(question->token_key(),
+               {question->authorization, clock_.SteadyNow() + kBasicAuthCacheTime});
     return Ask(question);
   }
-  if (!here) return GiveUp(question, WantsLoginElsewhere(question->elsewhere));
-  GiveUp(question,
-         {Code::kUnauthenticated, "the registry requires a login" + QuotedReason(refusal)});
+  if (!here) return OnAttemptFailed(question, WantsLoginElsewhere(question->redirect_host));
+  OnAttemptFailed(
+      question, {Code::kUnauthenticated, "the registry requires a login" + QuotedReason(refusal)});
 }
 
 void Client::AskToken(const QuestionPtr& question, const Challenge& challenge) {
   // After a redirect, ask without a login: another server must not choose where the registry's
   // login is sent.
-  http::Request request = TokenRequest(
-      challenge, question->elsewhere.empty() ? question->shown : Login(), question->repository);
+  http::Request request =
+      TokenRequest(challenge, question->redirect_host.empty() ? question->current_login : Login(),
+                   question->repository);
   const auto origin = OriginOf(request.url);
   if (!origin.ok()) {
-    return GiveUp(question, {Code::kUnavailable, "the registry names a login server that is " +
-                                                     origin.status().message()});
+    return OnAttemptFailed(
+        question, {Code::kUnavailable,
+                   "the registry names a login server that is " + origin.status().message()});
   }
   if (!origin->tls && !IsPlain(origin->host) &&
       !(IsLoopback(origin->host) && IsLoopback(question->host))) {
-    return GiveUp(question, {Code::kFailedPrecondition,
-                             "its login server " + origin->host +
-                                 " has no TLS; add it to plain_http if that is intended"});
+    return OnAttemptFailed(question, {Code::kFailedPrecondition,
+                                      "its login server " + origin->host +
+                                          " has no TLS; add it to plain_http if that is intended"});
   }
   // Present the client certificate that is configured for the registry, not the one for the token
   // server. Otherwise any registry could name that server and get a token that was issued for that
   // certificate.
   request.certificate = CertificateFor(options_, question->host);
-  Follow(nullptr, request, question->elsewhere.empty() ? ServerNameOf(request.url) : "", 0,
-         [this, question](const Result<http::Reply>& reply) { OnToken(question, reply); });
+  SendFollowingRedirects(
+      nullptr, request, question->redirect_host.empty() ? ServerNameOf(request.url) : "", 0,
+      [this, question](const Result<http::Reply>& reply) { OnToken(question, reply); });
 }
 
 void Client::OnToken(const QuestionPtr& question, const Result<http::Reply>& reply) {
   if (reply.ok()) NoteRateLimit(*reply, question->limit_key(), clock_.SteadyNow(), &limited_until_);
   const auto token = reply.ok() ? ReadToken(*reply) : Result<TokenAnswer>(reply.status());
-  const bool here = question->elsewhere.empty();
+  const bool here = question->redirect_host.empty();
   if (token.status().code() == Code::kUnauthenticated) {
-    if (!here) return GiveUp(question, WantsLoginElsewhere(question->elsewhere));
-    if (question->shown.empty()) return GiveUp(question, ErrorOf(401, true, QuotedReason(*reply)));
+    if (!here) return OnAttemptFailed(question, WantsLoginElsewhere(question->redirect_host));
+    if (question->current_login.empty())
+      return OnAttemptFailed(question, ErrorOf(401, true, QuotedReason(*reply)));
   }
-  if (!token.ok()) return GiveUp(question, token.status());
+  if (!token.ok()) return OnAttemptFailed(question, token.status());
   const std::string text = "Bearer " + token->token;
   if (here) question->authorization = text;
-  KeepToken(here ? question->token_key() : question->token_key_at(question->elsewhere),
-            {text, clock_.SteadyNow() + token->lifetime - kMargin});
+  CacheToken(here ? question->token_key() : question->token_key_at(question->redirect_host),
+             {text, clock_.SteadyNow() + token->lifetime - kTokenExpiryMargin});
   Ask(question);
 }
 
 // Handles a failed attempt: tries the next login, or else the next host. If the caller gave a
 // login, the order is that login, then the node's. Otherwise it is the node's login, then anonymous
 // access.
-void Client::GiveUp(const QuestionPtr& question, const Status& why) {
+void Client::OnAttemptFailed(const QuestionPtr& question, const Status& why) {
   const bool denied = why.code() == Code::kUnauthenticated || why.code() == Code::kPermissionDenied;
   if (denied) tokens_.erase(question->token_key());
   // NotFound counts as a refusal, because some registries hide the images that a login may not see.
   const bool refused = denied || why.code() == Code::kNotFound;
-  Status all = question->of_node && refused ? why.WithContext("with this node's login") : why;
-  const bool try_node =
-      refused && options_.find_login && !question->node_asked && !question->only_login();
-  const bool try_none = denied && question->of_node && !question->has_own_login();
-  if (try_node || try_none) {
+  Status all =
+      question->uses_node_login && refused ? why.WithContext("with this node's login") : why;
+  const bool try_node = refused && options_.find_login && !question->node_login_looked_up &&
+                        !question->is_login_check();
+  const bool try_anonymous = denied && question->uses_node_login && !question->has_caller_login();
+  if (try_node || try_anonymous) {
     question->refusal = std::move(all);
     question->refused_key = question->token_key();
-    question->of_node = false;
+    question->uses_node_login = false;
     return try_node ? AskWithNodeLogin(question) : AskWith(question, {});
   }
   if (const Status& earlier = question->refusal; refused && !earlier.ok()) {
-    all =
-        question->of_node ? Status(all.code(), earlier.message() + "; " + all.message()) : earlier;
+    all = question->uses_node_login ? Status(all.code(), earlier.message() + "; " + all.message())
+                                    : earlier;
   }
-  if (refused && !question->node_fault.empty()) {
-    all = {all.code(), all.message() + "; this node has no login: " + question->node_fault};
+  if (refused && !question->node_login_error.empty()) {
+    all = {all.code(), all.message() + "; this node has no login: " + question->node_login_error};
   }
   if (!question->mirror) question->why = all.WithContext(question->host);
   AskNext(question);
@@ -461,17 +472,17 @@ void Client::GiveUp(const QuestionPtr& question, const Status& why) {
 
 // Follows redirects by hand, because libcurl would send a client certificate, and a body with a
 // refresh token, to any server.
-void Client::Follow(const QuestionPtr& question, const http::Request& request,
-                    const std::string& home, int redirects, OnResponse done) {
+void Client::SendFollowingRedirects(const QuestionPtr& question, const http::Request& request,
+                                    const std::string& home, int redirects, OnResponse done) {
   const std::string server = ServerNameOf(request.url);
-  if (question) question->elsewhere = server == home ? "" : server;
+  if (question) question->redirect_host = server == home ? "" : server;
   http::Request sent = request;
   sent.follow_redirects = false;
   if (server != home) {
     sent.certificate.clear();
     sent.body.clear();
     std::erase_if(sent.headers, [](const auto& header) { return header.first == "Authorization"; });
-    const std::string token = question ? KeptToken(question->token_key_at(server)) : "";
+    const std::string token = question ? CachedToken(question->token_key_at(server)) : "";
     if (!token.empty()) sent.headers.emplace_back("Authorization", token);
   }
   Send(std::move(sent), [this, question, next = request, home, redirects,
@@ -485,7 +496,7 @@ void Client::Follow(const QuestionPtr& question, const http::Request& request,
                                                              : nullptr;
     if (fault != nullptr) return done(Status(Code::kUnavailable, fault));
     next.url = url;
-    Follow(question, next, home, redirects + 1, std::move(done));
+    SendFollowingRedirects(question, next, home, redirects + 1, std::move(done));
   });
 }
 
@@ -500,13 +511,13 @@ bool Client::IsPlain(const std::string& host) const {
   return std::find(plain.begin(), plain.end(), host) != plain.end();
 }
 
-std::string Client::KeptToken(const std::string& key) const {
+std::string Client::CachedToken(const std::string& key) const {
   const auto token = tokens_.find(key);
   return token != tokens_.end() && token->second.expires > clock_.SteadyNow() ? token->second.text
                                                                               : "";
 }
 
-void Client::KeepToken(const std::string& key, Token token) {
+void Client::CacheToken(const std::string& key, Token token) {
   const SteadyTime now = clock_.SteadyNow();
   if (tokens_.size() >= kMostTokens) {
     std::erase_if(tokens_, [now](const auto& entry) { return entry.second.expires <= now; });

@@ -11,7 +11,7 @@
 namespace swarm::registry {
 namespace {
 
-constexpr std::size_t kLongest = 64 << 10;
+constexpr std::size_t kMaxEncodedLoginBytes = 64 << 10;
 
 // Docker Engines ignore the case of keys, and Python's Docker library writes "Username".
 std::string TextAt(const nlohmann::json& object, std::string_view key) {
@@ -38,7 +38,8 @@ std::string RegistryOfImage(std::string_view image) {
 
 // Returns an empty string if the login names no registry.
 std::string RegistryOfLogin(std::string_view encoded) {
-  const auto text = encoded.size() > kLongest ? std::nullopt : base::DecodeAnyBase64(encoded);
+  const auto text =
+      encoded.size() > kMaxEncodedLoginBytes ? std::nullopt : base::DecodeAnyBase64(encoded);
   const nlohmann::json body = base::ParseJson(text.value_or(""));
   return body.is_object() ? ComparableRegistry(TextAt(body, "serveraddress")) : "";
 }
@@ -68,7 +69,7 @@ bool LoginFollows(std::string_view encoded, std::string_view from_image,
 Result<Login> ParseServiceLogin(std::string_view encoded) {
   const Status wrong(Code::kInvalidArgument, "the service's login for the registry cannot be read");
   if (encoded.empty()) return Login();
-  if (encoded.size() > kLongest) return wrong;
+  if (encoded.size() > kMaxEncodedLoginBytes) return wrong;
   const auto text = base::DecodeAnyBase64(encoded);
   if (!text) return wrong;
   const nlohmann::json body = base::ParseJson(*text);

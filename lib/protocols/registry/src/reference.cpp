@@ -81,7 +81,7 @@ bool NamesRegistry(std::string_view first) {
          std::ranges::any_of(first, [](char c) { return c >= 'A' && c <= 'Z'; });
 }
 
-Status Wrong(std::string_view image) {
+Status InvalidImageName(std::string_view image) {
   return {Code::kInvalidArgument,
           "\"" + std::string(image.substr(0, kLongestRepository)) + "\" is not a valid image name"};
 }
@@ -96,18 +96,19 @@ std::string Reference::FamiliarName() const {
 }
 
 Result<Reference> ParseReference(std::string_view image) {
-  if (IsHex(image, "", 64)) return Wrong(image);
+  if (IsHex(image, "", 64)) return InvalidImageName(image);
   Reference out;
   std::string_view name = WithoutDigest(image);
   if (name.size() < image.size()) {
     out.digest = image.substr(name.size() + 1);
     const bool valid = IsDigest(out.digest) || IsHex(out.digest, "sha384:", 96) ||
                        IsHex(out.digest, "sha512:", 128);
-    if (!valid) return Wrong(image);
+    if (!valid) return InvalidImageName(image);
   }
   if (const std::size_t at = TagAt(name); at != npos) {
     out.tag = name.substr(at + 1);
-    if (out.tag.size() > kLongestTag || !IsWord(out.tag, "_", "._-")) return Wrong(image);
+    if (out.tag.size() > kLongestTag || !IsWord(out.tag, "_", "._-"))
+      return InvalidImageName(image);
     name = name.substr(0, at);
   } else if (out.digest.empty()) {
     out.tag = "latest";
@@ -116,12 +117,12 @@ Result<Reference> ParseReference(std::string_view image) {
   const std::size_t slash = name.find('/');
   if (const auto first = name.substr(0, slash); slash != npos && NamesRegistry(first)) {
     // Docker also accepts "a_b.c/app", whose first part is valid only as a part of a path.
-    if (!IsHost(first) && !IsPathComponent(first)) return Wrong(image);
+    if (!IsHost(first) && !IsPathComponent(first)) return InvalidImageName(image);
     if (first != "index.docker.io") out.registry = first;
     name.remove_prefix(slash + 1);
   }
   if (name.size() > kLongestRepository || !AllParts(name, '/', IsPathComponent)) {
-    return Wrong(image);
+    return InvalidImageName(image);
   }
   if (out.registry == kDockerHub && name.find('/') == npos) out.repository = kOfficial;
   out.repository += name;

@@ -13,8 +13,8 @@ namespace {
 
 constexpr const char* kClientId = "swarmd";
 // A token's minimum lifetime in seconds, which is also the default.
-constexpr std::int64_t kShortestLife = 60;
-constexpr std::int64_t kLongestLife = 3600;
+constexpr std::int64_t kMinTokenSeconds = 60;
+constexpr std::int64_t kMaxTokenSeconds = 3600;
 constexpr std::size_t kLongestToken = 32 << 10;
 
 std::string ValueOf(const Challenge& challenge, const char* name) {
@@ -98,9 +98,9 @@ Result<TokenAnswer> ReadToken(const http::Reply& reply) {
   }
   if (!IsToken(out.token)) return Status(Code::kUnavailable, "its login server gave no token");
   const auto lifetime = body.find("expires_in");
-  std::int64_t seconds = kShortestLife;
+  std::int64_t seconds = kMinTokenSeconds;
   if (lifetime != body.end() && lifetime->is_number_integer()) {
-    seconds = std::clamp(lifetime->get<std::int64_t>(), kShortestLife, kLongestLife);
+    seconds = std::clamp(lifetime->get<std::int64_t>(), kMinTokenSeconds, kMaxTokenSeconds);
   }
   out.lifetime = std::chrono::seconds(seconds);
   return out;

@@ -205,7 +205,7 @@ TEST_F(ClientTest, AFallbackMirrorIsAskedForATagLast) {
   EXPECT_EQ(Ask("h.example/app")->host, "m.example");
 }
 
-TEST_F(ClientTest, TheNodesLoginTakesOverFromOneThatHasExpired) {
+TEST_F(ClientTest, FallsBackToTheNodesLoginIfTheCallersIsRefused) {
   GiveNodeLogins();
   const Login expired{"me", "old", "", ""};
   const http::Reply wants = Wants("Basic realm=x");
@@ -226,7 +226,7 @@ TEST_F(ClientTest, TheNodesLoginTakesOverFromOneThatHasExpired) {
   }
 }
 
-TEST_F(ClientTest, AWrongLoginOfTheNodeHidesNoPublicImage) {
+TEST_F(ClientTest, FallsBackToAnonymousAccessIfTheNodesLoginIsRefused) {
   GiveNodeLogins();
   const http::Reply wants = Wants(R"(Bearer realm="https://a.example/t")");
   script_.replies = {wants, http::Reply{401, {}, ""}, wants, kToken, Found()};
@@ -288,7 +288,7 @@ TEST_F(ClientTest, AsksForEachScope) {
             std::string::npos);
 }
 
-TEST_F(ClientTest, SaysWhatIsWrong) {
+TEST_F(ClientTest, MapsHttpStatusesToErrorCodes) {
   const auto code = [this](int status) {
     script_.replies.assign(2, http::Reply{status, {}, ""});
     return Ask("h.example/app").status().code();
@@ -304,7 +304,7 @@ TEST_F(ClientTest, SaysWhatIsWrong) {
             Status(Code::kUnavailable, "h.example: connection refused"));
 }
 
-TEST_F(ClientTest, ALoginServerThatRefusesIsNotSilent) {
+TEST_F(ClientTest, ATokenServersRefusalIsNotReportedAsUnavailable) {
   const auto code = [this](int status) {
     script_.replies = {Wants(R"(Bearer realm="https://a.example/t")"),
                        http::Reply{status, {}, "", "", std::chrono::seconds(30)}};

@@ -56,7 +56,7 @@ class HttpsTest : public testing::Test {
   std::string authorities_;  // in PEM
 };
 
-TEST_F(HttpsTest, FindsWhatATagMeans) {
+TEST_F(HttpsTest, ResolvesATagToItsDigest) {
   RegistryServer server;
   server.Push("team/app:v1", "one");
   const auto first = Ask(server, "team/app:v1");
@@ -172,7 +172,7 @@ TEST_F(HttpsTest, ADeadRegistryIsUnavailable) {
 }
 
 // The server answers only after the transport has ended, so a transport that waits never ends.
-TEST_F(HttpsTest, EndsWithoutWaiting) {
+TEST_F(HttpsTest, DestroyingTheTransportDoesNotWaitForRequests) {
   constexpr auto kNever = std::chrono::minutes(1);
   std::promise<void> asked;
   std::promise<void> may_answer;

@@ -53,7 +53,7 @@ TEST(Reference, HasTheDefaultsOfDocker) {
   EXPECT_EQ(Parts("app@" + kDigest), "docker.io library/app  " + kDigest);
 }
 
-TEST(Reference, WhatWouldChangeTheUrlIsRefused) {
+TEST(Reference, NamesThatAreUnsafeInAUrlAreRefused) {
   for (const std::string& image :
        {std::string(), std::string("App"), std::string("a/../b"), std::string("h.example/a?b"),
         std::string("u@h.example/a"), std::string("h.example/"), std::string("a:b:c/d"),
@@ -172,7 +172,7 @@ TEST(Tokens, AreAskedForWhereTheChallengeSays) {
   EXPECT_TRUE(TokenRequest(challenge, {}, "team/app").headers.empty());
 }
 
-TEST(Tokens, OnlyGoodOnesAreTaken) {
+TEST(Tokens, MalformedTokenAnswersAreRefused) {
   const auto read = [](int status, const std::string& body) {
     return ReadToken(http::Reply{status, {}, body});
   };

@@ -19,9 +19,10 @@ constexpr const char* kCapability = "secretprovider";
 constexpr std::size_t kLargestValue = 511'999;  // as for secrets that are stored
 // The timeout is short, because tasks wait for their secrets, and a node's first set of assignments
 // waits for all of its secrets.
-constexpr Duration kPatience = std::chrono::seconds(5);
+constexpr Duration kDriverTimeout = std::chrono::seconds(5);
 
-http::Request To(const std::string& socket, const std::string& method, const Json& body) {
+http::Request PluginRequest(const std::string& socket, const std::string& method,
+                            const Json& body) {
   http::Request out;
   out.method = "POST";
   out.socket = socket;
@@ -33,7 +34,7 @@ http::Request To(const std::string& socket, const std::string& method, const Jso
 }
 
 // Returns the plugin's JSON answer, or the error that it reports.
-Result<Json> Read(Result<http::Reply> reply) {
+Result<Json> ParseAnswer(Result<http::Reply> reply) {
   if (!reply.ok()) return reply.status();
   Json json = base::ParseJson(reply->body);
   const bool object = json.is_object();
@@ -83,7 +84,7 @@ Json LabelsOf(const Labels& labels) {
 }
 
 // Empty fields are omitted, as in a Docker Engine's request.
-Json Question(const pb::SecretSpec& secret, const Task& task) {
+Json GetSecretBody(const pb::SecretSpec& secret, const Task& task) {
   const pb::ContainerSpec& container = task.spec->container();
   Json all = {{"SecretName", secret.annotations().name()},
               {"SecretLabels", LabelsOf(secret.annotations().labels())},
@@ -136,15 +137,15 @@ class Drivers::Caller {
 
   // The plugin may have restarted since the last request, so each request first activates it.
   void Ask(const std::string& socket, Json question, Function<void(Result<Value>)> done) {
-    Send(To(socket, "/Plugin.Activate", nullptr),
+    Send(PluginRequest(socket, "/Plugin.Activate", nullptr),
          [this, socket, question = std::move(question),
           done = std::move(done)](Result<http::Reply> reply) mutable {
-           const auto activated = Read(std::move(reply));
+           const auto activated = ParseAnswer(std::move(reply));
            const Status able = activated.ok() ? CheckCapability(*activated) : activated.status();
            if (!able.ok()) return done(able);
-           Send(To(socket, "/SecretProvider.GetSecret", question),
+           Send(PluginRequest(socket, "/SecretProvider.GetSecret", question),
                 [done = std::move(done)](Result<http::Reply> answer) mutable {
-                  const auto read = Read(std::move(answer));
+                  const auto read = ParseAnswer(std::move(answer));
                   done(read.ok() ? ReadValue(*read) : read.status());
                 });
          });
@@ -153,7 +154,7 @@ class Drivers::Caller {
  private:
   void Send(http::Request request, Function<void(Result<http::Reply>)> done) {
     const std::lock_guard lock(mutex_);
-    if (!transport_) transport_ = http::MakeTransport(runtime_, {"secrets", "", kPatience});
+    if (!transport_) transport_ = http::MakeTransport(runtime_, {"secrets", "", kDriverTimeout});
     transport_->Send(std::move(request), std::move(done));
   }
 
@@ -172,10 +173,11 @@ void Drivers::Ask(const pb::SecretSpec& secret, const Task& task,
   const std::string& name = secret.driver().name();
   const auto socket = SocketOf(name, folder_);
   if (!socket.ok()) return done(socket.status());
-  caller_->Ask(*socket, Question(secret, task), [name, done = std::move(done)](auto value) mutable {
-    if (!value.ok()) return done(value.status().WithContext("plugin " + name));
-    done(std::move(value));
-  });
+  caller_->Ask(*socket, GetSecretBody(secret, task),
+               [name, done = std::move(done)](auto value) mutable {
+                 if (!value.ok()) return done(value.status().WithContext("plugin " + name));
+                 done(std::move(value));
+               });
 }
 
 }  // namespace swarm::secret_driver

@@ -89,7 +89,7 @@ TEST_F(DriversTest, APluginMakesTheValue) {
   EXPECT_TRUE(value->for_one_task);
 }
 
-TEST_F(DriversTest, WhatIsWrongIsNamed) {
+TEST_F(DriversTest, ErrorsExplainAPluginsBadAnswer) {
   const auto wrong = [this](int status, const std::string& body) {
     Answer(kGetSecret, status, body);
     return Ask().status().message();
@@ -107,7 +107,7 @@ TEST_F(DriversTest, WhatIsWrongIsNamed) {
   EXPECT_EQ(Ask().status().code(), Code::kNotFound);
 }
 
-TEST_F(DriversTest, AMissingPluginIsToldWhereToBe) {
+TEST_F(DriversTest, TheErrorForAMissingPluginNamesItsSocket) {
   EXPECT_EQ(Ask("vault").status(),
             Status(Code::kNotFound, "plugin \"vault\" not found\nIt has to listen on " + Folder() +
                                         "/vault.sock, on every manager."));

@@ -36,11 +36,11 @@ class Registry final : public Metrics {
 
  private:
   using Labels = std::vector<std::pair<std::string, std::string>>;
-  using Number =
+  using MetricPtr =
       std::variant<std::shared_ptr<Counter>, std::weak_ptr<Gauge>, std::shared_ptr<Histogram>>;
   struct Family {
     std::string help;
-    std::map<Labels, Number> numbers;
+    std::map<Labels, MetricPtr> series;
   };
 
   // Returns the existing metric, or creates it with `make`.

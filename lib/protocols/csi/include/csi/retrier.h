@@ -38,8 +38,8 @@ class Retrier {
     std::string plugin;
     bool busy = false;
     bool queued = false;
-    bool news = false;  // Wake was called since the running work began
-    bool gone = false;
+    bool run_again = false;  // Wake was called since the running work began
+    bool forgotten = false;
     unsigned failures = 0;
     std::unique_ptr<Timer> timer;
   };

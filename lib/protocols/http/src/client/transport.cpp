@@ -14,7 +14,7 @@ namespace {
 constexpr std::size_t kLargestBody = 4 << 20;
 constexpr long kDownloadBuffer = 256 << 10;
 constexpr Duration kAskReceiverEvery = std::chrono::seconds(1);
-constexpr int kSlowStart = 10;
+constexpr int kSlowStartFactor = 10;
 // This many servers can reach their connection limit before requests to other servers must wait.
 constexpr std::size_t kMostBusyServers = 32;
 
@@ -78,7 +78,7 @@ class DriverTransport final : public Transport {
       out.tls.authorities = options.authorities;
       out.tls.more_authorities = options.more_authorities;
       (request_.receiver ? out.stall_timeout : out.timeout) =
-          options.timeout * (request_.slow_start ? kSlowStart : 1);
+          options.timeout * (request_.slow_start ? kSlowStartFactor : 1);
       if (request_.receiver) out.buffer_bytes = kDownloadBuffer;
       const Status begun = transfer_.Begin(out);
       if (!begun.ok()) {

@@ -33,8 +33,8 @@ ServerState::ServerState(ServerOptions given, const Clock& given_clock)
       clients(options.log_name, options.limits.clients, clock, options.logger),
       handshakes(options.log_name + " over TLS", kMostHandshakes, clock, options.logger) {}
 
-// Lets other threads act on one request. If the handle is destroyed before Settle, the connection
-// is closed.
+// Lets other threads act on one request. If the handle is destroyed before MarkAnswered, the
+// connection is closed.
 class Connection::Handle {
  public:
   explicit Handle(Connection& connection)
@@ -44,11 +44,11 @@ class Connection::Handle {
   Handle(const Handle&) = delete;
   Handle& operator=(const Handle&) = delete;
   ~Handle() {
-    if (!settled_) Post([](Connection& connection) { connection.Close(); });
+    if (!is_answered_) Post([](Connection& connection) { connection.Close(); });
   }
 
   ServerRequest& request() const { return *request_; }
-  void Settle() { settled_ = true; }
+  void MarkAnswered() { is_answered_ = true; }
 
   // Runs `fn` on the server's thread. `fn` gets null if the request is over by then.
   void PostOrNull(Function<void(Connection*)> fn) {
@@ -67,7 +67,7 @@ class Connection::Handle {
   const std::shared_ptr<Sockets> sockets_;
   const std::weak_ptr<Connection> connection_;
   const std::shared_ptr<ServerRequest> request_;
-  std::atomic<bool> settled_ = false;
+  std::atomic<bool> is_answered_ = false;
 };
 
 class Connection::ExchangeImpl final : public Exchange {
@@ -79,7 +79,7 @@ class Connection::ExchangeImpl final : public Exchange {
 
   const ServerRequest& request() const override { return handle_.request(); }
   void Reply(Response response) override {
-    handle_.Settle();
+    handle_.MarkAnswered();
     handle_.Post([response = std::move(response)](Connection& c) { c.Reply(response); });
   }
   void Begin(Response head) override { BeginAs(std::move(head), false); }
@@ -109,7 +109,7 @@ class Connection::ExchangeImpl final : public Exchange {
 
  private:
   void BeginAs(Response head, bool duplex) {
-    handle_.Settle();
+    handle_.MarkAnswered();
     handle_.Post([head = std::move(head), duplex](Connection& c) { c.BeginStream(head, duplex); });
   }
   void EndAs(Connection::End end) {
@@ -263,12 +263,12 @@ void Connection::ReadHead() {
   SetDeadline({});
   const auto handle = std::make_shared<Handle>(*this);
   server_.options.router(handle->request(), [handle](Route route) {
-    handle->Settle();
-    handle->Post([route = std::move(route)](Connection& self) { self.Follow(route); });
+    handle->MarkAnswered();
+    handle->Post([route = std::move(route)](Connection& self) { self.ApplyRoute(route); });
   });
 }
 
-void Connection::Follow(const Route& route) {
+void Connection::ApplyRoute(const Route& route) {
   if (route.refusal) {
     parser_->head.keep_alive = false;
     return Reply(*route.refusal);

@@ -65,7 +65,7 @@ class Connection : public std::enable_shared_from_this<Connection> {
   void Identify(const ServerTls& tls);
   void ReadRequest();
   void ReadHead();
-  void Follow(const Route& route);
+  void ApplyRoute(const Route& route);
   void BeginBody();
   void ReadBody();
   void CallHandler();

@@ -38,7 +38,7 @@ using Done = Function<void(const Status&)>;
 // A single handler type, because each further type would compile Asio's TLS code again.
 using Handler = Function<void(error_code, std::size_t)>;
 
-constexpr Duration kAcceptAgain = std::chrono::milliseconds(100);
+constexpr Duration kAcceptRetryDelay = std::chrono::milliseconds(100);
 constexpr Duration kLinger = std::chrono::seconds(2);
 // A stream's buffer starts small and grows with its traffic, because most streams are idle.
 constexpr std::size_t kFirstBuffer = 4 << 10;
@@ -226,7 +226,7 @@ class SocketStream final : public AcceptedStream,
       error_code ignored;
       socket_.set_option(tcp::no_delay(true), ignored);
       socket_.set_option(asio::socket_base::keep_alive(true), ignored);
-      target.tls ? Secure(target, std::move(done)) : done(status);
+      target.tls ? StartClientTls(target, std::move(done)) : done(status);
     };
     // Skip the resolver for an IP address, because Asio resolves one name at a time.
     error_code is_name;
@@ -326,7 +326,7 @@ class SocketStream final : public AcceptedStream,
     });
   }
 
-  void Secure(const DialTarget& target, Done done) {
+  void StartClientTls(const DialTarget& target, Done done) {
     auto context = MakeClientContext(*target.tls);
     if (!context.ok()) return done(context.status());
     UseTls(*std::move(context));
@@ -476,7 +476,7 @@ class AsioSockets final : public Sockets {
       if (closed_ || (error && !at->acceptor.is_open())) return;
       if (error) {
         // The error is temporary, such as too many open files.
-        at->pause = After(kAcceptAgain, [this, at] { Accept(at); });
+        at->pause = After(kAcceptRetryDelay, [this, at] { Accept(at); });
         return at->listener.failed(error.message());
       }
       const bool local = at->peer.protocol().family() == AF_UNIX;

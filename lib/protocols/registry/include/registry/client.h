@@ -122,24 +122,24 @@ class Client {
   void Ask(const QuestionPtr& question);
   void Succeed(const QuestionPtr& question, Pinned answer);
   // Sends the request, and follows redirects. `home` is the host that may see its credentials.
-  void Follow(const QuestionPtr& question, const http::Request& request, const std::string& home,
-              int redirects, OnResponse done);
-  std::string KeptToken(const std::string& key) const;
+  void SendFollowingRedirects(const QuestionPtr& question, const http::Request& request,
+                              const std::string& home, int redirects, OnResponse done);
+  std::string CachedToken(const std::string& key) const;
   void OnReply(const QuestionPtr& question, Result<http::Reply> reply);
   void Authenticate(const QuestionPtr& question, const http::Reply& refusal);
   void AskToken(const QuestionPtr& question, const Challenge& challenge);
   void OnToken(const QuestionPtr& question, const Result<http::Reply>& reply);
-  void GiveUp(const QuestionPtr& question, const Status& why);
+  void OnAttemptFailed(const QuestionPtr& question, const Status& why);
   void Send(http::Request request, OnResponse done);
   bool IsPlain(const std::string& host) const;
-  void KeepToken(const std::string& key, Token token);
+  void CacheToken(const std::string& key, Token token);
 
   const std::unique_ptr<http::Transport> transport_;
   const Clock& clock_;
   const ClientOptions options_;
   std::map<std::string, Token> tokens_;              // by host, repository and login
   std::map<std::string, SteadyTime> limited_until_;  // by host and user
-  std::set<std::string> found_plain_;  // hosts on loopback that have answered without TLS
+  std::set<std::string> plain_loopback_hosts_;  // hosts on loopback that have answered without TLS
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 
