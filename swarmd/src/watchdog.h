@@ -1,5 +1,5 @@
-// Detects a blocked shared loop. Shared loops belong to the essential plugins; the host watches
-// optional plugins itself.
+// Detects a blocked shared loop. Only the core and the plugins that the node cannot run without
+// have shared loops. OptionalPlugin watches the other plugins.
 //
 // When a loop is blocked, the other loops get another thread, and the plugin is reported as a
 // problem. After a minute the process exits, so that it is restarted. systemd's watchdog covers a
@@ -35,7 +35,7 @@ class Watchdog {
     bool operator==(const Suspect&) const = default;
   };
 
-  void Look();
+  void CheckLoops();
   Suspect FindSuspect() const;
 
   Runtime& runtime_;
@@ -44,9 +44,9 @@ class Watchdog {
   const int exit_code_;
   const std::unique_ptr<Loop> loop_;
   std::atomic<bool> is_stopping_ = false;
-  // Calls of Look are counted instead of time, so that a suspended machine does not make a plugin
-  // look blocked.
-  int blocked_looks_ = 0;
+  // Calls of CheckLoops are counted instead of time, so that a suspended machine does not make a
+  // plugin look blocked.
+  int blocked_checks_ = 0;
   Suspect suspect_;
   RaisedFault fault_;
   std::unique_ptr<Timer> timer_;

@@ -21,7 +21,8 @@ struct CauseText {
   Cause cause;
   Place place;
   std::string_view text;
-  // Most rows have no code, because Docker Engines use other codes than we do.
+  // If set, the error must have this status code. Most rows match any code, because Docker Engines
+  // use other codes than we do.
   std::optional<Code> code = std::nullopt;
 
   bool Matches(Code given, std::string_view message) const {
@@ -29,7 +30,7 @@ struct CauseText {
   }
 };
 
-constexpr CauseText kImplied[] = {
+constexpr CauseText kImpliedCauseTexts[] = {
     {Cause::kSequenceConflict, kWhole, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kWhole, store_errors::kNameConflict},
     {Cause::kTooLarge, kWhole, store_errors::kTooLarge},
@@ -38,8 +39,8 @@ constexpr CauseText kImplied[] = {
     {Cause::kUnknownMethod, kStart, "unknown method", Code::kUnimplemented},
     {Cause::kUnknownMethod, kStart, "unknown service", Code::kUnimplemented}};
 
-// The first row that matches counts.
-constexpr CauseText kOfPeers[] = {
+// The first matching row wins.
+constexpr CauseText kPeerCauseTexts[] = {
     {Cause::kSequenceConflict, kAnywhere, store_errors::kSequenceConflict},
     {Cause::kNameConflict, kAnywhere, store_errors::kNameConflict},
     {Cause::kTooLarge, kAnywhere, store_errors::kTooLarge},
@@ -109,14 +110,14 @@ constexpr PhraseText kPhrases[] = {
 }  // namespace
 
 Cause ImpliedCause(Code code, std::string_view message) {
-  for (const CauseText& row : kImplied) {
+  for (const CauseText& row : kImpliedCauseTexts) {
     if (row.Matches(code, message)) return row.cause;
   }
   return Cause::kOther;
 }
 
 Cause CauseOfText(Code code, std::string_view message) {
-  for (const CauseText& row : kOfPeers) {
+  for (const CauseText& row : kPeerCauseTexts) {
     if (row.Matches(code, message)) return row.cause;
   }
   return ImpliedCause(code, message);

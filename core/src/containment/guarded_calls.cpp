@@ -10,13 +10,15 @@
 namespace swarm::containment {
 namespace {
 
-// The stream ends with the lease, because a plugin that has failed may never finish it.
+// A stream that is finished with an error when the lease ends, because a plugin that has failed may
+// never finish it.
 class GuardedServerStream final : public ServerStream {
  public:
   GuardedServerStream(const ServerStreamPtr& stream, std::shared_ptr<Lease> lease)
       : stream_(stream),
         lease_(std::move(lease)),
-        ending_(lease_->Hold<Registration>(std::make_unique<Ending>(stream, lease_.get()))) {}
+        finish_on_failure_(
+            lease_->Hold<Registration>(std::make_unique<FinishOnFailure>(stream, lease_.get()))) {}
 
   const CallContextPtr& context() const noexcept override { return stream_->context(); }
   void Read(Function<void(std::optional<Payload>)> done) noexcept override {
@@ -28,9 +30,9 @@ class GuardedServerStream final : public ServerStream {
   void Finish(Status status) noexcept override { stream_->Finish(std::move(status)); }
 
  private:
-  struct Ending final : Registration {
-    Ending(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
-    ~Ending() override {
+  struct FinishOnFailure final : Registration {
+    FinishOnFailure(ServerStreamPtr open, const Lease* of) : stream(std::move(open)), lease(of) {}
+    ~FinishOnFailure() override {
       if (const Status health = lease->Health(); !health.ok()) stream->Finish(health);
     }
     ServerStreamPtr stream;
@@ -39,7 +41,7 @@ class GuardedServerStream final : public ServerStream {
 
   const ServerStreamPtr stream_;
   const std::shared_ptr<Lease> lease_;
-  const std::unique_ptr<Registration> ending_;
+  const std::unique_ptr<Registration> finish_on_failure_;
 };
 
 class GuardedClientStream final : public ClientStream {
@@ -71,7 +73,8 @@ class GuardedChannel final : public Channel {
     struct Dropped final : PendingCall {
       void Cancel() noexcept override {}
     };
-    // An instance that was blocked may wake up after its successor has started.
+    // Drop calls after the lease has ended: an instance that was blocked may wake up after its
+    // successor has started.
     if (!lease_->active()) return std::make_shared<Dropped>();
     options.metadata.insert(metadata_.begin(), metadata_.end());
     return channel_->Call(method, std::move(options), std::move(request),
@@ -124,8 +127,8 @@ class GuardedCall final : public WaitingCall {
   std::atomic<bool> is_passed_on_ = false;  // a filter passed the call on, so it may take effect
 };
 
-// The `next` handler that a filter gets. It keeps a filter that wakes up from passing on a call
-// that was refused while the filter was blocked.
+// The `next` handler that a filter gets. If a call was refused while the filter was blocked, this
+// handler drops the call when the filter later passes it on.
 template <class Handler>
 class Next : public Handler {
  public:

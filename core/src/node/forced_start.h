@@ -1,6 +1,6 @@
 // Makes --force-new-cluster and node.force_new_cluster act only once. They are meant for one start,
-// but tend to stay in unit files, and a second run would expel the managers that have joined since.
-// So the state folder records the first run.
+// but tend to stay in systemd unit files. Forcing a new cluster again would remove the managers
+// that have joined since, so a file in the state folder records that it was done.
 #pragma once
 
 #include <string>
@@ -14,9 +14,9 @@ namespace swarm::node {
 // Threading: [blocking].
 class SWARM_EXPORT ForcedStart {
  public:
-  // `asked` says whether this start has the option. A start without the option clears the record,
-  // so that the option works again afterwards.
-  ForcedStart(FileSystem& files, const std::string& state_dir, bool asked, const Logger& logger);
+  // A start without the option clears the record, so that the option works again afterwards.
+  ForcedStart(FileSystem& files, const std::string& state_dir, bool has_option,
+              const Logger& logger);
 
   // Returns whether this start must force a new cluster.
   bool wanted() const { return wanted_; }

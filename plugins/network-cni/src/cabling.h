@@ -49,9 +49,9 @@ class Cabling {
   // The connections of one task.
   struct Record {
     std::string path;   // the path of the task's network namespace
-    std::string space;  // the namespace's identity; see SpaceAt
+    std::string space;  // the namespace's boot ID, device and inode
     std::vector<Attachment> attachments;
-    bool detaching = false;  // the attachments are those whose DEL has failed
+    bool detaching = false;  // if true, `attachments` holds only those whose DEL has failed
   };
 
   std::string FileOf(const std::string& task_id) const {
@@ -72,8 +72,9 @@ class Cabling {
   const Programs programs_;
   // CNI plugins create shared bridges and rules on their first call, and some fail if a concurrent
   // call does the same. So the first task on a network is connected alone.
-  std::mutex first_;
-  std::set<std::string> begun_;  // networks that have had a task; guarded by first_
+  std::mutex first_task_mutex_;
+  std::set<std::string>
+      used_networks_;  // networks that have had a task; guarded by first_task_mutex_
 };
 
 }  // namespace swarm::network_cni

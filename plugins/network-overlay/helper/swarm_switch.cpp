@@ -8,7 +8,8 @@
 // gone, or on SIGTERM. Before it exits, it removes the switch's rules from the host. The kernel
 // removes the rest with the namespace.
 //
-// With a family, it also holds the host's socket at which the kernel receives ESP in UDP.
+// With the argument ipv4 or ipv6, it also holds the host's socket at which the kernel receives ESP
+// in UDP.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <netinet/in.h>
@@ -43,8 +44,8 @@ using swarm::network_overlay::LockPart;
 using swarm::network_overlay::LockRange;
 using swarm::network_overlay::PeerLearner;
 
-constexpr timespec kBetweenLooks{2, 0};
-constexpr timespec kWhileLearning{0, 200'000'000};
+constexpr timespec kCheckInterval{2, 0};
+constexpr timespec kCheckIntervalWhileLearning{0, 200'000'000};
 
 int Fail(const char* what) {
   perror(what);
@@ -73,6 +74,7 @@ int BindForEsp(const Fd& socket, bool ipv6) {
   return bound ? ntohs(address.sin6_port) : 0;
 }
 
+// Tells swarmd the port, by locking the byte of the lock file that stands for it (see EspPortsAt).
 bool PublishEspPort(int file, bool ipv6, int port) {
   struct flock range = LockRange(LockPart::kHolder, F_WRLCK);
   range.l_start = swarm::network_overlay::EspPortsAt(ipv6) + port;
@@ -107,14 +109,16 @@ bool TasksConnected() {
   return found;
 }
 
-// Returns when there is nothing left to hold the namespace for. Then no swarmd can use the folder.
+// Returns on SIGTERM, when the lock file is gone, or when the namespace is no longer needed. In the
+// last case it keeps the owner's lock, so that no swarmd can use the folder during the cleanup.
 void Hold(const std::string& path, int lock, const std::string& ports_file,
           const swarm::links::NetworkNamespace& host) {
   sigset_t end;
   sigemptyset(&end);
   sigaddset(&end, SIGTERM);
   std::optional<PeerLearner> learner;
-  while (sigtimedwait(&end, nullptr, learner ? &kWhileLearning : &kBetweenLooks) != SIGTERM &&
+  while (sigtimedwait(&end, nullptr, learner ? &kCheckIntervalWhileLearning : &kCheckInterval) !=
+             SIGTERM &&
          StillAt(path, lock)) {
     if (!Lock(lock, LockPart::kOwner, F_WRLCK)) {
       learner.reset();
@@ -129,7 +133,8 @@ void Hold(const std::string& path, int lock, const std::string& ports_file,
 
 }  // namespace
 
-// The only symbol that the links library needs of the core, which would load some sixty libraries.
+// The only symbol of the core that the links library needs. It is defined here, because linking the
+// core would load some sixty shared libraries.
 void swarm::CheckFailed(const char* /*condition*/, const char* /*belief*/, const char* /*file*/,
                         int /*line*/) {
   abort();
@@ -163,9 +168,9 @@ int main(int argc, char** argv) {
   if (pipe2(ready, O_CLOEXEC) != 0) return Fail("swarm-switch: pipe");
   const pid_t background = fork();
   if (background < 0) return Fail("swarm-switch: fork");
-  Fd told(ready[1]);
+  Fd ready_writer(ready[1]);
   if (background > 0) {
-    told.Reset();
+    ready_writer.Reset();
     char byte = 0;
     return read(ready[0], &byte, 1) == 1 ? 0 : 1;
   }
@@ -175,11 +180,11 @@ int main(int argc, char** argv) {
   if (encrypts && !PublishEspPort(lock.get(), ipv6, esp_port)) return Fail("swarm-switch: lock");
   const Fd null(open("/dev/null", O_RDWR | O_CLOEXEC));
   for (int fd = 0; fd < 3; ++fd) dup2(null.get(), fd);
-  if (chdir("/") != 0 || write(told.get(), "", 1) != 1) return 1;
-  told.Reset();
+  if (chdir("/") != 0 || write(ready_writer.get(), "", 1) != 1) return 1;
+  ready_writer.Reset();
   prctl(PR_SET_NAME, "swarm-switch");
   Hold(path, lock.get(), std::string(argv[1]) + "/" + kIngressPortsFile, *host);
-  // A running swarmd keeps the tunnels, so their guard and their encryption must stay too.
+  // A running swarmd keeps the tunnels, so their firewall rules and IPsec states must stay too.
   if (!Lock(lock.get(), LockPart::kOwner, F_WRLCK) && StillAt(path, lock.get())) return 0;
   RemoveOwnTunnels();
   if (setns(host->fd(), CLONE_NEWNET) == 0) swarm::network_overlay::RemoveTraces(argv[2]);

@@ -12,7 +12,7 @@ namespace swarm::network_overlay {
 struct NameHandover {
   base::Fd udp;
   base::Fd tcp;
-  // At this socket in the switch, the next swarmd asks for a handover.
+  // A listening socket in the switch's namespace. The next swarmd connects to it to get a handover.
   base::Fd listener;
   // The connection to the swarm-names process that still answers, if any. SYNC tells it to stop.
   base::Fd predecessor;
@@ -20,7 +20,7 @@ struct NameHandover {
 };
 
 // Takes over the socket, and gives it timeouts and a large buffer.
-base::Fd LimitNameChannel(int fd);
+base::Fd AdoptNameChannel(int fd);
 
 // Threading: [blocking]. Calls block up to the socket's timeouts, or not at all with MSG_DONTWAIT
 // in `flags`. After a failure, errno is EAGAIN if the other end may still be there.

@@ -27,8 +27,9 @@ constexpr int kMostUnanswered = 4;
 constexpr int kMostUnansweredIfRunnable = 30;
 constexpr int kLastChanceMilliseconds = 2000;
 
-// `call` is bind or connect. An abstract address belongs to its network namespace, so only a
-// process that can enter the switch reaches it, and it leaves no file behind.
+// Opens the unix socket for handovers. `call` is bind or connect. Its abstract address belongs to
+// its network namespace, so only a process that can enter the switch reaches it, and it leaves no
+// file behind.
 base::Fd HandoverSocket(const std::string& address, decltype(&connect) call) {
   sockaddr_un at{};
   at.sun_family = AF_UNIX;
@@ -58,13 +59,13 @@ NamePublisher::NamePublisher(Loop& loop, const Clock& clock, Logger log, Options
 
 Status NamePublisher::Open(const std::string& address) {
   Close();
-  base::Fd predecessor = LimitNameChannel(HandoverSocket(address, &connect).Release());
+  base::Fd predecessor = AdoptNameChannel(HandoverSocket(address, &connect).Release());
   if (auto earlier = ReceiveHandover(predecessor)) {
     state_.udp = std::move(earlier->udp);
     state_.tcp = std::move(earlier->tcp);
     state_.listener = std::move(earlier->listener);
     state_.predecessor = std::move(predecessor);
-    // After the restore, no task is left that could need the earlier names.
+    // Once Restored has been called, all tasks are known, so the old helper's names are not needed.
     if (restored_) earlier->table.clear();
     for (auto& [key, message] : earlier->table) {
       if (state_.table.try_emplace(key, std::move(message)).second) stale_.insert(key);
@@ -218,18 +219,18 @@ Status NamePublisher::Start() {
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends.data()) != 0) {
     return {Code::kUnavailable, std::string("cannot open a socket: ") + std::strerror(errno)};
   }
-  channel_ = LimitNameChannel(ends[0]);
+  channel_ = AdoptNameChannel(ends[0]);
   base::Fd its_end(ends[1]);
   const std::string folder = std::filesystem::absolute(options_.state_dir).string();
-  SWARM_ASSIGN_OR_RETURN(const std::string said,
+  SWARM_ASSIGN_OR_RETURN(const std::string error_output,
                          RunHelper({options_.program, folder}, its_end.get()));
   its_end.Reset();
   unanswered_ = 1;  // a handover ends with a SYNC
   if (!SendHandover(channel_, state_) || !ReadReplies(true)) {
     // Kill a helper that is merely slow, or it would answer beside its successor.
     if (errno == EAGAIN) EndNameHelpers(options_.state_dir);
-    return {Code::kUnavailable,
-            options_.program + " does not answer" + (said.empty() ? "" : ": " + said)};
+    return {Code::kUnavailable, options_.program + " does not answer" +
+                                    (error_output.empty() ? "" : ": " + error_output)};
   }
   state_.predecessor.Reset();
   return Status::Ok();
@@ -246,7 +247,7 @@ bool NamePublisher::ReadReplies(bool until_sync) {
   return !until_sync && errno == EAGAIN;
 }
 
-// Supervise then starts a new helper.
+// Kills the helper. The next call of Supervise starts a new helper.
 void NamePublisher::DropHelper() {
   hung_ |= errno == EAGAIN;
   log_.Warn("The name server for tasks has exited or hangs, and is being restarted");

@@ -1,4 +1,5 @@
-// Names that do not wait for a ready task: the leader's lists of services, and a task's own.
+// DNS names that resolve before any task is ready: the services that the leader lists, and the
+// names by which a task finds itself.
 #include <utility>
 
 #include "addresses.h"
@@ -9,7 +10,7 @@
 namespace swarm::network_overlay {
 namespace {
 
-constexpr Duration kSaveListsTogether = std::chrono::seconds(1);
+constexpr Duration kSaveListsDelay = std::chrono::seconds(1);
 
 Endpoints ListedOn(const OverlayNetwork& network, const NameLists& lists) {
   Endpoints out;
@@ -53,7 +54,7 @@ void Overlay::SetServiceNames(const std::vector<pb::Config>& lists, bool complet
       UseNameLists(network->second);
   }
   if (changed.empty() || save_lists_) return;
-  save_lists_ = parts_.loop->After(kSaveListsTogether, [this] { SaveNameLists(); });
+  save_lists_ = parts_.loop->After(kSaveListsDelay, [this] { SaveNameLists(); });
 }
 
 void Overlay::SaveNameLists() {

@@ -16,9 +16,9 @@ struct SwitchKernel {
   links::NetworkNamespace inside;
   links::Links host_links;
   links::Links links;  // of the namespace `inside`
-  // How long tunnels of an earlier switch may still be in the way, because the kernel removes a
-  // namespace only after its last user has gone.
-  std::chrono::milliseconds patience{};
+  // How much longer to retry if a tunnel's ID is taken. The tunnels of an earlier switch keep their
+  // IDs until the kernel has removed its namespace.
+  std::chrono::milliseconds tunnel_retry_time{};
 
   static Result<SwitchKernel> Open(links::NetworkNamespace host, links::NetworkNamespace inside) {
     SWARM_ASSIGN_OR_RETURN(links::Links host_links, links::Links::Of(host));

@@ -23,7 +23,7 @@ struct PluggedTask {
   // The remaining members are unknown until this run has plugged the task.
   bool ingress = false;
   bool standalone = false;
-  // in the task's namespace, ordered like `networks`
+  // The names of the interfaces in the task's namespace, ordered like `networks`.
   std::vector<std::string> interface_names = {};
   std::size_t way_out = 0;                       // index of the interface to the gateway
   std::vector<links::Prefix> other_routes = {};  // see FitBesideOtherNetworks
@@ -45,13 +45,13 @@ struct VethPair {
   int mtu = 0;
   links::Prefix address;
   std::optional<base::IpPrefix> twin = {};
-  struct Way {
+  struct StaticRoute {
     base::IpPrefix to;
     base::IpAddress via;
   };
-  std::vector<Way> ways = {};
-  std::string alias = {};  // set only on the cable that leads to the gateway
-  bool isolated = false;   // tasks do not reach each other through its bridge
+  std::vector<StaticRoute> static_routes = {};  // in the task's namespace
+  std::string alias = {};                       // set only on the cable that leads to the gateway
+  bool isolated = false;                        // tasks do not reach each other through its bridge
 };
 
 // Creates the cables that are missing or wrong. After an error, none of the task's cables is left.

@@ -56,7 +56,7 @@ void KernelSwitch::AdmitMember(const std::string& address) {
   const std::string add =
       "add element " + guard_.Table() + " members { " + member->ToString() + " }";
   if (guard_rules_.empty() || !RulesOnHost(add).ok())
-    return Report(GuardTunnels(), "Cannot accept the tunnel packets of a node", address);
+    return WarnIfFailed(GuardTunnels(), "Cannot accept the tunnel packets of a node", address);
   guard_rules_ = guard_.Rules();
 }
 
@@ -89,7 +89,8 @@ Status KernelSwitch::EncryptAll(bool all) {
   if (!encryption_) {
     SWARM_RETURN_IF_ERROR(RemoveOldEncryption());
   } else {
-    // Networks with the option `encrypted` need their marks before the other policies go.
+    // Networks with the option `encrypted` need their marking rules before the IPsec policies for
+    // all tunnels are removed.
     if (!all) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules(false)));
     SWARM_RETURN_IF_ERROR(encryption_->EncryptAll(all));
     if (all) SWARM_RETURN_IF_ERROR(RulesOnHost(encryption_->Rules(true)));
@@ -103,14 +104,15 @@ Status KernelSwitch::OpenEncryption() {
   SWARM_ASSIGN_OR_RETURN(SwitchEncryption made,
                          SwitchEncryption::Make(kernel_->host, name(), local_address_,
                                                 tunnel_address_, options_.tunnel_port));
-  SWARM_RETURN_IF_ERROR(made.Possible(kernel_->inside));
+  SWARM_RETURN_IF_ERROR(made.CheckKernelSupport(kernel_->inside));
   if (guard_.encrypts_all) SWARM_RETURN_IF_ERROR(made.EncryptAll(true));
   SWARM_RETURN_IF_ERROR(made.SetKeys(keys_));
   encryption_.emplace(std::move(made));
   return Status::Ok();
 }
 
-// The rules come before any peer is known, so no packet leaves the node in the clear.
+// The nftables rules are installed before any peer is known, so no packet leaves the node in the
+// clear.
 Status KernelSwitch::Encrypt(const OverlayNetwork& network) {
   SWARM_RETURN_IF_ERROR(OpenEncryption());
   std::set<std::uint32_t> tunnels;

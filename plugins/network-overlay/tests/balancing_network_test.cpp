@@ -1,4 +1,4 @@
-// The rules at work, between real network namespaces.
+// Tests the nftables rules of balancing.h with real traffic between network namespaces.
 #include <gtest/gtest.h>
 
 #include <atomic>
@@ -54,7 +54,8 @@ class BalancingNetworkTest : public testing::Test {
     return AskFrom(nodes_->Space(from), address, kPort, protocol, own);
   }
 
-  // How many of `count` connections each server got, with the client that it saw.
+  // Makes `count` connections, and counts them by "SERVER CLIENT", where CLIENT is the address that
+  // the server saw.
   static std::map<std::string, int> Spread(const std::string& from, const std::string& address,
                                            int count) {
     std::map<std::string, int> spread;
@@ -193,7 +194,7 @@ TEST_F(BalancingNetworkTest, APortIsPublishedAtOneAddressOnly) {
   EXPECT_NE(AskFrom(nodes_->Space("client"), "169.254.1.2", kPort).error, 0);
 }
 
-TEST_F(BalancingNetworkTest, APortOfOneNodeLeadsToItsTasksOnly) {
+TEST_F(BalancingNetworkTest, AHostModePortLeadsOnlyToLocalTasks) {
   nodes_->Publish({.published = kPort, .on_this_node_only = true}, {"a", "c"});
   EXPECT_EQ(Ask("client", kHost1), (Answer{0, "a", kClient}));
   EXPECT_EQ(Ask("client", kHost2), (Answer{0, "c", kClient}));
@@ -220,7 +221,7 @@ TEST_F(BalancingNetworkTest, TasksReachPublishedPortsAndTheOutside) {
   EXPECT_NE(AskFrom(nodes_->Space("a"), "10.0.0.14", kPort).error, 0);
 }
 
-TEST_F(BalancingNetworkTest, AClientMayHaveAnAddressOfANetworkHere) {
+TEST_F(BalancingNetworkTest, AClientsAddressMayLieInALocalOverlaySubnet) {
   nodes_->Publish({.published = kPort}, {"a"});
   EXPECT_EQ(Ask("client", kHost1, Protocol::kTcp, "10.0.1.200").server, "a");
 }
@@ -233,7 +234,7 @@ TEST_F(BalancingNetworkTest, EnginesReachTasksAtThePublishedPort) {
   EXPECT_EQ(Ask("engine", "10.0.0.12"), kRefused) << "a task of another service";
 }
 
-TEST_F(BalancingNetworkTest, ClientsWithIpv6AreServedAtKeptPorts) {
+TEST_F(BalancingNetworkTest, Ipv6ClientsAreRelayedAtReservedPorts) {
   nodes_->Publish({.published = kPort}, {"a"});
   const auto runtime = MakeRuntime();
   std::unique_ptr<PortKeeper> keeper;
@@ -266,7 +267,7 @@ TEST_F(BalancingNetworkTest, AVirtualIpLeadsToAllTasks) {
   nodes_->Balance("a", {});
   EXPECT_EQ(ask(Protocol::kTcp), kRefused);
   EXPECT_EQ(ask(Protocol::kUdp).error, EPERM)
-      << "the kernel's word where the caller's own rules refuse";
+      << "the kernel reports EPERM if the sender's own rules reject a packet";
   EXPECT_TRUE(Pings(nodes_->Space("a"), kVirtualIp));
 }
 
@@ -283,7 +284,7 @@ TEST_F(BalancingNetworkTest, TheRulesOfATaskTellWhetherItHasCalledAVirtualIp) {
   EXPECT_TRUE(has_called());
 }
 
-TEST_F(BalancingNetworkTest, ATaskThatDoesNotListenYetRefusesNobody) {
+TEST_F(BalancingNetworkTest, AStartingTaskDropsConnectionsInsteadOfRefusingThem) {
   constexpr std::uint16_t kLate = 81;
   const auto ask = [](const std::string& from, const std::string& address, std::uint16_t port) {
     return AskFrom(nodes_->Space(from), address, port);

@@ -52,7 +52,7 @@ class OtherServer {
     return from_;
   }
   // Sends a message to the last UDP client.
-  void Say(const std::string& message) {
+  void SendToLastClient(const std::string& message) {
     const std::lock_guard lock(mutex_);
     EXPECT_GT(sendto(udp_, message.data(), message.size(), 0,
                      reinterpret_cast<const sockaddr*>(&from_), sizeof from_),
@@ -93,7 +93,7 @@ class OtherServer {
       const std::lock_guard lock(mutex_);
       from_ = from;
     }
-    for (const std::string& answer : Answer(query)) Say(answer);
+    for (const std::string& answer : Answer(query)) SendToLastClient(answer);
   }
   void ServeTcp() {
     const int fd = accept(tcp_, nullptr, nullptr);
@@ -128,7 +128,7 @@ class OtherServer {
 std::string AnswerTo(const std::string& query, const std::string& address) {
   return dns::Write(*dns::ReadHead(query), {Outcome::kOk, {*dns::AddressRecord(address, 60)}});
 }
-OtherServer::Behaviour Says(const std::string& address) {
+OtherServer::Behaviour AnswersWith(const std::string& address) {
   return [address](const std::string& query) {
     return std::vector<std::string>{AnswerTo(query, address)};
   };
@@ -198,7 +198,7 @@ class NameForwardingTest : public NameServerFixture {
   }
 };
 
-TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
+TEST_F(NameForwardingTest, QueriesAreForwardedUnchanged) {
   Start();
   std::string got;
   other(0).Behave([&got](const std::string& query) {
@@ -208,10 +208,10 @@ TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
   const NameClient client = Client("127.0.0.2");
   const std::string query = MakeQuery("Example.COM", Type::kAddress, 1232);
   client.Send(query);
-  const Heard heard = client.Receive();
-  EXPECT_THAT(heard.data, ElementsAre("192.0.2.1"));
-  EXPECT_EQ(heard.seconds, 60);
-  EXPECT_EQ(heard.message.substr(0, 2), query.substr(0, 2));
+  const ParsedAnswer parsed_answer = client.Receive();
+  EXPECT_THAT(parsed_answer.data, ElementsAre("192.0.2.1"));
+  EXPECT_EQ(parsed_answer.seconds, 60);
+  EXPECT_EQ(parsed_answer.message.substr(0, 2), query.substr(0, 2));
   other(0).AwaitQuestion(1);
   EXPECT_EQ(got.substr(2), query.substr(2));
   EXPECT_THAT(client.AskByTcp("example.com").data, ElementsAre("192.0.2.1"));
@@ -219,7 +219,7 @@ TEST_F(NameForwardingTest, QuestionsArePassedOnAsTheyAre) {
   EXPECT_EQ(other(1).asked(), 0);
 }
 
-TEST_F(NameForwardingTest, ANameThatDoesNotExistIsAnAnswer) {
+TEST_F(NameForwardingTest, NxdomainIsReturnedWithoutAskingTheNextServer) {
   Start();
   other(0).Behave(Fails(Outcome::kNoSuchName));
   EXPECT_EQ(Client("127.0.0.2").Ask("example.com").outcome, Outcome::kNoSuchName);
@@ -230,7 +230,7 @@ TEST_F(NameForwardingTest, TheNextServerIsAskedAfterAnError) {
   Start();
   other(0).Behave(Fails(Outcome::kFailed));
   other(1).Behave(Fails(Outcome::kRefused));
-  other(2).Behave(Says("192.0.2.3"));
+  other(2).Behave(AnswersWith("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, ElementsAre("192.0.2.3"));
   other(2).Behave(Fails(Outcome::kFailed));
@@ -241,14 +241,14 @@ TEST_F(NameForwardingTest, TheNextServerIsAskedIfOneIsSilentOrAbsent) {
   options_.next_after = std::chrono::milliseconds(50);
   Start();
   other(1).Behave([](const std::string&) -> std::vector<std::string> { return {}; });
-  other(2).Behave(Says("192.0.2.3"));
+  other(2).Behave(AnswersWith("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
   others_.erase(others_.begin());
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.3"));
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, ElementsAre("192.0.2.3"));
 }
 
-TEST_F(NameForwardingTest, NobodyAnswers) {
+TEST_F(NameForwardingTest, ReturnsServfailIfNoServerAnswers) {
   options_.next_after = options_.patience = std::chrono::milliseconds(20);
   Start();
   EXPECT_EQ(Client("127.0.0.2").Ask("example.com").outcome, Outcome::kFailed);
@@ -267,13 +267,13 @@ TEST_F(NameForwardingTest, ASlowServerMayStillAnswerWhenOthersHaveBeenAsked) {
   });
   other(1).Behave([this, &first](const std::string&) -> std::vector<std::string> {
     other(0).AwaitQuestion(1);
-    other(0).Say(AnswerTo(first, "192.0.2.1"));
+    other(0).SendToLastClient(AnswerTo(first, "192.0.2.1"));
     return {};
   });
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, FalseAnswersAreIgnored) {
+TEST_F(NameForwardingTest, ForgedAnswersAreIgnored) {
   Start();
   other(0).Behave([this](const std::string& query) {
     std::string other_id = AnswerTo(query, "192.0.2.66");
@@ -293,7 +293,7 @@ TEST_F(NameForwardingTest, FalseAnswersAreIgnored) {
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, IdsAndPortsDiffer) {
+TEST_F(NameForwardingTest, ForwardedQueriesGetRandomIds) {
   Start();
   std::set<std::string> ids;
   other(0).Behave([&ids](const std::string& query) {
@@ -312,8 +312,8 @@ TEST_F(NameForwardingTest, IdsAndPortsDiffer) {
 
 TEST_F(NameForwardingTest, TasksMayHaveServersOfTheirOwnOrNone) {
   Start();
-  other(0).Behave(Says("192.0.2.1"));
-  other(3).Behave(Says("192.0.2.4"));
+  other(0).Behave(AnswersWith("192.0.2.1"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
   EXPECT_THAT(Client("127.0.0.3").Ask("example.com").data, ElementsAre("192.0.2.4"));
   EXPECT_EQ(Client("127.0.0.4").Ask("example.com").outcome, Outcome::kNoSuchName);
@@ -323,7 +323,7 @@ TEST_F(NameForwardingTest, TasksMayHaveServersOfTheirOwnOrNone) {
 
 TEST_F(NameForwardingTest, OwnServersAreAskedOnlyFromTheTasksNamespace) {
   Start();
-  other(3).Behave(Says("192.0.2.4"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   server_->SetAsker("127.0.0.5", {{"n1"}, {"127.0.0.104"}, false});
   // Another process has reused the PID of a task that has exited.
   server_->SetAsker("127.0.0.6", {{"n1"}, {"127.0.0.104"}, true, "", {"/proc/self/ns/net", 1}});
@@ -333,17 +333,17 @@ TEST_F(NameForwardingTest, OwnServersAreAskedOnlyFromTheTasksNamespace) {
   EXPECT_EQ(Client("127.0.0.6").AskByTcp("example.com").outcome, Outcome::kFailed);
 }
 
-TEST_F(NameForwardingTest, NoNameIsDeniedWhileNamesOfTasksMayBeMissing) {
+TEST_F(NameForwardingTest, ServfailReplacesNxdomainWhileNamesAreIncomplete) {
   Start();
   server_->SetIncomplete(true);
   Change([](Names&) {});
   other(0).Behave(Fails(Outcome::kNoSuchName));
   EXPECT_EQ(Client("127.0.0.2").Ask("db").outcome, Outcome::kFailed);
-  other(0).Behave(Says("192.0.2.1"));
+  other(0).Behave(AnswersWith("192.0.2.1"));
   EXPECT_THAT(Client("127.0.0.2").Ask("example.com").data, ElementsAre("192.0.2.1"));
 }
 
-TEST_F(NameForwardingTest, AQuestionUnderWayIsAnsweredAfterTheSocketsAreGivenUp) {
+TEST_F(NameForwardingTest, APendingQueryIsAnsweredAfterListeningStops) {
   Start();
   std::string query;
   other(0).Behave([&query](const std::string& got) -> std::vector<std::string> {
@@ -355,7 +355,7 @@ TEST_F(NameForwardingTest, AQuestionUnderWayIsAnsweredAfterTheSocketsAreGivenUp)
   other(0).AwaitQuestion(1);
   server_->Listen({});
   Change([](Names&) {});
-  other(0).Say(AnswerTo(query, "192.0.2.1"));
+  other(0).SendToLastClient(AnswerTo(query, "192.0.2.1"));
   EXPECT_THAT(client.Receive().data, ElementsAre("192.0.2.1"));
 }
 
@@ -366,15 +366,15 @@ TEST_F(NameForwardingTest, LongAnswersAreGivenByTcp) {
     for (int i = 0; i < 100; ++i) reply.records.push_back(*dns::AddressRecord("192.0.2.1", 60));
     return std::vector<std::string>{dns::Write(*dns::ReadHead(query), reply)};
   });
-  const Heard heard = Client("127.0.0.2").Ask("example.com");
-  EXPECT_TRUE(heard.truncated);
-  EXPECT_THAT(heard.data, IsEmpty());
+  const ParsedAnswer parsed_answer = Client("127.0.0.2").Ask("example.com");
+  EXPECT_TRUE(parsed_answer.truncated);
+  EXPECT_THAT(parsed_answer.data, IsEmpty());
   EXPECT_THAT(Client("127.0.0.2").AskByTcp("example.com").data, testing::SizeIs(100));
 }
 
 TEST_F(NameForwardingTest, OneTaskCannotKeepOthersWaiting) {
   Start();
-  other(3).Behave(Says("192.0.2.4"));
+  other(3).Behave(AnswersWith("192.0.2.4"));
   const NameClient greedy = Client("127.0.0.2");
   for (int i = 0; i < 256; ++i) {
     greedy.Send(MakeQuery("example.com"));

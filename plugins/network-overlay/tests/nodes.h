@@ -37,8 +37,8 @@ class Nodes {
   // Applies a script in a namespace; fails the test if nft refuses it.
   void Apply(const std::string& name, const std::string& script);
 
-  // Publishes the port on both nodes, in place of what was published. `others` are tasks that are
-  // not ready.
+  // Publishes the port on both nodes, in place of what was published. `others` are further tasks,
+  // which are not ready.
   void Publish(const PublishedService& port, const std::vector<std::string>& ready,
                const std::vector<std::string>& others = {});
   void Unpublish();
@@ -51,8 +51,9 @@ class Nodes {
  private:
   void Run(const std::string& commands);
   std::string ReturnCommands(int node) const;
-  PublishedService As(int node, PublishedService service, const std::vector<std::string>& ready,
-                      const std::vector<std::string>& all) const;
+  PublishedService ServiceSeenFrom(int node, PublishedService service,
+                                   const std::vector<std::string>& ready,
+                                   const std::vector<std::string>& all) const;
 
   const std::string prefix_;
   swarm::test::TemporaryFolder folder_;

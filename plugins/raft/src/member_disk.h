@@ -1,5 +1,5 @@
 // The log of one member. The disk holds all of it, encrypted, with a snapshot of the store in place
-// of old entries. Memory holds the newest entries, which the core reads.
+// of old entries. Memory holds the newest entries, which the Raft state machine (the *core*) reads.
 //
 // Threading: the owner calls on its own loop, and answers come there, unless a tag says otherwise.
 // The loop [disk] writes the log. Everything that was added during a write shares the next write
@@ -115,10 +115,10 @@ class MemberDisk {
   };
 
   void OpenFolder(Opened done);  // [disk]
-  void TakeOver(Result<consensus::OpenedMember> opened, Opened done);
-  void BeginWith(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
-                 std::string_view data);
-  void Keep(const std::vector<Entry>& entries);
+  void OnFolderOpened(Result<consensus::OpenedMember> opened, Opened done);
+  void ResetToSnapshot(const wal::SnapshotMark& mark, const std::vector<RaftId>& voters,
+                       std::string_view data);
+  void KeepInMemory(const std::vector<Entry>& entries);
 
   // The steps of a write. The first two apply only to a snapshot from the leader, which replaces
   // the log.
@@ -135,8 +135,8 @@ class MemberDisk {
   void OnLogWritten(std::vector<Ready> batches);
 
   // The steps of a snapshot of this member's own store, in order.
-  void SpareMemory();
-  bool MissesSnapshot() const;
+  void TrimEntriesInMemory();
+  bool NewMembersNeedSnapshot() const;
   void SnapshotIfDue();
   void OnCaptured(Result<StoreImage> image);
   void MarkSnapshot(OwnSnapshot snapshot, std::string store);  // [disk]
@@ -175,21 +175,21 @@ class MemberDisk {
   const std::shared_ptr<Histogram> snapshot_times_;
   DiskWatch watch_;
 
-  mutable std::mutex mutex_;  // guards what the owner's loop and the disk's share
+  mutable std::mutex mutex_;  // guards the next three members, which [disk] uses too
   std::deque<Ready> queue_;   // to be written
   bool writing_ = false;
-  int unreported_ = 0;  // writes whose end the owner has not been told
+  int unreported_ = 0;  // writes that were begun, but not yet reported to the owner
 
   // [disk]
   std::unique_ptr<wal::Log> wal_;
   std::unique_ptr<Timer> zeros_timer_;
-  std::string key_;  // encrypts new entries
-  int keys_ = 0;     // number of that key
+  std::string key_;     // encrypts new entries
+  int key_number_ = 0;  // number of that key
 
   // [background], and [disk] while the folder is opened
   std::unique_ptr<wal::SnapshotFiles> snapshots_;
-  wal::StorageOptions readable_;  // has every key that a file may need
-  int snapshot_key_ = 0;          // number of the key that encrypts new snapshots
+  wal::StorageOptions read_options_;  // has every key that a file may need
+  int snapshot_key_ = 0;              // number of the key that encrypts new snapshots
 
   // Everything below is used on the owner's loop only.
   MemoryStorage entries_;
@@ -198,7 +198,7 @@ class MemberDisk {
 
   Index applied_;
   bool alone_ = false;
-  // The group since the last snapshot, by the entry that changed it.
+  // The group's terms and memberships since the last snapshot, by the index at which each began.
   std::map<Index, GroupState> groups_;
 
   consensus::SnapshotRules rules_;

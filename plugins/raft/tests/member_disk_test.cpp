@@ -33,7 +33,8 @@ class FakeStore final : public ReplicatedState {
   std::string padding;
 };
 
-// A member without a core: entries are made here, and count as committed once they are written.
+// A member without a Raft state machine. The test creates the entries, and they count as committed
+// once they are written.
 class TestMember final : public MemberDisk::Owner {
  public:
   explicit TestMember(std::uint64_t seed = 1)
@@ -187,17 +188,17 @@ class TestMember final : public MemberDisk::Owner {
   Index applied_;
 };
 
-TEST(MemberDiskTest, WhatIsAddedBeforeAWriteBeginsSharesItsSync) {
+TEST(MemberDiskTest, BatchesAddedBeforeAWriteBeginsShareItsSync) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
   for (int i = 0; i < 5; ++i) member.Add(1);
-  EXPECT_EQ(member.written, Index(1)) << "nothing is told before it is written";
+  EXPECT_EQ(member.written, Index(1)) << "no entry is reported before it is written";
   ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(6); }));
   EXPECT_EQ(member.files().sync_count() - before, 1U);
 }
 
-TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
+TEST(MemberDiskTest, BatchesAddedDuringAWriteShareTheNextSync) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   const std::uint64_t before = member.files().sync_count();
@@ -210,7 +211,7 @@ TEST(MemberDiskTest, WhatIsAddedDuringAWriteSharesTheNextSync) {
   EXPECT_EQ(member.files().sync_count() - before, 2U);
 }
 
-TEST(MemberDiskTest, WhatWasToldOutlivesPowerCuts) {
+TEST(MemberDiskTest, AnEntryReportedAsWrittenOutlivesPowerCuts) {
   std::uint64_t torn = 0;
   int snapshots = 0;
   for (std::uint64_t seed = 1; seed <= 200; ++seed) {
@@ -225,9 +226,9 @@ TEST(MemberDiskTest, WhatWasToldOutlivesPowerCuts) {
         member.Add(1);
         ASSERT_TRUE(member.RunUntil([&] { return member.crashed || member.written > before; }));
       }
-      const Index told = member.written;
+      const Index reported = member.written;
       ASSERT_EQ(member.Start(), Status::Ok()) << "seed " << seed;
-      ASSERT_EQ(member.Check(told), "") << "seed " << seed;
+      ASSERT_EQ(member.Check(reported), "") << "seed " << seed;
       if (member.found.storage.snapshot) ++snapshots;
     }
     torn += member.files().torn_writes();
@@ -261,7 +262,7 @@ TEST(MemberDiskTest, ATornTailIsCutOffAndKept) {
   member.Add(1);
   member.Settle();
   ASSERT_EQ(member.Start(), Status::Ok());
-  EXPECT_EQ(member.Check(Index(4)), "") << "it goes on behind the cut";
+  EXPECT_EQ(member.Check(Index(4)), "") << "the log continues where the torn tail was cut off";
 }
 
 TEST(MemberDiskTest, AFullDiskIsTriedAgain) {
@@ -280,7 +281,7 @@ TEST(MemberDiskTest, AFullDiskIsTriedAgain) {
   EXPECT_EQ(member.Check(Index(21)), "");
 }
 
-TEST(MemberDiskTest, WhatAFullDiskDidNotTakeCanBeDropped) {
+TEST(MemberDiskTest, BatchesThatAFullDiskRefusedCanBeDropped) {
   TestMember member;
   member.drops = true;
   ASSERT_EQ(member.Start(), Status::Ok());
@@ -290,13 +291,13 @@ TEST(MemberDiskTest, WhatAFullDiskDidNotTakeCanBeDropped) {
   EXPECT_FALSE(member.disk().full());
   member.Add(1);
   ASSERT_TRUE(member.RunUntil([&] { return member.written == Index(2); }))
-      << "a smaller one has room";
+      << "a smaller batch still fits";
   ASSERT_EQ(member.Start(), Status::Ok());
   EXPECT_EQ(member.disk().entries().LastIndex(), Index(2));
   EXPECT_EQ(member.Check(Index(2)), "");
 }
 
-TEST(MemberDiskTest, AfterAFailedSyncNothingIsToldAnyMore) {
+TEST(MemberDiskTest, AfterAFailedSyncNoWriteIsReported) {
   TestMember member;
   ASSERT_EQ(member.Start(), Status::Ok());
   member.Add(2);
@@ -316,7 +317,7 @@ TEST(MemberDiskTest, AfterAFailedSyncNothingIsToldAnyMore) {
 }
 
 // Whichever of the three installation steps a power cut interrupts, one complete log remains.
-TEST(MemberDiskTest, ASnapshotOfTheLeadersReplacesAllOrNothing) {
+TEST(MemberDiskTest, InstallingTheLeadersSnapshotIsAtomic) {
   constexpr Index kInstalled(100);
   int kept = 0;
   int replaced = 0;
@@ -329,10 +330,10 @@ TEST(MemberDiskTest, ASnapshotOfTheLeadersReplacesAllOrNothing) {
     member.CrashAtSync(sync);
     member.Install(kInstalled);
     member.Settle();
-    const Index told = member.written;
+    const Index reported = member.written;
     crashed = member.crashed;
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported), "") << "sync " << sync;
     const Index last = member.disk().entries().LastIndex();
     if (member.found.base() == kInstalled) {
       EXPECT_EQ(last, kInstalled);
@@ -383,17 +384,17 @@ TEST(MemberDiskTest, ARotationGoesOnAfterAPowerCut) {
     member.disk().UseKey("new", [](const Status&) {});
     member.Add(2);
     member.Settle();
-    const Index told = member.written;
+    const Index reported = member.written;
     crashed = member.crashed;
     member.options.storage.pending_key = "new";
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported), "") << "sync " << sync;
     if (member.found.storage.needs_old_key) ++unfinished;
     member.Add(1);
     member.Settle();
     member.options.storage.key = std::exchange(member.options.storage.pending_key, "");
     ASSERT_EQ(member.Start(), Status::Ok()) << "sync " << sync;
-    ASSERT_EQ(member.Check(told + 1), "") << "sync " << sync;
+    ASSERT_EQ(member.Check(reported + 1), "") << "sync " << sync;
   }
   EXPECT_GT(unfinished, 0);
 }
@@ -418,7 +419,7 @@ TEST(MemberDiskTest, LargeEntriesMakeASnapshotDueBeforeTheInterval) {
   EXPECT_EQ(member.disk().entries().FirstIndex(), first);
 }
 
-TEST(MemberDiskTest, ALargeStoreWaitsForHalfItsSizeInEntriesAlsoAfterARestart) {
+TEST(MemberDiskTest, ASnapshotWaitsForEntriesOfHalfTheStoresSizeAlsoAfterARestart) {
   TestMember member;
   member.options.snapshot_interval = 10;
   member.GrowStoreBy(6 << 20);

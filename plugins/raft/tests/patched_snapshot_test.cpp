@@ -1,4 +1,4 @@
-// A snapshot into which its sender has written the members of a later time.
+// A *patched* snapshot is one whose sender has replaced the list of voters by a later list.
 #include <gtest/gtest.h>
 
 #include "core_fixture.h"
@@ -29,26 +29,26 @@ void SendChange(Peer& peer, ConfChangeType type, std::uint64_t member, Index com
        .entries = {{Term(2), last + 1, EntryType::kConfChange, MakePayload(Encode(change))}}});
 }
 
-bool StandsWhenAsked(Peer& peer) {
+bool CampaignsWhenAsked(Peer& peer) {
   peer.raft->Campaign();
   return !Only(MessageType::kVote, peer.Work()).empty();
 }
 
-TEST(PatchedSnapshotTest, MembersThatAreLongGoneElectOnlyAReceiverThatTrustsIt) {
+TEST(PatchedSnapshotTest, RemovedMembersElectTheReceiverOnlyIfItTrustsThePatchedList) {
   for (const Fault fault : {Fault::kNone, Fault::kTrustsPatchedSnapshots}) {
     Peer::Setup setup;
     setup.options.variant = Variant::With(fault);
     Peer peer(setup);
     SendPatched(peer);
     for (const std::uint64_t added : {4U, 5U}) SendChange(peer, ConfChangeType::kAddVoter, added);
-    StandsWhenAsked(peer);
+    CampaignsWhenAsked(peer);
     for (const RaftId voter : Ids({4, 5}))
       peer.Hear({.type = MessageType::kVoteResponse, .from = voter, .term = Term(3)});
     EXPECT_EQ(peer.raft->role() == Role::kLeader, fault != Fault::kNone);
   }
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverVotesMeanwhile) {
+TEST(PatchedSnapshotTest, TheReceiverVotesWhileItCatchesUp) {
   Peer peer;
   SendPatched(peer);
   EXPECT_EQ(peer.raft->configuration().ToState().voters, Ids({1, 2, 3}));
@@ -62,21 +62,21 @@ TEST(PatchedSnapshotTest, ItsReceiverVotesMeanwhile) {
   EXPECT_FALSE(said[0].reject);
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverStandsOnceItHasWhatTheLeaderHadCommitted) {
+TEST(PatchedSnapshotTest, TheReceiverCampaignsOnceItReachesTheLeadersCommitIndex) {
   Peer peer;
   SendPatched(peer);
   SendChange(peer, ConfChangeType::kAddVoter, 4, Index(12));
-  EXPECT_FALSE(StandsWhenAsked(peer));
+  EXPECT_FALSE(CampaignsWhenAsked(peer));
   SendChange(peer, ConfChangeType::kAddVoter, 5);
-  EXPECT_TRUE(StandsWhenAsked(peer));
+  EXPECT_TRUE(CampaignsWhenAsked(peer));
 }
 
-TEST(PatchedSnapshotTest, ItsReceiverStandsOnceTheLogHasLedToTheSendersGroup) {
+TEST(PatchedSnapshotTest, TheReceiverCampaignsOnceItsVotersMatchThePatchedList) {
   Peer peer;
   SendPatched(peer, Ids({1, 2, 6, 7}));
-  EXPECT_FALSE(StandsWhenAsked(peer));
+  EXPECT_FALSE(CampaignsWhenAsked(peer));
   SendChange(peer, ConfChangeType::kRemove, 2);
-  EXPECT_TRUE(StandsWhenAsked(peer));
+  EXPECT_TRUE(CampaignsWhenAsked(peer));
 }
 
 }  // namespace

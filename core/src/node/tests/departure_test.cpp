@@ -1,4 +1,5 @@
-// A node that has left its cluster keeps only a manager's log, whenever the power fails.
+// Tests that leaving a cluster removes its data, except for a manager's log, and survives a power
+// cut.
 #include "node/departure.h"
 
 #include <gtest/gtest.h>
@@ -27,7 +28,7 @@ class DepartureTest : public testing::Test {
   Machine& machine_ = simulation_.AddMachine("m");
 };
 
-TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
+TEST_F(DepartureTest, RemovesClusterDataAndRemembersTheAddress) {
   EXPECT_EQ(*departure().Read(), std::nullopt);
   ASSERT_EQ(departure().Leave("h:4242"), Status::Ok());
   EXPECT_FALSE(files().Exists("/state/certificates"));
@@ -40,9 +41,9 @@ TEST_F(DepartureTest, RemovesWhatIsOfTheClusterAndRemembersTheAddress) {
   EXPECT_EQ(*departure().Read(), std::nullopt);
 }
 
-TEST_F(DepartureTest, SetsTheLogAsideWithItsKey) {
+TEST_F(DepartureTest, RetainsTheLogWithItsKey) {
   EXPECT_EQ(departure().KeptLogs(), "");
-  // Leave is repeated by the next start and the next join.
+  // The next start and the next join call Leave again, so it must be idempotent.
   for (int round = 0; round < 3; ++round) {
     ASSERT_EQ(departure().Leave(""), Status::Ok());
     machine_.Crash();
@@ -69,7 +70,7 @@ TEST_F(DepartureTest, KeepsTheFilesOfClusterVolumesThatAreStillMounted) {
   EXPECT_TRUE(files().Exists("/state/worker/volumes/file"));
 }
 
-TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
+TEST_F(DepartureTest, FreesSpaceToLeaveOnAFullDisk) {
   ASSERT_TRUE(files().CreateDirectory("/state/worker", 0700).ok());
   for (const char* file : {"/state/worker/tasks", "/state/certificates/swarm-node.crt"})
     ASSERT_TRUE(WriteFileAtomically(files(), file, "x", 0600).ok());
@@ -77,10 +78,10 @@ TEST_F(DepartureTest, UsesTheRoomThatItFreesOnAFullDisk) {
   ASSERT_EQ(departure().Leave("h"), Status::Ok());
   EXPECT_TRUE(files().Exists("/state/replaced/log-1/certificates/swarm-node.key"));
   machine_.disk().SetCapacity(0);
-  EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "the next start repeats it";
+  EXPECT_EQ(departure().Leave("h"), Status::Ok()) << "a repeated Leave needs no space";
 }
 
-TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfOthersTakeThatRoom) {
+TEST_F(DepartureTest, KeepsTheLogAndItsKeyIfTheDiskStaysFull) {
   machine_.disk().SetCapacity(0);
   EXPECT_TRUE(departure().Leave("").message().ends_with("to finish leaving the cluster"));
   machine_.disk().SetCapacity(100);

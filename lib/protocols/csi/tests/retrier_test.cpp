@@ -51,15 +51,15 @@ TEST_F(RetrierTest, FailuresWaitLongerAndLonger) {
   EXPECT_EQ(begun_.size(), 3U) << "at 0, 200 and 600 ms";
   retrier_->Wake("a");
   sim_.Settle();
-  EXPECT_EQ(begun_.size(), 4U) << "news count at once";
+  EXPECT_EQ(begun_.size(), 4U) << "Wake retries at once";
   sim_.RunFor(250ms);
-  EXPECT_EQ(begun_.size(), 5U) << "and begin the waits anew";
+  EXPECT_EQ(begun_.size(), 5U) << "Wake resets the backoff";
   outcome_ = {};
   sim_.RunFor(1h);
   EXPECT_EQ(begun_.size(), 6U);
 }
 
-TEST_F(RetrierTest, OnePieceOfWorkAtATimeForEach) {
+TEST_F(RetrierTest, RunsOneJobAtATimeForEachObject) {
   hold_ = true;
   retrier_->Wake("a");
   retrier_->Wake("a");
@@ -72,10 +72,10 @@ TEST_F(RetrierTest, OnePieceOfWorkAtATimeForEach) {
   EXPECT_EQ(begun_.size(), 2U);
   held_[0]({});
   sim_.Settle();
-  EXPECT_THAT(begun_, ElementsAre("a", "b", "a")) << "once more, for the news";
+  EXPECT_THAT(begun_, ElementsAre("a", "b", "a")) << "a Wake during the work repeats it once";
 }
 
-TEST_F(RetrierTest, ForgetsWhatIsGone) {
+TEST_F(RetrierTest, ForgetStopsRetries) {
   outcome_ = {Code::kUnavailable, "gone"};
   retrier_->Wake("a");
   sim_.Settle();
@@ -91,7 +91,7 @@ TEST_F(RetrierTest, ForgetsWhatIsGone) {
   EXPECT_THAT(begun_, ElementsAre("a", "b"));
 }
 
-TEST_F(RetrierTest, LimitsWhatIsUnderWay) {
+TEST_F(RetrierTest, LimitsConcurrentJobs) {
   hold_ = true;
   for (int i = 0; i < 100; ++i) retrier_->Wake(std::to_string(i));
   sim_.Settle();
@@ -102,7 +102,7 @@ TEST_F(RetrierTest, LimitsWhatIsUnderWay) {
   EXPECT_EQ(begun_.size(), 100U);
 }
 
-TEST_F(RetrierTest, NothingComesAfterItsEnd) {
+TEST_F(RetrierTest, ALateResultAfterDestructionIsIgnored) {
   hold_ = true;
   retrier_->Wake("a");
   sim_.Settle();

@@ -52,7 +52,8 @@ std::string AttachmentEvent(const std::string& network, const std::string& membe
 }
 
 // Most Docker Engines before release 29 treat the endpoint of a BEGIN as enabled, whatever it says.
-// They understand a CHANGE only if it disables an endpoint.
+// They understand a CHANGE only if it disables an endpoint. So a disabled endpoint is sent as
+// CHANGE, and every other live entry as BEGIN.
 wire::EventType EventTypeOf(std::string_view table, const Entry& entry) {
   if (entry.deleted) return wire::DELETE;
   wire::EndpointState state;
@@ -82,7 +83,7 @@ void AddRecords(const std::string& network, const std::string& member, const Att
   }
 }
 
-bool IsTold(const Tables& tables, const std::string& member, const Attached& attached) {
+bool IsActiveOnNetwork(const Tables& tables, const std::string& member, const Attached& attached) {
   return attached.state == Attached::State::kJoined && tables.IsPresent(member);
 }
 
@@ -121,14 +122,14 @@ std::vector<std::string> ContentOf(const Tables& tables, const std::string& self
                                    const ContentOptions& options) {
   Pieces pieces(options.to_all);
   // Docker Engines ignore a member's records until they have heard that it is on the network. So
-  // send the attachments first; a lost message about them would not be repeated otherwise.
+  // send the attachments first, in case the receiver has missed their broadcast.
   for (const std::string& id : networks) {
     const auto network = tables.networks().find(id);
     if (network == tables.networks().end()) continue;
     for (const auto& [member, attached] : network->second.members) {
-      const bool told =
-          IsTold(tables, member, attached) || attached.state == Attached::State::kLeft;
-      if (told && IsWanted(member, self, options)) {
+      const bool is_reported =
+          IsActiveOnNetwork(tables, member, attached) || attached.state == Attached::State::kLeft;
+      if (is_reported && IsWanted(member, self, options)) {
         pieces.Add(AttachmentEvent(id, member, attached));
       }
     }
@@ -138,7 +139,7 @@ std::vector<std::string> ContentOf(const Tables& tables, const std::string& self
     const Tables::Network* network = tables.FindAttached(id);
     if (network == nullptr) continue;
     for (const auto& [member, attached] : network->members) {
-      if (IsTold(tables, member, attached) && IsWanted(member, self, options)) {
+      if (IsActiveOnNetwork(tables, member, attached) && IsWanted(member, self, options)) {
         AddRecords(id, member, attached, options.after, clock.SteadyNow(), &pieces);
       }
     }
@@ -151,7 +152,7 @@ std::uint64_t DigestOf(const Tables& tables, const std::string& id) {
   const Tables::Network* network = tables.FindAttached(id);
   if (network == nullptr) return sum;
   for (const auto& [member, attached] : network->members) {
-    if (!IsTold(tables, member, attached)) continue;
+    if (!IsActiveOnNetwork(tables, member, attached)) continue;
     const std::uint64_t owner = HashOf(member);
     sum += Scramble(owner ^ Scramble(attached.time));
     for (const auto& [name, table] : attached.tables) {

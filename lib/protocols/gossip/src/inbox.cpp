@@ -72,7 +72,7 @@ void Inbox::OnQuestion(const Endpoint& from, std::string_view message,
     const auto theirs = Decode(message);
     if (!theirs.ok()) return;
     // Answer before merging, so that both sides send their state from before the exchange.
-    answer(parts_.states.Mine(theirs->join, Extent::kAll));
+    answer(parts_.states.EncodeOwnState(theirs->join, Extent::kAll));
     parts_.states.Merge(*theirs);
   } else if (type == MessageType::kUser) {
     std::string_view gossip;
@@ -130,7 +130,8 @@ void Inbox::OnNetworkEvent(const wire::NetworkEvent& event, std::string_view byt
 
 void Inbox::OnTableEvent(const wire::TableEvent& event, std::string_view bytes, Way way) {
   if (!parts_.tables.Apply(event) || way == Way::kToAll) return;
-  // The others already know what this member learns from its first syncs on a network.
+  // Do not pass on the records from the first syncs on a network, because the other members already
+  // have them.
   if (way == Way::kSync && parts_.sync.IsNewOn(event.network_id())) return;
   parts_.rounds.TellNetwork(event.network_id(), event.table_name() + "/" + event.key(),
                             Broadcasts::Rank::kPassedOn, std::string(bytes));

@@ -11,11 +11,12 @@
 
 namespace swarm::gossip {
 
-void SocketStream::Limit(Duration at_most) {
-  limit_.expires_after(at_most);
-  limit_.async_wait([self = shared_from_this()](error_code error) {
+void SocketStream::SetTimeout(Duration at_most) {
+  timeout_.expires_after(at_most);
+  timeout_.async_wait([self = shared_from_this()](error_code error) {
     if (error) return;
-    // On a busy machine, this timeout may run before the handler of a connect that has finished.
+    // Poll the socket: on a busy machine, this timeout may run before the handler of a connect that
+    // has finished.
     pollfd answer{self->socket_.native_handle(), POLLOUT, 0};
     const bool silent = self->connecting_ && poll(&answer, 1, 0) == 0;
     self->End(Status(silent ? kSilentMachine : Code::kDeadlineExceeded, "it does not answer"));
@@ -36,21 +37,21 @@ void SocketStream::Fail(const char* what, const error_code& error) {
 
 void SocketStream::Close() {
   error_code ignored;
-  limit_.cancel();
+  timeout_.cancel();
   socket_.close(ignored);
 }
 
 void SocketStream::Ask(const asio::ip::address& from, const asio::ip::tcp::endpoint& to,
                        std::string frame, bool awaits_answer, Duration at_most, Done done) {
   done_ = std::move(done);
-  Limit(at_most);
+  SetTimeout(at_most);
   error_code error;
   socket_.open(to.protocol(), error);
   if (!error && !from.is_unspecified()) socket_.bind({from, 0}, error);
   if (error) return Fail("no socket", error);
   base::LimitTcpSegments(socket_.native_handle(), to.data());
-  // A request that was queued may have too little time left to prove that the machine is
-  // unreachable.
+  // A timeout proves that the machine is unreachable only if the attempt had enough time. A request
+  // that was queued may have little time left.
   connecting_ = at_most >= std::chrono::milliseconds(500);
   socket_.async_connect(to, [self = shared_from_this(), frame = std::move(frame),
                              awaits_answer](error_code refused) mutable {
@@ -78,7 +79,7 @@ void SocketStream::Write(std::string frame, Function<void()> then) {
 
 void SocketStream::Read(Duration at_most, Done done) {
   done_ = std::move(done);
-  Limit(at_most);
+  SetTimeout(at_most);
   ReadFrame();
 }
 

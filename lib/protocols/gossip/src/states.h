@@ -15,14 +15,14 @@ namespace swarm::gossip {
 
 enum class Extent : std::uint8_t {
   kAll,
-  kOnlyThisOne,  // only what the other member needs to accept this member's records
+  kOnlySelf,  // only what the other member needs to accept this member's records
 };
 
 // Threading: [loop].
 class States {
  public:
-  // `apply` gets each member's attachment to a network. `met` gets the name of each member that now
-  // knows this member.
+  // `apply` gets each member's attachment to a network. `met` gets the other side's name after each
+  // exchange, which has made this member known there.
   States(Messenger& messenger, Roster& roster, DeadMembers& dead, const Tables& tables,
          Function<void(const wire::NetworkEvent&)> apply, Function<void(const std::string&)> met)
       : messenger_(messenger),
@@ -32,7 +32,7 @@ class States {
         apply_(std::move(apply)),
         met_(std::move(met)) {}
 
-  std::string Mine(bool join, Extent extent) const;
+  std::string EncodeOwnState(bool join, Extent extent) const;
   void Merge(const PushPull& theirs);
   // `done` gets the other side's name, which is empty if it is not a member.
   void Exchange(const Endpoint& with, bool join, Extent extent,

@@ -58,8 +58,8 @@ TEST(FrameTest, CompressedMessagesOfAnEngineAreExpanded) {
   EXPECT_TRUE(expanded->starts_with(FromHex(
       "0703003200320032080801122d080110041a0c33666330323864366462633822196e677939623878656b71783965"
       "7035356d35397a6932306c39")));
-  EXPECT_FALSE(Expand(buffer, 157)) << "a limit";
-  EXPECT_FALSE(Expand(buffer.substr(0, buffer.size() - 3), 1000)) << "cut short";
+  EXPECT_FALSE(Expand(buffer, 157)) << "the result exceeds the limit";
+  EXPECT_FALSE(Expand(buffer.substr(0, buffer.size() - 3), 1000)) << "the input is truncated";
 }
 
 TEST(LzwTest, DamageIsNoticed) {
@@ -73,7 +73,7 @@ TEST(LzwTest, DamageIsNoticed) {
   EXPECT_FALSE(Expand(std::string("\xff\xff", 2), 100));
 }
 
-TEST(FrameTest, WhatIsSealedIsOpened) {
+TEST(FrameTest, ASealedFrameOpensUnlessItIsDamaged) {
   const auto frame = Seal("hello", kKey, kNonce);
   ASSERT_TRUE(frame.ok());
   EXPECT_EQ(frame->size(), 5 + 29 + 5u);
@@ -125,7 +125,7 @@ TEST(PushPullTest, MembersAreReadAsEnginesWriteThem) {
   EXPECT_EQ(read->members[0].versions.size(), 6u);
 }
 
-TEST(PushPullTest, WhatIsWrittenIsRead) {
+TEST(PushPullTest, AnEncodedMessageDecodesUnchanged) {
   PushPull message;
   message.join = true;
   for (int i = 0; i < 200; ++i) message.members.push_back(AMember("node" + std::to_string(i)));
@@ -155,12 +155,12 @@ TEST(PushPullTest, SignedNumbersAreRead) {
   std::uint64_t c = 0;
   EXPECT_FALSE(in.Struct([&](std::string_view name) {
     return in.Number(name == "a" ? &a : name == "b" ? &b : &c);
-  })) << "negative";
+  })) << "a negative number is refused";
   EXPECT_EQ(a, 7946u);
   EXPECT_EQ(b, 256u);
 }
 
-TEST(PushPullTest, AnErrorOfAnEngineIsTold) {
+TEST(PushPullTest, AnEnginesErrorMessageIsReturned) {
   const auto refused = Decode(
       "\x0d\x81\xa5"
       "Error\xa3"

@@ -38,16 +38,16 @@ int OnConnection(nf_conntrack_msg_type /*type*/, nf_conntrack* connection, void*
 
 Result<int> ForgetMatching(std::uint32_t family,
                            absl::FunctionRef<bool(const nf_conntrack*)> matches) {
-  // Avoid the listing if possible: the kernel scans the connections of all namespaces for it.
+  // Skip the dump if there are no entries: a dump scans the connections of all namespaces.
   if (ReadSetting("net/netfilter/nf_conntrack_count") == "0") return 0;
   // One handle lists the connections while the other removes them.
   const ConntrackHandle reader(nfct_open(CONNTRACK, 0));
   const ConntrackHandle remover(nfct_open(CONNTRACK, 0));
-  if (!reader || !remover) return Refusal(errno, "read the kernel's connections");
+  if (!reader || !remover) return KernelError(errno, "read the kernel's connections");
   Search search{matches, remover.get()};
   nfct_callback_register(reader.get(), NFCT_T_ALL, &OnConnection, &search);
   if (nfct_query(reader.get(), NFCT_Q_DUMP, &family) != 0) {
-    return Refusal(errno, "read the kernel's connections");
+    return KernelError(errno, "read the kernel's connections");
   }
   return search.removed;
 }

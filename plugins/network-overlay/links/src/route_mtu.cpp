@@ -45,12 +45,13 @@ std::optional<NetlinkMessage> RouteWithMtu(nlmsghdr* listed, std::uint32_t link,
       fields[RTA_OIF] == nullptr || nla_get_u32(fields[RTA_OIF]) != link) {
     return std::nullopt;
   }
-  // Every interface has a route to fe80::/64, and the kernel would replace the first interface's.
+  // Skip fe80::/64. Every interface has such a route, so the kernel would replace the route of the
+  // first interface instead of this one.
   const base::IpAddress to = AddressIn(fields[RTA_DST]);
   if (ipv6 && to.data()[0] == 0xfe) return std::nullopt;
   if (ipv6 && mtu != 0) mtu = std::max(mtu, kLeastIpv6RouteMtu);
   if (MtuInMetrics(fields[RTA_METRICS]).value_or(mtu) == mtu) return std::nullopt;
-  // The other flags tell the state of the link, and the kernel refuses them.
+  // The other flags report the link's state, and the kernel refuses them in a request.
   header.rtm_flags &= RTNH_F_ONLINK;
   NetlinkMessage message(RTM_NEWROUTE, NLM_F_REPLACE, header);
   for (const int kept : {RTA_DST, RTA_GATEWAY, RTA_OIF, RTA_PRIORITY, RTA_PREFSRC, RTA_TABLE}) {
@@ -68,7 +69,7 @@ Status SetRouteMtu(const std::string& interface, int mtu) {
   SWARM_ASSIGN_OR_RETURN(const Links links, Links::Of(here));
   SWARM_ASSIGN_OR_RETURN(const Link link, links.Find(interface));
   const auto socket = NetlinkSocket::Open();
-  if (!socket) return Refusal(errno, what);
+  if (!socket) return KernelError(errno, what);
   auto changes = Dump<NetlinkMessage>(
       *socket, "list routes", [] { return NetlinkMessage(RTM_GETROUTE, NLM_F_DUMP, rtmsg{}); },
       [&](nlmsghdr* answer, std::vector<NetlinkMessage>& out) {
@@ -77,7 +78,7 @@ Status SetRouteMtu(const std::string& interface, int mtu) {
       });
   if (!changes.ok()) return changes.status();
   for (NetlinkMessage& change : *changes) {
-    if (const int error = socket->Ask(change); error != 0) return Refusal(error, what);
+    if (const int error = socket->Ask(change); error != 0) return KernelError(error, what);
   }
   return Status::Ok();
 }

@@ -19,7 +19,9 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
   void WatchRemoval(int at) {
     rig_.raft(at).WatchRemoval([this] { ++removed_; });
   }
-  bool HasSetAside(int at) { return rig_.machine(at).disk().Exists("/state/replaced/log-1/raft"); }
+  bool HasRetainedOldLog(int at) {
+    return rig_.machine(at).disk().Exists("/state/replaced/log-1/raft");
+  }
   void BeginOtherLog(const std::vector<RaftId>& former = {}) {
     if (!forced()) {
       rig_.Wipe(0);
@@ -32,7 +34,7 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
       consensus::SavedWal saved(rig_.machine(0).runtime(), Logger(), storage);
       ASSERT_EQ(saved.Create(node, {Index(1000), ""}, former), Status::Ok());
     }
-    // A node passes on the address of some manager that it knows.
+    // Pass a join address, as a real node does with the address of any manager that it knows.
     rig_.Start(0, 1, forced());
     WatchRemoval(0);
     Wait();
@@ -44,7 +46,7 @@ class OtherLogTest : public ::testing::TestWithParam<bool> {
 };
 INSTANTIATE_TEST_SUITE_P(Forced, OtherLogTest, ::testing::Bool());
 
-TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
+TEST_P(OtherLogTest, AMajorityKeepsItsLogUntilItIsStoppedAndToldToJoin) {
   const std::vector former{rig_.IdOf(0), rig_.IdOf(1), rig_.IdOf(2)};
   rig_.Crash(0);
   ASSERT_TRUE(rig_.CommitOne());
@@ -56,7 +58,7 @@ TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
     rig_.StartToJoin(at, at == 0 ? 1 : 0);
     WatchRemoval(at);
     Wait();
-    EXPECT_FALSE(HasSetAside(at));
+    EXPECT_FALSE(HasRetainedOldLog(at));
   }
   EXPECT_EQ(removed_, 0);
   EXPECT_TRUE(rig_.state(1).leads() || rig_.state(2).leads());
@@ -64,14 +66,14 @@ TEST_P(OtherLogTest, AMajorityGoesOnUntilItIsStoppedAndToldToJoin) {
   EXPECT_EQ(rig_.state(0).Names().size(), forced() ? 1U : 0U);
   EXPECT_EQ(rig_.raft(0).Members().size(), 1U);
 
-  // The second time, they are members already.
+  // In the second round, both are already members of the new group.
   for (int round = 0; round < 2; ++round) {
     for (const int at : {1, 2}) rig_.Crash(at);
     for (const int at : {1, 2}) rig_.StartToJoin(at, 0);
     Wait();
     EXPECT_EQ(rig_.raft(0).Members().size(), 3U);
     for (const int at : {1, 2}) {
-      EXPECT_TRUE(HasSetAside(at));
+      EXPECT_TRUE(HasRetainedOldLog(at));
       EXPECT_FALSE(rig_.machine(at).disk().Exists("/state/replaced/log-2"));
       EXPECT_EQ(rig_.state(at).Names(), rig_.state(0).Names());
     }

@@ -18,11 +18,11 @@ TEST(SickDiskTest, ALeaderWhoseDiskHangsHandsOverAndCatchesUpLater) {
     rig.SetDiskDelay(0, 1h);
     rig.Propose(0, 1);
     ASSERT_TRUE(rig.RunUntil([&] { return rig.Leader() > 0; }, 4s));
-    const int heir = rig.Leader();
-    EXPECT_FALSE(rig.RunUntil([&] { return rig.Leader() != heir; }, 70s));
+    const int new_leader = rig.Leader();
+    EXPECT_FALSE(rig.RunUntil([&] { return rig.Leader() != new_leader; }, 70s));
     ASSERT_TRUE(rig.CommitOne());
     EXPECT_TRUE(rig.Has(0, conditions::kDiskStalled));
-    EXPECT_FALSE(rig.Has(heir, conditions::kDiskStalled));
+    EXPECT_FALSE(rig.Has(new_leader, conditions::kDiskStalled));
     rig.SetDiskDelay(0, {});
     EXPECT_TRUE(rig.Agree());
     EXPECT_TRUE(rig.RunUntil([&] { return !rig.Has(0, conditions::kDiskStalled); }, 2s));
@@ -59,7 +59,7 @@ TEST(SickDiskTest, EquallySlowDisksKeepTheirLeader) {
   EXPECT_TRUE(rig.RunUntil([&] { return !rig.Has(1, conditions::kDiskSlow); }, 62s));
 }
 
-TEST(SickDiskTest, SlowDisksElect) {
+TEST(SickDiskTest, MembersWithSlowDisksStillElectALeader) {
   const std::pair<Duration, Duration> delays[] = {
       {2500ms, 2500ms}, {0s, 2500ms}, {2s, 5s}, {10s, 10s}};
   for (std::uint64_t seed = 0; seed < 24; ++seed) {
@@ -68,7 +68,8 @@ TEST(SickDiskTest, SlowDisksElect) {
     const auto [faster, slower] = delays[seed % 4];
     rig.SetDiskDelay(1, faster);
     rig.SetDiskDelay(2, slower);
-    // Without a partition, the other members would see the process exit.
+    // In some runs, cut the leader off first, so that the other members do not see its process
+    // exit.
     for (int at = 1; at < 3 && seed % 3 == 0; ++at)
       rig.net().Partition(rig.machine(0), rig.machine(at));
     rig.Crash(0);

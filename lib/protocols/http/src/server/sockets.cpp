@@ -38,7 +38,7 @@ using Done = Function<void(const Status&)>;
 // A single handler type, because each further type would compile Asio's TLS code again.
 using Handler = Function<void(error_code, std::size_t)>;
 
-constexpr Duration kAcceptAgain = std::chrono::milliseconds(100);
+constexpr Duration kAcceptRetryDelay = std::chrono::milliseconds(100);
 constexpr Duration kLinger = std::chrono::seconds(2);
 // A stream's buffer starts small and grows with its traffic, because most streams are idle.
 constexpr std::size_t kFirstBuffer = 4 << 10;
@@ -104,7 +104,7 @@ Result<TlsContext> MakeServerContext(const ServerTls& given) {
   TlsContext tls(owner, &owner->context);
   SSL_CTX* native = tls->native_handle();
   SSL_CTX_set_min_proto_version(native, TLS1_2_VERSION);
-  // A session that a client resumes belongs to this server alone.
+  // OpenSSL resumes sessions with client certificates only if a session ID context is set.
   static constexpr unsigned char kSessions[] = "swarm";
   SSL_CTX_set_session_id_context(native, kSessions, sizeof kSessions - 1);
   error_code error;
@@ -166,7 +166,8 @@ class AsioTimer final : public Timer {
  public:
   AsioTimer(asio::io_context& io, Duration delay, Function<void()> fn)
       : timer_(io, delay), fn_(std::make_shared<Function<void()>>(std::move(fn))) {
-    // A timer that has expired already cannot be cancelled any more.
+    // Asio cannot cancel a timer that has already expired, so the handler checks that this object
+    // still exists.
     timer_.async_wait([weak = std::weak_ptr(fn_)](error_code) {
       if (const auto due = weak.lock()) (*due)();
     });
@@ -225,7 +226,7 @@ class SocketStream final : public AcceptedStream,
       error_code ignored;
       socket_.set_option(tcp::no_delay(true), ignored);
       socket_.set_option(asio::socket_base::keep_alive(true), ignored);
-      target.tls ? Secure(target, std::move(done)) : done(status);
+      target.tls ? StartClientTls(target, std::move(done)) : done(status);
     };
     // Skip the resolver for an IP address, because Asio resolves one name at a time.
     error_code is_name;
@@ -325,7 +326,7 @@ class SocketStream final : public AcceptedStream,
     });
   }
 
-  void Secure(const DialTarget& target, Done done) {
+  void StartClientTls(const DialTarget& target, Done done) {
     auto context = MakeClientContext(*target.tls);
     if (!context.ok()) return done(context.status());
     UseTls(*std::move(context));
@@ -365,7 +366,7 @@ class SocketStream final : public AcceptedStream,
   TlsContext context_;
   std::optional<asio::ssl::stream<Socket&>> tls_;
   std::optional<tcp::resolver> resolver_;
-  std::optional<AsioTimer> linger_;  // set by Finish
+  std::optional<AsioTimer> linger_;  // set by Linger
   std::string buffer_;
   std::string sending_;
   bool filled_ = true;  // the last read has used the whole buffer
@@ -475,7 +476,7 @@ class AsioSockets final : public Sockets {
       if (closed_ || (error && !at->acceptor.is_open())) return;
       if (error) {
         // The error is temporary, such as too many open files.
-        at->pause = After(kAcceptAgain, [this, at] { Accept(at); });
+        at->pause = After(kAcceptRetryDelay, [this, at] { Accept(at); });
         return at->listener.failed(error.message());
       }
       const bool local = at->peer.protocol().family() == AF_UNIX;
