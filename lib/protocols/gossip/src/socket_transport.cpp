@@ -183,7 +183,7 @@ void Sockets::Receive() {
 void Sockets::Send(const Endpoint& to, std::string packet) {
   error_code error;
   const auto address = asio::ip::make_address(to.address, error);
-  // A full send buffer is treated like a lost packet.
+  // A failed send is treated like a lost packet.
   if (!error) packets_.send_to(asio::buffer(packet), {address, to.port}, 0, error);
 }
 
