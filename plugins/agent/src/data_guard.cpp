@@ -40,7 +40,7 @@ std::string SlotKeyOf(const NodeVolume& volume) {
 
 }  // namespace
 
-void DataGuard::Add(const pb::Task& task, Circumstances circumstances) {
+void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   if (stores_.empty()) return;
   const pb::ContainerSpec& container = task.spec().container();
   const pb::Annotations& service = task.service_annotations();
@@ -264,9 +264,9 @@ void DataGuard::SetWriting(const std::string& task_id, bool writes) {
   }
 }
 
-void DataGuard::SetRunning(const std::string& task_id) {
+void DataGuard::SetState(const std::string& task_id, pb::TaskState state) {
   const auto found = tasks_.find(task_id);
-  if (found == tasks_.end()) return;
+  if (state != pb::RUNNING || found == tasks_.end()) return;
   SteadyTime& until = found->second.creates_until;
   until = std::min<SteadyTime>(until, clock_.SteadyNow() + kCreationWhileRunning);
   // The task's start may have created the folder.
@@ -297,12 +297,13 @@ void DataGuard::SetStopping(const std::string& task_id, pb::TaskState desired) {
     found->second.desired = desired;
 }
 
-void DataGuard::End(const std::string& task_id) {
-  if (!tasks_.contains(task_id)) return;
+std::vector<std::string> DataGuard::End(const std::string& task_id) {
+  if (!tasks_.contains(task_id)) return {};
   SetWriting(task_id, false);
   tasks_.erase(task_id);
   gathered_.erase(task_id);
   if (!gathered_.empty()) AskAfter(Duration::zero());
+  return {};
 }
 
 void DataGuard::AskAfter(Duration delay) {

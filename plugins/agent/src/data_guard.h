@@ -11,12 +11,13 @@
 #include <utility>
 #include <vector>
 
+#include "start_step.h"
 #include "volume_stores.h"
 #include "volumes/writers.h"
 
 namespace swarm::agent {
 
-class DataGuard : public std::enable_shared_from_this<DataGuard> {
+class DataGuard final : public StartStep, public std::enable_shared_from_this<DataGuard> {
  public:
   // `resume` is called for a task that should call Check again at once.
   DataGuard(Loop& loop, std::weak_ptr<Loop> weak_loop, const Clock& clock, VolumeStores stores,
@@ -27,26 +28,18 @@ class DataGuard : public std::enable_shared_from_this<DataGuard> {
         stores_(std::move(stores)),
         resume_(std::move(resume)) {}
 
-  struct Circumstances {
-    bool keeps_data = false;  // if false, only the label `exclusive` makes a writer wait
-    bool may_run = false;
-    bool restarted = false;  // the task has run here before, so its volumes have existed
-  };
-  // Adds a task that has not ended. Its templates must already be expanded.
-  void Add(const pb::Task& task, Circumstances circumstances);
-  // Returns an error that says what the task waits for. The message is empty if the wait is short.
-  Status Check(const std::string& task_id, bool starts);
-  void SetRunning(const std::string& task_id);
-  // `desired` is SHUTDOWN, or REMOVE if the task's slot or service is gone.
-  void SetStopping(const std::string& task_id, pb::TaskState desired);
-  void End(const std::string& task_id);
+  void Add(const pb::Task& task, const Circumstances& circumstances) override;
+  Status Check(const std::string& task_id, bool starts) override;
+  void SetState(const std::string& task_id, pb::TaskState state) override;
+  void SetStopping(const std::string& task_id, pb::TaskState desired) override;
+  std::vector<std::string> End(const std::string& task_id) override;
 
  private:
   struct User {
     std::string name;  // "shop_db.1"
     std::string service_id;
     volumes::Writer writer;
-    bool keeps_data = false;
+    bool keeps_data = false;  // if false, only the label `exclusive` makes a writer wait
     bool writes_folder = false;
     bool writes = false;                          // the task may be running
     std::map<std::string, std::string> expected;  // by the names of volumes and folders

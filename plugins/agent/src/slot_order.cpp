@@ -13,24 +13,24 @@ std::string SlotNameOf(const pb::Task& task) {
 
 bool SlotOrder::IsTaken(const pb::Task& task) const { return slots_.contains(SlotNameOf(task)); }
 
-void SlotOrder::Add(const pb::Task& task, bool started) {
+void SlotOrder::Add(const pb::Task& task, const Circumstances& circumstances) {
   const std::string& service = task.service_annotations().name();
   if (service.empty() || slot_of_.contains(task.id())) return;
   auto& slot = *slots_.try_emplace(SlotNameOf(task)).first;
-  slot.second.push_back(
-      {task.id(), task.service_id(), started, task.desired_state() < pb::SHUTDOWN});
+  const bool wanted = task.desired_state() < pb::SHUTDOWN && !circumstances.stray;
+  slot.second.push_back({task.id(), task.service_id(), circumstances.may_run, wanted});
   slot_of_[task.id()] = &slot;
 }
 
-void SlotOrder::SetUnwanted(const std::string& task_id) {
+void SlotOrder::SetStopping(const std::string& task_id, pb::TaskState /*desired*/) {
   const auto slot = slot_of_.find(task_id);
   if (slot == slot_of_.end()) return;
   std::ranges::find(slot->second->second, task_id, &Member::task_id)->wanted = false;
 }
 
-Status SlotOrder::Start(const std::string& task_id) {
+Status SlotOrder::Check(const std::string& task_id, bool starts) {
   const auto slot = slot_of_.find(task_id);
-  if (slot == slot_of_.end()) return Status::Ok();
+  if (!starts || slot == slot_of_.end()) return Status::Ok();
   std::vector<Member>& members = slot->second->second;
   Member& own = *std::ranges::find(members, task_id, &Member::task_id);
   const auto earlier = std::ranges::find_if(members, [&own](const Member& other) {

@@ -7,21 +7,18 @@
 #include <unordered_map>
 #include <vector>
 
-#include "swarm/executor.h"
+#include "start_step.h"
 
 namespace swarm::agent {
 
-class SlotOrder {
+class SlotOrder final : public StartStep {
  public:
-  // Adds a task that has not ended. `started` means that it may already be running.
-  void Add(const pb::Task& task, bool started);
-  // Marks the task as due to stop. Before this call, its successor may run beside it, as with the
-  // update order start-first.
-  void SetUnwanted(const std::string& task_id);
-  // Marks the task as started, or returns an error that names the task which it must wait for.
-  Status Start(const std::string& task_id);
-  // Marks the task as ended. Returns the tasks that may have been waiting for it.
-  std::vector<std::string> End(const std::string& task_id);
+  void Add(const pb::Task& task, const Circumstances& circumstances) override;
+  Status Check(const std::string& task_id, bool starts) override;
+  // Before this call, the task's successor may run beside it, as with the update order start-first.
+  void SetStopping(const std::string& task_id, pb::TaskState desired) override;
+  std::vector<std::string> End(const std::string& task_id) override;
+
   // Returns whether the task's slot has a task that has not ended.
   bool IsTaken(const pb::Task& task) const;
 

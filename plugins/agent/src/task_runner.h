@@ -27,8 +27,8 @@ class TaskRunner : public std::enable_shared_from_this<TaskRunner> {
     Logger log;
     Duration retry_initial;
     Duration retry_maximum;
-    // Whether what the task needs besides its executor is there; an error says what is missing, and
-    // Continue follows. Asked before kPrepare and kStart.
+    // Asks the task's start steps (start_step.h) before kPrepare and kStart. An error says what the
+    // task waits for, and Continue follows.
     Function<Status(Operation)> ready;
     // Null: the task is on no network of the node.
     std::shared_ptr<TaskConnection> connection;

@@ -18,12 +18,12 @@ VolumeSharing::VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeSt
   std::erase_if(stores_, [](const NamedStore& one) { return !one.store->IsOnThisMachine(); });
 }
 
-void VolumeSharing::Add(const pb::Task& task, const std::string& executor, bool strict) {
-  const auto own = std::ranges::find(stores_, executor, &NamedStore::executor);
+void VolumeSharing::Add(const pb::Task& task, const Circumstances& circumstances) {
+  const auto own = std::ranges::find(stores_, circumstances.executor, &NamedStore::executor);
   if (own == stores_.end()) return;
   TaskVolumes seeker;
   seeker.store = static_cast<std::size_t>(own - stores_.begin());
-  seeker.strict = strict;
+  seeker.strict = circumstances.keeps_data;
   if (volumes::HasSlotVolumes(task)) seeker.slot = SlotVolumesKey(task.service_id(), task.slot());
   for (const pb::Mount& written : task.spec().container().mounts()) {
     const pb::Mount mount = volumes::WithSlotSource(task, written);
@@ -39,7 +39,7 @@ void VolumeSharing::Add(const pb::Task& task, const std::string& executor, bool 
   if (!seeker.slot.empty() || !seeker.volumes.empty()) tasks_.emplace(task.id(), std::move(seeker));
 }
 
-Status VolumeSharing::Locate(const std::string& task_id) {
+Status VolumeSharing::Check(const std::string& task_id, bool /*starts*/) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   const Result<bool> uses = UsesNodeVolumes(stores_[found->second.store]);
@@ -192,14 +192,15 @@ void VolumeSharing::Apply(pb::Task* task) const {
   }
 }
 
-void VolumeSharing::End(const std::string& task_id) {
+std::vector<std::string> VolumeSharing::End(const std::string& task_id) {
   const auto task = tasks_.extract(task_id);
-  if (task.empty()) return;
+  if (task.empty()) return {};
   gathered_.erase(task_id);
   for (const Wanted& wanted : task.mapped().volumes) {
     const auto creator = creators_.find(wanted.name);
     if (creator != creators_.end() && creator->second == task_id) creators_.erase(creator);
   }
+  return {};
 }
 
 }  // namespace swarm::agent

@@ -11,25 +11,23 @@
 #include <unordered_map>
 #include <vector>
 
+#include "start_step.h"
 #include "volume_stores.h"
 
 namespace swarm::agent {
 
-class VolumeSharing : public std::enable_shared_from_this<VolumeSharing> {
+class VolumeSharing final : public StartStep, public std::enable_shared_from_this<VolumeSharing> {
  public:
-  // `resume` is called for a task that should call Locate again. `changed` says whether Apply now
+  // `resume` is called for a task that should call Check again. `changed` says whether Apply now
   // modifies the task.
   VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeStores stores,
                 Function<void(const std::string& task_id, bool changed)> resume);
 
-  // Adds a task that has not ended and whose templates are expanded. If another executor may have
-  // its data but cannot share it, a `strict` task waits, and any other task gets a new volume.
-  void Add(const pb::Task& task, const std::string& executor, bool strict);
-  // Returns an error that says what the task waits for. The message is empty until the executors
-  // have first answered.
-  Status Locate(const std::string& task_id);
+  void Add(const pb::Task& task, const Circumstances& circumstances) override;
+  Status Check(const std::string& task_id, bool starts) override;
+  std::vector<std::string> End(const std::string& task_id) override;
+
   void Apply(pb::Task* task) const;
-  void End(const std::string& task_id);
 
  private:
   struct Wanted {
@@ -40,6 +38,8 @@ class VolumeSharing : public std::enable_shared_from_this<VolumeSharing> {
   };
   struct TaskVolumes {
     std::size_t store = 0;
+    // If another executor may have the task's data but cannot share it, a strict task waits, and
+    // any other task gets a new volume.
     bool strict = false;
     std::string slot;  // a SlotVolumesKey, or ""
     std::vector<Wanted> volumes;

@@ -21,7 +21,7 @@ std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot) {
   return service_id + " " + std::to_string(slot);
 }
 
-void VolumeUsers::Add(const pb::Task& task) {
+void VolumeUsers::Add(const pb::Task& task, const Circumstances& circumstances) {
   User user;
   if (volumes::HasSlotVolumes(task))
     user.keys.push_back(SlotVolumesKey(task.service_id(), task.slot()));
@@ -39,9 +39,10 @@ void VolumeUsers::Add(const pb::Task& task) {
     }
   }
   if (!user.keys.empty()) tasks_.emplace(task.id(), std::move(user));
+  if (circumstances.prepared) (void)Check(task.id(), false);
 }
 
-Status VolumeUsers::Acquire(const std::string& task_id) {
+Status VolumeUsers::Check(const std::string& task_id, bool /*starts*/) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   for (const std::string& key : found->second.keys) {
@@ -55,11 +56,12 @@ Status VolumeUsers::Acquire(const std::string& task_id) {
   return Status::Ok();
 }
 
-void VolumeUsers::End(const std::string& task_id) {
+std::vector<std::string> VolumeUsers::End(const std::string& task_id) {
   const auto task = tasks_.extract(task_id);
-  if (task.empty()) return;
+  if (task.empty()) return {};
   waiting_.erase(task_id);
   for (const std::string& key : task.mapped().keys) uses_.erase({key, task_id});
+  return {};
 }
 
 std::string VolumeUsers::UserOf(const NodeVolume& volume) const {

@@ -10,6 +10,7 @@
 #include <utility>
 #include <vector>
 
+#include "start_step.h"
 #include "volume_stores.h"
 
 namespace swarm::agent {
@@ -17,17 +18,15 @@ namespace swarm::agent {
 // Returns one key for all volumes of a slot, since only the executor knows the image's volumes.
 std::string SlotVolumesKey(const std::string& service_id, std::uint64_t slot);
 
-class VolumeUsers {
+class VolumeUsers final : public StartStep {
  public:
-  // `resume` is called for a task that should call Acquire again.
+  // `resume` is called for a task that should call Check again.
   explicit VolumeUsers(Function<void(const std::string& task_id)> resume)
       : resume_(std::move(resume)) {}
 
-  // Adds a task that has not ended. Its templates must already be expanded.
-  void Add(const pb::Task& task);
-  // Returns an error that says what the task waits for, if one of its volumes is locked.
-  Status Acquire(const std::string& task_id);
-  void End(const std::string& task_id);
+  void Add(const pb::Task& task, const Circumstances& circumstances) override;
+  Status Check(const std::string& task_id, bool starts) override;
+  std::vector<std::string> End(const std::string& task_id) override;
 
   // Returns the id of a task that uses the volume, or "".
   std::string UserOf(const NodeVolume& volume) const;

@@ -4,6 +4,7 @@
 #include <utility>
 
 #include "csi/messages.h"
+#include "swarm/task.h"
 
 namespace swarm::agent {
 namespace {
@@ -56,9 +57,15 @@ void Volumes::Withdraw(const std::string& id, Entry* entry) {
   Wake(id);
 }
 
-Status Volumes::Take(const std::string& task_id, const std::vector<std::string>& volume_ids) {
+void Volumes::Add(const pb::Task& task, const Circumstances& circumstances) {
+  for (const auto& attached : task.volumes()) volumes_of_[task.id()].push_back(attached.id());
+  if (circumstances.may_run && !task.volumes().empty()) Keep(task.id());
+}
+
+Status Volumes::Check(const std::string& task_id, bool /*starts*/) {
+  if (!volumes_of_.contains(task_id)) return Status::Ok();
   Status missing;
-  for (const std::string& id : volume_ids) {
+  for (const std::string& id : volumes_of_.at(task_id)) {
     Entry& entry = entries_[id];
     if (entry.here && entry.wanted) continue;
     entry.awaiting.insert(task_id);
@@ -66,15 +73,21 @@ Status Volumes::Take(const std::string& task_id, const std::vector<std::string>&
     missing = {Code::kUnavailable, "waiting for cluster volume " + id +
                                        (entry.failure.empty() ? "" : ": " + entry.failure)};
   }
-  if (missing.ok()) Keep(task_id, volume_ids);
+  if (missing.ok()) Keep(task_id);
   return missing;
 }
 
-void Volumes::Keep(const std::string& task_id, const std::vector<std::string>& volume_ids) {
-  for (const std::string& id : volume_ids) entries_[id].users.insert(task_id);
+void Volumes::Keep(const std::string& task_id) {
+  for (const std::string& id : volumes_of_.at(task_id)) entries_[id].users.insert(task_id);
 }
 
-void Volumes::Release(const std::string& task_id) {
+// The unmount need not wait until the task's last status is stored.
+void Volumes::SetState(const std::string& task_id, pb::TaskState state) {
+  if (IsTerminal(state)) End(task_id);
+}
+
+std::vector<std::string> Volumes::End(const std::string& task_id) {
+  if (volumes_of_.erase(task_id) == 0) return {};
   std::vector<std::string> released;
   for (auto& [id, entry] : entries_) {
     entry.awaiting.erase(task_id);
@@ -86,6 +99,7 @@ void Volumes::Release(const std::string& task_id) {
     if (entry.known && !entry.wanted && entry.users.empty()) Wake(id);
     ForgetIfUnused(id);
   }
+  return {};
 }
 
 void Volumes::ForgetIfUnused(const std::string& id) {
@@ -100,7 +114,7 @@ void Volumes::Work(const std::string& id, csi::Retrier::Done done) {
   if (found == entries_.end() || !found->second.known) return done({});
   Entry& entry = found->second;
   if (entry.wanted) return entry.here ? done({}) : Mount(id, &entry, std::move(done));
-  if (!entry.users.empty()) return done({});  // Release wakes the volume again
+  if (!entry.users.empty()) return done({});  // End wakes the volume again
   Unmount(id, &entry, std::move(done));
 }
 
@@ -147,7 +161,7 @@ void Volumes::OnMounted(const std::string& id, const Status& status) {
 }
 
 void Volumes::Tell(Entry* entry) {
-  // Tasks that still have to wait call Take again.
+  // Tasks that still have to wait call Check again.
   for (const std::string& task_id : std::exchange(entry->awaiting, {})) parts_.changed(task_id);
 }
 

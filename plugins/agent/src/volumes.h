@@ -13,12 +13,13 @@
 #include "csi/retrier.h"
 #include "csi_plugins.h"
 #include "dependencies.h"
+#include "start_step.h"
 #include "swarm/log.h"
 #include "volume_mounts.h"
 
 namespace swarm::agent {
 
-class Volumes {
+class Volumes final : public StartStep {
  public:
   struct Parts {
     Loop& loop;
@@ -44,12 +45,10 @@ class Volumes {
     return parts_.mounts->PathOf(volume_id);
   }
 
-  // Returns OK if the volumes are mounted; they then stay until Release. Otherwise the error says
-  // what is missing, and `changed` is called later.
-  Status Take(const std::string& task_id, const std::vector<std::string>& volume_ids);
-  // Keeps the volumes for a task that has already run and may still be running.
-  void Keep(const std::string& task_id, const std::vector<std::string>& volume_ids);
-  void Release(const std::string& task_id);
+  void Add(const pb::Task& task, const Circumstances& circumstances) override;
+  Status Check(const std::string& task_id, bool starts) override;
+  void SetState(const std::string& task_id, pb::TaskState state) override;
+  std::vector<std::string> End(const std::string& task_id) override;
 
   // Withdraws all volumes. `done` runs once none is mounted.
   void Leave(Function<void()> done);
@@ -72,6 +71,8 @@ class Volumes {
   void Wake(const std::string& id) {
     if (retrier_) retrier_->Wake(id, entries_.at(id).assignment.driver().name());
   }
+  // The volumes of the task stay mounted until End.
+  void Keep(const std::string& task_id);
   void Work(const std::string& id, csi::Retrier::Done done);
   void Mount(const std::string& id, Entry* entry, csi::Retrier::Done done);
   void Unmount(const std::string& id, Entry* entry, csi::Retrier::Done done);
@@ -84,6 +85,7 @@ class Volumes {
 
   Parts parts_;
   std::map<std::string, Entry> entries_;
+  std::map<std::string, std::vector<std::string>> volumes_of_;  // by task id
   std::vector<Function<void()>> left_;
   std::unique_ptr<csi::Retrier> retrier_;  // null after Close
 };

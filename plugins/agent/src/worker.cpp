@@ -2,6 +2,7 @@
 
 #include <algorithm>
 #include <cstdlib>
+#include <iterator>
 #include <unordered_set>
 #include <utility>
 
@@ -38,12 +39,6 @@ std::string AsReported(pb::TaskStatus status) {
   status.clear_applied_by();
   status.clear_applied_at();
   return status.SerializeAsString();
-}
-
-std::vector<std::string> VolumesOf(const pb::Task& task) {
-  std::vector<std::string> out;
-  for (const auto& attached : task.volumes()) out.push_back(attached.id());
-  return out;
 }
 
 // The mounts of cluster volumes, by their places in the list, and the volumes chosen for them.
@@ -230,8 +225,7 @@ void Worker::Assign(const pb::Task& task) {
   if (!same) Store(task.id(), entry);
   Show(task.id(), entry);
   if (task.desired_state() >= pb::SHUTDOWN) {
-    slots_.SetUnwanted(task.id());
-    guard_->SetStopping(task.id(), task.desired_state());
+    for (StartStep* step : steps_) step->SetStopping(task.id(), task.desired_state());
   }
   if (entry.runner) return UpdateRunner(entry, task);
   Resolve(task.id(), &entry, task);
@@ -300,8 +294,7 @@ void Worker::Resolve(const std::string& id, Entry* entry, pb::Task task) {
     }
     return;
   }
-  entry->volumes = VolumesOf(task);
-  if (!IsTerminal(status.state())) Enlist(*entry, task);
+  if (!IsTerminal(status.state())) AddToSteps(*entry, task);
   TaskRunner::Parts parts{parts_.loop,
                           parts_.weak_loop,
                           parts_.clock,
@@ -329,23 +322,21 @@ void Worker::Begin(const std::string& id) {
   parts_.touched(id);
 }
 
-void Worker::Enlist(const Entry& entry, const pb::Task& task) {
+void Worker::AddToSteps(const Entry& entry, const pb::Task& task) {
   const bool stray = !HasExecutor(parts_.executors, entry.executor);
-  const bool may_run = stray || MayRun(entry.status.state());
-  slots_.Add(task, may_run);
-  if (stray) slots_.SetUnwanted(task.id());
-  parts_.volume_users->Add(task);
-  sharing_->Add(task, entry.executor, keeps_data_);
-  guard_->Add(task, {keeps_data_, may_run, entry.restart_count() > 0});
-  if (entry.status.state() >= pb::READY) (void)parts_.volume_users->Acquire(task.id());
-  if (may_run && !entry.volumes.empty()) parts_.volumes->Keep(task.id(), entry.volumes);
+  const StartStep::Circumstances circumstances{.executor = entry.executor,
+                                               .stray = stray,
+                                               .keeps_data = keeps_data_,
+                                               .prepared = entry.status.state() >= pb::READY,
+                                               .may_run = stray || MayRun(entry.status.state()),
+                                               .restarted = entry.restart_count() > 0};
+  for (StartStep* step : steps_) step->Add(task, circumstances);
 }
 
-void Worker::Release(const std::string& id) {
-  parts_.volume_users->End(id);
-  sharing_->End(id);
-  guard_->End(id);
-  for (const std::string& next : slots_.End(id)) Continue(next);
+void Worker::EndInSteps(const std::string& id) {
+  std::vector<std::string> waiting;
+  for (StartStep* step : steps_) std::ranges::move(step->End(id), std::back_inserter(waiting));
+  for (const std::string& next : waiting) Continue(next);
 }
 
 void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Task& task) {
@@ -399,17 +390,14 @@ Status Worker::CheckReady(const std::string& id, Operation operation) {
   if (entry.lacks_login && entry.restart_count() == 0) {
     return {Code::kUnavailable, "waiting for a manager to send the registry login again"};
   }
-  if (operation == Operation::kStart) SWARM_RETURN_IF_ERROR(CheckRestartIsStored(id, entry));
-  if (operation == Operation::kStart &&
-      dynamic_cast<task_io::Attachable*>(entry.runner->controller()) == nullptr &&
+  const bool starts = operation == Operation::kStart;
+  if (starts) SWARM_RETURN_IF_ERROR(CheckRestartIsStored(id, entry));
+  if (starts && dynamic_cast<task_io::Attachable*>(entry.runner->controller()) == nullptr &&
       constraint::IsOneOff(entry.Parse())) {
     return {Code::kUnimplemented, "the executor " + entry.executor + " cannot attach a client"};
   }
-  SWARM_RETURN_IF_ERROR(parts_.volume_users->Acquire(id));
-  SWARM_RETURN_IF_ERROR(sharing_->Locate(id));
-  if (!entry.volumes.empty()) SWARM_RETURN_IF_ERROR(parts_.volumes->Take(id, entry.volumes));
-  if (operation == Operation::kStart) SWARM_RETURN_IF_ERROR(slots_.Start(id));
-  return guard_->Check(id, operation == Operation::kStart);
+  for (StartStep* step : steps_) SWARM_RETURN_IF_ERROR(step->Check(id, starts));
+  return Status::Ok();
 }
 
 void Worker::Continue(const std::string& id) {
@@ -446,15 +434,14 @@ void Worker::SetStatus(const std::string& id, const pb::TaskStatus& status) {
   entry.status = status;
   entry.changed = parts_.clock.SteadyNow();
   entry.MentionRestarts();
-  if (status.state() == pb::RUNNING) guard_->SetRunning(id);
   if (IsTerminal(status.state()) && parts_.observer) parts_.observer->OnTaskEnded(id);
-  if (IsTerminal(status.state()) && !entry.volumes.empty()) parts_.volumes->Release(id);
+  for (StartStep* step : steps_) step->SetState(id, status.state());
   parts_.writer->Append({TaskRecord::Kind::kStatus, id, entry.status.SerializeAsString()});
   Show(id, entry);
   parts_.report(id, entry.status);
   parts_.touched(id);
   if (!IsTerminal(status.state())) return;
-  Release(id);
+  EndInSteps(id);
   PlanRestart(id);
 }
 
@@ -559,8 +546,7 @@ void Worker::Remove(const std::string& id) {
   auto entry = tasks_.extract(id);
   if (entry.empty()) return;
   CountTasks();
-  slots_.SetUnwanted(id);
-  guard_->SetStopping(id, pb::REMOVE);
+  for (StartStep* step : steps_) step->SetStopping(id, pb::REMOVE);
   parts_.forget(id);
   if (parts_.own_tasks) parts_.own_tasks->Remove(id);
   if (parts_.observer) parts_.observer->OnTaskEnded(id);
@@ -585,8 +571,7 @@ void Worker::EndRunner(const std::string& id, std::shared_ptr<TaskRunner> runner
 void Worker::OnEnded(const std::string& id, bool remove) {
   if (remove) {
     parts_.writer->Append({TaskRecord::Kind::kForgotten, id, ""});
-    parts_.volumes->Release(id);
-    Release(id);
+    EndInSteps(id);
   }
   // The runner is still on the stack.
   auto runner = ending_.extract(id);

@@ -2,6 +2,7 @@
 // Threading: [loop].
 #pragma once
 
+#include <array>
 #include <map>
 #include <memory>
 #include <optional>
@@ -20,6 +21,7 @@
 #include "own_tasks_unit.h"
 #include "restart_rules.h"
 #include "slot_order.h"
+#include "start_step.h"
 #include "stray_tasks.h"
 #include "swarm/bind.h"
 #include "swarm/executor.h"
@@ -120,7 +122,6 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
     std::string executor;                     // its name, or kLostExecutor
     pb::TaskStatus status;
     std::shared_ptr<TaskRunner> runner;  // null: no controller could be made
-    std::vector<std::string> volumes;    // ids
     std::string container_id;            // of an attachment
     bool lacks_login = false;            // it is from the task log, which keeps no logins
     bool slot_volumes = false;           // see volumes::kSlotVolumesLabel
@@ -171,11 +172,10 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   Status Localize(const Entry& entry, pb::Task* task) const;
   // Null if the task is on none of the node's networks.
   std::shared_ptr<TaskConnection> ConnectionOf(const pb::Task& task) const;
-  // What the task's runner asks before it prepares or starts the task.
+  // The task's runner calls this before it prepares or starts the task.
   Status CheckReady(const std::string& id, Operation operation);
-  // The task has a controller and has not ended. It holds its slot and its volumes until Release.
-  void Enlist(const Entry& entry, const pb::Task& task);
-  void Release(const std::string& id);
+  void AddToSteps(const Entry& entry, const pb::Task& task);
+  void EndInSteps(const std::string& id);
   void Store(const std::string& id, const Entry& entry);
   Status Expand(pb::Task* task) const;
   void SetStatus(const std::string& id, const pb::TaskStatus& status);
@@ -197,6 +197,14 @@ class Worker final : public LogTasks, public std::enable_shared_from_this<Worker
   SlotOrder slots_;
   const std::shared_ptr<VolumeSharing> sharing_;
   const std::shared_ptr<DataGuard> guard_;
+  // A task passes these steps in this order before it is prepared, and again before it starts.
+  const std::array<StartStep*, 5> steps_ = {
+      parts_.volume_users.get(),  // no operation, such as an import, has locked its local volumes
+      sharing_.get(),             // it is known which executor has each of its local volumes
+      parts_.volumes.get(),       // its cluster volumes are mounted
+      &slots_,                    // the earlier tasks of its slot have ended
+      guard_.get(),               // its data is present, and has no conflicting writer
+  };
   std::unique_ptr<StrayTasks> strays_;  // only during Restore
   bool keeps_data_ = false;
   bool refusing_ = false;
