@@ -87,16 +87,14 @@ void Volumes::SetState(const std::string& task_id, pb::TaskState state) {
 }
 
 std::vector<std::string> Volumes::End(const std::string& task_id) {
-  if (volumes_of_.erase(task_id) == 0) return {};
-  std::vector<std::string> released;
-  for (auto& [id, entry] : entries_) {
+  const auto task = volumes_of_.extract(task_id);
+  if (task.empty()) return {};
+  for (const std::string& id : task.mapped()) {
+    Entry& entry = entries_[id];
     entry.awaiting.erase(task_id);
-    if (entry.users.erase(task_id) > 0) released.push_back(id);
-  }
-  for (const std::string& id : released) {
-    const Entry& entry = entries_.at(id);
+    const bool was_last_user = entry.users.erase(task_id) > 0 && entry.users.empty();
     // A manager that has withdrawn the volume has been waiting for its last user to end.
-    if (entry.known && !entry.wanted && entry.users.empty()) Wake(id);
+    if (was_last_user && entry.known && !entry.wanted) Wake(id);
     ForgetIfUnused(id);
   }
   return {};

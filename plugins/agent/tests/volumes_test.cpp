@@ -154,6 +154,18 @@ TEST_F(AgentVolumesTest, TheMachinesShutdownWaitsUntilAVolumeIsGivenBack) {
   EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1"));
 }
 
+TEST_F(AgentVolumesTest, TheMachinesShutdownIgnoresAVolumeThatNeverArrived) {
+  rig_.Start();
+  rig_.Assign({MakeUser("stopped"), MakeUser("removed")});
+  rig_.Assign({MakeUser("stopped", pb::SHUTDOWN)});
+  const auto over = std::make_shared<bool>(false);
+  rig_.unit->StopTasks([](Duration) {}, [over] { *over = true; });
+  rig_.sim.Settle();
+  rig_.Assign({});
+  rig_.sim.RunFor(1s);
+  EXPECT_TRUE(*over);
+}
+
 TEST_F(AgentVolumesTest, AFailureIsShownAndTriedAgain) {
   storage_.refuse = [](const std::string&, const std::string& method) {
     return method == "NodeStageVolume" ? Status(Code::kInternal, "no such disk") : Status();
