@@ -285,7 +285,7 @@ function(swarm_with_debians_kernel suite filter)
   if(NOT SWARM_TESTS)
     return()
   endif()
-  swarm_add_variant(${suite} ${suite}_debians_kernel tools/virtual-machine "${filter}")
+  swarm_add_variant(${suite} ${suite}_debians_kernel tools/support/virtual-machine "${filter}")
   set_tests_properties(${suite}_debians_kernel PROPERTIES
     LABELS emulated TIMEOUT 900 RUN_SERIAL ON SKIP_RETURN_CODE 77)
   set_property(TEST ${suite} APPEND PROPERTY ENVIRONMENT GTEST_FILTER=-${filter})

@@ -50,8 +50,8 @@ function(swarm_make_units)
     endif()
   endforeach()
 
-  set(tool ${CMAKE_SOURCE_DIR}/tools/plan-units)
-  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tool} ${CMAKE_SOURCE_DIR}/tools/units.py)
+  set(tool ${CMAKE_SOURCE_DIR}/tools/support/plan-units)
+  set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS ${tool} ${CMAKE_SOURCE_DIR}/tools/support/units.py)
   file(WRITE ${CMAKE_BINARY_DIR}/groups.txt "${groups}")
   execute_process(COMMAND ${Python3_EXECUTABLE} -B ${tool} ${SWARM_UNIT_LINES} COMMAND_ERROR_IS_FATAL ANY
     INPUT_FILE ${CMAKE_BINARY_DIR}/groups.txt OUTPUT_FILE ${CMAKE_BINARY_DIR}/units.txt)

@@ -1,1 +1,1 @@
-swarm_add_folders(* simulation/*)
+swarm_add_folders(* compatibility/* repository/* simulation/*)

@@ -1,5 +1,5 @@
-// Holds SwarmKit's protocol against wire.golden. Unlike in our own files, which tests/frozen
-// compares, an addition is a fault here too.
+// Holds SwarmKit's protocol against wire.golden. Unlike in our own files, which
+// tests/compatibility/frozen compares, an addition is a fault here too.
 #include <google/protobuf/descriptor.h>
 #include <gtest/gtest.h>
 

@@ -2,8 +2,8 @@
 # Sourced by benchmarks: three nodes in network namespaces of this machine, with the overlay network `back`.
 # Node N has the address 192.168.79.N, and host 4 is for clients. All is removed when the shell ends.
 # Set before: `build`, the absolute path of a build, and `make`, which is swarmd or docker.
-requests=$build/bin/requests_bench
-[ -x "$requests" ] || { echo "$requests is missing: cmake --build $build --target requests_bench" >&2; exit 1; }
+requests=$build/bin/requests-bench
+[ -x "$requests" ] || { echo "$requests is missing: cmake --build $build --target requests-bench" >&2; exit 1; }
 folder=$(mktemp -d --tmpdir swarm-networks-XXXXXX)
 name=swnet$BASHPID
 on() { nsenter --net="/run/netns/$name-$1" "${@:2}"; }

@@ -18,7 +18,7 @@ function(swarm_add_emulated_namespace_test name script)
   if(NOT SWARM_TESTS)
     return()
   endif()
-  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tools/virtual-machine
+  add_test(NAME ${name} COMMAND ${PROJECT_SOURCE_DIR}/tools/support/virtual-machine
     ${CMAKE_CURRENT_SOURCE_DIR}/${script} ${ARGN})
   set_tests_properties(${name} PROPERTIES LABELS emulated TIMEOUT 1800 RUN_SERIAL ON SKIP_RETURN_CODE 77
     ENVIRONMENT "SWARM_BUILD_DIR=${CMAKE_BINARY_DIR};PYTHONPATH=${PROJECT_SOURCE_DIR}/tests/support;PYTHONDONTWRITEBYTECODE=1")

@@ -45,7 +45,7 @@ def prepare(folder, build, *sysroot):
 
 def prepare_image(folder):
     with open(folder + "/shared/app.tar", "wb") as file:
-        subprocess.run([SOURCE + "/tools/busybox-image", "app:latest"], check=True, stdout=file)
+        subprocess.run([SOURCE + "/tools/support/busybox-image", "app:latest"], check=True, stdout=file)
 
 
 def prepare_empty_roots(folder, *more):

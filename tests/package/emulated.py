@@ -15,7 +15,7 @@ from machines import BRIDGE, eventually, run
 PACKAGES = "linux-image-cloud-amd64,tiny-initramfs,systemd-sysv,udev,dbus,ifupdown"
 # The test types into a shell at this port, which only its own bridge reaches.
 SHELL_PORT = 2323
-# tools/virtual-machine explains the settings that make emulation faster.
+# tools/support/virtual-machine explains the settings that make emulation faster.
 EMULATOR = "qemu-system-x86_64 -accel tcg -cpu Westmere -m 2G -nodefaults -display none".split()
 KERNEL_OPTIONS = ("root=/dev/nvme0n1 rootwait rw console=ttyS0 net.ifnames=0 quiet "
                   "no_timer_check mitigations=off norandmaps init_on_alloc=0 cryptomgr.notests")

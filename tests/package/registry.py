@@ -31,7 +31,7 @@ def layer_of(files):
 
 
 def busybox_layer():
-    saved = subprocess.run([SOURCE + "/tools/busybox-image", "busybox:latest"], check=True,
+    saved = subprocess.run([SOURCE + "/tools/support/busybox-image", "busybox:latest"], check=True,
                            stdout=subprocess.PIPE).stdout
     with tarfile.open(fileobj=io.BytesIO(saved)) as archive:
         return gzip.compress(archive.extractfile("layer.tar").read(), 1)

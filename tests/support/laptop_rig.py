@@ -10,7 +10,7 @@ from pathlib import Path
 
 BIN = Path(os.environ["SWARM_BUILD_DIR"]) / "bin"
 SERVER = "192.0.2.1"  # where the managers' host is after move_to_another_host
-UNPACKED = Path(__file__).resolve().parents[2] / "tools/unpacked"
+UNPACKED = Path(__file__).resolve().parents[2] / "tools/fetch/unpacked"
 
 
 def until(condition):

@@ -26,15 +26,16 @@ def check_programs(row: str, contender: str, build: Path) -> None:
         raise NoResult("crun is not installed: run tools/setup --tests")
     needs_engine = (contender in ("docker", "compose") or row == "containers-docker"
                     or (row, contender) == ("containers", "nomad"))
-    tools = [contender] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine
-    for tool, *words in map(str.split, tools + ["unpacked sshd"] * (row == "command-ssh")):
+    tools = [f"fetch/{contender}"] * (contender in ("nomad", "compose")) + ["newer-engine"] * needs_engine
+    for tool, *words in map(str.split, tools + ["fetch/unpacked sshd"] * (row == "command-ssh")):
         where = subprocess.run([ROOT / "tools" / tool, *words, "--where"], capture_output=True, text=True)
         if where.returncode:
             raise NoResult(where.stderr.strip())
 
 
 def measure(options: argparse.Namespace, results: Results) -> None:
-    image = subprocess.run([ROOT / "tools/busybox-image", IMAGE], check=True, stdout=subprocess.PIPE).stdout
+    image = subprocess.run([ROOT / "tools/support/busybox-image", IMAGE], check=True,
+                           stdout=subprocess.PIPE).stdout
     if {"image", "wear"} & set(options.rows):
         make_large_image(image)
     for row, contender in trials(options):

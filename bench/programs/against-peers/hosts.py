@@ -8,7 +8,7 @@ from typing import Callable
 
 from client import CallFailed
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 IMAGE = "sleeper:1"
 COMMAND = ["/bin/sleep", "3600"]
 INTERFACE = "bench"

@@ -24,13 +24,13 @@ def connect_laptop(host: Host, programs: Path) -> None:
     os.environ["XDG_RUNTIME_DIR"] = "/run"
     run("ssh-keygen", "-q", "-t", "ed25519", "-N", "", "-f", key)
     (key.parent / "known_hosts").write_text(f"[127.0.0.1]:{PORT} " + key.with_suffix(".pub").read_text())
-    root = Path(run(ROOT / "tools/unpacked", "sshd", "--where"))
+    root = Path(run(ROOT / "tools/fetch/unpacked", "sshd", "--where"))
     # Newer versions of sshd consist of several programs.
     parts = [f"-o{part.name.replace('-', '')}Path={part}" for part in root.glob("usr/lib/openssh/sshd-*")]
     host.start("sshd", root / "usr/sbin/sshd", "-De", "-f", "/dev/null", "-h", key, "-p", PORT,
                f"-oAuthorizedKeysFile={key}.pub", "-oStrictModes=no", f"-oSetEnv=PATH={programs}:/usr/bin",
                *parts)
-    subprocess.Popen([ROOT / "bench/delay_relay.py", str(ROUND_TRIP_MS), host.address, str(PORT)],
+    subprocess.Popen([ROOT / "bench/support/delay-relay", str(ROUND_TRIP_MS), host.address, str(PORT)],
                      stdin=subprocess.DEVNULL, stdout=subprocess.DEVNULL)
 
     def greets() -> bytes:

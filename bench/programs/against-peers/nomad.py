@@ -1,4 +1,4 @@
-"""Nomad, of tools/nomad. A job with one group stands for a service, and an allocation for a task."""
+"""Nomad, of tools/fetch/nomad. A job with one group stands for a service, and an allocation for a task."""
 import json
 from pathlib import Path
 from typing import Any
@@ -52,7 +52,7 @@ def job(name: str, count: int, task: Json, node: str = "") -> object:
 class Nomad:
     def __init__(self, hosts: Hosts) -> None:
         self.hosts = hosts
-        self.program = Path(run(ROOT / "tools/nomad", "--where"), "nomad")
+        self.program = Path(run(ROOT / "tools/fetch/nomad", "--where"), "nomad")
         self.agents: list[Server] = []
 
     def start_agent(self, host: Host, **sections: object) -> Server:

@@ -8,7 +8,7 @@ from rows import CONTENDERS, ROWS, Sizes
 
 DESCRIPTION = """Measures swarmd, Docker's swarm and Nomad in turn through their HTTP APIs, prints a table,
 and writes JSON and a plot. Each round starts new servers, in namespaces without a route out. It needs root,
-and the peers of tools/newer-engine, tools/compose and tools/nomad."""
+and the peers of tools/newer-engine, tools/fetch/compose and tools/fetch/nomad."""
 
 
 def positive(text: str) -> int:

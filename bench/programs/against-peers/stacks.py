@@ -116,7 +116,7 @@ class Compose(Deployer):
 
     def __init__(self, hosts: Hosts) -> None:
         super().__init__(hosts)
-        self.program = run(ROOT / "tools/compose", "--where") + "/docker-compose"
+        self.program = run(ROOT / "tools/fetch/compose", "--where") + "/docker-compose"
 
     def version(self) -> str:
         # The build of conda-forge does not know its version.

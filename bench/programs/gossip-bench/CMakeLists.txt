@@ -1,3 +1,3 @@
 # What it costs to be a member of the gossip cluster of overlay networks.
-add_executable(gossip_bench main.cpp)
-target_link_libraries(gossip_bench PRIVATE swarm_gossip_fakes swarm_warnings)
+add_executable(gossip-bench main.cpp)
+target_link_libraries(gossip-bench PRIVATE swarm_gossip_fakes swarm_warnings)

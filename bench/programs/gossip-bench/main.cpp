@@ -86,7 +86,7 @@ int main(int argc, char** argv) {
   const int members = argc > 1 ? std::atoi(argv[1]) : 200;
   const int endpoints = argc > 2 ? std::atoi(argv[2]) : 5000;
   if (members < 4 || endpoints < 0) {
-    std::cerr << "usage: gossip_bench [MEMBERS [ENDPOINTS]]\n";
+    std::cerr << "usage: gossip-bench [MEMBERS [ENDPOINTS]]\n";
     return 2;
   }
   SimulatedCluster cluster(1, members);

@@ -11,10 +11,10 @@
 #include <vector>
 
 // Two plugins' libraries are linked, and may have files of the same names.
-#include "../../plugins/agent/src/agent_unit.h"
-#include "../../plugins/agent/src/options.h"
-#include "../../plugins/executor-sim/src/sim_executor.h"
-#include "../support/calls.h"
+#include "../../../plugins/agent/src/agent_unit.h"
+#include "../../../plugins/agent/src/options.h"
+#include "../../../plugins/executor-sim/src/sim_executor.h"
+#include "../../support/calls.h"
 #include "fakes/instance_context.h"
 #include "rpc/network.h"
 #include "runtime/production.h"

@@ -13,7 +13,7 @@
 #include <thread>
 #include <utility>
 
-#include "../support/process_usage.h"
+#include "../../support/process_usage.h"
 #include "base/child_process.h"
 #include "rpc/network.h"
 #include "swarmkit/v1/control.pb.h"

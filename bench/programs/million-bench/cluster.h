@@ -11,7 +11,7 @@
 #include <string>
 #include <vector>
 
-#include "../support/calls.h"
+#include "../../support/calls.h"
 #include "agents.h"
 #include "swarm/network.h"
 

@@ -11,7 +11,7 @@
 #include <thread>
 #include <vector>
 
-#include "../support/calls.h"
+#include "../../support/calls.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::bench {

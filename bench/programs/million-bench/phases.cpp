@@ -9,7 +9,7 @@
 #include <thread>
 #include <utility>
 
-#include "../support/process_usage.h"
+#include "../../support/process_usage.h"
 #include "cluster.h"
 #include "observers.h"
 #include "services.h"

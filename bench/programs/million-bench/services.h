@@ -6,7 +6,7 @@
 #include <string_view>
 #include <vector>
 
-#include "../support/calls.h"
+#include "../../support/calls.h"
 #include "swarmkit/v1/control.pb.h"
 
 namespace swarm::bench {

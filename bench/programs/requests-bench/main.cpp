@@ -1,8 +1,8 @@
 // Sends requests to published ports and virtual IPs while a service is changed. Reports which
 // requests failed, which tasks answered, and which client addresses the tasks saw.
 //
-//   requests_bench serve PORT [NAME]
-//   requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N] [--at-once N]
+//   requests-bench serve PORT [NAME]
+//   requests-bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N] [--at-once N]
 //                       [--lookup]
 #include <unistd.h>
 
@@ -18,8 +18,8 @@
 namespace {
 
 constexpr const char* kUsage =
-    "usage: requests_bench serve PORT [NAME]\n"
-    "       requests_bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n"
+    "usage: requests-bench serve PORT [NAME]\n"
+    "       requests-bench send HOST:PORT... [--rate N] [--seconds N] [--per-connection N]\n"
     "                           [--at-once N] [--lookup]\n";
 
 void PrintCounts(const char* title, const std::map<std::string, std::uint64_t>& counts) {

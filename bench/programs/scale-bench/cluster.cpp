@@ -19,7 +19,7 @@ namespace {
 
 void Must(bool good, const char* what) {
   if (good) return;
-  std::fprintf(stderr, "scale_bench: %s\n", what);
+  std::fprintf(stderr, "scale-bench: %s\n", what);
   std::exit(1);
 }
 

@@ -1,9 +1,9 @@
 // Measures what creating, updating and moving tasks costs the manager, as the numbers of tasks and
 // nodes grow.
 //
-//   scale_bench [--svg FILE]                      up to 100,000 tasks and 10,000 nodes
-//   scale_bench --tasks N --nodes N [--strategy S]   one measurement
-//   scale_bench --tasks N --nodes N --services N     the steps of bench/million-tasks
+//   scale-bench [--svg FILE]                      up to 100,000 tasks and 10,000 nodes
+//   scale-bench --tasks N --nodes N [--strategy S]   one measurement
+//   scale-bench --tasks N --nodes N --services N     the steps of bench/million-tasks
 #include <cstdint>
 #include <cstdio>
 #include <cstdlib>
@@ -94,7 +94,7 @@ int Run(const Options& options) {
   file << DrawPlot("microseconds a task", panels);
   file.close();
   if (file) return 0;
-  std::fprintf(stderr, "scale_bench: cannot write %s\n", options.svg.c_str());
+  std::fprintf(stderr, "scale-bench: cannot write %s\n", options.svg.c_str());
   return 1;
 }
 
@@ -118,7 +118,7 @@ int main(int argc, char** argv) {
       options.svg = value;
     } else {
       std::fprintf(stderr,
-                   "usage: scale_bench [--svg FILE] [--strategy NAME] "
+                   "usage: scale-bench [--svg FILE] [--strategy NAME] "
                    "[--tasks N [--nodes N] [--services N]]\n");
       return 2;
     }

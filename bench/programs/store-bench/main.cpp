@@ -1,7 +1,7 @@
 // What the store costs, without disk and network: memory a task, and transactions a second of
 // processor time.
 //
-//   store_bench [tasks]
+//   store-bench [tasks]
 #include <malloc.h>
 
 #include <algorithm>
@@ -202,7 +202,7 @@ class Bench {
 
   static void Must(bool good) {
     if (good) return;
-    std::fprintf(stderr, "store_bench: something failed\n");
+    std::fprintf(stderr, "store-bench: something failed\n");
     std::exit(1);
   }
 

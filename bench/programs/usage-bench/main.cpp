@@ -12,8 +12,8 @@
 #include <thread>
 #include <vector>
 
-#include "../support/calls.h"
-#include "../support/process_usage.h"
+#include "../../support/calls.h"
+#include "../../support/process_usage.h"
 #include "rpc/network.h"
 #include "swarmd/v1/usage.pb.h"
 #include "swarmkit/v1/control.pb.h"
@@ -197,7 +197,7 @@ void Measure(const char* what, pid_t pid, int seconds) {
 int Run(const std::vector<std::string>& arguments) {
   const auto number = [&arguments](std::size_t i) { return std::atoi(arguments[i].c_str()); };
   if (arguments.size() != 6 || number(3) <= 0 || number(4) <= 0 || number(5) <= 0) {
-    std::fputs("usage: usage_bench SOCKET HOST:PORT PID NODES TASKS SECONDS\n", stderr);
+    std::fputs("usage: usage-bench SOCKET HOST:PORT PID NODES TASKS SECONDS\n", stderr);
     return 2;
   }
   const pid_t pid = number(2);

@@ -1,3 +1,3 @@
 # Clients that wait for services as Docker's command line does it.
-add_executable(waiting_bench main.cpp)
-target_link_libraries(waiting_bench PRIVATE Threads::Threads swarm_warnings)
+add_executable(waiting-bench main.cpp)
+target_link_libraries(waiting-bench PRIVATE Threads::Threads swarm_warnings)

@@ -1,7 +1,7 @@
 // Clients that wait for a service as Docker's command line does: five times a second, each asks for
 // the service, its tasks and the nodes.
 //
-//   waiting_bench --socket /run/swarmd-docker.sock [--clients N] [--seconds N]
+//   waiting-bench --socket /run/swarmd-docker.sock [--clients N] [--seconds N]
 #include <algorithm>
 #include <boost/asio/io_context.hpp>
 #include <boost/asio/local/stream_protocol.hpp>
@@ -119,7 +119,7 @@ int Run(const std::string& path, int clients, int seconds) {
   asio::io_context io;
   const std::vector<std::string> services = Services(io, path);
   if (services.empty()) {
-    std::fprintf(stderr, "waiting_bench: there are no services to wait for\n");
+    std::fprintf(stderr, "waiting-bench: there are no services to wait for\n");
     return 1;
   }
   Shared shared;
@@ -158,13 +158,13 @@ int main(int argc, char** argv) {
     if (flag == "--seconds") seconds = std::atoi(argv[i + 1]);
   }
   if (socket.empty() || clients < 1 || seconds < 1) {
-    std::fprintf(stderr, "usage: waiting_bench --socket PATH [--clients N] [--seconds N]\n");
+    std::fprintf(stderr, "usage: waiting-bench --socket PATH [--clients N] [--seconds N]\n");
     return 2;
   }
   try {
     return Run(socket, clients, seconds);
   } catch (const std::exception& error) {
-    std::fprintf(stderr, "waiting_bench: %s\n", error.what());
+    std::fprintf(stderr, "waiting-bench: %s\n", error.what());
     return 1;
   }
 }

@@ -7,7 +7,7 @@ swarm_add_test(consensus_etcd_test LABEL integration WAITS NO_MAIN TIMEOUT 3600
   SOURCES bridge.cpp conformance_test.cpp group_rig.cpp group_test.cpp
   LINK consensus_etcd_lib swarm_consensus_conformance swarm_test_etcd swarm_core_internal)
 
-# swarm_with_other_etcd(<suite>): runs the suite once more with each etcd of tools/other-etcd.
+# swarm_with_other_etcd(<suite>): runs the suite once more with each etcd of tools/fetch/other-etcd.
 function(swarm_with_other_etcd suite)
   set(versions newest)
   cmake_host_system_information(RESULT release QUERY DISTRIB_VERSION_CODENAME)

@@ -92,7 +92,7 @@ class LogDriverTest : protected OwnNamespaces, public OciFixture {
         template(name="all" type="string" string="%pri-text% %programname% %rawmsg%\n")
         if $inputname != "rsyslogd" then action(type="omfile" file="/run/received" template="all")
         )");
-    Serve("root=$('" + test::SourceDirectory() + R"(/tools/unpacked' rsyslog --where)
+    Serve("root=$('" + test::SourceDirectory() + R"(/tools/fetch/unpacked' rsyslog --where)
         exec "$root/usr/sbin/rsyslogd" -M "$root"/usr/lib/*/rsyslog -n -i NONE -f /run/rsyslog.conf)");
   }
   static std::string Received() { return test::ReadText("/run/received"); }

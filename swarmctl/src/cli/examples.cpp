@@ -5,7 +5,8 @@
 namespace swarm::ctl {
 namespace {
 
-// tests/guide/help_examples_test.py runs these lines. The names are those of docs/guide.
+// tests/integration/guide/help_examples_test.py runs these lines. The names are those of
+// docs/guide.
 constexpr std::pair<std::string_view, std::string_view> kExamples[] = {
     {"access grant", "swarmctl access grant ann --role deployer --stack blog --out ~/ann"},
     {"access inspect", "swarmctl access inspect ann"},

@@ -33,7 +33,7 @@ class ComparisonTest(unittest.TestCase):
 
     def test_a_new_proto_file_is_found_anywhere_in_the_product(self):
         top = Path(self.enterContext(tempfile.TemporaryDirectory()))
-        for name in ("plugins/new/proto/v1/a", "lib/b", "build/c", "sdk/compatibility/1/d", "lib/tests/e"):
+        for name in ("plugins/new/proto/v1/a", "lib/b", "build/c", "sdk/templates/d", "lib/tests/e"):
             (top / name).parent.mkdir(parents=True, exist_ok=True)
             (top / f"{name}.proto").touch()
         self.assertEqual(proto_files(top), {top / "plugins/new/proto": [top / "plugins/new/proto/v1/a.proto"],

@@ -23,8 +23,8 @@ def check(kind):
     faults = report(frozen, KINDS[kind](frozen, False))
     if faults:
         print(*faults[:SHOWN], sep="\n")
-        print(f"Lines of tests/frozen/release/{kind}.txt that no longer hold: {len(faults)}.\n"
-              "Keep what was released, and add the new beside it. See tests/frozen/README.md.")
+        print(f"Lines of tests/compatibility/frozen/release/{kind}.txt that no longer hold: {len(faults)}.\n"
+              "Keep what was released, and add the new beside it. See tests/compatibility/frozen/README.md.")
     else:
         print(f"{kind}: {len(frozen)} lines hold")
     return bool(frozen) and not faults

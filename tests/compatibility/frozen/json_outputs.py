@@ -105,7 +105,7 @@ def ask(sources, frozen, with_new):
             break
     if with_new and incomplete:
         raise RuntimeError(f"fields are missing in the JSON of: {', '.join(sorted(incomplete))}. "
-                           "Create an object for each in tests/frozen/sample_node.py.")
+                           "Create an object for each in tests/compatibility/frozen/sample_node.py.")
     return set().union(*found.values())
 
 

@@ -11,7 +11,7 @@ import threading
 import time
 from pathlib import Path
 
-SOURCE = Path(__file__).resolve().parents[2]
+SOURCE = Path(__file__).resolve().parents[3]
 BUILD = Path(os.environ.get("SWARM_BUILD_DIR", SOURCE / "build/dev")).absolute()
 # The label stands for a fault that `network check` reports. No proxy may take the machine's ports.
 CONFIGURATION = """
@@ -129,7 +129,7 @@ class SampleNode(contextlib.ExitStack):
         """Returns the name of the object of each kind."""
         webhook = self.start_webhook()
         (self.home / "compose.yaml").write_text(COMPOSE)
-        image = subprocess.check_output([SOURCE / "tools/busybox-image", "app:1"])
+        image = subprocess.check_output([SOURCE / "tools/support/busybox-image", "app:1"])
         (self.home / "app.tar").write_bytes(image)
         for line in ("image load app.tar", "volume create shared --driver csi",
                      "service create --name plain --label swarm.executor=process --health-cmd true "

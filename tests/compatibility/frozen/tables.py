@@ -26,7 +26,7 @@ def proto_files(top):
             continue
         for file in sorted(part.rglob("*.proto")):
             folders = file.relative_to(top).parents
-            if not {"tests", "compatibility", "templates"} & {folder.name for folder in folders}:
+            if not {"tests", "templates"} & {folder.name for folder in folders}:
                 root = next((folder for folder in folders if folder.name == "proto"), folders[0])
                 found.setdefault(top / root, []).append(file)
     return found

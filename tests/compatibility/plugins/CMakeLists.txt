@@ -1,11 +1,20 @@
 # A folder for each release: its templates and its tests of them, all unchanged. Plugins written
 # against a release must compile and pass the conformance suites of this version.
-if(NOT SWARM_TESTS)
-  return()
-endif()
+
+# The suites of these releases are named after their commits, and later suites after their versions.
+set(name_of_0.1.0-1 c72a48f)
+set(name_of_0.1.0-2 4c1e8f1)
+set(name_of_0.2.0 31b4383)
+set(name_of_0.3.0 718eb5c7)
+set(name_of_0.4.0 b5e41de3)
+
 file(GLOB releases CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */tests)
 foreach(tests ${releases})
   get_filename_component(release ${tests} DIRECTORY)
+  string(REGEX REPLACE "[.-]" _ name ${release})
+  if(DEFINED name_of_${release})
+    set(name ${name_of_${release}})
+  endif()
   file(GLOB plugins CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${release}/*/plugin.cpp)
   file(GLOB sources CONFIGURE_DEPENDS ${tests}/*.cpp ${release}/*/tests/*.cpp)
 
@@ -18,17 +27,16 @@ foreach(tests ${releases})
     string(SHA256 digest "${digest}${part}")
   endforeach()
   if(DEFINED program_${digest})
-    add_test(NAME compatibility_${release}_test COMMAND ${program_${digest}} --gtest_brief=1)
-    set_tests_properties(compatibility_${release}_test PROPERTIES LABELS conformance TIMEOUT 600)
+    add_test(NAME compatibility_${name}_test COMMAND ${program_${digest}} --gtest_brief=1)
+    set_tests_properties(compatibility_${name}_test PROPERTIES LABELS conformance TIMEOUT 600)
     continue()
   endif()
-  set(program_${digest} compatibility_${release}_test)
+  set(program_${digest} compatibility_${name}_test)
 
   set(objects)
   set(suites)
   foreach(plugin ${plugins})
-    string(REGEX REPLACE "/plugin.cpp$" "" object ${plugin})
-    string(REPLACE "/" "_" object swarm_${object})
+    string(REGEX REPLACE ".*/(.*)/plugin.cpp$" "swarm_${name}_\\1" object ${plugin})
     add_library(${object} OBJECT ${plugin})
     target_link_libraries(${object} PUBLIC swarm::core PRIVATE swarm_warnings)
     string(REPLACE "plugin.cpp" "proto" folder ${CMAKE_CURRENT_SOURCE_DIR}/${plugin})
@@ -45,6 +53,6 @@ foreach(tests ${releases})
       list(APPEND suites ${suite})
     endif()
   endforeach()
-  swarm_add_test(compatibility_${release}_test LABEL conformance SOURCES ${sources}
+  swarm_add_test(compatibility_${name}_test LABEL conformance SOURCES ${sources}
     LINK ${objects} ${suites} swarm_fakes swarm_core_internal)
 endforeach()

@@ -1,12 +1,13 @@
 #!/usr/bin/env python3
-"""Starts real nodes on all that a release has left in the folder FORMAT. See README.md.
+"""Starts real nodes on all that a release has left in the folder VERSION. See README.md.
 
-usage: PYTHONPATH=tests/package stored_node_test.py BUILD FORMAT
+usage: PYTHONPATH=tests/package stored_node_test.py BUILD VERSION
 Exit code 77: not possible on this machine.
 """
 import contextlib
 import json
 import os
+import re
 import subprocess
 import sys
 import time
@@ -15,9 +16,9 @@ from pathlib import Path
 import machines
 from machines import check, eventually, output, run
 
-FORMAT = Path(sys.argv[-1]).name
-STORED = Path(__file__).resolve().parent / FORMAT
-DEFAULTS = "2" if FORMAT == "3" else "3"
+STORED = Path(__file__).resolve().parent / Path(sys.argv[-1]).name
+VERSION = tuple(int(number) for number in re.findall(r"\d+", STORED.name))
+DEFAULTS = "3" if VERSION >= (0, 3) else "2"
 # The stored state names these addresses. They exist only in the network namespace of this test.
 NODE, ETCD = "10.77.0.1", "10.77.0.254"
 
@@ -87,12 +88,12 @@ def expect_objects(restored):
         # The other fields describe the machine on which the node runs now.
         expect("node", nodes, only(stored("node"), "id", "spec", "role"))
     expect("the defaults", shown("info"), {"Defaults": DEFAULTS})
-    if FORMAT != "3":
+    if VERSION >= (0, 3):
         expect_records()
 
 
 def expect_records():
-    """What plugins store since format 4."""
+    """What plugins store since 0.3.0."""
     expect("releases", shown("stack", "history", "shop"), stored("history"))
     expect("receivers", shown("notify", "ls"), only(stored("notify"), "name", "created_by", "created_at"))
     expect("volume", [one for one in shown("volume", "ls", "--local") if one["claims"]],
@@ -218,7 +219,7 @@ def restic_repository():
 
 def state_folder():
     unpack("raft.tar.xz")
-    if FORMAT >= "5":
+    if VERSION >= (0, 4):
         # The stored logs would otherwise expire after a week.
         with open("n1.yaml", "a", encoding="utf-8") as settings:
             settings.write("plugins: {agent: {use: agent, output_max_age: 100000h}}\n")
@@ -234,10 +235,10 @@ def state_folder():
         run("swarmctl", "volume", "export", "shop_data", "data.tar")
         expect("the volume's export", run("tar", "-xOf", "data.tar", "--no-anchored", "row"), "kept\n")
         expect("image", shown("image", "ls"), stored("image"))
-        if FORMAT != "3":
+        if VERSION >= (0, 3):
             expect_rules_for_data()
             expect_domain_and_rollback()
-        if FORMAT >= "5":
+        if VERSION >= (0, 4):
             expect_redirect_and_kept_logs()
             # That release has left out the mounts of which no node had a copy.
             copies = [one for one in shown("backup", "ls") if one["node_id"] or not one["not_covered"]]
@@ -254,7 +255,7 @@ def main(folder, build, _):
     os.environ.update(PATH="%s/bin:%s" % (build, os.environ["PATH"]), SWARM_SOCKET="/run/swarmd.sock")
     failed = False
     # The last case leaves containers, which end with the namespaces.
-    for case in (backup, cluster_in_etcd, *[restic_repository] * (FORMAT >= "5"), state_folder):
+    for case in (backup, cluster_in_etcd, *[restic_repository] * (VERSION >= (0, 4)), state_folder):
         os.mkdir(os.path.join(folder, case.__name__))
         os.chdir(os.path.join(folder, case.__name__))
         try:

@@ -6,6 +6,7 @@
 #include <gtest/gtest.h>
 
 #include <algorithm>
+#include <filesystem>
 #include <future>
 
 #include "domains/mesh.h"
@@ -79,17 +80,17 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
     ASSERT_EQ(unpacked.code, 0) << unpacked.err;
   }
 
-  // The parameter is the release's number and the folder's name, as in "1/alone".
-  std::string name() const { return std::string(GetParam()).substr(2); }
+  // The parameter is the release's version and the folder's name, as in "0.2.0/raft".
+  static std::string version() { return std::filesystem::path(GetParam()).parent_path(); }
+  static std::string name() { return std::filesystem::path(GetParam()).filename(); }
   std::string Stored(const std::string& ending) const {
-    return SourceDirectory() + "/tests/stored/" + GetParam() + ending;
+    return SourceDirectory() + "/tests/compatibility/stored/" + GetParam() + ending;
   }
-  static char format() { return GetParam()[0]; }
-  // From the third release on, the folders share their lists, and have none of tasks.
-  static bool HasOwnLists() { return format() < '3'; }
+  // From 0.2.0 on, the folders share their lists, and have none of tasks.
+  static bool HasOwnLists() { return version().starts_with("0.1.0"); }
   std::string List(const std::string& kind) const {
     if (HasOwnLists()) return Stored("." + kind + ".json");
-    return SourceDirectory() + "/tests/stored/" + format() + "/" + kind + ".json";
+    return SourceDirectory() + "/tests/compatibility/stored/" + version() + "/" + kind + ".json";
   }
 
   Result<LogKeys> ReadKeys() {
@@ -142,7 +143,7 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
   Result<pb::StoreSnapshot> objects = Read();
   ASSERT_TRUE(objects.ok()) << objects.status();
   EXPECT_EQ(objects->clusters_size(), 1);
-  if (std::string_view(GetParam()).starts_with("2/")) {
+  if (version() == "0.1.0-2") {
     const auto replaced = [](const pb::Task& task) { return task.desired_state() == pb::SHUTDOWN; };
     const auto schedule = [](const pb::Resource& one) { return one.kind() == "swarm.schedule"; };
     EXPECT_EQ(Remove(*objects->mutable_tasks(), replaced), 1);
@@ -150,13 +151,13 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     ExpectObjects(List("volume"), objects->volumes());
     ExpectObjects(List("engine"), objects->resources());
   }
-  if (format() >= '4') {
+  if (!HasOwnLists() && version() != "0.2.0") {
     // Clients see neither the secrets of plugins nor the port to which a domain leads.
     const auto internal = [](const pb::Secret& secret) { return secret.internal(); };
-    EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), format() == '4' ? 2 : 5);
+    EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), version() == "0.3.0" ? 2 : 5);
     for (pb::Service& service : *objects->mutable_services()) {
       if (service.spec().annotations().name() != "shop_web") continue;
-      EXPECT_EQ(domains::MeshPortOf(service, 80), format() == '4' ? 30093 : 30580);
+      EXPECT_EQ(domains::MeshPortOf(service, 80), version() == "0.3.0" ? 30093 : 30580);
       domains::SetMeshPorts({}, service.mutable_endpoint());
     }
   }
@@ -173,16 +174,17 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
 }
 
 std::string CaseName(const testing::TestParamInfo<const char*>& info) {
-  return std::string(info.param).substr(2);
+  return std::filesystem::path(info.param).filename();
 }
 
 INSTANTIATE_TEST_SUITE_P(FirstRelease, StoredStateTest,
-                         testing::Values("1/alone", "1/group", "1/locked"), CaseName);
-INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest, testing::Values("2/plain", "2/locked"),
+                         testing::Values("0.1.0-1/alone", "0.1.0-1/group", "0.1.0-1/locked"),
                          CaseName);
-INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("3/raft"), CaseName);
-INSTANTIATE_TEST_SUITE_P(FourthRelease, StoredStateTest, testing::Values("4/raft"), CaseName);
-INSTANTIATE_TEST_SUITE_P(FifthRelease, StoredStateTest, testing::Values("5/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(SecondRelease, StoredStateTest,
+                         testing::Values("0.1.0-2/plain", "0.1.0-2/locked"), CaseName);
+INSTANTIATE_TEST_SUITE_P(ThirdRelease, StoredStateTest, testing::Values("0.2.0/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(FourthRelease, StoredStateTest, testing::Values("0.3.0/raft"), CaseName);
+INSTANTIATE_TEST_SUITE_P(FifthRelease, StoredStateTest, testing::Values("0.4.0/raft"), CaseName);
 
 }  // namespace
 }  // namespace swarm::test

@@ -1,4 +1,4 @@
-# swarmctl's reading of generated Compose projects, against that of Docker Compose. tools/compose fetches it.
+# swarmctl's reading of generated Compose projects, against that of Docker Compose. tools/fetch/compose fetches it.
 if(SWARM_TESTS)
   add_test(NAME compose_comparison_test COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/compose_comparison_test.py)
   set_tests_properties(compose_comparison_test PROPERTIES LABELS tools TIMEOUT 1800 SKIP_RETURN_CODE 77

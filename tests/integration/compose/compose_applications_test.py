@@ -12,7 +12,7 @@ import subprocess
 import sys
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "package"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "package"))
 import debian  # noqa: E402
 import machines  # noqa: E402
 import registry  # noqa: E402
@@ -202,7 +202,7 @@ def main(folder, build):
 
 def prepare(folder, _):
     shared = two_nodes.share("applications", folder)
-    os.symlink(debian.output_of("../../tools/traefik"), shared / "programs")
+    os.symlink(debian.output_of("../../tools/fetch/traefik"), shared / "programs")
     root = debian.output_of("debian-root", "bookworm", PACKAGES)
     files = subprocess.check_output(["tar", "-C", root, "--numeric-owner", "--exclude=./dev/*",
                                      "--exclude=./usr/share/doc", "--exclude=./usr/share/locale", "-c", "."])

@@ -17,7 +17,7 @@ import normal_form
 from generator import Counters, Project
 
 USUAL_RUNS, SOAK_RUNS = 220, 4000
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 SWARMCTL = Path(os.environ["SWARM_BUILD_DIR"]).resolve() / "bin/swarmctl"
 OUR_OPTIONS = {"file": "--compose-file"}
 
@@ -82,7 +82,7 @@ def check(seed, compose):
 
 
 def main():
-    where = run([ROOT / "tools/compose", "--where"], ROOT, os.environ)
+    where = run([ROOT / "tools/fetch/compose", "--where"], ROOT, os.environ)
     if where.returncode:
         print("skipped:", where.stderr.strip())
         return 77

@@ -22,14 +22,14 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "package"))
+sys.path.insert(0, str(HERE.parents[1] / "package"))
 import built  # noqa: E402
 import debian  # noqa: E402
 import machines  # noqa: E402
 import registry  # noqa: E402
 from machines import BRIDGE, check, eventually  # noqa: E402
 
-MANUAL, HEADING = HERE.parents[1] / "docs/reference/compose.md", "## What a program observes"
+MANUAL, HEADING = HERE.parents[2] / "docs/reference/compose.md", "## What a program observes"
 STEPS = ["first start", "restart", "crash", "reboot", "changed variable", "moved tag", "pull", "down and up"]
 # Between them, these have each restart policy, condition and layout of networks.
 USUAL_SEEDS = [2, 5, 6, 7]
@@ -372,7 +372,8 @@ def main(folder, build):
 
 def prepare(folder, _):
     os.mkdir(folder + "/shared")
-    os.symlink(debian.output_of("../../tools/compose") + "/docker-compose", folder + "/shared/docker-compose")
+    os.symlink(debian.output_of("../../tools/fetch/compose") + "/docker-compose",
+               folder + "/shared/docker-compose")
 
 
 if __name__ == "__main__":

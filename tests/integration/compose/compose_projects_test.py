@@ -15,7 +15,7 @@ import sys
 import tarfile
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "package"))
+sys.path.insert(0, str(Path(__file__).resolve().parents[2] / "package"))
 import built  # noqa: E402
 import debian  # noqa: E402
 import machines  # noqa: E402
@@ -155,7 +155,7 @@ def main(folder, build):
 
 def prepare(folder, _):
     shared = two_nodes.share("projects", folder)
-    os.symlink(debian.output_of("../../tools/compose") + "/docker-compose", shared / "docker-compose")
+    os.symlink(debian.output_of("../../tools/fetch/compose") + "/docker-compose", shared / "docker-compose")
     small = Path(debian.output_of("small-layers"))
     busybox = gzip.decompress(registry.busybox_layer())
     servers = [gzip.decompress((small / (name + ".tar.gz")).read_bytes()) for name in ("nginx", "postgresql")]

@@ -7,7 +7,7 @@ from concurrent.futures import ThreadPoolExecutor
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
-sys.path.insert(0, str(HERE.parent / "package"))
+sys.path.insert(0, str(HERE.parents[1] / "package"))
 import built  # noqa: E402
 from machines import eventually, run  # noqa: E402
 

@@ -89,18 +89,16 @@ TEST_F(DockerToolsTest, DockerComposeMakesWhatAStackTakes) {
   // Compose 2 names the project and quotes ports. Docker's client refuses both before it calls us.
   const std::string for_client = R"(sed '/^name:/d; /published:/s/"//g')";
   const std::string command = "docker-compose -p git -f " + SourceDirectory() +
-                              "/tests/stacks/git.yaml config | " + for_client + " | docker -H " +
-                              Socket() + " stack deploy -c - git";
+                              "/tests/integration/docker_api/stacks/git.yaml config | " +
+                              for_client + " | docker -H " + Socket() + " stack deploy -c - git";
   const Finished done = Execute({"sh", "-c", command});
   EXPECT_EQ(done.code, 0) << done.out << done.err;
   EXPECT_THAT(manager_.Ctl({"stack", "services", "git"}).out, HasSubstr("git_git"));
 }
 
 TEST_F(DockerToolsTest, PrometheusFindsServicesTasksAndNodes) {
-  ASSERT_EQ(
-      manager_.Ctl({"stack", "deploy", "-c", SourceDirectory() + "/tests/stacks/shop.yaml", "shop"})
-          .code,
-      0);
+  const std::string shop = SourceDirectory() + "/tests/integration/docker_api/stacks/shop.yaml";
+  ASSERT_EQ(manager_.Ctl({"stack", "deploy", "-c", shop, "shop"}).code, 0);
   const TemporaryFolder folder;
   std::string settings = "scrape_configs:\n";
   for (const char* role : {"services", "tasks", "nodes"}) {

@@ -18,7 +18,7 @@ using testing::HasSubstr;
 using testing::Not;
 using Json = nlohmann::json;
 
-std::string StacksFolder() { return SourceDirectory() + "/tests/stacks/"; }
+std::string StacksFolder() { return SourceDirectory() + "/tests/integration/docker_api/stacks/"; }
 
 class StacksTest : public testing::Test {
  protected:

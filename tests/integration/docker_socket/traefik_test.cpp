@@ -1,5 +1,5 @@
-// Traefik as a service, deployed from the usual stack file with a viewer's rights. tools/traefik
-// fetches it.
+// Traefik as a service, deployed from the usual stack file with a viewer's rights.
+// tools/fetch/traefik fetches it.
 #include <gtest/gtest.h>
 
 #include <filesystem>
@@ -78,7 +78,7 @@ void ExpectAllRouteTo(TestCluster& cluster, const std::string& release) {
 
 TEST(TraefikTest, RoutesToTasksOnThreeNodesThroughRestartsAndAnUpdate) {
   if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
-  const Finished where = Execute({SourceDirectory() + "/tools/traefik", "--where"});
+  const Finished where = Execute({SourceDirectory() + "/tools/fetch/traefik", "--where"});
   if (where.code != 0) GTEST_SKIP() << where.err;
   TestCluster cluster(ContainerNodeWithAccess("docker", Host::kOwn));
   ASSERT_TRUE(cluster.StartNode("n1"));

@@ -3,6 +3,7 @@
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
+#include <algorithm>
 #include <array>
 #include <csignal>
 #include <filesystem>
@@ -83,14 +84,21 @@ class PythonTemplateTest : public ExternalExecutorTest,
  protected:
   std::string Templates() const override {
     if (GetParam() == "installed") return ExternalExecutorTest::Templates();
-    return SourceDirectory() + "/sdk/compatibility/" + GetParam();
+    return SourceDirectory() + "/tests/compatibility/plugins/" + GetParam();
   }
 };
+
+// GoogleTest allows no dots in the name of a case.
+std::string CaseName(const testing::TestParamInfo<std::string>& release) {
+  std::string name = release.param;
+  std::replace(name.begin(), name.end(), '.', '_');
+  return name;
+}
 
 INSTANTIATE_TEST_SUITE_P(Releases, PythonTemplateTest,
                          testing::ValuesIn(Words{"installed"} +
                                            ReleasesWithTemplate("executor-python")),
-                         [](const auto& release) { return release.param; });
+                         CaseName);
 
 TEST_P(PythonTemplateTest, TheTemplatePassesTheConformanceCommand) {
   const Finished run = Conformance({Program()});

@@ -12,7 +12,7 @@ import sys
 import threading
 from pathlib import Path
 
-sys.path += [str(Path(__file__).resolve().parents[1] / name) for name in ("package", "support")]
+sys.path += [str(Path(__file__).resolve().parents[2] / name) for name in ("package", "support")]
 import built  # noqa: E402
 import debian  # noqa: E402
 import guide  # noqa: E402
@@ -132,7 +132,7 @@ def prepare(folder, _):
         (shared / name).mkdir(parents=True)
     # The machine has a /usr/local/bin of its own.
     shutil.copy(shutil.which("docker"), shared / "docker")
-    os.symlink(debian.output_of("../../tools/compose") + "/docker-compose",
+    os.symlink(debian.output_of("../../tools/fetch/compose") + "/docker-compose",
                shared / "client/cli-plugins/docker-compose")
     (shared / "shop/compose.yaml").write_text(guide.read("guide/from-compose.md")[1]["compose.yaml"])
     settings = {"Cmd": ["sh", "-c", SERVER], "Env": [f"PATH={PROGRAMS}:/bin"], "StopSignal": "SIGINT",

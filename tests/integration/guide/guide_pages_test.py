@@ -12,7 +12,7 @@ import sys
 from contextlib import suppress
 from pathlib import Path
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 sys.path += [str(ROOT / "tests/package"), str(ROOT / "plugins/gateway/tests/cluster")]
 
 import guide  # noqa: E402

@@ -7,7 +7,7 @@ from pathlib import Path
 
 from help_pages import all_commands, examples_of, help_of, swarmctl
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 GUIDE = "".join(page.read_text() for page in ROOT.glob("docs/guide/*.md"))
 COMMANDS = all_commands()
 

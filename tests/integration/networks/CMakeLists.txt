@@ -19,7 +19,7 @@ swarm_add_test(lan_addresses_test LABEL integration WAITS TIMEOUT 600 SOURCES la
 swarm_add_test(engine_networks_test LABEL interop WAITS TIMEOUT 600 SOURCES engine_networks_test.cpp
   LINK swarm_test_cluster)
 swarm_with_newer_engine(engine_networks_test)
-# A node beside Debian's ufw and firewalld, which tools/unpacked fetches.
+# A node beside Debian's ufw and firewalld, which tools/fetch/unpacked fetches.
 swarm_add_test(firewalls_test LABEL integration WAITS TIMEOUT 600 SOURCES firewalls_test.cpp
   LINK swarm_test_cluster)
 swarm_add_test(task_names_test LABEL integration WAITS TIMEOUT 600 SOURCES task_names_test.cpp

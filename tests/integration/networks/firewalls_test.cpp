@@ -24,7 +24,8 @@ class FirewallsTest : public ::testing::Test {
  protected:
   void SetUp() override {
     if (const auto reason = CutNetwork::Unavailable()) GTEST_SKIP() << *reason;
-    const Finished where = Execute({SourceDirectory() + "/tools/unpacked", "firewalls", "--where"});
+    const Finished where =
+        Execute({SourceDirectory() + "/tools/fetch/unpacked", "firewalls", "--where"});
     ASSERT_EQ(where.code, 0) << where.err;
     hosts_.emplace(2, folder_.path(), "192.168.77.");
     machine_.emplace(

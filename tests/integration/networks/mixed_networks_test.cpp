@@ -221,7 +221,8 @@ TEST_F(MixedNetworksTest, OurNodesUseTheDataPortOfADockerSwarm) {
 }
 
 TEST_F(MixedNetworksTest, EncryptionAndTheBalancersOfEngines) {
-  if (!Balances(kOurs)) GTEST_SKIP() << "this kernel has no IPVS; use tools/virtual-machine";
+  if (!Balances(kOurs))
+    GTEST_SKIP() << "this kernel has no IPVS; use tools/support/virtual-machine";
   ASSERT_NO_FATAL_FAILURE(StartCluster());
   Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "--opt",
           "encrypted", "back"});

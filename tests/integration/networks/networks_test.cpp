@@ -319,7 +319,7 @@ TEST_F(NetworksTest, NoRequestFailsWhileKeysAndPortsChange) {
 
 TEST_F(NetworksTest, SctpAndEncryptionOverIpv6) {
   if (close(socket(AF_INET, SOCK_STREAM, IPPROTO_SCTP)) != 0) {
-    GTEST_SKIP() << "this kernel has no SCTP; use tools/virtual-machine";
+    GTEST_SKIP() << "this kernel has no SCTP; use tools/support/virtual-machine";
   }
   over_ipv6_ = true;
   ASSERT_NO_FATAL_FAILURE(

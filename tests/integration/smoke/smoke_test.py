@@ -9,7 +9,7 @@ from pathlib import Path
 import namespace_cluster
 from namespace_cluster import NamespaceCluster, until
 
-BUSYBOX_IMAGE = Path(__file__).resolve().parents[3] / "tools/busybox-image"
+BUSYBOX_IMAGE = Path(__file__).resolve().parents[3] / "tools/support/busybox-image"
 COMPOSE = r"""
 services:
   web:

@@ -12,9 +12,9 @@ import unittest
 from pathlib import Path
 from xml.etree import ElementTree
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 sys.dont_write_bytecode = True
-sys.path.insert(0, str(ROOT / "bench/peers"))
+sys.path.insert(0, str(ROOT / "bench/programs/against-peers"))
 
 import nomad  # noqa: E402
 from client import CallFailed, Connections, Reply, call, encode  # noqa: E402

@@ -8,7 +8,7 @@ from collections.abc import Iterator
 from pathlib import Path
 from urllib.parse import unquote
 
-ROOT = Path(__file__).resolve().parents[2]
+ROOT = Path(__file__).resolve().parents[3]
 PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
 LABEL = r"swarm\.[a-z][a-z0-9.-]*"
 LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
@@ -183,8 +183,9 @@ class DocsTest(unittest.TestCase):
                          "plugins/README.md needs one row for each plugin")
 
     def test_the_maps_list_every_entry_of_tests_and_tools(self) -> None:
-        for folder in ("tests", "tools"):
-            entries = {entry.name for entry in (ROOT / folder).glob("[a-z]*")}
+        for folder, groups in (("tests", ()), ("tools", ("fetch", "support"))):
+            entries = {entry.name for group in ("", *groups)
+                       for entry in (ROOT / folder / group).glob("[a-z]*")} - set(groups)
             cells = "".join(matches(r"^\|[^|]*", f"{folder}/README.md"))
             self.assertEqual(entries, set(re.findall(r"`([^`/]+)/?`", cells)),
                              f"{folder}/README.md needs one row for each entry of its folder")

@@ -11,7 +11,8 @@ import tempfile
 import unittest
 from pathlib import Path
 
-SOURCE = Path(__file__).resolve().parents[2]
+SOURCE = Path(__file__).resolve().parents[3]
+RUNNER = SOURCE / "tools/support/runner"
 NAMES = ("dev", "release", "memory")
 PRESETS = {"version": 3,
            "configurePresets": [{"name": name, "generator": "Ninja", "binaryDir": "build/" + name}
@@ -40,7 +41,7 @@ class RunnerTest(unittest.TestCase):
         self.suite("program_test", "Passes", "integration")
 
     def write(self, name, text):
-        (self.root / name).parent.mkdir(exist_ok=True)
+        (self.root / name).parent.mkdir(parents=True, exist_ok=True)
         with open(self.root / name, "a") as file:
             file.write(text)
 
@@ -63,7 +64,7 @@ class RunnerTest(unittest.TestCase):
         self.register(name, self.root / name, labels, properties)
 
     def start(self, *arguments):
-        return subprocess.Popen([sys.executable, "-B", SOURCE / "tools/runner", *arguments], cwd=self.root,
+        return subprocess.Popen([sys.executable, "-B", RUNNER, *arguments], cwd=self.root,
                                 env=self.environment, text=True, errors="replace", stdout=subprocess.PIPE,
                                 stderr=subprocess.STDOUT)
 
@@ -232,7 +233,7 @@ class RunnerTest(unittest.TestCase):
             self.expect(total, text, arguments="--stage newer-engine")
 
     def test_the_upgrade_is_told_where_the_earlier_release_is(self):
-        self.program("tools/earlier-release", "echo building >&2; echo /old")
+        self.program("tools/support/earlier-release", "echo building >&2; echo /old")
         self.script("upgrade", 'test "$SWARM_EARLIER_BUILD" = /old', "upgrade")
         self.expect((1, 0, 0), arguments="--stage upgrade")
 

@@ -6,10 +6,10 @@ import tempfile
 import unittest
 from pathlib import Path
 
-SETUP = Path(__file__).resolve().parents[2] / "tools/setup"
+SETUP = Path(__file__).resolve().parents[3] / "tools/setup"
 FAKES = {
     "id": 'echo "${USER_ID:-0}"',
-    "unpacked": "",
+    "fetch/unpacked": "",
     "dpkg-query": "echo 'config-files cmake'; sed 's/^/installed /' installed",
     "apt-cache": r"""
         if [ "$1" = pkgnames ]; then [[ " $NOT_OFFERED " == *" $2 "* ]] || echo "$2"; exit; fi
@@ -34,7 +34,7 @@ class SetupTest(unittest.TestCase):
     def setUp(self):
         self.root = Path(self.enterContext(tempfile.TemporaryDirectory()))
         self.bin = self.root / "usr/sbin"
-        self.bin.mkdir(parents=True)
+        (self.bin / "fetch").mkdir(parents=True)
         for name in ("awk", "chmod", "dirname", "fold", "rm", "sed", "tail"):
             (self.bin / name).symlink_to(shutil.which(name))
         for name, script in FAKES.items():
@@ -69,7 +69,7 @@ class SetupTest(unittest.TestCase):
         self.assertEqual(self.read("calls"), set())
 
     def test_the_short_run_gets_no_servers_and_no_linters(self):
-        self.program("unpacked", "false")
+        self.program("fetch/unpacked", "false")
         self.run_setup("--short-tests")
         self.assertLessEqual({"cmake", "busybox-static", "iproute2"}, self.read("installed"))
         self.assertFalse({"docker.io", "etcd-server", "chromium", "mypy"} & self.read("installed"))

@@ -1,4 +1,4 @@
-# Every scope of every shipped plugin, made and ended again and again, on both runtimes.
+# Starts and ends every scope of the plugins listed here, again and again, on both runtimes.
 set(descriptors)
 foreach(plugin raft store proxy_raft dispatcher controlapi ca orchestrator scheduler
         allocator keymanager rolemanager gossip logbroker volumes agent executor_sim)

@@ -170,7 +170,7 @@ std::string SourceDirectory() {
 std::vector<std::string> ReleasesWithTemplate(const std::string& name) {
   std::vector<std::string> out;
   for (const auto& release :
-       std::filesystem::directory_iterator(SourceDirectory() + "/sdk/compatibility")) {
+       std::filesystem::directory_iterator(SourceDirectory() + "/tests/compatibility/plugins")) {
     if (std::filesystem::exists(release.path() / name)) out.push_back(release.path().filename());
   }
   if (out.empty()) throw std::runtime_error("no release has the template " + name);

@@ -96,7 +96,8 @@ class Run:
             return
         for suite in read_suites("dev"):
             if not suite.labels & stages.LABELS:
-                self.fail(f"{suite.name}: it is in no stage; give it a label from tools/runner/stages.py")
+                self.fail(f"{suite.name}: it is in no stage; "
+                          "give it a label from tools/support/runner/stages.py")
         self._run_together([stage for stage in chosen if stage in stages.SIDE_BY_SIDE])
         for stage in chosen:
             if stage not in stages.SIDE_BY_SIDE:

@@ -37,7 +37,7 @@ def read_suites(preset: str) -> list[Suite]:
         if "command" not in test:
             defect = "its program is missing"
         elif unknown := properties.keys() - KNOWN_PROPERTIES:
-            defect = f"tools/runner does not know the property {', '.join(sorted(unknown))}"
+            defect = f"tools/support/runner does not know the property {', '.join(sorted(unknown))}"
         suites.append(Suite(
             name=test["name"],
             command=test.get("command", []),

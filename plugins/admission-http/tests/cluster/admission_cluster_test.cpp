@@ -143,12 +143,14 @@ TEST_F(AdmissionClusterTest, TheTemplateRefusesLatestForAllClientsAndUnderTheNex
 TEST_F(AdmissionClusterTest, TheTemplatesOfEarlierReleasesStillWork) {
   ASSERT_TRUE(cluster_.StartNode("n1"));
   TestNode& manager = cluster_["n1"];
+  int services = 0;
   for (const std::string& release : ReleasesWithTemplate("admission-python")) {
     SCOPED_TRACE(release);
-    const std::string templates = SourceDirectory() + "/sdk/compatibility/" + release;
+    const std::string templates = SourceDirectory() + "/tests/compatibility/plugins/" + release;
     manager.GoodCtl({"admission", "add", "rules", StartTemplate(false, templates)});
     EXPECT_THAT(ErrorOf(manager.Ctl(Creation("bad", "app:latest"))), HasSubstr(kNoLatest));
-    EXPECT_THAT(WarningsOf(manager.Ctl(Creation("of-" + release))), HasSubstr(kNoTeam));
+    const std::string service = "web" + std::to_string(++services);
+    EXPECT_THAT(WarningsOf(manager.Ctl(Creation(service))), HasSubstr(kNoTeam));
     manager.GoodCtl({"admission", "rm", "rules"});
   }
 }

@@ -10,7 +10,7 @@ from pathlib import Path
 from image_archives import image_archive
 from namespace_cluster import HUB, NamespaceCluster, until
 
-TOOLS = Path(__file__).resolve().parents[4] / "tools"
+TOOLS = Path(__file__).resolve().parents[4] / "tools/fetch"
 SECRET = "storage-secret-1"
 # At any instant, /a/log has as many bytes as /b/log, or one more.
 LEDGER = ("cp /a/log /b/log; while :; do echo >> /a/log; echo >> /b/log; sleep 0.03; done & "

@@ -38,7 +38,7 @@ std::string EtcdServers::Program(const std::string& name) {
   const char* which = std::getenv("SWARM_TEST_ETCD");
   if (which == nullptr) return name;
   static const Finished where =
-      Execute({SourceDirectory() + "/tools/other-etcd", which, "--where"});
+      Execute({SourceDirectory() + "/tools/fetch/other-etcd", which, "--where"});
   if (where.code != 0) throw std::runtime_error(where.err);
   return std::string(base::Trim(where.out)) + "/" + name;
 }

@@ -28,7 +28,7 @@ class EtcdServers {
   explicit EtcdServers(EtcdOptions options = {});
 
   // Returns the path of etcd, etcdctl or etcdutl: the installed program, or the version in
-  // tools/other-etcd that SWARM_TEST_ETCD names.
+  // tools/fetch/other-etcd that SWARM_TEST_ETCD names.
   static std::string Program(const std::string& name);
 
   // Starts a member that was killed, on the data that it has.

@@ -44,7 +44,7 @@ class OrdersTest(GatewayRig):
         socketserver.TCPServer.request_queue_size = 128
         names = socketserver.TCPServer((HUB, 53), NameServer)
         threading.Thread(target=names.serve_forever, daemon=True).start()
-        tool = Path(__file__).parents[4] / "tools/newest-pebble"
+        tool = Path(__file__).parents[4] / "tools/fetch/newest-pebble"
         folder = subprocess.check_output([tool, "--where"], text=True)
         self.start_pebble(86400, {**dict.fromkeys(HOSTS, "10.77.0.2"), LATE: HUB},
                           [f"{folder.strip()}/pebble", "-strict", "-dnsserver", f"{HUB}:53"],

@@ -1,5 +1,5 @@
 #!/usr/bin/python3
-"""Deploys the Traefik stack of the page on domains, with pebble as its authority. Needs tools/traefik."""
+"""Deploys the Traefik stack of the page on domains, with pebble as its CA. Needs tools/fetch/traefik."""
 import json
 import re
 import subprocess
@@ -12,7 +12,7 @@ from namespace_cluster import main
 
 ROOT = Path(__file__).resolve().parents[4]
 SHOP = "shop.example.com"
-WHERE = subprocess.run([ROOT / "tools/traefik", "--where"], capture_output=True, text=True)
+WHERE = subprocess.run([ROOT / "tools/fetch/traefik", "--where"], capture_output=True, text=True)
 
 
 class TraefikHttpsTest(GatewayRig):

@@ -21,7 +21,8 @@ int main(int argc, char** argv) {
   } else if (what == "docker-objects") {
     DescribeDockerObjects();
   } else {
-    std::cerr << "This program is a part of tests/frozen/frozen.py; run that instead.\n";
+    std::cerr
+        << "This program is a part of tests/compatibility/frozen/frozen.py; run that instead.\n";
     return 2;
   }
   return 0;

@@ -65,7 +65,7 @@ void WriteText(const std::string& path, const std::string& text);
 // Where the build under test is: its bin/ and plugins/.
 std::string BuildDirectory();
 std::string SourceDirectory();
-// The folders of sdk/compatibility that have this template.
+// The folders of tests/compatibility/plugins that have this template.
 std::vector<std::string> ReleasesWithTemplate(const std::string& name);
 
 }  // namespace swarm::test
