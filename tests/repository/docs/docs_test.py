@@ -13,6 +13,7 @@ PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
 LABEL = r"swarm\.[a-z][a-z0-9.-]*"
 LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
 VERSION = r"\d+\.\d+\.\d+"
+PATH = r"([\w.-]+/)+([A-Za-z][\w.-]*)?|[\w-]+\.(cpp|h|md|proto|py|txt)"
 GENERATED_PAGES = ("commands.md", "settings.md")
 REFERENCE_WORDS = 61_000
 
@@ -70,6 +71,17 @@ def broken_links(root: Path) -> list[str]:
             elif anchor and file.suffix == ".md" and anchor not in anchors(file):
                 faults.append(f"{place}: no such heading")
     return faults
+
+
+def missing_paths(text: str) -> list[str]:
+    """Returns the paths in backticks that are not in the repository. A path may be relative to any folder.
+    Files that the build generates are left out, and so are paths with a placeholder such as NAME."""
+    known = "".join(f"/{file.relative_to(ROOT)}/\n" for top in (ROOT, ROOT / ".ci", ROOT / ".github")
+                    for file in files(top, ("",)))
+    words = re.findall(r"`(?:\./)?([^`\s]+)[^`]*`", text)
+    return [word for word in words
+            if re.fullmatch(PATH, word) and not re.search(r"^build/|fingerprint.h|/[A-Z]+(/|$)", word)
+            and f"/{word.rstrip('/')}/" not in known]
 
 
 def labels_in(source: str) -> set[str]:
@@ -136,6 +148,17 @@ class DocsTest(unittest.TestCase):
                 "b.md:2: a.md#code: no such heading",
                 "b.md:2: c.svg: no such file",
                 "b.md:3: #twice: no such heading"])
+
+    def test_the_pages_for_contributors_name_existing_paths(self) -> None:
+        tables = "\n".join(matches(r"^\|.*", "docs/architecture.md"))
+        self.assertEqual(missing_paths(tables), [], "correct docs/architecture.md")
+        text = "\n".join(line for _, line in prose(ROOT / "CONTRIBUTING.md"))
+        self.assertEqual(missing_paths(text), [], "correct CONTRIBUTING.md")
+
+    def test_missing_paths_are_found(self) -> None:
+        self.assertEqual(missing_paths("`.ci/run` `docs/docs_test.py` `plugins/NAME/` `build/a` `executor/1` "
+                                       "`tools/gone --flag` `ore/src/` `gone.h`"),
+                         ["tools/gone", "ore/src/", "gone.h"])
 
     def test_the_readme_links_every_page_of_the_guide(self) -> None:
         self.assertEqual(unlinked_pages(ROOT / "README.md", "docs/guide"), set(), "add these to README.md")
