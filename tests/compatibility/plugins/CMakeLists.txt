@@ -1,20 +1,9 @@
 # A folder for each release: its templates and its tests of them, all unchanged. Plugins written
 # against a release must compile and pass the conformance suites of this version.
-
-# The suites of these releases are named after their commits, and later suites after their versions.
-set(name_of_0.1.0-1 c72a48f)
-set(name_of_0.1.0-2 4c1e8f1)
-set(name_of_0.2.0 31b4383)
-set(name_of_0.3.0 718eb5c7)
-set(name_of_0.4.0 b5e41de3)
-
 file(GLOB releases CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} */tests)
 foreach(tests ${releases})
   get_filename_component(release ${tests} DIRECTORY)
   string(REGEX REPLACE "[.-]" _ name ${release})
-  if(DEFINED name_of_${release})
-    set(name ${name_of_${release}})
-  endif()
   file(GLOB plugins CONFIGURE_DEPENDS RELATIVE ${CMAKE_CURRENT_SOURCE_DIR} ${release}/*/plugin.cpp)
   file(GLOB sources CONFIGURE_DEPENDS ${tests}/*.cpp ${release}/*/tests/*.cpp)
 
