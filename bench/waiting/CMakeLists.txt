@@ -1,3 +1,0 @@
-# Clients that wait for services as Docker's command line does it.
-add_executable(waiting_bench main.cpp)
-target_link_libraries(waiting_bench PRIVATE Threads::Threads swarm_warnings)

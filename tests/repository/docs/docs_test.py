@@ -1,0 +1,248 @@
+#!/usr/bin/env python3
+"""Checks the Markdown files: links resolve, lists are complete, and the version is that of the build."""
+import os
+import re
+import tempfile
+import unittest
+from collections.abc import Iterator
+from pathlib import Path
+from urllib.parse import unquote
+
+ROOT = Path(__file__).resolve().parents[3]
+PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
+LABEL = r"swarm\.[a-z][a-z0-9.-]*"
+LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
+VERSION = r"\d+\.\d+\.\d+"
+PATH = r"([\w.-]+/)+([A-Za-z][\w.-]*)?|[\w-]+\.(cpp|h|md|proto|py|txt)"
+GENERATED_PAGES = ("commands.md", "settings.md")
+REFERENCE_WORDS = 61_000
+
+
+def files(top: Path, suffixes: tuple[str, ...], without: tuple[str, ...] = ()) -> Iterator[Path]:
+    """Walks the folders instead of asking git, so that the test also runs in an unpacked archive."""
+    for folder, folders, names in os.walk(top):
+        folders[:] = sorted(name for name in folders
+                            if not name.startswith(".") and name not in ("build", *without))
+        yield from (Path(folder, name) for name in sorted(names) if name.endswith(suffixes))
+
+
+def prose(page: Path) -> Iterator[tuple[int, str]]:
+    """Returns the numbered lines outside of fenced code."""
+    fenced = False
+    for number, line in enumerate(page.read_text(encoding="utf-8").splitlines(), 1):
+        if line.lstrip().startswith("```"):
+            fenced = not fenced
+        elif not fenced:
+            yield number, line
+
+
+def anchors(page: Path) -> set[str]:
+    """Returns the anchors that GitHub makes of the headings. A repeated one gets -1, -2 and so on."""
+    found: set[str] = set()
+    for _, line in prose(page):
+        if heading := re.match(r"#{1,6} +(.*)", line):
+            text = re.sub(r"\]\([^)]*\)", "", heading[1]).strip().lower()
+            first = anchor = re.sub(r"[^\w -]", "", text).replace(" ", "-")
+            repeats = 0
+            while anchor in found:
+                repeats += 1
+                anchor = f"{first}-{repeats}"
+            found.add(anchor)
+    return found
+
+
+def links(page: Path) -> Iterator[tuple[int, str]]:
+    """Returns the targets of the links and images that lead to files, with their line numbers."""
+    for number, line in prose(page):
+        for target in re.findall(r"\]\(([^)\s]+)[^)]*\)", re.sub(r"`[^`]*`", "", line)):
+            if not re.match(r"[a-z]+:", target):
+                yield number, target
+
+
+def broken_links(root: Path) -> list[str]:
+    faults = []
+    for page in files(root, (".md",)):
+        for number, target in links(page):
+            path, _, anchor = unquote(target).partition("#")
+            file = page.parent / path if path else page
+            place = f"{page.relative_to(root)}:{number}: {target}"
+            if not file.exists():
+                faults.append(f"{place}: no such file")
+            elif anchor and file.suffix == ".md" and anchor not in anchors(file):
+                faults.append(f"{place}: no such heading")
+    return faults
+
+
+def missing_paths(text: str) -> list[str]:
+    """Returns the paths in backticks that are not in the repository. A path may be relative to any folder.
+    Files that the build generates are left out, and so are paths with a placeholder such as NAME."""
+    known = "".join(f"/{file.relative_to(ROOT)}/\n" for top in (ROOT, ROOT / ".ci", ROOT / ".github")
+                    for file in files(top, ("",)))
+    words = re.findall(r"`(?:\./)?([^`\s]+)[^`]*`", text)
+    return [word for word in words
+            if re.fullmatch(PATH, word) and not re.search(r"^build/|fingerprint.h|/[A-Z]+(/|$)", word)
+            and f"/{word.rstrip('/')}/" not in known]
+
+
+def labels_in(source: str) -> set[str]:
+    """Returns the string literals that are a label, or the prefix of a family of labels."""
+    return set(re.findall(f'"({LABEL})["=]', re.sub(r"(?m)^ *//.*", "", source)))
+
+
+def members_in(source: str) -> set[str]:
+    """Returns the names that a component asks automation::Labels for, which lack the family's prefix."""
+    call = r"labels_?\.(?:Text|Choice|Flag|Count|Time|Number)\(|>\(labels,"
+    return set(re.findall(rf'(?:{call})\s*"([a-z-]*)"', source))
+
+
+def labels_of_the_product() -> set[str]:
+    found: set[str] = set()
+    for part in PRODUCT:
+        for folder in [ROOT / part] if part != "plugins" else (ROOT / part).iterdir():
+            source = "".join(file.read_text(encoding="utf-8")
+                             for file in files(folder, (".cpp", ".h"), without=("tests",))
+                             if file != LABEL_TABLE)
+            found |= labels_in(source)
+            if prefix := re.search(f'kPrefix = "({LABEL})"', source):
+                found.remove(prefix[1])
+                found |= {f"{prefix[1]}.{name}".rstrip(".") for name in members_in(source)}
+    return found
+
+
+def unlinked_pages(index: Path, folder: str) -> set[str]:
+    """Returns the other pages in and below the folder to which the index has no link."""
+    linked = {(index.parent / target.partition("#")[0]).resolve() for _, target in links(index)}
+    return {str(page.relative_to(ROOT)) for page in files(ROOT / folder, (".md",))
+            if page not in linked and page != index}
+
+
+def mentions_of_the_defaults(page: Path) -> list[str]:
+    """Readers take `version: 3` for Compose's key, unless it stands in a node's configuration."""
+    text = "\n".join(line for _, line in prose(page))
+    return (re.findall(r"(?i)defaults\s+3\b", page.read_text(encoding="utf-8"))
+            + re.findall(r"version:\s+3\b", text))
+
+
+def matches(pattern: str, file: str) -> list[str]:
+    return re.findall(pattern, (ROOT / file).read_text(encoding="utf-8"), re.MULTILINE)
+
+
+def version_of_the_build() -> str:
+    return matches(rf"^project\(swarmd\s+VERSION ({VERSION})", "CMakeLists.txt")[0]
+
+
+class DocsTest(unittest.TestCase):
+    maxDiff = None
+
+    def test_links_resolve(self) -> None:
+        self.assertEqual(broken_links(ROOT), [])
+
+    def test_broken_links_are_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            Path(folder, "a.md").write_text("# The `a`, b\n## Twice\n## Twice\n```\n# Code\n[x](x)\n```\n")
+            Path(folder, "b.md").write_text(
+                "[1](a.md#the-a-b) [2](a.md#twice-1) [3](https://example.com/x) `[4](x)`\n"
+                "[5](a.md#code) ![6](c.svg)\n"
+                "[7](#twice)\n")
+            self.assertEqual(broken_links(Path(folder)), [
+                "b.md:2: a.md#code: no such heading",
+                "b.md:2: c.svg: no such file",
+                "b.md:3: #twice: no such heading"])
+
+    def test_the_pages_for_contributors_name_existing_paths(self) -> None:
+        tables = "\n".join(matches(r"^\|.*", "docs/architecture.md"))
+        self.assertEqual(missing_paths(tables), [], "correct docs/architecture.md")
+        text = "\n".join(line for _, line in prose(ROOT / "CONTRIBUTING.md"))
+        self.assertEqual(missing_paths(text), [], "correct CONTRIBUTING.md")
+
+    def test_missing_paths_are_found(self) -> None:
+        self.assertEqual(missing_paths("`.ci/run` `docs/docs_test.py` `plugins/NAME/` `build/a` `executor/1` "
+                                       "`tools/gone --flag` `ore/src/` `gone.h`"),
+                         ["tools/gone", "ore/src/", "gone.h"])
+
+    def test_the_readme_links_every_page_of_the_guide(self) -> None:
+        self.assertEqual(unlinked_pages(ROOT / "README.md", "docs/guide"), set(), "add these to README.md")
+
+    def test_the_index_of_the_docs_links_every_page(self) -> None:
+        self.assertEqual(unlinked_pages(ROOT / "docs/README.md", "docs"), set(), "add these to the index")
+
+    def test_only_one_page_names_the_version_of_the_defaults(self) -> None:
+        pages = {ROOT / "README.md", *files(ROOT / "docs", (".md",))}
+        pages.remove(ROOT / "docs/appendix/older-releases.md")
+        found = {str(page.relative_to(ROOT)) for page in pages if mentions_of_the_defaults(page)}
+        self.assertEqual(found, set(), "describe a new cluster, and link to older-releases.md")
+
+    def test_the_reference_keeps_its_budget_of_words(self) -> None:
+        pages = [page for folder in ("docs/reference", "docs/appendix")
+                 for page in files(ROOT / folder, (".md",)) if page.name not in GENERATED_PAGES]
+        words = sum(len(page.read_text(encoding="utf-8").split()) for page in pages)
+        self.assertLessEqual(words, REFERENCE_WORDS, "remove a repeat before you add text")
+
+    def test_mentions_of_the_defaults_are_found(self) -> None:
+        with tempfile.TemporaryDirectory() as folder:
+            page = Path(folder, "a.md")
+            page.write_text("With `version: 3` or defaults\n3:\n```\nversion: 3\n```\n")
+            self.assertEqual(mentions_of_the_defaults(page), ["defaults\n3", "version: 3"])
+
+    def test_the_changelog_begins_with_the_version_of_the_build(self) -> None:
+        newest, *earlier = matches(r"^## ([^,\s]+)", "CHANGELOG.md")
+        self.assertEqual(newest, version_of_the_build())
+        self.assertNotIn(newest, earlier, "a release has one section")
+
+    def test_the_readme_names_the_version_of_the_build(self) -> None:
+        self.assertEqual(matches(rf"This is version ({VERSION})", "README.md"), [version_of_the_build()])
+
+    def test_the_readme_names_the_alpha_plugins(self) -> None:
+        alpha = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")
+                 if "kAlpha" in file.read_text(encoding="utf-8")}
+        sentence = "".join(matches(r"The plugins ([^.]*) are \[alpha\]", "README.md"))
+        self.assertEqual(set(re.findall(r"`(.*?)`", sentence)), alpha)
+
+    def test_the_index_lists_every_plugin(self) -> None:
+        plugins = {file.parent.name for file in ROOT.glob("plugins/*/plugin.cpp")}
+        index = (ROOT / "plugins/README.md").read_text(encoding="utf-8")
+        self.assertIn("raft", plugins)
+        self.assertEqual(plugins, set(re.findall(r"^\| \[([a-z-]+)\]\(\1/README\.md\)", index, re.MULTILINE)),
+                         "plugins/README.md needs one row for each plugin")
+
+    def test_the_maps_list_every_entry_of_tests_and_tools(self) -> None:
+        for folder, groups in (("tests", ()), ("tools", ("fetch", "support"))):
+            entries = {entry.name for group in ("", *groups)
+                       for entry in (ROOT / folder / group).glob("[a-z]*")} - set(groups)
+            cells = "".join(matches(r"^\|[^|]*", f"{folder}/README.md"))
+            self.assertEqual(entries, set(re.findall(r"`([^`/]+)/?`", cells)),
+                             f"{folder}/README.md needs one row for each entry of its folder")
+
+    def test_the_page_lists_every_label(self) -> None:
+        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
+        cells = "".join(re.findall(r"^\|[^|]*", page, re.MULTILINE))
+        listed = set(re.findall(f"`({LABEL})`", cells))
+        used = labels_of_the_product()
+        self.assertLessEqual({"swarm.executor", "swarm.schedule.zone", "swarm.autoscale.min"}, used)
+        # The sources complete a literal such as "swarm.allow." while they run.
+        for prefix in [label for label in used if label.endswith(".")]:
+            if members := {label for label in listed if label.startswith(prefix)}:
+                used = used - {prefix} | members
+        self.assertEqual(used, listed, "docs/reference/labels.md needs one row for each label of the sources")
+
+    def test_the_table_of_labels_agrees_with_the_page(self) -> None:
+        table = re.findall(r'\{"(swarm\.[^"]+)"(.*)\},', LABEL_TABLE.read_text(encoding="utf-8"))
+        page = (ROOT / "docs/reference/labels.md").read_text(encoding="utf-8")
+        for text, by_users in zip(page.split("## Written by swarmd"), (True, False)):
+            cells = "".join(re.findall(r"^\|[^|]*", text, re.MULTILINE))
+            listed = set(re.findall(r"`(swarm\.[^`]+)`", cells))
+            keys = {key for key, rest in table if ("kValue" in rest or "kFlag" in rest) == by_users}
+            if not by_users:
+                listed.remove("swarm.volumes")  # Users set it on services.
+            families = [key for key in keys if key.endswith((".", ":"))]
+            listed = {next((key for key in families if label.startswith(key)), label) for label in listed}
+            if not by_users:
+                keys &= listed  # The table may also know what other releases write.
+            self.assertEqual(keys, listed, f"{LABEL_TABLE.name} needs a row for each label of the page")
+        for key, rest in table:
+            for plugin in re.findall(r'"(.+)"', rest):
+                self.assertRegex(page, rf"(?m)^\|[^|]*`{re.escape(key)}(NAME)?`.*\b{plugin}\b")
+
+
+if __name__ == "__main__":
+    unittest.main()
