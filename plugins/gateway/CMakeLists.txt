@@ -1,6 +1,6 @@
 swarm_add_library(gateway_haproxy SOURCES src/haproxy.cpp src/haproxy_config.cpp src/site_loader.cpp
   src/listeners.cpp src/site_map.cpp src/start_files.cpp
-  LINK swarm::api swarm_attachment swarm_base swarm_domains swarm_pki PkgConfig::absl_strings)
+  LINK swarm::api swarm_attachment swarm_base swarm_domains swarm_mesh swarm_pki PkgConfig::absl_strings)
 target_include_directories(gateway_haproxy PUBLIC src)
 add_executable(swarm-gateway helper/swarm_gateway.cpp)
 target_link_libraries(swarm-gateway PRIVATE gateway_haproxy swarm_warnings)

@@ -7,6 +7,7 @@
 #include "claims.h"
 #include "copies.h"
 #include "placement.h"
+#include "project/labels.h"
 #include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
@@ -17,7 +18,6 @@
 #include "users.h"
 #include "volume_service.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 
 namespace swarm::local_volumes {
 namespace {
@@ -31,17 +31,17 @@ constexpr SettingDescriptor kSettings[] = {
      kSecond, 86'400 * kSecond},
 };
 
-class VolumeAffinity final : public Provides<volumes::PlacementAffinity> {
+class VolumeAffinity final : public Provides<constraint::PlacementAffinity> {
  public:
   static Result<std::unique_ptr<VolumeAffinity>> Create(InstanceContext&) {
     return std::make_unique<VolumeAffinity>();
   }
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
-  volumes::Affinity AffinityOf(const Task& task, const Reader& store) const noexcept override {
+  constraint::Affinity AffinityOf(const Task& task, const Reader& store) const noexcept override {
     return AffinityToVolumes(task, store, ties_);
   }
-  volumes::Affinity HomeOf(const Task& task, const Reader& store) const noexcept override {
+  constraint::Affinity HomeOf(const Task& task, const Reader& store) const noexcept override {
     return HomeOfTask(task, store, ties_);
   }
   Status OnAssigned(Task& task, Transaction& tx) const noexcept override {
@@ -54,7 +54,8 @@ class VolumeAffinity final : public Provides<volumes::PlacementAffinity> {
   // Returns the TieCache of the VolumeAffinity instance, which the plugin's other units require.
   static Result<TieCache*> FindTies(InstanceContext& host) {
     for (void* provider : host.FindAll(kRole)) {
-      auto* own = dynamic_cast<VolumeAffinity*>(static_cast<volumes::PlacementAffinity*>(provider));
+      auto* own =
+          dynamic_cast<VolumeAffinity*>(static_cast<constraint::PlacementAffinity*>(provider));
       if (own != nullptr) return &own->ties_;
     }
     return Status(Code::kFailedPrecondition, "the plugin's unit placement-affinity/1 does not run");
@@ -104,7 +105,7 @@ Result<std::unique_ptr<Instance>> CreateLabels(InstanceContext&) {
   return DeclareLabels({{std::string(volumes::kPolicyLabel)},
                         {std::string(volumes::kNearLabel)},
                         {std::string(volumes::kMachineLabel)},
-                        {std::string(volumes::kProjectNodeLabel)}});
+                        {std::string(project::kNodeLabel)}});
 }
 
 Result<std::unique_ptr<Instance>> CreateProblemCheck(InstanceContext& /*host*/) {
@@ -116,7 +117,7 @@ constexpr UnitDescriptor kUnits[] = {
     // VolumeAffinity must outlive the store, which may still run a transaction of the last
     // scheduler.
     UnitOf<VolumeAffinity>(Scope::kNode),
-    UnitOf<VolumeAdmission>(Scope::kNode, volumes::PlacementAffinity::kRole),
+    UnitOf<VolumeAdmission>(Scope::kNode, constraint::PlacementAffinity::kRole),
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},
     {ProblemCheck::kRole, Scope::kNode, "", "", &CreateProblemCheck},
 };

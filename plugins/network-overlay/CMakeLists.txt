@@ -37,7 +37,7 @@ swarm_add_library(network_overlay_balancing
           src/kernel_options.cpp src/rules_text.cpp src/switch_rules.cpp src/task_rules.cpp
   LINK swarm_links Boost::boost)
 target_include_directories(network_overlay_balancing PUBLIC src)
-target_link_libraries(network_overlay_balancing PRIVATE swarm_base swarm_domains)
+target_link_libraries(network_overlay_balancing PRIVATE swarm_base swarm_mesh)
 swarm_add_test(balancing_rules_test LABEL unit
   SOURCES tests/balancing_rules_test.cpp LINK network_overlay_balancing swarm_test_support)
 swarm_add_test(balancing_network_test LABEL integration WAITS TIMEOUT 300
@@ -94,7 +94,7 @@ swarm_add_plugin(network-overlay
           src/overlay_names.cpp src/overlay_snapshot.cpp src/overlay_tunnels.cpp src/own_names.cpp
   LINK network_overlay_balancing network_overlay_names network_overlay_reach network_overlay_records
        network_overlay_switch swarm_attachment swarm_base swarm_conditions swarm_gossip_cluster swarm_privileges
-       swarm_cluster_defaults swarm_domains swarm_volume_roles)
+       swarm_cluster_defaults swarm_mesh swarm_project_labels)
 swarm_add_test(network_overlay_parts_test LABEL unit
   SOURCES tests/members_test.cpp tests/records_test.cpp tests/services_test.cpp tests/task_plan_test.cpp
           tests/saved_tasks_test.cpp tests/subnet_overlaps_test.cpp tests/tunnel_packet_test.cpp

@@ -44,7 +44,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       settings.GetDuration("steady"),
       settings.GetDuration("patience"),
       static_cast<std::uint64_t>(settings.GetInteger("difference")),
-      host.Find<swarm::volumes::PlacementAffinity>(),
+      host.Find<swarm::constraint::PlacementAffinity>(),
       swarm::automation::MinDefaultsOf(host),
       settings.GetBool("only_labelled")};
   return swarm::MakeComponent(

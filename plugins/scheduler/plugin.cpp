@@ -47,7 +47,7 @@ swarm::Result<std::unique_ptr<swarm::Instance>> Create(swarm::InstanceContext& h
       .strategy = host.settings().GetString("strategy"),
       .rankings = AllOf<swarm::PlacementRanking>(host),
       .filters = AllOf<swarm::PlacementFilter>(host),
-      .affinity = host.Find<swarm::volumes::PlacementAffinity>(),
+      .affinity = host.Find<swarm::constraint::PlacementAffinity>(),
       .node_id = host.node().node_id,
       .round_times = swarm::FindMetrics(host).GetHistogram(
           {"swarm_scheduler_round_seconds", "Time spent finding nodes for pending tasks"})};

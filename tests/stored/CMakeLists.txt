@@ -1,6 +1,6 @@
 # State folders of earlier releases, opened by this one.
 swarm_add_test(stored_state_test LABEL unit SOURCES stored_state_test.cpp
-  LINK raft_lib store_lib ca_lib swarm_domains swarm_test_support swarm_core_internal)
+  LINK raft_lib store_lib ca_lib swarm_mesh swarm_test_support swarm_core_internal)
 
 foreach(format 3 4 5)
   set(suite stored_node_${format}_test)

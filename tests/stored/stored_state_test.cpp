@@ -8,8 +8,8 @@
 #include <algorithm>
 #include <future>
 
-#include "domains/mesh.h"
 #include "log_keys.h"
+#include "mesh/ports.h"
 #include "pki/text_keys.h"
 #include "raft_consensus.h"
 #include "runtime/production.h"
@@ -156,8 +156,8 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), format() == '4' ? 2 : 5);
     for (pb::Service& service : *objects->mutable_services()) {
       if (service.spec().annotations().name() != "shop_web") continue;
-      EXPECT_EQ(domains::MeshPortOf(service, 80), format() == '4' ? 30093 : 30580);
-      domains::SetMeshPorts({}, service.mutable_endpoint());
+      EXPECT_EQ(mesh::MeshPortOf(service, 80), format() == '4' ? 30093 : 30580);
+      mesh::SetMeshPorts({}, service.mutable_endpoint());
     }
   }
   ExpectObjects(List("service"), objects->services());

@@ -6,7 +6,7 @@ swarm_add_library(swarm_spec
           src/limits.cpp src/validation.cpp
           src/label_table.cpp src/label_warnings.cpp src/releases.cpp src/image_pins.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
-target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_domains swarm_registry)
+target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_domains swarm_mesh swarm_registry)
 # Only those who use logins get the registry's code into their programs.
 swarm_compile_alone(swarm_spec src/logins.cpp)
 # The allocator needs only this.
@@ -27,4 +27,4 @@ swarm_add_test(spec_test LABEL unit
           tests/volumes_test.cpp tests/generic_resources_test.cpp tests/tmpfs_test.cpp
           tests/payload_version_test.cpp tests/spec_fields_test.cpp
           tests/label_warnings_test.cpp
-  LINK swarm_domains swarm_spec swarm_spec_fields swarm_consensus swarm_fakes)
+  LINK swarm_domains swarm_mesh swarm_spec swarm_spec_fields swarm_consensus swarm_fakes)

@@ -16,7 +16,7 @@
 #include "constraint/constraint.h"
 #include "constraint/defaults.h"
 #include "constraint/needs.h"
-#include "domains/mesh.h"
+#include "domains/label.h"
 #include "grant_table.h"
 #include "ownership.h"
 

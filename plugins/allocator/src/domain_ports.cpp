@@ -1,4 +1,5 @@
 #include "domain_ports.h"
+#include "mesh/ports.h"
 
 #include <algorithm>
 #include <functional>
@@ -6,8 +7,8 @@
 
 namespace swarm::allocator {
 
-using domains::kFirstMeshPort;
-using domains::kLastMeshPort;
+using mesh::kFirstMeshPort;
+using mesh::kLastMeshPort;
 
 namespace {
 
@@ -19,12 +20,12 @@ Status NoMeshPortIsFree() {
 
 }  // namespace
 
-Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
+Result<mesh::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   const auto targets = domains::TargetsOf(service.spec());
   if (targets.empty()) FreeService(service.id());
   NoteHostPorts(service);
-  if (targets.empty()) return domains::MeshPorts();
-  domains::MeshPorts& held = held_[service.id()];
+  if (targets.empty()) return mesh::MeshPorts();
+  mesh::MeshPorts& held = held_[service.id()];
   // If a domain's target port changes, its mesh port stays, so old and new tasks serve during the
   // update.
   const auto routes = domains::RoutesOf(service.spec());
@@ -53,7 +54,7 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
 
 // See domains::ProtectionOfPorts. A service that is open again returns to the ports of its older
 // tasks, so that a rollback need not replace them.
-Status DomainPorts::FollowProtection(const pb::Service& service, domains::MeshPorts* held) {
+Status DomainPorts::FollowProtection(const pb::Service& service, mesh::MeshPorts* held) {
   const domains::Protection wanted = domains::ProtectionOf(service.spec());
   domains::Protection& known = protections_.try_emplace(service.id(), wanted).first->second;
   const bool opens = wanted.IsOpen() && !known.IsOpen();
@@ -97,7 +98,7 @@ std::uint16_t DomainPorts::TakeUnused(const pb::Service& service, std::uint16_t 
 
 void DomainPorts::Restore(const pb::Service& service) {
   NoteHostPorts(service);
-  domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
+  mesh::MeshPorts ports = mesh::MeshPortsOf(service.endpoint());
   if (ports.empty()) return;
   held_[service.id()] = std::move(ports);
   routes_[service.id()] = domains::RoutesOf(service.spec());
@@ -125,7 +126,7 @@ bool DomainPorts::FreeService(const std::string& id) {
 void DomainPorts::NoteTask(const std::string& id, const std::string& service_id,
                            const pb::Endpoint& endpoint) {
   std::vector<Use> uses;
-  for (const auto& [target, number] : domains::MeshPortsOf(endpoint)) {
+  for (const auto& [target, number] : mesh::MeshPortsOf(endpoint)) {
     uses.emplace_back(number, service_id, target);
   }
   SetUses(id, std::move(uses));

@@ -9,7 +9,8 @@
 #include <vector>
 
 #include "domains/label.h"
-#include "domains/mesh.h"
+#include "domains/protection.h"
+#include "mesh/ports.h"
 #include "serial.h"
 #include "swarm/status.h"
 
@@ -24,7 +25,7 @@ class DomainPorts {
 
   // Allocates a port for each target of the service's domains. The service keeps the ports that it
   // still needs, and the rest are freed. After a failure it may hold some of the new ports.
-  Result<domains::MeshPorts> Allocate(const pb::Service& service);
+  Result<mesh::MeshPorts> Allocate(const pb::Service& service);
   void Restore(const pb::Service& service);
   // Call this after Restore of all services. In a conflict, a published port keeps its number: a
   // leader that does not know mesh ports may have assigned that number.
@@ -43,13 +44,13 @@ class DomainPorts {
 
   void NoteHostPorts(const pb::Service& service);
   void SetUses(const std::string& user, std::vector<Use> uses);
-  Status FollowProtection(const pb::Service& service, domains::MeshPorts* held);
+  Status FollowProtection(const pb::Service& service, mesh::MeshPorts* held);
   // Both return 0 if no such number is free.
   std::uint16_t TakeOfTasks(const std::string& service_id, std::uint16_t target);
   std::uint16_t TakeUnused(const pb::Service& service, std::uint16_t target);
 
   Serial<std::uint32_t> numbers_;
-  std::map<std::string, domains::MeshPorts> held_;             // by service
+  std::map<std::string, mesh::MeshPorts> held_;                // by service
   std::map<std::string, std::vector<domains::Route>> routes_;  // as of the last allocation
   std::map<std::string, domains::Protection> protections_;     // as of the last allocation
   std::map<std::string, std::vector<Use>> uses_of_;            // by task or service

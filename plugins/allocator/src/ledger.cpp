@@ -1,4 +1,5 @@
 #include "ledger.h"
+#include "mesh/ports.h"
 
 #include <google/protobuf/util/message_differencer.h>
 
@@ -185,7 +186,7 @@ Status Ledger::TakeVirtualIps(const pb::Service& service, const std::vector<std:
 Result<std::optional<pb::Endpoint>> Ledger::Service(const pb::Service& service,
                                                     const Reader& reader) {
   const pb::ServiceSpec& spec = service.spec();
-  SWARM_ASSIGN_OR_RETURN(const domains::MeshPorts for_domains, domain_ports_.Allocate(service));
+  SWARM_ASSIGN_OR_RETURN(const mesh::MeshPorts for_domains, domain_ports_.Allocate(service));
   const bool asks = !spec.endpoint().ports().empty() || !for_domains.empty() ||
                     (!UsesDnsRoundRobin(service) && !NetworksOf(spec).empty());
   // What asks for nothing and has nothing is not written to.
@@ -193,10 +194,10 @@ Result<std::optional<pb::Endpoint>> Ledger::Service(const pb::Service& service,
   SWARM_ASSIGN_OR_RETURN(const auto wanted, VirtualNetworks(service, reader));
   pb::Endpoint endpoint;
   if (spec.has_endpoint()) *endpoint.mutable_spec() = spec.endpoint();
-  domains::SetMeshPorts(for_domains, &endpoint);
+  mesh::SetMeshPorts(for_domains, &endpoint);
   // An upgrade writes no service, so the ports of an earlier release stay without this record.
   if (!for_domains.empty() && (domains::ProtectionOfPorts(service.endpoint()) ||
-                               for_domains != domains::MeshPortsOf(service.endpoint())))
+                               for_domains != mesh::MeshPortsOf(service.endpoint())))
     domains::SetProtectionOfPorts(domains::ProtectionOf(spec), &endpoint);
   SWARM_RETURN_IF_ERROR(TakeVirtualIps(service, wanted, reader, &endpoint));
   Held now;

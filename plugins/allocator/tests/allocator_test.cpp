@@ -5,8 +5,8 @@
 #include <map>
 #include <set>
 
-#include "domains/mesh.h"
 #include "fakes/world.h"
+#include "mesh/ports.h"
 
 namespace swarm::allocator {
 namespace {
@@ -97,14 +97,14 @@ class AllocatorTest : public testing::Test {
       (*spec.mutable_annotations()->mutable_labels())["swarm.domain"] = value;
     });
   }
-  domains::MeshPorts MeshPorts(const std::string& id) {
-    return domains::MeshPortsOf(world_.Service(id)->endpoint());
+  mesh::MeshPorts MeshPorts(const std::string& id) {
+    return mesh::MeshPortsOf(world_.Service(id)->endpoint());
   }
   // As another leader would.
-  void StoreMeshPorts(const std::string& id, const domains::MeshPorts& ports) {
+  void StoreMeshPorts(const std::string& id, const mesh::MeshPorts& ports) {
     world_.Write([&](Transaction& tx) {
       auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>(id));
-      domains::SetMeshPorts(ports, service->mutable_endpoint());
+      mesh::SetMeshPorts(ports, service->mutable_endpoint());
       return tx.Update(std::move(service));
     });
   }
@@ -481,17 +481,17 @@ TEST_F(AllocatorTest, EachTargetOfADomainGetsAPortThatIsNotPublished) {
   ASSERT_EQ(ports.size(), 2U);
   EXPECT_NE(ports.at(80), ports.at(81));
   EXPECT_GE(ports.at(80), 30000);
-  EXPECT_EQ(domains::MeshPortOf(*world_.Service("web"), 81), ports.at(81));
-  EXPECT_EQ(domains::MeshPortsOf(*world_.GetTask("t")->endpoint), ports);
+  EXPECT_EQ(mesh::MeshPortOf(*world_.Service("web"), 81), ports.at(81));
+  EXPECT_EQ(mesh::MeshPortsOf(*world_.GetTask("t")->endpoint), ports);
   EXPECT_TRUE(world_.GetTask("t")->endpoint->ports().empty());
   EXPECT_EQ(TaskAddress("t"), "10.0.0.2/24");
   world_.Stop();
   Start();
   EXPECT_EQ(MeshPorts("web"), ports);
   SetDomains("web", "c.example:81");
-  EXPECT_EQ(MeshPorts("web"), (domains::MeshPorts{{81, ports.at(81)}}));
+  EXPECT_EQ(MeshPorts("web"), (mesh::MeshPorts{{81, ports.at(81)}}));
   SetDomains("web", "c.example:82");
-  EXPECT_EQ(MeshPorts("web"), (domains::MeshPorts{{82, ports.at(81)}}));
+  EXPECT_EQ(MeshPorts("web"), (mesh::MeshPorts{{82, ports.at(81)}}));
   SetDomains("web", "other.example:83");
   EXPECT_NE(MeshPorts("web").at(83), ports.at(81));
   SetDomains("web", "no domain");
@@ -528,7 +528,7 @@ TEST_F(AllocatorTest, AServiceThatProtectsMoreGetsAnotherPortForItsDomain) {
   world_.Write([open](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
     service->clear_endpoint();
-    domains::SetMeshPorts({{80, open}}, service->mutable_endpoint());
+    mesh::SetMeshPorts({{80, open}}, service->mutable_endpoint());
     return tx.Update(std::move(service));
   });
   Start();

@@ -4,6 +4,7 @@
 #include <numeric>
 #include "access/volume_owner.h"
 #include "last_policy.h"
+#include "project/labels.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
 #include "volumes/task_mounts.h"
@@ -40,7 +41,7 @@ bool IsOnlyRead(const LocalVolume& copy) {
 void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName* items) {
   for (const auto& [key, value] : service->spec().annotations().labels()) {
     const std::size_t colon = value.find(":/");
-    if (!key.starts_with(volumes::kMountLabelPrefix) || colon == std::string::npos) continue;
+    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos) continue;
     const std::string path = volumes::CleanPath(value.substr(colon + 1));
     const std::string node_id = value.substr(0, colon);
     // The label alone is not trusted: any deployer can write it, but cannot add the bind mount.

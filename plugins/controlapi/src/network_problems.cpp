@@ -9,7 +9,7 @@
 #include <utility>
 
 #include "constraint/needs.h"
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 #include "network_report/encryption.h"
 #include "network_report/report.h"
 #include "node_problems.h"
@@ -84,7 +84,7 @@ std::string NameOfPort(const pb::Service& service, const FailingPort& failing) {
     if (port.published_port() == failing.port && port.protocol() == protocol)
       return absl::StrCat(protocol == pb::PortConfig::UDP ? "UDP" : "TCP", " port ", failing.port);
   }
-  for (const auto& [target, mesh_port] : domains::MeshPortsOf(service.endpoint())) {
+  for (const auto& [target, mesh_port] : mesh::MeshPortsOf(service.endpoint())) {
     if (mesh_port == failing.port && failing.cause < Cause::kTakenTcp)
       return absl::StrCat("port ", target, " of its domain");
   }
@@ -122,7 +122,7 @@ void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, Prob
     std::set<std::uint32_t> ports;
     for (const pb::PortConfig& port : service.endpoint().ports())
       ports.insert(port.published_port());
-    for (const auto& mesh : domains::MeshPortsOf(service.endpoint())) ports.insert(mesh.second);
+    for (const auto& mesh : mesh::MeshPortsOf(service.endpoint())) ports.insert(mesh.second);
     Problem problem = ProblemOf(service, ProblemKey("service", service.id(), "unreachable"),
                                 "fails for the visitors of some nodes", "");
     std::set<const pb::Node*> nodes;

@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "constraint/needs.h"
-#include "domains/mesh.h"
 #include "errors.h"
 #include "gotext/gotext.h"
+#include "mesh/ports.h"
 
 namespace swarm::controlapi {
 namespace {
@@ -92,7 +92,7 @@ Status CheckPortConflicts(const pb::ServiceSpec& spec, std::string_view own_id,
   const Status found =
       view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
         const auto& other = static_cast<const pb::Service&>(*message);
-        for (const auto& [target, number] : domains::MeshPortsOf(other.endpoint())) {
+        for (const auto& [target, number] : mesh::MeshPortsOf(other.endpoint())) {
           const auto same = ours.find({number, pb::PortConfig::TCP});
           if (same != ours.end())
             conflict = Conflict(*same->second, other, "its domain's internal");

@@ -5,7 +5,8 @@
 #include "access/checks.h"
 #include "answer.h"
 #include "constraint/scheduled.h"
-#include "domains/mesh.h"
+#include "domains/protection.h"
+#include "mesh/ports.h"
 #include "messages.h"
 #include "planned_writes.h"
 #include "protection_warnings.h"
@@ -110,7 +111,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   auto service = std::make_shared<pb::Service>(*stored);
   *service->mutable_meta()->mutable_version() = request.service_version();
   // If an earlier release has chosen the ports, a next leader could not tell what was open before.
-  if (!domains::MeshPortsOf(stored->endpoint()).empty() &&
+  if (!mesh::MeshPortsOf(stored->endpoint()).empty() &&
       !domains::ProtectionOfPorts(stored->endpoint()))
     domains::SetProtectionOfPorts(domains::ProtectionOf(stored->spec()),
                                   service->mutable_endpoint());

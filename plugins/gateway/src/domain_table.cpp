@@ -4,8 +4,8 @@
 #include <tuple>
 #include <utility>
 
-#include "domains/mesh.h"
 #include "kit/caller.h"
+#include "mesh/ports.h"
 
 namespace swarm::gateway {
 namespace {
@@ -47,8 +47,8 @@ std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
   if (label == nullptr) return changed;
   if (!domains::Parse(*label).ok()) unreadable_[service->id()] = service;
   for (const domains::Route& route : domains::RoutesOf(service->spec())) {
-    Claim claim{route, service, domains::MeshPortOf(*service, route.port)};
-    for (const auto& [target, number] : domains::MeshPortsOf(service->endpoint())) {
+    Claim claim{route, service, mesh::MeshPortOf(*service, route.port)};
+    for (const auto& [target, number] : mesh::MeshPortsOf(service->endpoint())) {
       if (claim.mesh_port == 0 && number == earlier[domains::UrlOf(route)])
         claim.mesh_port = number;
     }

@@ -3,7 +3,6 @@
 #include <memory>
 #include <utility>
 
-#include "domains/certificates.h"
 #include "pki/text_keys.h"
 #include "site_routes.h"
 

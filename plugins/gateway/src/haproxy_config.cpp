@@ -6,12 +6,12 @@
 
 #include "attachment/trusted_tasks.h"
 #include "base/ip_address.h"
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 
 namespace swarm::gateway {
 namespace {
 
-static_assert(domains::kMeshSubnet == "127.76.0.0/15", "the backends have these numbers");
+static_assert(mesh::kMeshSubnet == "127.76.0.0/15", "the backends have these numbers");
 
 // TLS tickets are off, because nothing rotates their key. Sessions are resumed from the cache.
 constexpr const char* kGlobal = R"(global

@@ -7,7 +7,8 @@
 #include "base/encoding.h"
 #include "base/ip_address.h"
 #include "constraint/needs.h"
-#include "domains/mesh.h"
+#include "domains/protection.h"
+#include "mesh/ports.h"
 #include "pki/text_keys.h"
 
 namespace swarm::gateway {
@@ -38,7 +39,7 @@ std::uint16_t ServingPort(const Reader& store, const Claim& claim, SiteNeeds* ne
   std::map<std::uint16_t, std::tuple<int, int, bool>> ports = {{claim.mesh_port, {0, 0, true}}};
   (void)store.FindTasks(By::Service(claim.service->id()), [&](const TaskPtr& task) {
     if (task->status.state > pb::RUNNING || !task->endpoint) return true;
-    const domains::MeshPorts own = domains::MeshPortsOf(*task->endpoint);
+    const mesh::MeshPorts own = mesh::MeshPortsOf(*task->endpoint);
     if (!own.contains(claim.route.port)) return true;
     auto& [serving, running, is_newest] = ports[own.at(claim.route.port)];
     const auto node = store.Get<pb::Node>(task->node_id);

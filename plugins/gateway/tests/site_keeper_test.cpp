@@ -6,9 +6,9 @@
 #include <list>
 
 #include "domains/certificates.h"
-#include "domains/mesh.h"
 #include "fakes/router.h"
 #include "fakes/world.h"
+#include "mesh/ports.h"
 #include "pki/pem.h"
 
 namespace swarm::gateway {
@@ -130,7 +130,7 @@ class SiteKeeperTest : public testing::Test {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
       labels["swarm.domain"] = label;
       if (!stack.empty()) labels[access::kStackLabel] = stack;
-      domains::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
+      mesh::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
     });
     Pass(1ms);
   }
@@ -416,7 +416,7 @@ TEST_F(SiteKeeperTest, AProtectedSiteIsClosedWhereItsRulesAreUnknownOrWrong) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
       labels["swarm.domain"] = service.id() + ".test:80";
       labels["swarm.domain.allow"] = allowed;
-      domains::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
+      mesh::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
     });
   }
   Pass(1ms);
@@ -430,7 +430,7 @@ TEST_F(SiteKeeperTest, RequestsFollowTheTasksToANewPort) {
   const auto add_task = [this](const std::string& id, std::uint16_t port, pb::TaskState state) {
     world_.AddTask(id, "web", [&](Task& task) {
       auto endpoint = std::make_shared<pb::Endpoint>();
-      domains::SetMeshPorts({{80, port}}, endpoint.get());
+      mesh::SetMeshPorts({{80, port}}, endpoint.get());
       task.endpoint = std::move(endpoint);
       task.node_id = "n1";
       task.desired_state = pb::RUNNING;

@@ -13,10 +13,10 @@
 #include "files.h"
 #include "mount_warnings.h"
 #include "placement.h"
+#include "project/labels.h"
 #include "project_node.h"
 #include "second_writers.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 #include "volumes/task_mounts.h"
 
 namespace swarm::local_volumes {
@@ -230,7 +230,7 @@ class DataPlanner {
     const auto [known, is_new] = nodes_.try_emplace(ServiceName(*service));
     if (!is_new) return known->second;
     const Task task = LastReplicaOf(service);
-    const volumes::Affinity place = ForecastPlace(task, *service, store_, ties_);
+    const constraint::Affinity place = ForecastPlace(task, *service, store_, ties_);
     for (const NodePtr& node : OpenNodes(store_, task)) {
       if (!place.required || place.Has(node->id())) known->second.insert(node->id());
     }
@@ -239,7 +239,8 @@ class DataPlanner {
 
   void AddPlace(const ServicePtr& service) {
     if (CopiesAround(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
-    const volumes::Affinity place = ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
+    const constraint::Affinity place =
+        ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
     const auto wait = constraint::DataWaitOf(place.reason);
     if (place.required && wait && wait->writer_id.empty() && NodesOf(service).empty())
       Add(*service, VolumeNotice::WAITING, "a new task will be " + place.reason);
@@ -285,8 +286,7 @@ class DataPlanner {
   void AddSharing(const ServicePtr& service, const VolumeMount& mount) {
     const Copies copies = RankedCopies(store_, mount.name);
     std::string machine = LabelOf(service->spec().annotations(), volumes::kMachineLabel);
-    if (machine.empty())
-      machine = LabelOf(service->spec().annotations(), volumes::kProjectNodeLabel);
+    if (machine.empty()) machine = LabelOf(service->spec().annotations(), project::kNodeLabel);
     if (HasLoopbackPort(*service) && !machine.empty() && copies.size() == 1 &&
         copies[0].hostname() != machine)
       Add(*service, VolumeNotice::CHANGED_MOUNT,

@@ -12,18 +12,18 @@
 #include "files.h"
 #include "kit/text.h"
 #include "plans.h"
+#include "project/labels.h"
 #include "project_node.h"
 #include "second_writers.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/expectation.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 
 namespace swarm::local_volumes {
 namespace {
 
-using volumes::Affinity;
+using constraint::Affinity;
 
 Affinity Nowhere(std::string reason) { return {{}, true, std::move(reason)}; }
 
@@ -303,7 +303,7 @@ class NodeChoice {
 bool ShouldLeave(const Task& task, const ServicePtr& service, const Reader& store, TieCache& cache,
                  const Copy& copy) {
   if (!CanTake(store, copy, task)) return !OpenNodes(store, task).empty();
-  if (!IsInProject(*service) || !volumes::HasProjectLabel(service->spec())) return false;
+  if (!IsInProject(*service) || !project::HasNodeLabel(service->spec())) return false;
   Task staying = task;
   staying.node_id = copy.node_id();
   return !NodeToReturnTo(staying, service, store, cache).Has(copy.node_id());
@@ -551,7 +551,7 @@ Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reade
 Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache) {
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
   if (!service || !IsInProject(*service) || !KeepsData(store) ||
-      !volumes::HasProjectLabel(service->spec()))
+      !project::HasNodeLabel(service->spec()))
     return {};
   Affinity home = NodeToReturnTo(task, service, store, cache);
   if (home.Has(task.node_id)) return home;

@@ -2,21 +2,21 @@
 // operators.
 #pragma once
 
+#include "constraint/affinity.h"
 #include "tie_cache.h"
-#include "volumes/affinity.h"
 
 namespace swarm::local_volumes {
 
 // Threading: [any].
-volumes::Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache);
+constraint::Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cache);
 // See PlacementAffinity::HomeOf.
-volumes::Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache);
+constraint::Affinity HomeOfTask(const Task& task, const Reader& store, TieCache& cache);
 // Returns the message for a task that waits for `copy`, including what the user can do.
 std::string WaitingText(const Reader& store, const Copy& copy);
 
 // Predicts where data would place a new task of a service that may not be stored yet. The scheduler
 // follows the same rules.
-volumes::Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reader& store,
-                                const Ties& ties);
+constraint::Affinity ForecastPlace(const Task& task, const pb::Service& service,
+                                   const Reader& store, const Ties& ties);
 
 }  // namespace swarm::local_volumes

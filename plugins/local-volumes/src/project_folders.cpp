@@ -4,18 +4,18 @@
 #include <string>
 
 #include "claims.h"
+#include "project/labels.h"
 #include "users.h"
 #include "volumes/task_mounts.h"
-#include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 
 pb::ServiceSpec WithNode(pb::ServiceSpec spec, const std::string& former,
                          const std::string& present) {
-  const std::string prefix = volumes::MountLabelValue(former, "");
+  const std::string prefix = project::MountLabelValue(former, "");
   for (auto& [key, value] : *spec.mutable_annotations()->mutable_labels()) {
-    if (key.starts_with(volumes::kMountLabelPrefix) && value.starts_with(prefix))
-      value = volumes::MountLabelValue(present, value.substr(prefix.size()));
+    if (key.starts_with(project::kMountLabelPrefix) && value.starts_with(prefix))
+      value = project::MountLabelValue(present, value.substr(prefix.size()));
   }
   std::ranges::replace(*spec.mutable_task()->mutable_placement()->mutable_constraints(),
                        "node.id==" + former, "node.id==" + present);
@@ -26,7 +26,7 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
                                                     const pb::Service& service) {
   for (const auto& [key, value] : service.spec().annotations().labels()) {
     const std::size_t colon = value.find(":/");
-    if (!key.starts_with(volumes::kMountLabelPrefix) || colon == std::string::npos) continue;
+    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos) continue;
     const std::string former = value.substr(0, colon);
     const std::string folder = volumes::CleanPath(value.substr(colon + 1));
     // The record moves to the new node once that node has listed the folder.

@@ -15,16 +15,16 @@
 #include "constraint/platforms.h"
 #include "kit/caller.h"
 #include "privileges/labels.h"
+#include "project/labels.h"
 #include "service/validation.h"
 #include "swarm/times.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 #include "volumes/ties.h"
 
 namespace swarm::local_volumes {
 namespace {
 
-using volumes::Affinity;
+using constraint::Affinity;
 
 // The ID of each project's node, by the stack's name.
 constexpr kit::Records<google::protobuf::StringValue> kProjectNodes(
@@ -139,7 +139,7 @@ class Project {
                            [](const ServicePtr& other) { return !IsInProject(*other); });
     }
     std::vector<NodePtr> nodes = NodesForServices(store_, ties, all);
-    for (const NodePtr& wish : {NodeOfNetwork(), FirstNodeInLabel(volumes::kProjectNodeLabel)})
+    for (const NodePtr& wish : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
       KeepIfAny([&wish](const pb::Node& node) { return wish && wish->id() == node.id(); }, &nodes);
     KeepIfAny([this](const pb::Node& node) { return Lack(node).empty(); }, &nodes);
     KeepNodesWithTasks(store_, services_, "", &nodes);
@@ -297,7 +297,7 @@ std::string WaitingForNode(const Reader& store, const pb::Service& service, cons
 bool IsInProject(const pb::Service& service) {
   const pb::ServiceSpec& spec = service.spec();
   const bool is_labelled =
-      volumes::HasProjectLabel(spec) ||
+      project::HasNodeLabel(spec) ||
       (spec.annotations().labels().contains(std::string(volumes::kMachineLabel)) &&
        spec.task().placement().constraints().empty());
   return is_labelled && !IsPerNode(service) && spec.replicated().replicas() <= 1 &&
@@ -316,7 +316,7 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
                                   return IsInProject(*other);
                                 }));
   // Without the label of a project, a service waits only for its port at 127.0.0.1.
-  const bool by_rule = volumes::HasProjectLabel(service->spec());
+  const bool by_rule = project::HasNodeLabel(service->spec());
   const bool has_port = HasLoopbackPort(*service);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
   const bool is_named = node && (by_rule || has_port || !follows);
@@ -391,7 +391,7 @@ api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
                                       const std::vector<ServicePtr>& planned) {
   api::VolumeNotice out;
   const auto first = std::ranges::find_if(planned, [](const ServicePtr& service) {
-    return volumes::HasProjectLabel(service->spec()) && IsInProject(*service);
+    return project::HasNodeLabel(service->spec()) && IsInProject(*service);
   });
   if (first == planned.end() || !KeepsData(store) || store.Count(Table::kNode) < 2) return out;
   out.set_stack(StackOf(**first));

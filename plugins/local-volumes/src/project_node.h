@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "constraint/affinity.h"
 #include "tie_cache.h"
-#include "volumes/affinity.h"
 
 namespace swarm::local_volumes {
 
@@ -16,12 +16,12 @@ bool IsInProject(const pb::Service& service);
 
 // Adds the rule to `by_data`, which says where the task's data lets it run. Data comes first.
 // `ties` is empty if the task has no mounts.
-volumes::Affinity WithProjectNode(volumes::Affinity by_data, const Task& task,
-                                  const ServicePtr& service, const Reader& store, const Ties& ties,
-                                  TieCache& cache);
+constraint::Affinity WithProjectNode(constraint::Affinity by_data, const Task& task,
+                                     const ServicePtr& service, const Reader& store,
+                                     const Ties& ties, TieCache& cache);
 // Returns the project's node if it can take the service now, or else the task's current node.
-volumes::Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reader& store,
-                                 TieCache& cache);
+constraint::Affinity NodeToReturnTo(const Task& task, const ServicePtr& service,
+                                    const Reader& store, TieCache& cache);
 
 // Stores the project's node when a task gets its node, so that a failover does not change it.
 void RecordProjectNode(Transaction& tx, const Task& task, TieCache& cache);

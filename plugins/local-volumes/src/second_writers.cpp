@@ -378,7 +378,7 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
 }
 
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
-                          const std::vector<VolumeMount>& mounts, volumes::Affinity* affinity) {
+                          const std::vector<VolumeMount>& mounts, constraint::Affinity* affinity) {
   if (!task.node_id.empty() || volumes::HasPolicy(*task.service_annotations, volumes::kShared))
     return;
   for (const VolumeMount& mount : mounts) {

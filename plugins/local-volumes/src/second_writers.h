@@ -6,8 +6,8 @@
 #include <string>
 #include <vector>
 
+#include "constraint/affinity.h"
 #include "tie_cache.h"
-#include "volumes/affinity.h"
 #include "volumes/writers.h"
 
 namespace swarm::local_volumes {
@@ -53,7 +53,7 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
 // Makes a task wait while a task on another node writes to the same network share, if one node
 // would refuse to run both.
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
-                          const std::vector<VolumeMount>& mounts, volumes::Affinity* affinity);
+                          const std::vector<VolumeMount>& mounts, constraint::Affinity* affinity);
 std::string WrittenByText(const std::string& data, const Task& writer);
 bool WaitsForWriter(const Task& task);
 // Stops the predecessor that a task waits for. With the order start-first, the two would otherwise

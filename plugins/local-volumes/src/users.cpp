@@ -9,6 +9,7 @@
 #include "constraint/handover.h"
 #include "constraint/one_off.h"
 #include "kit/caller.h"
+#include "project/labels.h"
 #include "service/releases.h"
 #include "template/expand.h"
 #include "text/utf8.h"
@@ -61,8 +62,8 @@ std::string NameOfSource(const std::string& source, bool folder) {
 // node that has it.
 bool IsPathOfProject(const Task& task, const std::string& source) {
   return std::ranges::any_of(task.service_annotations->labels(), [&source](const auto& label) {
-    return label.first.starts_with(volumes::kMountLabelPrefix) &&
-           label.second.ends_with(volumes::MountLabelValue("", source));
+    return label.first.starts_with(project::kMountLabelPrefix) &&
+           label.second.ends_with(project::MountLabelValue("", source));
   });
 }
 

@@ -59,8 +59,8 @@ class DataRulesTest : public LocalVolumesTest {
     AddOnN1(spec.annotations().name(), {}, [&spec](pb::ServiceSpec& own) { own = spec; });
   }
   // Where the service's next task would go, with `ties_`.
-  volumes::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1,
-                              const std::string& chosen_node = "") {
+  constraint::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1,
+                                 const std::string& chosen_node = "") {
     const ServicePtr service = world_.view()->Get<pb::Service>(id);
     FindGroups({}, &ties_);
     ties_.versions[id] = service->spec_version().index();
@@ -445,7 +445,7 @@ TEST_F(DataRulesTest, ASlotReturnsToAFolderThatHasNoRoomForItsClaim) {
   Deploy(web);
   Report("n1", {Probed("/srv/uploads", Probe("a"))});
   for (std::uint64_t slot = 1; slot <= kSlots; ++slot) {
-    const volumes::Affinity place = NextPlace("shop_web", slot);
+    const constraint::Affinity place = NextPlace("shop_web", slot);
     EXPECT_TRUE(place.required) << slot;
     EXPECT_THAT(place.nodes, ElementsAre("n1")) << slot;
   }

@@ -8,11 +8,11 @@
 #include <set>
 
 #include "claims.h"
+#include "constraint/affinity.h"
 #include "fakes/world.h"
 #include "plans.h"
 #include "reports.h"
 #include "users.h"
-#include "volumes/affinity.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_local_volumes, swarm_plugin_allocator,
     swarm_plugin_scheduler, swarm_plugin_orchestrator;
@@ -63,7 +63,7 @@ class LocalVolumesTest : public testing::Test {
     });
     for (const char* id : {"n1", "n2", "n3"}) AddNode(id, id);
     affinity_ = *swarm_plugin_local_volumes.units[1].create(world_.context());
-    world_.context().roles[volumes::PlacementAffinity::kRole] = {affinity_->role()};
+    world_.context().roles[constraint::PlacementAffinity::kRole] = {affinity_->role()};
     world_.Start(swarm_plugin_allocator);
     world_.Start(swarm_plugin_scheduler);
     world_.Start(swarm_plugin_orchestrator);

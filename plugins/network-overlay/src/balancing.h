@@ -90,7 +90,7 @@ struct PublishedService {
   bool on_this_node_only = false;  // mode `host`
   std::vector<PublishedTask> tasks = {};
   // Whether the port serves a domain. Only programs of this host reach such a port, at the
-  // addresses of domains::kMeshSubnet.
+  // addresses of mesh::kMeshSubnet.
   bool internal = false;
 
   friend bool operator==(const PublishedService&, const PublishedService&) = default;

@@ -3,7 +3,7 @@
 
 #include "balancing.h"
 #include "base/strings.h"
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 #include "rules_text.h"
 
 namespace swarm::network_overlay {
@@ -112,9 +112,9 @@ std::string HostRules(const Uplink& uplink, const std::vector<PublishedService>&
   // The kernel does not forward packets from these addresses. Ipv6Relay serves them.
   const std::string stays_here = uplink.ipv6 ? "{ ::1, fe80::/10 }" : "0.0.0.0";
   const std::string mesh =
-      "define mesh_subnet = " + std::string(uplink.ipv6 ? "::" : domains::kMeshSubnet) +
-      "\ndefine mesh_ports = " + std::to_string(domains::kFirstMeshPort) + "-" +
-      std::to_string(domains::kLastMeshPort) + "\n";
+      "define mesh_subnet = " + std::string(uplink.ipv6 ? "::" : mesh::kMeshSubnet) +
+      "\ndefine mesh_ports = " + std::to_string(mesh::kFirstMeshPort) + "-" +
+      std::to_string(mesh::kLastMeshPort) + "\n";
   return UplinkDefinitions(uplink) + "define stays_here = " + stays_here + "\n" + mesh +
          NewTable(
              TableOf(uplink),

@@ -30,7 +30,7 @@ std::string FailingEntry(std::string_view where, const std::set<std::uint16_t>& 
 TaskTarget TargetOf(const PublishedService& service, const PublishedTask& task, std::string node) {
   const std::string& ingress = task.ingress_address;
   if (service.internal) {
-    // See domains::kMeshSubnet.
+    // See mesh::kMeshSubnet.
     const std::string own = "127.76" + ingress.substr(ingress.find('.', ingress.find('.') + 1));
     return {std::move(node), service.published, true, own, service.published};
   }

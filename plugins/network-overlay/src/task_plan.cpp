@@ -9,14 +9,14 @@
 #include "addresses.h"
 #include "base/strings.h"
 #include "constraint/readiness.h"
-#include "domains/mesh.h"
 #include "engine_resolver.h"
+#include "mesh/ports.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
+#include "project/labels.h"
 #include "swarm/task.h"
 #include "switch_names.h"
-#include "volumes/project_label.h"
 
 namespace swarm::network_overlay {
 namespace {
@@ -110,7 +110,7 @@ Status PlanHostPorts(const pb::Task& task, TaskPlan* out) {
 }
 
 bool IsOfProject(const pb::Task& task) {
-  return task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel));
+  return task.service_annotations().labels().contains(std::string(project::kNodeLabel));
 }
 
 // Compose calls the container of the task shop_db.1 "shop-db-1". Empty if the task has no such
@@ -155,7 +155,7 @@ std::vector<PublishedPort> IngressPorts(const pb::Task& task) {
                    static_cast<std::uint16_t>(port.target_port()),
                    static_cast<std::uint16_t>(port.published_port())});
   }
-  for (const auto& [target, port] : domains::MeshPortsOf(task.endpoint())) {
+  for (const auto& [target, port] : mesh::MeshPortsOf(task.endpoint())) {
     out.push_back({"", Protocol::kTcp, target, port, true});
   }
   return out;

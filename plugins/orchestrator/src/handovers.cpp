@@ -8,7 +8,7 @@
 #include "constraint/defaults.h"
 #include "constraint/handover.h"
 #include "succession.h"
-#include "volumes/project_label.h"
+#include "volumes/ties.h"
 
 namespace swarm::orchestrator {
 namespace {

@@ -7,7 +7,7 @@
 #include "automation/update_state.h"
 #include "base/task_times.h"
 #include "constraint/silence.h"
-#include "volumes/project_label.h"
+#include "volumes/ties.h"
 
 namespace swarm::rebalancer {
 namespace {

@@ -7,7 +7,7 @@
 #include "automation/min_defaults.h"
 #include "automation/successor.h"
 #include "base/task_times.h"
-#include "volumes/project_label.h"
+#include "project/labels.h"
 
 namespace swarm::rebalancer {
 namespace {
@@ -115,7 +115,7 @@ void Rebalancer::BeginSearch() {
   const bool acts = automation::HasDefaults(search_->view.get(), options_.min_defaults);
   (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    if (acts && (Covers(service) || volumes::HasProjectLabel(service.spec())))
+    if (acts && (Covers(service) || project::HasNodeLabel(service.spec())))
       search_->services.push_back(service.id());
     return acts;
   });
@@ -129,11 +129,11 @@ void Rebalancer::BeginSearch() {
 // Returns whether the service's data ties its tasks to one node, so that the scheduler would refuse
 // a move. Checking one task is enough.
 static bool WaitsForData(const pb::Service& service, const Reader& store,
-                         const volumes::PlacementAffinity& affinity) {
+                         const constraint::PlacementAffinity& affinity) {
   bool required = false;
   (void)store.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     if (task->desired_state != pb::RUNNING) return true;
-    const volumes::Affinity tie = affinity.AffinityOf(*task, store);
+    const constraint::Affinity tie = affinity.AffinityOf(*task, store);
     required = tie.required && tie.nodes.size() < 2;
     return false;
   });
@@ -148,7 +148,7 @@ bool Rebalancer::LookForReturn(const pb::Service& service, WallTime now) {
     return !task;
   });
   if (!task) return false;
-  const volumes::Affinity home = options_.affinity->HomeOf(*task, *search_->view);
+  const constraint::Affinity home = options_.affinity->HomeOf(*task, *search_->view);
   search_->incomplete |= home.pending;
   if (home.empty()) return false;
   if (search_->homeward || home.Has(task->node_id) || !MayReturn(service, now)) return true;

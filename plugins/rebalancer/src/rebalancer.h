@@ -13,10 +13,10 @@
 #include <vector>
 
 #include "base/task_scan.h"
+#include "constraint/affinity.h"
 #include "move.h"
 #include "spread.h"
 #include "swarm/component.h"
-#include "volumes/affinity.h"
 
 namespace swarm::rebalancer {
 
@@ -26,7 +26,7 @@ struct Options {
   Duration steady{};             // how long a node must be ready, and a task exist, before a move
   Duration patience{};           // how long a new task may take to start
   std::uint64_t difference = 2;  // see Rules
-  const volumes::PlacementAffinity* affinity = nullptr;
+  const constraint::PlacementAffinity* affinity = nullptr;
   int min_defaults = 1;
   bool only_labelled = false;
 };

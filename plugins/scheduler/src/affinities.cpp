@@ -6,11 +6,11 @@
 
 namespace swarm::scheduler {
 
-volumes::Affinity Scheduler::AffinityOf(const Task& task) {
+constraint::Affinity Scheduler::AffinityOf(const Task& task) {
   constexpr Duration kPendingPoll = std::chrono::milliseconds(10);
   constexpr Duration kExpiryPoll = std::chrono::seconds(1);
   if (!affinity_) return {};
-  volumes::Affinity out = affinity_->AffinityOf(task, *context_.Read());
+  constraint::Affinity out = affinity_->AffinityOf(task, *context_.Read());
   std::unique_ptr<Timer>& timer = out.pending ? pending_timer_ : expiry_timer_;
   if ((out.pending || out.expires) && !timer) {
     timer = context_.loop().After(out.pending ? kPendingPoll : kExpiryPoll, [this, &timer] {
@@ -21,7 +21,7 @@ volumes::Affinity Scheduler::AffinityOf(const Task& task) {
   return out;
 }
 
-std::vector<NodeState*> Scheduler::NodesOf(const volumes::Affinity& affinity) const {
+std::vector<NodeState*> Scheduler::NodesOf(const constraint::Affinity& affinity) const {
   std::vector<NodeState*> out;
   for (const std::string& id : affinity.nodes) {
     if (NodeState* node = nodes_.Find(id)) out.push_back(node);

@@ -22,7 +22,7 @@ const std::vector<pb::VolumeAttachment>& VolumesOf(const Task& task) {
 }
 
 // An earlier task of the same round may have tied this one.
-bool Agrees(const Decision& decision, const volumes::Affinity& now) {
+bool Agrees(const Decision& decision, const constraint::Affinity& now) {
   if (now.pending) return false;
   if (now.Has(decision.counted->node_id)) return true;
   if (std::ranges::binary_search(now.reserved, decision.counted->node_id)) return false;
@@ -38,7 +38,7 @@ void SetNeedsEndOf(const std::string& old_id, Task* task) {
 }
 
 Status Apply(Transaction& tx, Decision& decision, TaskTime now,
-             const volumes::PlacementAffinity* affinity) {
+             const constraint::PlacementAffinity* affinity) {
   decision.written = false;
   const TaskPtr task = tx.GetTask(decision.task->id);
   if (!task || task->status.state != pb::PENDING || task->node_id != decision.task->node_id) {

@@ -4,9 +4,9 @@
 #include <string>
 #include <vector>
 
+#include "constraint/affinity.h"
 #include "node_state.h"
 #include "swarm/store.h"
-#include "volumes/affinity.h"
 
 namespace swarm::scheduler {
 
@@ -26,6 +26,6 @@ void SetNeedsEndOf(const std::string& old_id, Task* task);
 
 // Writes it, if it still holds. `affinity` may be null.
 Status Apply(Transaction& tx, Decision& decision, TaskTime now,
-             const volumes::PlacementAffinity* affinity);
+             const constraint::PlacementAffinity* affinity);
 
 }  // namespace swarm::scheduler

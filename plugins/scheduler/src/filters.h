@@ -51,7 +51,7 @@ struct Surroundings {
   VolumeTable* volumes = nullptr;
   PluginFilters* plugins = nullptr;
   bool images_required = false;         // see constraint::RequiresImages
-  std::vector<std::string> reserved{};  // see volumes::Affinity
+  std::vector<std::string> reserved{};  // see constraint::Affinity
   const LoadedImages* images = nullptr;
 };
 

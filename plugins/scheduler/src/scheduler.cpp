@@ -186,7 +186,7 @@ void Scheduler::Wait(const TaskPtr& task) {
   } else if (!task->node_id.empty()) {
     preassigned_.Add(task);
     work_ = true;
-  } else if (volumes::Affinity affinity = AffinityOf(*task); affinity.pending) {
+  } else if (constraint::Affinity affinity = AffinityOf(*task); affinity.pending) {
     waiting_.Remove(*task);
     refused_[task->id] = task;
   } else if (waiting_.Add(task, std::move(affinity))) {

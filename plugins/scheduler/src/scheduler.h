@@ -33,7 +33,7 @@ struct SchedulerOptions {
   // What plugins provide. Borrowed.
   std::vector<PlacementRanking*> rankings{};
   std::vector<PlacementFilter*> filters{};
-  const volumes::PlacementAffinity* affinity = nullptr;
+  const constraint::PlacementAffinity* affinity = nullptr;
   Stopwatch stopwatch = nullptr;  // null: the component's clock
   std::string node_id{};          // of this manager
   std::shared_ptr<Histogram> round_times = std::make_shared<Histogram>(TimeRanges());
@@ -71,8 +71,8 @@ class Scheduler final : public base::ScanningLogic {
   }
 
   // Also arranges to ask again, if no event would tell of a new answer.
-  volumes::Affinity AffinityOf(const Task& task);
-  std::vector<NodeState*> NodesOf(const volumes::Affinity& affinity) const;
+  constraint::Affinity AffinityOf(const Task& task);
+  std::vector<NodeState*> NodesOf(const constraint::Affinity& affinity) const;
   // Whether a node that a task prefers refuses it only for the moment.
   bool MayFitSoon(const NodeState& node, const Pipeline& pipeline) const;
   void ReviewAffinitiesLater();
@@ -132,7 +132,7 @@ class Scheduler final : public base::ScanningLogic {
   const Duration debounce_;
   const std::string node_id_;  // of this manager
   const std::shared_ptr<Histogram> round_times_;
-  const volumes::PlacementAffinity* const affinity_;  // may be null
+  const constraint::PlacementAffinity* const affinity_;  // may be null
   Rankings rankings_;
   Strategy strategy_;
   PluginFilters filters_;

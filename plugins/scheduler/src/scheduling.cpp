@@ -140,7 +140,7 @@ void Scheduler::SchedulePreassigned(const View& view, const News& news) {
     const TaskPtr task = view.GetTask(id);
     NodeState* node = task ? nodes_.Find(task->node_id) : nullptr;
     if (!node || task->status.state != pb::PENDING || task->desired_state > pb::COMPLETE) continue;
-    const volumes::Affinity tie = AffinityOf(*task);
+    const constraint::Affinity tie = AffinityOf(*task);
     if (tie.pending || (tie.required && !tie.Has(task->node_id))) {
       refused_[id] = task;
       if (!tie.pending) ExplainTask(task, tie.reason);

@@ -65,7 +65,7 @@ void Scheduler::AssignInPlaceOf(const TaskPtr& old, const TaskPtr& task, const P
 
 bool Scheduler::WaitsForEndOf(const TaskPtr& old, const Group& group) {
   const NodeState* own = nodes_.Find(old->node_id);
-  const volumes::Affinity& tie = group.affinity;
+  const constraint::Affinity& tie = group.affinity;
   if (own && own->node().spec().availability() == pb::NodeSpec::DRAIN && tie.required &&
       (tie.nodes.empty() || tie.Has(old->node_id))) {
     return true;

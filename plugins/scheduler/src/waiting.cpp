@@ -13,7 +13,7 @@ GroupKey KeyOf(const Task& task) {
 
 }  // namespace
 
-bool WaitingGroups::Add(const TaskPtr& task, volumes::Affinity affinity) {
+bool WaitingGroups::Add(const TaskPtr& task, constraint::Affinity affinity) {
   GroupKey key = KeyOf(*task);
   if (!affinity.empty()) {
     key.second += (affinity.required ? "!" : "?") + base::Join(affinity.nodes, ",") +

@@ -10,9 +10,9 @@
 #include <vector>
 
 #include "base/fair_queue.h"
+#include "constraint/affinity.h"
 #include "filters.h"
 #include "node_table.h"
-#include "volumes/affinity.h"
 
 namespace swarm::scheduler {
 
@@ -31,7 +31,7 @@ struct Group {
     Verdicts verdicts;
     bool confined = false;  // only the nodes of the affinity were tried
   };
-  volumes::Affinity affinity;
+  constraint::Affinity affinity;
   std::map<std::string, TaskPtr> tasks;  // by id
   std::unique_ptr<Stuck> stuck;          // null: not tried yet
   std::string explanation;               // of most tasks
@@ -45,7 +45,7 @@ struct Group {
 class WaitingGroups {
  public:
   // Adds the task, or keeps its newer value; whether it was added to a group.
-  bool Add(const TaskPtr& task, volumes::Affinity affinity);
+  bool Add(const TaskPtr& task, constraint::Affinity affinity);
   TaskPtr TakeFirst(Group& group);
   void Remove(const Task& task);
   void RemoveService(const std::string& service_id);

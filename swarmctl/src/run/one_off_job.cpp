@@ -13,10 +13,10 @@
 #include "base/encoding.h"
 #include "constraint/one_off.h"
 #include "manager/resolve.h"
+#include "project/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/obstacles.h"
 #include "template/expand.h"
-#include "volumes/project_label.h"
 #include "volumes/ties.h"
 
 namespace swarm::ctl {
@@ -92,7 +92,7 @@ Result<std::vector<pb::Task>> TasksToJoin(Client& client, const pb::Service& ser
   if (service.id().empty()) {
     SWARM_ASSIGN_OR_RETURN(const auto stack, ServicesOf(client, StackOf(service)));
     for (const pb::Service& other : stack.services()) {
-      if (volumes::HasProjectLabel(other.spec()) && other.spec().replicated().replicas() == 1)
+      if (project::HasNodeLabel(other.spec()) && other.spec().replicated().replicas() == 1)
         filters.add_service_ids(other.id());
     }
   } else {
@@ -118,8 +118,7 @@ Result<std::optional<pb::Node>> NodeOfService(Client& client, const pb::Service&
     return mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::VOLUME;
   };
   const bool follows_mounts = !service.id().empty() && std::ranges::any_of(mounts, is_of_node);
-  if (!follows_mounts && !volumes::HasProjectLabel(service.spec()))
-    return std::optional<pb::Node>();
+  if (!follows_mounts && !project::HasNodeLabel(service.spec())) return std::optional<pb::Node>();
   SWARM_ASSIGN_OR_RETURN(auto tasks, TasksToJoin(client, service));
   std::ranges::sort(tasks, {}, [](const pb::Task& task) {
     return std::pair(task.status().state() != pb::RUNNING, -task.meta().created_at().seconds());

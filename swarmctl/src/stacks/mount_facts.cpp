@@ -8,11 +8,11 @@
 #include "compose/paths.h"
 #include "constraint/constraint.h"
 #include "constraint/defaults.h"
+#include "project/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
 #include "stacks/mount_locations.h"
 #include "storage/local_volumes.h"
-#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
@@ -60,7 +60,7 @@ void DropPlacesOnRemovedNodes(MountFacts* facts) {
           std::ranges::any_of(facts->volumes, is_there))
         continue;
       pb::ServiceSpec& spec = *service.mutable_spec();
-      spec.mutable_annotations()->mutable_labels()->erase(std::string(volumes::kMountLabelPrefix) +
+      spec.mutable_annotations()->mutable_labels()->erase(std::string(project::kMountLabelPrefix) +
                                                           path);
       auto& mounts = *spec.mutable_task()->mutable_container()->mutable_mounts();
       mounts.erase(std::ranges::remove(mounts, location.source, &pb::Mount::source).begin(),

@@ -10,9 +10,9 @@
 #include <utility>
 
 #include "compose/paths.h"
+#include "project/labels.h"
 #include "service/payload_version.h"
 #include "stacks/cluster_state.h"
-#include "volumes/ties.h"
 
 namespace swarm::ctl {
 namespace {
@@ -72,8 +72,8 @@ void AddLocation(const std::string& path, const MountLocation& location,
 MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
   MountLocations out;
   for (const auto& [key, value] : spec.annotations().labels()) {
-    if (!key.starts_with(volumes::kMountLabelPrefix)) continue;
-    const std::string path = key.substr(volumes::kMountLabelPrefix.size());
+    if (!key.starts_with(project::kMountLabelPrefix)) continue;
+    const std::string path = key.substr(project::kMountLabelPrefix.size());
     for (const auto& [kind, word] : kLocationWords) {
       if (value == word) out[path].kind = kind;
     }
@@ -94,13 +94,13 @@ MountLocations LabelledLocations(const pb::ServiceSpec& spec) {
 
 void LabelLocation(const std::string& path, const MountLocation& location, pb::ServiceSpec* spec) {
   std::string value =
-      location.node_id.empty() ? "" : volumes::MountLabelValue(location.node_id, location.source);
+      location.node_id.empty() ? "" : project::MountLabelValue(location.node_id, location.source);
   for (const auto& [kind, word] : kLocationWords) {
     if (location.kind == kind) value = word;
   }
   if (value.empty()) return;
   auto& labels = *spec->mutable_annotations()->mutable_labels();
-  labels[std::string(volumes::kMountLabelPrefix) + path] = value;
+  labels[std::string(project::kMountLabelPrefix) + path] = value;
 }
 
 std::string NameForPath(const std::string& stack, const std::string& path) {

@@ -7,11 +7,11 @@
 
 #include "manager/resolve.h"
 #include "privileges/publish_addresses.h"
+#include "project/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
 #include "stacks/local_node.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 
 namespace swarm::ctl {
 namespace {
@@ -44,14 +44,14 @@ Result<std::string> OwnHostname(Invocation& run) {
 
 Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
                         convert::Stack* stack) {
-  const bool has_rule = LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel);
+  const bool has_rule = LeaderKnowsLabel(run.client, project::kNodeLabel);
   const bool together = run.flags.Bool("together");
   std::map<std::string, pb::ServiceSpec> before;
   std::optional<std::string> machine;
   bool is_project = false;
   for (const pb::Service& service : stored.services()) {
     before[NameOf(service)] = service.spec();
-    const auto label = FindLabel(service.spec(), volumes::kProjectNodeLabel);
+    const auto label = FindLabel(service.spec(), project::kNodeLabel);
     is_project = is_project || label;
     if (!machine) machine = label ? label : FindLabel(service.spec(), volumes::kMachineLabel);
   }
@@ -62,20 +62,19 @@ Status LabelProjectNode(Invocation& run, const pb::ListServicesResponse& stored,
     // label.
     const bool was_spread = is_project && old.replicated().replicas() > 1;
     const bool in_project = has_rule && !AsksForCluster(*stack, key) &&
-                            (is_new || together || was_spread || volumes::HasProjectLabel(old));
+                            (is_new || together || was_spread || project::HasNodeLabel(old));
     // A port at 127.0.0.1 means this machine, even with `replicas: 1` or in an older stack.
     const bool has_port = privileges::ServesAtLoopback(service.spec);
-    const bool needs_machine =
-        !in_project && has_port &&
-        (!privileges::ServesAtLoopback(old) || volumes::HasProjectLabel(old));
+    const bool needs_machine = !in_project && has_port &&
+                               (!privileges::ServesAtLoopback(old) || project::HasNodeLabel(old));
     if (!machine && (in_project || needs_machine)) {
       SWARM_ASSIGN_OR_RETURN(machine, OwnHostname(run));
     }
     // A label that the file sets is not overwritten.
     auto& labels = *service.spec.mutable_annotations()->mutable_labels();
     if (in_project) {
-      labels.insert({std::string(volumes::kProjectNodeLabel),
-                     FindLabel(old, volumes::kProjectNodeLabel).value_or(*machine)});
+      labels.insert({std::string(project::kNodeLabel),
+                     FindLabel(old, project::kNodeLabel).value_or(*machine)});
     }
     // Keep a machine label that an earlier release or `service update` has set. A file could set it
     // only with `deploy`.

@@ -14,7 +14,7 @@
 #include "constraint/handover.h"
 #include "manager/resolve.h"
 #include "output/words.h"
-#include "volumes/project_label.h"
+#include "project/labels.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -114,7 +114,7 @@ void WarnOfWaitingProjects(Invocation& run, const pb::Node& node) {
   if (!tasks.ok()) return;
   pb::ListTasksRequest::Filters services;
   for (const pb::Task& task : *tasks) {
-    if (task.service_annotations().labels().contains(std::string(volumes::kProjectNodeLabel)) &&
+    if (task.service_annotations().labels().contains(std::string(project::kNodeLabel)) &&
         std::ranges::count(services.service_ids(), task.service_id()) == 0)
       services.add_service_ids(task.service_id());
   }

@@ -141,6 +141,12 @@ std::vector<Route> RoutesOf(const pb::ServiceSpec& spec) {
   return routes.ok() ? *std::move(routes) : std::vector<Route>();
 }
 
+std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec) {
+  std::set<std::uint16_t> out;
+  for (const Route& route : RoutesOf(spec)) out.insert(route.port);
+  return out;
+}
+
 std::uint16_t ProxyPortOf(const pb::ServiceSpec& spec, const pb::ServiceSpec* before) {
   for (const std::uint16_t port : {std::uint16_t{80}, std::uint16_t{443}}) {
     if (PublishesEverywhere(spec, port) && !(before && PublishesEverywhere(*before, port))) {

@@ -1,5 +1,7 @@
 #include "domains/protection.h"
 
+#include <google/protobuf/unknown_field_set.h>
+
 #include <algorithm>
 
 #include "base/ip_address.h"
@@ -7,6 +9,9 @@
 
 namespace swarm::domains {
 namespace {
+
+// A field of Endpoint that SwarmKit's protocol lacks. The mesh ports are in field 1000.
+constexpr int kProtectionField = 1001;
 
 std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const std::string& rule) {
   const std::string* label = RuleLabelOf(spec, std::string(kLabel) + "." + rule);
@@ -68,6 +73,23 @@ Protection ProtectionOf(const pb::ServiceSpec& spec) {
   }
   if (std::ranges::any_of(out.paths, &std::string::empty)) out.paths.clear();
   return out;
+}
+
+std::optional<Protection> ProtectionOfPorts(const pb::Endpoint& endpoint) {
+  const auto& fields = pb::Endpoint::GetReflection()->GetUnknownFields(endpoint);
+  for (int i = 0; i < fields.field_count(); ++i) {
+    const google::protobuf::UnknownField& field = fields.field(i);
+    if (field.number() == kProtectionField &&
+        field.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
+      return Protection::FromText(std::string(field.length_delimited()));
+  }
+  return std::nullopt;
+}
+
+void SetProtectionOfPorts(const Protection& protection, pb::Endpoint* endpoint) {
+  auto& fields = *pb::Endpoint::GetReflection()->MutableUnknownFields(endpoint);
+  fields.DeleteByNumber(kProtectionField);
+  fields.AddLengthDelimited(kProtectionField, protection.Text());
 }
 
 std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,

@@ -5,9 +5,9 @@
 
 #include "base/strings.h"
 #include "changes/compose_terms.h"
+#include "project/labels.h"
 #include "rollout/equivalence.h"
 #include "service/defaults.h"
-#include "volumes/ties.h"
 
 namespace swarm::rollout {
 namespace {
@@ -69,7 +69,7 @@ std::vector<std::string> DescribeChanges(const pb::ServiceSpec& before,
   hints.name_of = [&names](const std::string& id) {
     return names.contains(id) ? names.at(id) : "";
   };
-  const std::string_view prefix = volumes::kMountLabelPrefix;
+  const std::string_view prefix = project::kMountLabelPrefix;
   for (const pb::ServiceSpec* spec : {&before, &after}) {
     for (const auto& [label, value] : spec->annotations().labels()) {
       if (label.starts_with(prefix)) hints.project_paths.push_back(label.substr(prefix.size()));

@@ -4,7 +4,7 @@
 
 #include <algorithm>
 
-#include "domains/mesh.h"
+#include "domains/protection.h"
 #include "rollout/equivalence.h"
 #include "rollout/migrations.h"
 #include "task_counts/verdict.h"

@@ -7,6 +7,7 @@
 
 #include "base/strings.h"
 #include "constraint/scheduled.h"
+#include "project/labels.h"
 #include "rollout/equivalence.h"
 #include "service/logins.h"
 #include "swarm/times.h"
@@ -73,7 +74,7 @@ void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
   for (auto& [key, value] : *kept->mutable_annotations()->mutable_labels()) {
     const auto present = now.annotations().labels().find(key);
     const std::size_t colon = value.find(":/");
-    if (!key.starts_with("swarm.mount:") || colon == std::string::npos ||
+    if (!key.starts_with(project::kMountLabelPrefix) || colon == std::string::npos ||
         present == now.annotations().labels().end() || present->second == value ||
         !present->second.ends_with(value.substr(colon)))
       continue;

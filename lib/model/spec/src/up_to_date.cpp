@@ -6,7 +6,8 @@
 
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
-#include "domains/mesh.h"
+#include "domains/protection.h"
+#include "mesh/ports.h"
 #include "service/defaults.h"
 
 namespace swarm::services {
@@ -66,15 +67,15 @@ bool IsAllocated(const Task& task) { return task.endpoint && task.status.state >
 bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
   if (!IsAllocated(task)) return true;
   const auto targets = domains::TargetsOf(spec);
-  return std::ranges::equal(targets, domains::MeshPortsOf(*task.endpoint), {}, {},
-                            &domains::MeshPorts::value_type::first) &&
+  return std::ranges::equal(targets, mesh::MeshPortsOf(*task.endpoint), {}, {},
+                            &mesh::MeshPorts::value_type::first) &&
          (targets.empty() ||
           constraint::ExecutorNeed(*task.spec, task.service_annotations.get(), false).has_domain());
 }
 
 // A leader that does not know mesh ports creates tasks of the current version without them.
 bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
-  const domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
+  const mesh::MeshPorts ports = mesh::MeshPortsOf(service.endpoint());
   if (ports.empty() || !IsAllocated(task)) return true;
   // In these two cases the allocator is about to change the ports.
   if (const auto known = domains::ProtectionOfPorts(service.endpoint())) {
@@ -82,7 +83,7 @@ bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
     if (!known->Covers(wanted)) return false;
     if (wanted.IsOpen() && !known->IsOpen()) return true;
   }
-  const domains::MeshPorts own = domains::MeshPortsOf(*task.endpoint);
+  const mesh::MeshPorts own = mesh::MeshPortsOf(*task.endpoint);
   if (std::ranges::includes(own, ports)) return true;
   // The allocator may not have seen the newest specification yet.
   return std::ranges::all_of(domains::TargetsOf(service.spec()), [&](std::uint16_t target) {

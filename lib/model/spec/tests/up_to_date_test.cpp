@@ -2,7 +2,8 @@
 
 #include <gtest/gtest.h>
 
-#include "domains/mesh.h"
+#include "domains/protection.h"
+#include "mesh/ports.h"
 #include "service/defaults.h"
 
 namespace swarm::services {
@@ -148,7 +149,7 @@ TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
   label = "a.example:80";
   p.task.service_annotations = std::make_shared<const pb::Annotations>(annotations);
   EXPECT_TRUE(p.Dirty());
-  domains::SetMeshPorts({{80, 30000}}, endpoint.get());
+  mesh::SetMeshPorts({{80, 30000}}, endpoint.get());
   *p.service.mutable_endpoint() = *endpoint;
   label = "b.example:80,c.example:80/api";
   EXPECT_FALSE(p.Dirty());
@@ -167,7 +168,7 @@ TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
 
   p.service.mutable_spec_version();
   p.task.has_spec_version = true;
-  domains::SetMeshPorts({}, endpoint.get());
+  mesh::SetMeshPorts({}, endpoint.get());
   EXPECT_TRUE(p.Dirty()) << "an earlier release has made the task";
   p.task.status.state = pb::NEW;
   EXPECT_FALSE(p.Dirty());

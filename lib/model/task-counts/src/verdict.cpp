@@ -15,7 +15,7 @@
 #include "constraint/reasons.h"
 #include "constraint/scheduled.h"
 #include "constraint/silence.h"
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -43,7 +43,7 @@ bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
   if (state != pb::COMPLETE) return state == pb::FAILED || state == pb::REJECTED;
   if (of_job || constraint::MayComplete(service)) return false;
   const bool is_server = constraint::HasHealthCheck(spec) || !endpoint.ports().empty() ||
-                         !domains::MeshPortsOf(endpoint).empty();
+                         !mesh::MeshPortsOf(endpoint).empty();
   return is_server || !spec.has_restart() || spec.restart().condition() == pb::RestartPolicy::ANY;
 }
 

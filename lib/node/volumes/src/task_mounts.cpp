@@ -7,6 +7,7 @@
 #include "base/crc32c.h"
 #include "base/encoding.h"
 #include "base/strings.h"
+#include "project/labels.h"
 #include "volumes/ties.h"
 
 namespace swarm::volumes {
@@ -102,8 +103,8 @@ std::vector<BindFolder> BindFoldersOf(const pb::Task& task) {
     const std::string path = CleanPath(mount.source());
     const bool of_project =
         std::ranges::any_of(task.service_annotations().labels(), [&](const auto& label) {
-          return label.first.starts_with(kMountLabelPrefix) &&
-                 label.second == MountLabelValue(task.node_id(), mount.source());
+          return label.first.starts_with(project::kMountLabelPrefix) &&
+                 label.second == project::MountLabelValue(task.node_id(), mount.source());
         });
     if (of_project || (mount.bind_options().createmountpoint() && MayHoldData(path))) {
       const auto& labels = task.service_annotations().labels();

@@ -7,6 +7,7 @@
 
 #include <cstddef>
 #include <cstdint>
+#include <set>
 #include <string>
 #include <string_view>
 #include <vector>
@@ -43,6 +44,10 @@ const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& k
 // Returns no routes if the label is absent or invalid (a Docker Engine accepts any value), if the
 // service is a job, or if its containers have the label swarm.network-mode.
 std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);
+
+// Returns the task ports to which the service's domains lead. Each of them gets a port of the
+// routing mesh: see mesh/ports.h.
+std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec);
 
 // Returns 80 or 443 if the service publishes that TCP port on every node, where the proxy needs it,
 // and otherwise 0. A port that `before` already publishes in this way is ignored.

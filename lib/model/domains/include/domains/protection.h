@@ -2,10 +2,12 @@
 // gateway validates and enforces them. Threading: [any]; pure functions.
 #pragma once
 
+#include <optional>
 #include <string>
 #include <vector>
 
 #include "domains/label.h"
+#include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::domains {
 
@@ -26,6 +28,13 @@ struct Protection {
 };
 
 Protection ProtectionOf(const pb::ServiceSpec& spec);
+
+// Returns the protection for which the endpoint's mesh ports were chosen, or nothing if a leader of
+// an earlier release chose them. A service gets new mesh ports whenever it protects something that
+// was open. A proxy that has missed the change does not know the new ports, so it reaches no task
+// that has started since.
+std::optional<Protection> ProtectionOfPorts(const pb::Endpoint& endpoint);
+void SetProtectionOfPorts(const Protection& protection, pb::Endpoint* endpoint);
 
 // Returns warnings if the change of a service admits more clients than before.
 std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,

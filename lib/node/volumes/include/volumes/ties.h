@@ -6,18 +6,11 @@
 #include <string>
 #include <string_view>
 
+#include "project/labels.h"
 #include "swarmkit/v1/specs.pb.h"
 #include "volumes/labels.h"
 
 namespace swarm::volumes {
-
-// The prefix of the label of a service that mounts a Compose project's path. The path follows.
-inline constexpr std::string_view kMountLabelPrefix = "swarm.mount:";
-
-// The value of that label for a path that lies on a node.
-inline std::string MountLabelValue(const std::string& node_id, const std::string& source) {
-  return node_id + ":" + source;
-}
 
 inline bool IsOnLocalDisk(const std::string& driver,
                           const google::protobuf::Map<std::string, std::string>& options) {
@@ -72,6 +65,17 @@ inline bool IsPerNode(const docker::swarmkit::v1::ServiceSpec& spec) {
   const auto& placement = spec.task().placement();
   return spec.has_global() || spec.has_global_job() || placement.max_replicas() > 0 ||
          !placement.preferences().empty();
+}
+
+// Returns whether a project's task starts on its new node before it stops on the old node. No user
+// has asked for that move, so it causes no downtime unless data or an update policy require it.
+inline bool MovesWithoutGap(const docker::swarmkit::v1::ServiceSpec& spec) {
+  const auto needs_one_user = [&spec](const docker::swarmkit::v1::Mount& mount) {
+    return mount.type() == docker::swarmkit::v1::Mount::CLUSTER ||
+           (!mount.readonly() && !mount.source().empty() && !IsDisposable(spec));
+  };
+  return project::HasNodeLabel(spec) && !spec.has_update() && spec.replicated().replicas() == 1 &&
+         std::ranges::none_of(spec.task().container().mounts(), needs_one_user);
 }
 
 }  // namespace swarm::volumes

@@ -1,17 +1,14 @@
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 
 #include <google/protobuf/unknown_field_set.h>
 
-#include "domains/label.h"
-
-namespace swarm::domains {
+namespace swarm::mesh {
 namespace {
 
 // A field number far from SwarmKit's own. The field is repeated, and each value has the target port
-// in its upper half.
+// in its upper half. Field 1001 is taken by domains::ProtectionOfPorts.
 constexpr int kField = 1000;
 constexpr int kPortBits = 16;
-constexpr int kProtectionField = 1001;
 
 }  // namespace
 
@@ -44,27 +41,4 @@ void SetMeshPorts(const MeshPorts& ports, pb::Endpoint* endpoint) {
   }
 }
 
-std::optional<Protection> ProtectionOfPorts(const pb::Endpoint& endpoint) {
-  const auto& fields = pb::Endpoint::GetReflection()->GetUnknownFields(endpoint);
-  for (int i = 0; i < fields.field_count(); ++i) {
-    const google::protobuf::UnknownField& field = fields.field(i);
-    if (field.number() == kProtectionField &&
-        field.type() == google::protobuf::UnknownField::TYPE_LENGTH_DELIMITED)
-      return Protection::FromText(std::string(field.length_delimited()));
-  }
-  return std::nullopt;
-}
-
-void SetProtectionOfPorts(const Protection& protection, pb::Endpoint* endpoint) {
-  auto& fields = *pb::Endpoint::GetReflection()->MutableUnknownFields(endpoint);
-  fields.DeleteByNumber(kProtectionField);
-  fields.AddLengthDelimited(kProtectionField, protection.Text());
-}
-
-std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec) {
-  std::set<std::uint16_t> out;
-  for (const Route& route : RoutesOf(spec)) out.insert(route.port);
-  return out;
-}
-
-}  // namespace swarm::domains
+}  // namespace swarm::mesh

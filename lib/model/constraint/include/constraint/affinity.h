@@ -8,7 +8,7 @@
 
 #include "swarm/store.h"
 
-namespace swarm::volumes {
+namespace swarm::constraint {
 
 struct Affinity {
   // The ids of the nodes that come before all others, sorted.
@@ -47,4 +47,4 @@ class PlacementAffinity {
   }
 };
 
-}  // namespace swarm::volumes
+}  // namespace swarm::constraint
