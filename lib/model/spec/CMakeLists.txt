@@ -3,7 +3,7 @@
 swarm_add_library(swarm_spec
   SOURCES src/defaults.cpp src/payload_version.cpp src/up_to_date.cpp src/version.cpp src/warnings.cpp
           src/placement.cpp src/volumes.cpp src/generic_resources.cpp src/tmpfs.cpp src/logins.cpp
-          src/limits.cpp src/validation.cpp
+          src/limits.cpp src/server.cpp src/validation.cpp
           src/label_table.cpp src/label_warnings.cpp src/releases.cpp src/image_pins.cpp
   LINK swarm_base swarm_constraint OpenSSL::Crypto)
 target_link_libraries(swarm_spec PRIVATE swarm_consensus swarm_domains swarm_mesh swarm_registry)

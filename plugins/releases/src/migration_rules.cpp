@@ -5,11 +5,10 @@
 #include <algorithm>
 
 #include "base/canonical_bytes.h"
-#include "constraint/readiness.h"
 #include "constraint/scheduled.h"
 #include "constraint/silence.h"
-#include "domains/label.h"
 #include "rollout/migrations.h"
+#include "service/server.h"
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
@@ -72,9 +71,8 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
 // A heuristic: only the user knows whether a service that is never restarted will exit by itself.
 bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
   const pb::ServiceSpec& spec = service.spec();
-  const bool is_server = !spec.endpoint().ports().empty() || domains::LabelOf(spec) != nullptr ||
-                         constraint::HasHealthCheck(spec.task());
-  if (is_server || task_counts::IsJob(spec) || !constraint::NeverRestarts(spec.task()))
+  if (services::LooksLikeServer(spec) || task_counts::IsJob(spec) ||
+      !constraint::NeverRestarts(spec.task()))
     return false;
   bool runs = false;
   (void)store.FindTasks(By::Service(service.id()), [&runs](const TaskPtr& task) {

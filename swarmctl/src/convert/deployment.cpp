@@ -5,10 +5,9 @@
 
 #include "cli/flags.h"
 #include "constraint/completion.h"
-#include "constraint/readiness.h"
 #include "convert/conversion.h"
-#include "domains/label.h"
 #include "output/words.h"
+#include "service/server.h"
 #include "services/service_flags.h"
 
 namespace swarm::ctl::convert {
@@ -202,9 +201,8 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
   // A service with `deploy` is written for a swarm, where a task that exits counts as missing.
   const bool always =
       spec.task().has_restart() && spec.task().restart().condition() == pb::RestartPolicy::ANY;
-  const bool is_server = !service.fields["ports"].items().empty() ||
-                         domains::LabelOf(spec) != nullptr ||
-                         constraint::HasHealthCheck(spec.task());
+  const bool is_server =
+      !service.fields["ports"].items().empty() || services::LooksLikeServer(spec);
   service.out.has_deploy = static_cast<bool>(deploy);
   if (all.stack.follows_compose && !deploy && !always && !is_server) {
     service.SetLabel(constraint::kMayCompleteLabel, "true");
