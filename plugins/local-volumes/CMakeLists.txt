@@ -1,5 +1,4 @@
 swarm_add_plugin(local-volumes
-  PROTOCOL swarmd/v1/local_volumes.proto
   SOURCES src/claims.cpp src/copies.cpp src/files.cpp src/inventory.cpp src/node_calls.cpp src/notices.cpp
           src/operation.cpp src/placement.cpp src/plans.cpp src/reconcile.cpp src/transfer.cpp
           src/data_plan.cpp src/mount_warnings.cpp src/project_folders.cpp src/second_writers.cpp
