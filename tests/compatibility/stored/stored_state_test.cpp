@@ -9,8 +9,8 @@
 #include <filesystem>
 #include <future>
 
-#include "domains/mesh.h"
 #include "log_keys.h"
+#include "mesh/ports.h"
 #include "pki/text_keys.h"
 #include "raft_consensus.h"
 #include "runtime/production.h"
@@ -157,8 +157,8 @@ TEST_P(StoredStateTest, HoldsTheSameObjects) {
     EXPECT_EQ(Remove(*objects->mutable_secrets(), internal), version() == "0.3.0" ? 2 : 5);
     for (pb::Service& service : *objects->mutable_services()) {
       if (service.spec().annotations().name() != "shop_web") continue;
-      EXPECT_EQ(domains::MeshPortOf(service, 80), version() == "0.3.0" ? 30093 : 30580);
-      domains::SetMeshPorts({}, service.mutable_endpoint());
+      EXPECT_EQ(mesh::MeshPortOf(service, 80), version() == "0.3.0" ? 30093 : 30580);
+      mesh::SetMeshPorts({}, service.mutable_endpoint());
     }
   }
   ExpectObjects(List("service"), objects->services());
