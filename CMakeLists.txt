@@ -35,8 +35,9 @@ swarm_optimise(swarm_simulation swarm_consensus swarm_constraint swarm_raft_core
   allocator_lib controlapi_lib dispatcher_lib orchestrator_lib raft_lib scheduler_lib store_lib usage_lib)
 swarm_optimise_for_tests(swarm_base swarm_basics swarm_fakes swarm_raft_core swarm_simulation swarm_task_wire store_lib)
 add_subdirectory(swarmd)
+add_subdirectory(client)
 add_subdirectory(swarmctl)
-swarm_use_wide_headers(swarm_ctl swarmctl swarm_engine_client swarm_image_store swarm_registry access_lib audit_lib
+swarm_use_wide_headers(swarm_client swarm_ctl swarmctl swarm_engine_client swarm_image_store swarm_registry access_lib audit_lib
   controlapi_lib dockerapi_lib engine_pool_lib executor_docker_lib executor_oci_lib network_cni_lib webview_lib)
 # A linker would take the simulation for any template of the standard library that it happens to define.
 get_property(plugins GLOBAL PROPERTY SWARM_PLUGINS)

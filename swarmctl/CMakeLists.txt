@@ -1,21 +1,15 @@
 # swarmctl: a library of commands, so that tests run them in their own process, and the program.
 file(GLOB sources CONFIGURE_DEPENDS src/*/*.cpp ${PROJECT_SOURCE_DIR}/plugins/*/cli/*.cpp)
-# Commands that need C++ lie in the folder `cli` of their plugin, which defines <id>_cli::AddCommands.
-file(GLOB folders CONFIGURE_DEPENDS RELATIVE ${PROJECT_SOURCE_DIR}/plugins ${PROJECT_SOURCE_DIR}/plugins/*/cli)
-string(REPLACE "-" "_" ids "${folders}")
-string(REGEX REPLACE "([^/]+)/cli;?" "namespace \\1_cli { void AddCommands(Command&); }\n" declarations "${ids}")
-string(REGEX REPLACE "([^/]+)/cli;?" "  \\1_cli::AddCommands(root);\n" calls "${ids}")
-file(CONFIGURE OUTPUT compiled_commands.h CONTENT "#pragma once\nnamespace swarm::ctl {\nstruct Command;
-${declarations}inline void AddCompiledCommands(Command& root) {\n${calls}}\n}\n")
 set_property(DIRECTORY APPEND PROPERTY CMAKE_CONFIGURE_DEPENDS src/machines/remote.sh src/machines/remote_plugins.sh)
 file(READ src/machines/remote.sh script)
 file(READ src/machines/remote_plugins.sh plugins_script)
 file(CONFIGURE OUTPUT remote_script.inc CONTENT "R\"sh(@script@@plugins_script@)sh\"\n" @ONLY)
-add_library(swarm_ctl STATIC src/run.cpp ${sources})
+# Commands register themselves, and a linker would leave them out of a static library.
+add_library(swarm_ctl OBJECT src/run.cpp ${sources})
 target_include_directories(swarm_ctl PUBLIC src)
 target_include_directories(swarm_ctl SYSTEM PRIVATE ${CMAKE_CURRENT_BINARY_DIR})
 pkg_check_modules(archive REQUIRED IMPORTED_TARGET libarchive)
-target_link_libraries(swarm_ctl PUBLIC swarm::core swarm_cfssl swarm_changes swarm_base swarm_pki
+target_link_libraries(swarm_ctl PUBLIC swarm_client swarm_cfssl swarm_changes swarm_base swarm_pki
   swarm_access_roles swarm_network_report swarm_rollout swarm_spec swarm_task_counts swarm_task_output swarm_template swarm_validation swarm_volume_roles
   PRIVATE swarm_admission_servers swarm_backup_file swarm_conditions swarm_core_internal swarm_domains swarm_fields swarm_plugin_list swarm_privileges swarm_registry swarm_supervisor swarm_wal
           PkgConfig::absl_strings PkgConfig::archive yaml-cpp::yaml-cpp swarm_warnings)

@@ -5,28 +5,16 @@
 #include <set>
 #include <utility>
 
-#include "access/access_commands.h"
 #include "access/remote.h"
-#include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/completion.h"
 #include "cli/errors.h"
-#include "cluster/membership_commands.h"
-#include "compiled_commands.h"
+#include "cli/help.h"
+#include "cli/registration.h"
 #include "contexts/contexts.h"
 #include "described/commands.h"
-#include "machines/install_commands.h"
-#include "machines/plugin_installation.h"
-#include "machines/upgrade_command.h"
-#include "monitoring/usage.h"
-#include "nodes/retire_command.h"
 #include "output/words.h"
 #include "output/wrap.h"
-#include "plugins/plugin_commands.h"
-#include "plugins/plugin_records.h"
-#include "run/run_command.h"
-#include "streams/stream_commands.h"
-#include "web/web_command.h"
 
 namespace swarm::ctl {
 namespace {
@@ -48,45 +36,7 @@ std::size_t WidthOf(const std::function<int()>& columns) {
 // Without the described commands, whose descriptors take time to build.
 Command CompiledCommands(const std::string& program) {
   Command help{"help", {}, "[command]", "Help about any command", {}, {}, nullptr};
-  Command root{program,
-               {},
-               "",
-               "Deploy and manage containers on a cluster",
-               {},
-               {AccessCommands(),
-                AuditCommand(),
-                ClusterCommands(),
-                CompletionCommands(),
-                ConfigCommands(),
-                ContextCommands(),
-                CopyCommand(),
-                EngineCommands(),
-                EventsCommand(),
-                ExecCommand(),
-                help,
-                ImageCommands(),
-                InfoCommand(),
-                InitAnywhereCommand(),
-                JoinClusterCommand(),
-                LeaveCommand(),
-                NetworkCommands(),
-                NodeCommands(),
-                OneOffCommand(),
-                PluginCommands(),
-                PortForwardCommand(),
-                ReadyCommand(),
-                SecretCommands(),
-                ServiceCommands(),
-                StackCommands(),
-                StatsCommand(),
-                StatusCommand(),
-                TaskCommands(),
-                TopCommand(),
-                UnlockCommand(),
-                VersionCommand(),
-                VolumeCommands(),
-                WebCommand()},
-               nullptr};
+  Command root{program, {}, "", "Deploy and manage containers on a cluster", {}, {help}, nullptr};
   root.about =
       "To get started:\n"
       "  swarmctl init ssh://root@m1        # create a cluster on the machine m1\n"
@@ -99,13 +49,7 @@ Command CompiledCommands(const std::string& program) {
        {"status", "top", "stats", "events", "web", "exec", "run", "cp", "port-forward"}},
       {"Cluster Commands", {"info", "cluster", "node", "engine", "access", "audit"}},
       {"Machine Commands", {"init", "join", "leave", "unlock", "ready", "plugin"}}};
-  AddCommand(GroupOf(root, "node"), NodeAddCommand());
-  AddCommand(GroupOf(root, "node"), NodeRetireCommand());
-  AddCommand(GroupOf(root, "cluster"), ClusterUpgradeCommand());
-  for (Command& command :
-       std::vector{PluginInstallCommand(), PluginRemoveCommand(), PluginRecordsCommands()})
-    AddCommand(GroupOf(root, "plugin"), std::move(command));
-  AddCompiledCommands(root);
+  AddRegisteredCommands(root);
   return root;
 }
 

@@ -9,7 +9,7 @@ from pathlib import Path
 from urllib.parse import unquote
 
 ROOT = Path(__file__).resolve().parents[2]
-PRODUCT = ("core", "lib", "plugins", "swarmctl", "swarmd")
+PRODUCT = ("client", "core", "lib", "plugins", "swarmctl", "swarmd")
 LABEL = r"swarm\.[a-z][a-z0-9.-]*"
 LABEL_TABLE = ROOT / "lib/model/spec/src/label_table.cpp"
 VERSION = r"\d+\.\d+\.\d+"

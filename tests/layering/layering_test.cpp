@@ -65,9 +65,6 @@ class LayeringTest : public testing::Test {
       if (InTests(file)) continue;
       for (const Include& include : tree_.Includes(file)) {
         if (Within(include, own) || Within(include, {FolderOf(include)})) continue;
-        // Such a file is compiled into swarmctl.
-        if (file.starts_with(owner + "/cli/") && Within(include, {"swarmctl/src", "core/src"}))
-          continue;
         if (Within(include, foreign) || include.target.find("..") != std::string::npos)
           out.push_back(Name(include));
       }
@@ -134,9 +131,33 @@ TEST_F(LayeringTest, LibrariesIncludeNeitherTheCoreNorPlugins) {
   EXPECT_THAT(wrong, IsEmpty());
 }
 
+// swarmctl and the commands of plugins both build on client/, and do not know each other.
+TEST_F(LayeringTest, CommandsShareOnlyTheClientLibrary) {
+  std::vector<std::string> wrong;
+  const auto forbid = [&](const std::string& folder, const std::vector<std::string>& foreign) {
+    for (const std::string& file : tree_.Sources(folder)) {
+      for (const Include& include : tree_.Includes(file)) {
+        if (Within(include, {FolderOf(include), folder})) continue;
+        if (Within(include, foreign) || include.target.find("..") != std::string::npos)
+          wrong.push_back(Name(include));
+      }
+    }
+  };
+  std::vector<std::string> plugins = {"."};  // a path from the root would reach any folder
+  for (const char* inside : {"", "/cli", "/src"}) {
+    for (std::string& folder : Below("plugins", inside)) plugins.push_back(std::move(folder));
+  }
+  forbid("swarmctl/src", plugins);
+  std::vector<std::string> both = plugins;
+  both.emplace_back("swarmctl/src");
+  forbid("client", both);
+  for (const std::string& commands : Below("plugins", "/cli")) forbid(commands, both);
+  EXPECT_THAT(wrong, IsEmpty());
+}
+
 // Code with one user belongs into that user's folder. Tests do not count.
 TEST_F(LayeringTest, EveryLibraryHasTwoUsers) {
-  std::vector<std::string> owners = {"core", "swarmd", "swarmctl"};
+  std::vector<std::string> owners = {"client", "core", "swarmd", "swarmctl"};
   for (const char* parent : {"lib", "plugins"}) {
     for (std::string& folder : Below(parent, "")) owners.push_back(std::move(folder));
   }
@@ -160,7 +181,7 @@ TEST_F(LayeringTest, EveryLibraryHasTwoUsers) {
 
 TEST_F(LayeringTest, OnlyTheHttpLibraryKnowsBeastAndCurl) {
   std::vector<std::string> wrong;
-  for (const char* folder : {"core", "lib", "plugins", "swarmd", "swarmctl"}) {
+  for (const char* folder : {"client", "core", "lib", "plugins", "swarmd", "swarmctl"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       if (file.starts_with("lib/protocols/http/") || InTests(file)) continue;
       for (const Include& include : tree_.Includes(file)) {
@@ -174,7 +195,7 @@ TEST_F(LayeringTest, OnlyTheHttpLibraryKnowsBeastAndCurl) {
 
 TEST_F(LayeringTest, OnlyTheRpcLayerKnowsGrpc) {
   std::vector<std::string> wrong;
-  for (const char* folder : {"core", "lib", "plugins", "sdk"}) {
+  for (const char* folder : {"client", "core", "lib", "plugins", "sdk"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       if (file.starts_with("core/src/rpc/") || file.starts_with("core/src/tls/") || InTests(file))
         continue;
@@ -241,7 +262,7 @@ TEST_F(LayeringTest, OnlyTheListedFilesSearchTheTextsOfErrors) {
       {"swarmctl/src/builder/builder.cpp", "Podman and Buildah"},
       {"swarmctl/src/machines/remote_machine.cpp", "ssh"}};
   std::vector<std::string> wrong;
-  for (const char* folder : {"core", "lib", "plugins", "sdk/kit", "swarmctl", "swarmd"}) {
+  for (const char* folder : {"client", "core", "lib", "plugins", "sdk/kit", "swarmctl", "swarmd"}) {
     for (const std::string& file : tree_.Sources(folder)) {
       if (InTests(file)) continue;
       const std::vector<std::string> found = TextSearchesIn(tree_.Lines(file));
@@ -302,9 +323,9 @@ TEST_F(LayeringTest, TheKitAndNotifyIncludeNoLibrary) {
 TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
   const std::map<std::string, std::set<std::string>> clients = {
       {"plugins/admission-http", {"lib/policy"}},
-      {"plugins/backup", {"lib/log", "plugins/webview"}},
+      {"plugins/backup", {"lib/log", "plugins/webview", "swarmctl/src"}},
       {"plugins/controlapi", {"plugins/webview", "swarmctl/src"}},
-      {"plugins/gateway", {"plugins/webview"}},
+      {"plugins/gateway", {"plugins/webview", "swarmctl/src"}},
       {"plugins/local-volumes",
        {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/backup",
         "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl/src"}},
@@ -312,7 +333,7 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
       {"plugins/releases", {"lib/model", "plugins/webview", "swarmctl/src"}}};
   std::map<std::string, std::set<std::string>> found;
   const std::vector<std::string> plugins = Below("plugins", "");
-  for (const char* top : {"core", "lib", "plugins", "sdk", "swarmctl", "swarmd"}) {
+  for (const char* top : {"client", "core", "lib", "plugins", "sdk", "swarmctl", "swarmd"}) {
     for (const std::string& file : tree_.Sources(top)) {
       const std::string folder = file.substr(0, file.find('/', file.find('/') + 1));
       for (const Include& include : tree_.Includes(file)) {
@@ -329,14 +350,12 @@ TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
   EXPECT_EQ(found, clients);
 }
 
-TEST_F(LayeringTest, AFeatureHasItsProtocolCommandsAndTestsInItsFolder) {
+TEST_F(LayeringTest, AFeatureHasItsProtocolAndTestsInItsFolder) {
   for (const std::string name :
        {"admission-http", "gateway", "local-volumes", "notify", "releases"}) {
     const std::string folder = "plugins/" + name;
     EXPECT_TRUE(tree_.Exists(folder + "/proto")) << name;
     EXPECT_TRUE(tree_.Exists(folder + "/tests/cluster")) << name;
-    // The protocol of notify describes all its commands.
-    EXPECT_EQ(tree_.Exists(folder + "/cli"), name != "notify") << name;
   }
 }
 

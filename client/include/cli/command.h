@@ -1,4 +1,4 @@
-// Commands: their tree, their help, and what one of them gets to work with.
+// The tree of commands, and what a command works with while it runs.
 #pragma once
 
 #include <functional>
@@ -7,10 +7,10 @@
 #include <string_view>
 #include <vector>
 
+#include "cli/environment.h"
 #include "cli/flags.h"
 #include "manager/client.h"
 #include "output/output.h"
-#include "run.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {
@@ -95,31 +95,6 @@ Command& GroupOf(Command& parent, std::string_view name);
 // Keeps the children in alphabetical order. `section` is a heading of the parent's help.
 void AddCommand(Command& parent, Command child, const std::string& section = "");
 
-// All that this program knows without a cluster. `program`: the name of its root.
-Command RootCommand(const std::string& program);
-
-// The flags that every command has.
-std::vector<FlagSpec> GlobalFlags(const Environment& environment);
-
-// The groups, each in a file of its own.
-Command ClusterCommands();
-Command CompletionCommands();
-Command ConfigCommands();
-Command EngineCommands();
-Command EventsCommand();
-Command ImageCommands();
-Command InfoCommand();
-Command NetworkCommands();
-Command NodeCommands();
-Command SecretCommands();
-Command ServiceCommands();
-Command StackCommands();
-Command StatusCommand();
-Command TaskCommands();
-Command TopCommand();
-Command VersionCommand();
-Command VolumeCommands();
-
 // The first of `arguments` that is neither a flag nor a flag's value.
 std::vector<std::string>::const_iterator FirstWord(const Command& command,
                                                    const std::vector<std::string>& arguments,
@@ -127,10 +102,5 @@ std::vector<std::string>::const_iterator FirstWord(const Command& command,
 // The path of commands that `arguments` names, taken out of them; at least the root.
 std::vector<const Command*> FindCommand(const Command& root, std::vector<std::string>& arguments,
                                         const std::vector<FlagSpec>& global);
-// The usage line, and how to see the rest: short enough to leave the error above it on the screen.
-std::string UsageHint(const std::vector<const Command*>& path);
-std::string HelpText(const std::vector<const Command*>& path, const std::vector<FlagSpec>& global);
-// `unknown command "x" for "swarmctl service"`, and what may have been meant.
-std::string UnknownCommandText(const std::vector<const Command*>& path, std::string_view name);
 
 }  // namespace swarm::ctl

@@ -2,8 +2,13 @@
 
 #include <termios.h>
 #include <unistd.h>
+
 #include <algorithm>
+#include <vector>
+
 #include "base/fd.h"
+#include "config/text.h"
+#include "output/words.h"
 
 namespace swarm::ctl {
 namespace {
@@ -28,6 +33,13 @@ Result<std::string> ReadWithoutEcho(const char* prompt) {
 }
 
 }  // namespace
+
+Result<std::string> DecodeCredential(std::string_view bytes, std::string_view source) {
+  SWARM_ASSIGN_OR_RETURN(const std::string text, config::DecodeText(bytes, source));
+  std::vector<std::string> lines = Split(text, '\n');
+  for (std::string& line : lines) line = Trim(line);
+  return Join(lines, "\n");
+}
 
 Result<std::string> ReadSecret(Invocation& run, const char* prompt) {
   std::string text;

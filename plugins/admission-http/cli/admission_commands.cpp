@@ -5,7 +5,7 @@
 
 #include "admission/servers.h"
 #include "cli/command.h"
-#include "compiled_commands.h"
+#include "cli/registration.h"
 #include "output/words.h"
 #include "swarm/times.h"
 
@@ -117,10 +117,7 @@ Command AdmissionCommands() {
   return group;
 }
 
+const RegisteredCommand kAdmissionCommands(AdmissionCommands, {.section = "Cluster Commands"});
+
 }  // namespace
-
-void admission_http_cli::AddCommands(Command& root) {
-  AddCommand(root, AdmissionCommands(), "Cluster Commands");
-}
-
 }  // namespace swarm::ctl

@@ -3,14 +3,12 @@
 #include <vector>
 
 #include <algorithm>
-#include "base/foreign_texts.h"
 #include "base/ip_address.h"
 #include "base/strings.h"
 #include "cli/credentials.h"
-#include "compiled_commands.h"
+#include "cli/registration.h"
 #include "gateway_calls.h"
 #include "output/listing.h"
-#include "services/gateway_warnings.h"
 #include "swarmd/v1/gateway.pb.h"
 
 namespace swarm::ctl {
@@ -306,26 +304,7 @@ Command GatewayCommands() {
   return group;
 }
 
+const RegisteredCommand kGatewayCommands(GatewayCommands, {.section = "Application Commands"});
+
 }  // namespace
-
-void WarnOfGateway(Invocation& run, const std::string& secret_name) {
-  using swarmd::v1::GatewayWarning;
-  const auto found = ReadDomains(run);
-  if (!found.ok()) return;
-  const auto kind = secret_name.empty() ? GatewayWarning::PROXY : GatewayWarning::SECRET;
-  for (const GatewayWarning& warning : found->typed_warnings()) {
-    if (warning.kind() == kind && warning.secret_name() == secret_name) run.Warn(warning.text());
-  }
-  if (!found->typed_warnings().empty()) return;
-  for (const std::string& text : found->warnings()) {
-    if (secret_name.empty() ? foreign::Says(text, foreign::Phrase::kProxyWarning)
-                            : foreign::WarnsOfSecret(text, secret_name))
-      run.Warn(text);
-  }
-}
-
-void gateway_cli::AddCommands(Command& root) {
-  AddCommand(root, GatewayCommands(), "Application Commands");
-}
-
 }  // namespace swarm::ctl

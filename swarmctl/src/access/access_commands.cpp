@@ -1,5 +1,4 @@
-#include "access/access_commands.h"
-
+// swarmctl access: grant, ls, revoke.
 #include <chrono>
 #include <cstdint>
 #include <string>
@@ -11,6 +10,7 @@
 #include "access/remote.h"
 #include "base/units.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "output/listing.h"
 #include "pki/root_ca.h"
 #include "swarmd/v1/grants.pb.h"
@@ -308,8 +308,6 @@ std::vector<FlagSpec> GrantFlags() {
        {"expires", 0, FlagKind::kString, "90d", "How long the grant is valid, e.g. 30d or 12h"}});
 }
 
-}  // namespace
-
 Command AccessCommands() {
   return {
       "access",
@@ -368,4 +366,7 @@ Command AccessCommands() {
       nullptr};
 }
 
+const RegisteredCommand kAccessCommands(AccessCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

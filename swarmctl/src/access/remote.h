@@ -4,9 +4,9 @@
 #include <optional>
 #include <string>
 
+#include "cli/environment.h"
 #include "manager/failover.h"
 #include "manager/ssh_tunnel.h"
-#include "run.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {

@@ -10,6 +10,7 @@
 
 #include "access/owner_records.h"
 #include "changes/compose_terms.h"
+#include "cli/registration.h"
 #include "manager/names_by_id.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
@@ -202,8 +203,6 @@ Status History(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command AuditCommand() {
   return {"audit",
           {},
@@ -224,6 +223,10 @@ Command AuditCommand() {
           Completes::kNothing,
           "Shows the records of all managers, the newest last. Times are in UTC."};
 }
+
+const RegisteredCommand kAuditCommand(AuditCommand);
+
+}  // namespace
 
 Command ServiceHistoryCommand() {
   return {"history",

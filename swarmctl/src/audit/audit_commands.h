@@ -5,7 +5,6 @@
 
 namespace swarm::ctl {
 
-Command AuditCommand();
 // `service history`.
 Command ServiceHistoryCommand();
 

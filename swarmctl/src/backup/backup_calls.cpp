@@ -1,4 +1,4 @@
-#include "backup_calls.h"
+#include "backup/backup_calls.h"
 
 #include "cli/errors.h"
 #include "output/words.h"

@@ -2,8 +2,8 @@
 #include <algorithm>
 #include <set>
 
-#include "backup_calls.h"
-#include "compiled_commands.h"
+#include "backup/backup_calls.h"
+#include "cli/registration.h"
 #include "output/listing.h"
 #include "storage/archive_output.h"
 #include "storage/local_volumes.h"
@@ -255,9 +255,7 @@ Command PlainBackupCommand(const char* name, const char* method, const char* sum
   return {name, {}, "", summary, {}, {}, call, Completes::kNothing, about};
 }
 
-}  // namespace
-
-void backup_cli::AddCommands(Command& root) {
+Command BackupCommands() {
   const FlagSpec stack{"stack", 0, FlagKind::kString, "", "The volumes of this stack"};
   const FlagSpec node = VolumeNodeFlag("Node to use, if the volume exists on several nodes");
   const FlagSpec id{"id", 0, FlagKind::kString, "", "The backup with this ID from `backup ls`"};
@@ -369,7 +367,10 @@ void backup_cli::AddCommands(Command& root) {
        Completes::kLocalVolumes,
        "Restores into scratch volumes, compares checksums, and runs the command in the label\n"
        "swarm.backup.check. The services keep running."}};
-  AddCommand(root, std::move(group), "Cluster Commands");
+  return group;
 }
 
+const RegisteredCommand kBackupCommands(BackupCommands, {.section = "Cluster Commands"});
+
+}  // namespace
 }  // namespace swarm::ctl

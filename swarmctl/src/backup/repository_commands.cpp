@@ -2,15 +2,16 @@
 #include <algorithm>
 #include <filesystem>
 
+#include "backup/backup_calls.h"
 #include "backup/backup_file.h"
+#include "backup/recovery.h"
 #include "backup/storage_variables.h"
-#include "backup_calls.h"
 #include "base/encoding.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
 #include "cli/programs.h"
-#include "cluster/recovery.h"
 #include "kit/text.h"
+#include "output/words.h"
 #include "plugins/lost_plugins.h"
 #include "storage/archive_output.h"
 

@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "cli/command.h"
-#include "run.h"
+#include "cli/environment.h"
 
 namespace swarm::ctl {
 

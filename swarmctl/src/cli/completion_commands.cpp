@@ -1,5 +1,6 @@
 // swarmctl completion: the scripts that shells load.
 #include "cli/command.h"
+#include "cli/registration.h"
 
 namespace swarm::ctl {
 namespace {
@@ -82,8 +83,6 @@ Command Script(std::string shell, const char* text) {
           }};
 }
 
-}  // namespace
-
 Command CompletionCommands() {
   Command out{"completion", {},
               "",           "Generate the autocompletion script for the specified shell",
@@ -98,4 +97,7 @@ Command CompletionCommands() {
   return out;
 }
 
+const RegisteredCommand kCompletionCommands(CompletionCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -1,7 +1,9 @@
 // swarmctl version.
 #include "cli/command.h"
+#include "cli/registration.h"
 
 namespace swarm::ctl {
+namespace {
 
 Command VersionCommand() {
   return {"version", {}, "", "Print the version of swarmctl", {}, {}, [](Invocation& run) {
@@ -11,4 +13,7 @@ Command VersionCommand() {
           }};
 }
 
+const RegisteredCommand kVersionCommand(VersionCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

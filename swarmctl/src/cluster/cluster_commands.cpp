@@ -9,6 +9,7 @@
 #include "cli/command.h"
 #include "cli/credentials.h"
 #include "cli/filters.h"
+#include "cli/registration.h"
 #include "cluster/cluster_settings.h"
 #include "cluster/defaults_switch.h"
 #include "cluster/root_rotation.h"
@@ -350,6 +351,8 @@ Status CheckNodesCanEncrypt(Invocation& run) {
   return Status::Ok();
 }
 
+namespace {
+
 Command ClusterCommands() {
   constexpr auto kNames = Completes::kClusters;
   return {"cluster",
@@ -386,4 +389,7 @@ Command ClusterCommands() {
           nullptr};
 }
 
+const RegisteredCommand kClusterCommands(ClusterCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -4,6 +4,7 @@
 
 #include "base/json.h"
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "cluster/defaults_switch.h"
 #include "constraint/defaults.h"
 #include "monitoring/problem_text.h"
@@ -129,10 +130,11 @@ Status Info(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command InfoCommand() {
   return {"info", {}, "", "Show a summary of the cluster", {FormatFlag()}, {}, Info};
 }
 
+const RegisteredCommand kInfoCommand(InfoCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

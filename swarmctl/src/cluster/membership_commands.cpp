@@ -8,14 +8,16 @@
 #include <utility>
 #include <vector>
 
+#include "backup/recovery.h"
 #include "base/host_port.h"
 #include "base/ip_address.h"
 #include "cli/credentials.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "cluster/cluster_settings.h"
 #include "cluster/join_command.h"
-#include "cluster/recovery.h"
 #include "nodes/node_data.h"
+#include "output/words.h"
 #include "pki/text_keys.h"
 #include "swarmd/v1/membership.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -430,6 +432,26 @@ Status CreateOrFinishCluster(Invocation& run) {
   return run.flags.Given("from") ? AwaitRecovery(run) : Status::Ok();
 }
 
+Command JoinClusterCommand() {
+  return {
+      "join",
+      {},
+      "ADDRESS TOKEN",
+      "Join this node to a cluster",
+      EntryFlags(),
+      {},
+      JoinCluster,
+      Completes::kNothing,
+      "ADDRESS is the address of a manager; the default port is 4242. The token decides whether\n"
+      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input.\n"
+      "To give a worker a new address of its own cluster, leave out the token. The worker keeps\n"
+      "its role and tasks."};
+}
+
+namespace {
+
+const RegisteredCommand kJoinClusterCommand(JoinClusterCommand);
+
 Command ReadyCommand() {
   return {"ready",
           {},
@@ -446,21 +468,7 @@ Command ReadyCommand() {
           "--timeout says."};
 }
 
-Command JoinClusterCommand() {
-  return {
-      "join",
-      {},
-      "ADDRESS TOKEN",
-      "Join this node to a cluster",
-      EntryFlags(),
-      {},
-      JoinCluster,
-      Completes::kNothing,
-      "ADDRESS is the address of a manager; the default port is 4242. The token decides whether\n"
-      "the node becomes a worker or a manager. With - as TOKEN, it is read from standard input.\n"
-      "To give a worker a new address of its own cluster, leave out the token. The worker keeps\n"
-      "its role and tasks."};
-}
+const RegisteredCommand kReadyCommand(ReadyCommand);
 
 Command LeaveCommand() {
   return {
@@ -478,6 +486,8 @@ Command LeaveCommand() {
       "folder."};
 }
 
+const RegisteredCommand kLeaveCommand(LeaveCommand);
+
 Command UnlockCommand() {
   return {"unlock",
           {},
@@ -490,4 +500,7 @@ Command UnlockCommand() {
           "Asks for the cluster's unlock key, or reads it from standard input."};
 }
 
+const RegisteredCommand kUnlockCommand(UnlockCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -7,9 +7,6 @@ namespace swarm::ctl {
 
 Command InitCommand();
 Command JoinClusterCommand();
-Command LeaveCommand();
-Command UnlockCommand();
-Command ReadyCommand();
 
 // Works like `init`, but if an interrupted run already created the cluster, does only the rest.
 Status CreateOrFinishCluster(Invocation& run);

@@ -6,6 +6,7 @@
 #include "access/remote.h"
 #include "base/json.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "contexts/contexts.h"
 #include "output/listing.h"
 
@@ -102,8 +103,6 @@ Status ListContexts(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command ContextCommands() {
   return {"context",
           {},
@@ -132,4 +131,7 @@ Command ContextCommands() {
           nullptr};
 }
 
+const RegisteredCommand kContextCommands(ContextCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

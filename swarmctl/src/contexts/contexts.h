@@ -39,6 +39,4 @@ Status WriteContexts(const Environment& environment, const Contexts& contexts);
 // ID that it sees, or null for the default context. `environment` must outlive the callback.
 Result<CheckCluster> ApplyContext(const Environment& environment, Flags* flags);
 
-Command ContextCommands();
-
 }  // namespace swarm::ctl

@@ -15,6 +15,7 @@
 #include "kit/records.h"
 #include "kit/text.h"
 #include "output/words.h"
+#include "run.h"
 #include "runtime/linux_files.h"
 #include "sdk/v1/commands.pb.h"
 #include "swarm/check.h"

@@ -9,6 +9,7 @@
 #include "cli/credentials.h"
 #include "cli/errors.h"
 #include "fields/options.h"
+#include "output/words.h"
 
 namespace swarm::ctl::described {
 namespace {

@@ -11,6 +11,7 @@
 
 #include "access/owner_command.h"
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "image/archive_name.h"
 #include "image/calls.h"
 #include "output/listing.h"
@@ -146,8 +147,6 @@ Status Prune(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command ImageCommands() {
   return {"image",
           {},
@@ -186,4 +185,7 @@ Command ImageCommands() {
           nullptr};
 }
 
+const RegisteredCommand kImageCommands(ImageCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

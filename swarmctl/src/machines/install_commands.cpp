@@ -1,5 +1,4 @@
-#include "machines/install_commands.h"
-
+// swarmctl init ssh://HOST and swarmctl node add.
 #include <algorithm>
 #include <map>
 #include <optional>
@@ -11,6 +10,7 @@
 #include <set>
 #include "access/remote.h"
 #include "base/node_name.h"
+#include "cli/registration.h"
 #include "cluster/join_command.h"
 #include "cluster/membership_commands.h"
 #include "contexts/contexts.h"
@@ -276,8 +276,7 @@ Status AddMachines(Invocation& run) {
   return {};
 }
 
-}  // namespace
-
+// `init`, for this machine or for the machine that its argument names.
 Command InitAnywhereCommand() {
   Command command = InitCommand();
   command.arguments = "[ssh://USER@HOST]";
@@ -294,6 +293,8 @@ Command InitAnywhereCommand() {
   };
   return command;
 }
+
+const RegisteredCommand kInitAnywhereCommand(InitAnywhereCommand);
 
 Command NodeAddCommand() {
   std::vector<FlagSpec> flags = JoinClusterCommand().flags;
@@ -319,4 +320,7 @@ Command NodeAddCommand() {
       "closed ports between the nodes."};
 }
 
+const RegisteredCommand kNodeAddCommand(NodeAddCommand, {.group = "node"});
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -7,6 +7,7 @@
 #include <vector>
 #include "base/plugin_faults.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "conditions/labels.h"
 #include "machines/former_plugin.h"
 #include "machines/machine_plugins.h"
@@ -248,6 +249,8 @@ Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& 
   return {};
 }
 
+namespace {
+
 Command PluginInstallCommand() {
   std::vector<FlagSpec> flags = RollingChangeFlags();
   flags.push_back({.name = "settings",
@@ -268,6 +271,8 @@ Command PluginInstallCommand() {
       "interrupted, run it again."};
 }
 
+const RegisteredCommand kPluginInstallCommand(PluginInstallCommand, {.group = "plugin"});
+
 Command PluginRemoveCommand() {
   return {"remove",
           {"rm"},
@@ -280,4 +285,7 @@ Command PluginRemoveCommand() {
           "Each node restarts as in `swarmctl cluster upgrade`. The plugin's records stay."};
 }
 
+const RegisteredCommand kPluginRemoveCommand(PluginRemoveCommand, {.group = "plugin"});
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -6,9 +6,6 @@
 
 namespace swarm::ctl {
 
-Command PluginInstallCommand();
-Command PluginRemoveCommand();
-
 // Copies the leader's plugins to a machine that `node add` is about to join. If that is not
 // possible, a manager must not join, and a worker gets a warning. `password` is for sudo.
 Status BringPlugins(Invocation& run, RemoteMachine& machine, const std::string& password);

@@ -1,11 +1,11 @@
-#include "machines/upgrade_command.h"
-
+// swarmctl cluster upgrade.
 #include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
 #include <vector>
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "host/registry.h"
 #include "machines/machine_plugins.h"
 #include "machines/plugin_builds.h"
@@ -103,8 +103,6 @@ class ClusterUpgrade {
   std::set<std::string> refused_;
 };
 
-}  // namespace
-
 Command ClusterUpgradeCommand() {
   std::vector<FlagSpec> flags = RollingChangeFlags();
   flags.push_back(ReleaseFolderFlag());
@@ -127,4 +125,7 @@ Command ClusterUpgradeCommand() {
       "failure. Tasks keep running. Give addresses only for nodes that the command cannot find."};
 }
 
+const RegisteredCommand kClusterUpgradeCommand(ClusterUpgradeCommand, {.group = "cluster"});
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -10,8 +10,8 @@
 
 #include <vector>
 #include "base/fd.h"
+#include "cli/environment.h"
 #include "manager/ssh_sharing.h"
-#include "run.h"
 #include "swarm/status.h"
 
 namespace swarm::ctl {

@@ -9,6 +9,7 @@
 #include "changes/changes.h"
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "cli/registration.h"
 #include "manager/feed.h"
 #include "output/listing.h"
 #include "swarm/times.h"
@@ -238,8 +239,6 @@ constexpr const char* kAbout =
     "of state are shown. Past events go back as far as the manager's log; a Docker Engine shows\n"
     "only new events.";
 
-}  // namespace
-
 Command EventsCommand() {
   std::vector<FlagSpec> flags = ListFlags("type, event, id, name, service, node");
   std::erase_if(flags, [](const FlagSpec& f) { return f.name == "quiet" || f.name == "no-trunc"; });
@@ -254,4 +253,7 @@ Command EventsCommand() {
           kAbout};
 }
 
+const RegisteredCommand kEventsCommand(EventsCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

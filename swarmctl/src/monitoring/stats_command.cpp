@@ -4,6 +4,7 @@
 #include <string>
 #include <vector>
 
+#include "cli/registration.h"
 #include "manager/resolve.h"
 #include "monitoring/usage.h"
 #include "nodes/node_summary.h"
@@ -173,6 +174,8 @@ std::string DiskFreeText(const api::NodeUsage& node) {
   return node.has_disk() ? IecBytes(node.disk().free_bytes()) : "-";
 }
 
+namespace {
+
 Command StatsCommand() {
   return {"stats",
           {},
@@ -191,4 +194,7 @@ Command StatsCommand() {
           "100% is one CPU. \"-\" means unknown, and \">=\" marks a sum that lacks some tasks."};
 }
 
+const RegisteredCommand kStatsCommand(StatsCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -3,6 +3,7 @@
 
 #include "cli/command.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "kit/caller.h"
 #include "monitoring/findings.h"
 #include "monitoring/problem_text.h"
@@ -87,8 +88,6 @@ Status ShowStatus(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command StatusCommand() {
   FlagSpec format{"format", 0, FlagKind::kString, "text", "Output format: text or json"};
   format.choices = {"text", "json"};
@@ -107,4 +106,7 @@ Command StatusCommand() {
       "fails."};
 }
 
+const RegisteredCommand kStatusCommand(StatusCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -6,6 +6,7 @@
 #include <utility>
 
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "manager/feed.h"
 #include "monitoring/board.h"
 #include "monitoring/usage.h"
@@ -284,8 +285,6 @@ constexpr const char* kAboutTop =
     "CPU and memory are the figures of `swarmctl stats`, and are left out if the leader collects "
     "none.";
 
-}  // namespace
-
 Command TopCommand() {
   return {"top",
           {},
@@ -298,4 +297,7 @@ Command TopCommand() {
           kAboutTop};
 }
 
+const RegisteredCommand kTopCommand(TopCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -25,6 +25,4 @@ bool IsPartial(const Row& row) {
   return row.measured_tasks() < row.running_tasks();
 }
 
-Command StatsCommand();
-
 }  // namespace swarm::ctl

@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "cli/ip_ranges.h"
+#include "cli/registration.h"
 #include "manager/resolve.h"
 #include "networks/network_check.h"
 #include "output/listing.h"
@@ -212,8 +213,6 @@ std::vector<FlagSpec> CreateNetworkFlags() {
       {"ip-range", 0, K::kStrings, "", "Ranges to allocate addresses from, one for each subnet"}};
 }
 
-}  // namespace
-
 Command NetworkCommands() {
   constexpr auto kNames = Completes::kNetworks;
   return {"network",
@@ -236,4 +235,7 @@ Command NetworkCommands() {
           nullptr};
 }
 
+const RegisteredCommand kNetworkCommands(NetworkCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

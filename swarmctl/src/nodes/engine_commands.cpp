@@ -3,6 +3,7 @@
 #include <map>
 
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "manager/resolve.h"
 #include "nodes/engine_reasons.h"
 #include "output/listing.h"
@@ -177,6 +178,8 @@ std::map<std::string, std::string> EngineReasons(Client& client) {
   return out;
 }
 
+namespace {
+
 Command EngineCommands() {
   const FlagSpec host{"host",
                       0,
@@ -217,4 +220,7 @@ Command EngineCommands() {
       "Engines can be hosted by managers, and by workers with the label swarm.engine-host=true."};
 }
 
+const RegisteredCommand kEngineCommands(EngineCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -8,6 +8,7 @@
 #include "cli/command.h"
 #include "cli/filters.h"
 #include "cli/list_changes.h"
+#include "cli/registration.h"
 #include "cluster/join_command.h"
 #include "constraint/handover.h"
 #include "manager/label_check.h"
@@ -323,8 +324,6 @@ Command Change(std::string name, std::string summary, std::function<Status(Invoc
           Completes::kNodes};
 }
 
-}  // namespace
-
 Command NodeCommands() {
   const FlagSpec force{"force", 'f', FlagKind::kBool, "", "Remove the node even if it is not down"};
   const FlagSpec label{"label", 0, FlagKind::kPairs, "",
@@ -400,4 +399,7 @@ Command NodeCommands() {
       nullptr};
 }
 
+const RegisteredCommand kNodeCommands(NodeCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

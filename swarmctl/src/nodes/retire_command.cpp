@@ -1,5 +1,4 @@
-#include "nodes/retire_command.h"
-
+// swarmctl node retire: takes a machine out of its cluster for good.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -12,6 +11,7 @@
 #include <vector>
 
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "cluster/join_command.h"
 #include "machines/remote_machine.h"
 #include "machines/saved_machines.h"
@@ -405,8 +405,6 @@ Status RetireNode(Invocation& run) {
   return Retirement(run, std::move(node)).Run();
 }
 
-}  // namespace
-
 Command NodeRetireCommand() {
   return {
       "retire",
@@ -428,4 +426,7 @@ Command NodeRetireCommand() {
       "If the command is interrupted, run it again."};
 }
 
+const RegisteredCommand kNodeRetireCommand(NodeRetireCommand, {.group = "node"});
+
+}  // namespace
 }  // namespace swarm::ctl

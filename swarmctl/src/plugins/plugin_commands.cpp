@@ -1,8 +1,8 @@
-#include "plugins/plugin_commands.h"
-
+// swarmctl plugin: the plugins of one node that run as separate programs.
 #include <string>
 #include <vector>
 
+#include "cli/registration.h"
 #include "output/listing.h"
 #include "plugins/cluster_plugins.h"
 #include "swarmd/v1/plugins.pb.h"
@@ -92,8 +92,6 @@ Status ListPlugins(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 // The command `restart` is not listed here, because it is described in plugins.proto.
 Command PluginCommands() {
   std::vector<FlagSpec> list_flags = ListFlags("");
@@ -122,4 +120,7 @@ Command PluginCommands() {
   return group;
 }
 
+const RegisteredCommand kPluginCommands(PluginCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

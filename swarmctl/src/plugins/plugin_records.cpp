@@ -1,9 +1,9 @@
-#include "plugins/plugin_records.h"
-
+// swarmctl plugin records: the records of the user's plugins, also after a plugin is gone.
 #include <google/protobuf/descriptor.pb.h>
 #include <map>
 #include <string>
 #include <vector>
+#include "cli/registration.h"
 #include "output/listing.h"
 #include "sdk/v1/commands.pb.h"
 #include "sdk/v1/options.pb.h"
@@ -128,8 +128,6 @@ Status RemovePluginRecords(Invocation& run) {
   return {};
 }
 
-}  // namespace
-
 Command PluginRecordsCommands() {
   return {"records",
           {},
@@ -155,4 +153,7 @@ Command PluginRecordsCommands() {
           nullptr};
 }
 
+const RegisteredCommand kPluginRecordsCommands(PluginRecordsCommands, {.group = "plugin"});
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -1,5 +1,4 @@
-#include "run/run_command.h"
-
+// swarmctl run: a command in a new container like those of a service.
 #include <algorithm>
 #include <chrono>
 #include <csignal>
@@ -9,6 +8,7 @@
 #include <vector>
 
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "constraint/one_off.h"
 #include "run/one_off_job.h"
 #include "run/service_to_run.h"
@@ -180,8 +180,6 @@ Status RunOneOff(Invocation& run) {
   return OneOffRun(run, std::move(job)).Execute(std::move(attach));
 }
 
-}  // namespace
-
 Command OneOffCommand() {
   Command command{"run",
                   {},
@@ -210,4 +208,7 @@ Command OneOffCommand() {
   return command;
 }
 
+const RegisteredCommand kOneOffCommand(OneOffCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

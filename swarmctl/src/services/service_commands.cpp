@@ -8,6 +8,7 @@
 #include "audit/audit_commands.h"
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "cli/registration.h"
 #include "domains/protection.h"
 #include "manager/cluster_facts.h"
 #include "manager/label_check.h"
@@ -420,8 +421,6 @@ constexpr const char* kUpdateAbout =
     "at a time unless --update-parallelism is set.";
 constexpr const char* kScaleAbout = "Give one or more services, each as SERVICE=REPLICAS.";
 
-}  // namespace
-
 Command ServiceCommands() {
   constexpr auto kNames = Completes::kServices;
   return {"service",
@@ -517,4 +516,7 @@ Command ServiceCommands() {
           nullptr};
 }
 
+const RegisteredCommand kServiceCommands(ServiceCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -1,9 +1,11 @@
-#include "history.h"
+// The commands `swarmctl stack history` and `swarmctl stack watch`.
+#include "stacks/history.h"
 
 #include <absl/strings/str_cat.h>
 
 #include <utility>
 
+#include "cli/registration.h"
 #include "manager/names_by_id.h"
 #include "output/listing.h"
 #include "rollout/history.h"
@@ -110,6 +112,8 @@ Result<Releases> HistoryOf(Client& client, const std::string& stack) {
                 "there is no stack named " + Escaped(stack) + "; `swarmctl stack ls` lists them");
 }
 
+namespace {
+
 Command StackHistoryCommand() {
   return {"history",
           {},
@@ -121,6 +125,8 @@ Command StackHistoryCommand() {
           Completes::kNothing,
           "The newest release comes last. Times are in UTC."};
 }
+
+const RegisteredCommand kStackHistoryCommand(StackHistoryCommand, {.group = "stack"});
 
 Command StackWatchCommand() {
   return {"watch",
@@ -134,4 +140,7 @@ Command StackWatchCommand() {
           "Exits with 0 if the release converges. Ctrl-C stops this command, but not the release."};
 }
 
+const RegisteredCommand kStackWatchCommand(StackWatchCommand, {.group = "stack"});
+
+}  // namespace
 }  // namespace swarm::ctl

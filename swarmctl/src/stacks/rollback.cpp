@@ -5,8 +5,7 @@
 #include <map>
 #include <utility>
 
-#include "compiled_commands.h"
-#include "history.h"
+#include "cli/registration.h"
 #include "image/calls.h"
 #include "output/words.h"
 #include "registry/logins.h"
@@ -14,6 +13,7 @@
 #include "rollout/rollout.h"
 #include "services/earlier_spec.h"
 #include "stacks/data_plan.h"
+#include "stacks/history.h"
 #include "stacks/print.h"
 #include "stacks/release.h"
 #include "stacks/stack_commands.h"
@@ -180,6 +180,8 @@ Command StackRollbackCommand() {
       "Services that were added later are removed. No volume is changed, and no migration is run."};
 }
 
+const RegisteredCommand kStackRollbackCommand(StackRollbackCommand, {.group = "stack"});
+
 }  // namespace
 
 Status UndoDeployment(Invocation& run, ReleaseRun& failed, const Status& failure) {
@@ -202,12 +204,6 @@ Status UndoDeployment(Invocation& run, ReleaseRun& failed, const Status& failure
       StackRollback(run, *target, true).Run(rollout::NumberedRelease(releases, number));
   if (!undone.ok()) return undone.WithContext("the rollback of " + subject + " has failed too");
   return {Code::kAborted, absl::StrCat(subject, " was rolled back to release ", target->number())};
-}
-
-void releases_cli::AddCommands(Command& root) {
-  AddCommand(GroupOf(root, "stack"), StackHistoryCommand());
-  AddCommand(GroupOf(root, "stack"), StackRollbackCommand());
-  AddCommand(GroupOf(root, "stack"), StackWatchCommand());
 }
 
 }  // namespace swarm::ctl

@@ -1,5 +1,4 @@
 // Returns a stack's services to an earlier release, with the plan and the writes of a deployment.
-// Defined in plugins/releases/cli.
 #pragma once
 
 #include "cli/command.h"

@@ -9,6 +9,7 @@
 
 #include "base/json.h"
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "compose/project.h"
 #include "constraint/defaults.h"
 #include "constraint/one_off.h"
@@ -228,6 +229,8 @@ Result<std::string> StackArgument(Invocation& run, const std::string& command) {
   return run.arguments[0];
 }
 
+namespace {
+
 Command StackCommands() {
   return {
       "stack",
@@ -282,4 +285,7 @@ Command StackCommands() {
       nullptr};
 }
 
+const RegisteredCommand kStackCommands(StackCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

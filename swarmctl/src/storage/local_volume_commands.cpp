@@ -8,8 +8,7 @@
 #include <utility>
 
 #include "cli/errors.h"
-#include "compiled_commands.h"
-#include "storage/volume_transfers.h"
+#include "cli/registration.h"
 
 namespace swarm::ctl {
 namespace {
@@ -358,6 +357,8 @@ Status RemoveLocalVolume(Invocation& run, const std::string& name) {
   return Status::Ok();
 }
 
+namespace {
+
 Command ForgetVolumeCommand() {
   return {
       "forget",
@@ -371,6 +372,8 @@ Command ForgetVolumeCommand() {
       "Use this command when the volume's node is lost and you have no copy to import. Tasks that\n"
       "wait for the volume then start with an empty volume. No files are deleted."};
 }
+
+const RegisteredCommand kForgetVolumeCommand(ForgetVolumeCommand, {.group = "volume"});
 
 Command PruneVolumesCommand() {
   return {
@@ -391,10 +394,7 @@ Command PruneVolumesCommand() {
       "and the volumes of nodes that are down."};
 }
 
-void local_volumes_cli::AddCommands(Command& root) {
-  for (const auto make : {CopyVolumeCommand, ExportVolumeCommand, ForgetVolumeCommand,
-                          ImportVolumeCommand, MoveVolumeCommand, PruneVolumesCommand})
-    AddCommand(GroupOf(root, "volume"), make());
-}
+const RegisteredCommand kPruneVolumesCommand(PruneVolumesCommand, {.group = "volume"});
 
+}  // namespace
 }  // namespace swarm::ctl

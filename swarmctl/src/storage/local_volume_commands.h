@@ -1,5 +1,4 @@
 // swarmctl volume, for local volumes: forget, prune, and their part of create, inspect, ls, remove.
-// Defined in plugins/local-volumes/cli.
 #pragma once
 
 #include <string>
@@ -20,8 +19,5 @@ void ShowLocalVolumes(Invocation& run, Form form, std::vector<LocalVolume> copie
 Status CreateLocalVolume(Invocation& run, const pb::Annotations& annotations);
 Status InspectLocalVolume(Invocation& run, const std::string& name);
 Status RemoveLocalVolume(Invocation& run, const std::string& name);
-
-Command ForgetVolumeCommand();
-Command PruneVolumesCommand();
 
 }  // namespace swarm::ctl

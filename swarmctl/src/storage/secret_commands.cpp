@@ -5,6 +5,7 @@
 
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "cli/registration.h"
 #include "domains/certificates.h"
 #include "manager/payloads.h"
 #include "manager/resolve.h"
@@ -185,16 +186,19 @@ Command Commands(const std::string& group_summary, Completes names, const FlagSp
       nullptr};
 }
 
-}  // namespace
-
 Command SecretCommands() {
   const FlagSpec driver{"driver", 'd', FlagKind::kString, "",
                         "Driver that provides the secret's data"};
   return Commands<Secrets>("Manage passwords and keys for services", Completes::kSecrets, &driver);
 }
 
+const RegisteredCommand kSecretCommands(SecretCommands);
+
 Command ConfigCommands() {
   return Commands<Configs>("Manage configuration files for services", Completes::kConfigs, nullptr);
 }
 
+const RegisteredCommand kConfigCommands(ConfigCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

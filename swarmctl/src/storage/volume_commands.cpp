@@ -4,6 +4,7 @@
 #include "access/owner_command.h"
 #include "cli/command.h"
 #include "cli/filters.h"
+#include "cli/registration.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -382,8 +383,6 @@ std::vector<FlagSpec> CreateVolumeFlags() {
   return flags;
 }
 
-}  // namespace
-
 Command VolumeCommands() {
   constexpr auto kNames = Completes::kVolumes;
   const FlagSpec label{"label", 0, FlagKind::kPairs, "",
@@ -451,4 +450,7 @@ Command VolumeCommands() {
       "`--mount type=cluster,source=NAME,target=PATH`."};
 }
 
+const RegisteredCommand kVolumeCommands(VolumeCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

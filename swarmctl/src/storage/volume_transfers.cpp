@@ -1,3 +1,4 @@
+// swarmctl volume: copy, export, import, move.
 #include "storage/volume_transfers.h"
 
 #include <absl/strings/str_cat.h>
@@ -15,6 +16,7 @@
 
 #include "base/fd.h"
 #include "cli/errors.h"
+#include "cli/registration.h"
 #include "image/calls.h"
 #include "manager/resolve.h"
 #include "output/display.h"
@@ -307,6 +309,8 @@ Status MoveLocalVolume(Invocation& run, const swarmd::v1::MoveLocalVolumeRequest
   return copy.status();
 }
 
+namespace {
+
 Command ExportVolumeCommand() {
   return {
       "export",
@@ -326,6 +330,8 @@ Command ExportVolumeCommand() {
       Completes::kFiles};
 }
 
+const RegisteredCommand kExportVolumeCommand(ExportVolumeCommand, {.group = "volume"});
+
 Command ImportVolumeCommand() {
   return {
       "import",
@@ -344,6 +350,8 @@ Command ImportVolumeCommand() {
       Completes::kFiles};
 }
 
+const RegisteredCommand kImportVolumeCommand(ImportVolumeCommand, {.group = "volume"});
+
 Command CopyVolumeCommand() {
   return {"copy",
           {"cp"},
@@ -359,6 +367,8 @@ Command CopyVolumeCommand() {
           "volume, give\n"
           "the volume's name twice."};
 }
+
+const RegisteredCommand kCopyVolumeCommand(CopyVolumeCommand, {.group = "volume"});
 
 Command MoveVolumeCommand() {
   return {
@@ -377,4 +387,7 @@ Command MoveVolumeCommand() {
       Completes::kNodes};
 }
 
+const RegisteredCommand kMoveVolumeCommand(MoveVolumeCommand, {.group = "volume"});
+
+}  // namespace
 }  // namespace swarm::ctl

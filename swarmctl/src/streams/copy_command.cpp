@@ -7,8 +7,8 @@
 #include <string>
 #include <utility>
 
+#include "cli/registration.h"
 #include "streams/copy_plan.h"
-#include "streams/stream_commands.h"
 #include "streams/tar_files.h"
 #include "streams/task_call.h"
 
@@ -193,8 +193,6 @@ Status RunCopy(Invocation& run) {
                 : copy.Download(source.path, destination.path);
 }
 
-}  // namespace
-
 Command CopyCommand() {
   Command command{"cp",
                   {},
@@ -214,4 +212,7 @@ Command CopyCommand() {
   return command;
 }
 
+const RegisteredCommand kCopyCommand(CopyCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

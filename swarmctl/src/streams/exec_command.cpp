@@ -11,8 +11,9 @@
 #include <string>
 #include <utility>
 
+#include "cli/registration.h"
+#include "run.h"
 #include "streams/local_terminal.h"
-#include "streams/stream_commands.h"
 
 namespace swarm::ctl {
 
@@ -119,8 +120,6 @@ Status RunExec(Invocation& run) {
   return ExecInTask(run, task.id(), std::move(exec));
 }
 
-}  // namespace
-
 Command ExecCommand() {
   Command command{"exec",
                   {},
@@ -139,4 +138,7 @@ Command ExecCommand() {
   return command;
 }
 
+const RegisteredCommand kExecCommand(ExecCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -18,7 +18,8 @@
 #include <vector>
 
 #include "base/host_port.h"
-#include "streams/stream_commands.h"
+#include "cli/registration.h"
+#include "streams/port_listener.h"
 #include "streams/task_call.h"
 
 namespace swarm::ctl {
@@ -218,8 +219,6 @@ Status RunPortForward(Invocation& run) {
   return PortForwarder(run, task.id(), std::move(listeners)).Run();
 }
 
-}  // namespace
-
 Command PortForwardCommand() {
   Command command{"port-forward",
                   {},
@@ -239,4 +238,7 @@ Command PortForwardCommand() {
   return command;
 }
 
+const RegisteredCommand kPortForwardCommand(PortForwardCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

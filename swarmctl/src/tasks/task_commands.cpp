@@ -1,5 +1,6 @@
 // swarmctl task: ls, inspect, logs, remove.
 #include "cli/command.h"
+#include "cli/registration.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -121,8 +122,6 @@ Status RemoveTask(Invocation& run) {
   });
 }
 
-}  // namespace
-
 Command TaskCommands() {
   constexpr auto kNames = Completes::kTasks;
   return {"task",
@@ -152,4 +151,7 @@ Command TaskCommands() {
           nullptr};
 }
 
+const RegisteredCommand kTaskCommands(TaskCommands);
+
+}  // namespace
 }  // namespace swarm::ctl

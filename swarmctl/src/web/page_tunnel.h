@@ -8,7 +8,7 @@
 #include "base/fd.h"
 #include "cli/command.h"
 #include "manager/ssh_tunnel.h"
-#include "streams/stream_commands.h"
+#include "streams/port_listener.h"
 
 namespace swarm::ctl {
 

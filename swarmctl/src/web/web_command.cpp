@@ -1,5 +1,4 @@
-#include "web/web_command.h"
-
+// swarmctl web: the link to a manager's web view, and the tunnel to it.
 #include <cctype>
 #include <string>
 #include <vector>
@@ -8,6 +7,7 @@
 #include "base/encoding.h"
 #include "base/host_port.h"
 #include "base/strings.h"
+#include "cli/registration.h"
 #include "swarmd/v1/webview.pb.h"
 #include "web/page_tunnel.h"
 
@@ -100,8 +100,6 @@ Status OpenWebView(Invocation& run) {
   return Status::Ok();
 }
 
-}  // namespace
-
 Command WebCommand() {
   Command command{"web",
                   {},
@@ -118,4 +116,7 @@ Command WebCommand() {
   return command;
 }
 
+const RegisteredCommand kWebCommand(WebCommand);
+
+}  // namespace
 }  // namespace swarm::ctl

@@ -5,6 +5,7 @@
 #include "cli/command.h"
 #include "compose/schema.h"
 #include "describe.h"
+#include "run.h"
 
 namespace swarm::frozen {
 namespace {

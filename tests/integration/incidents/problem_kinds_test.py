@@ -68,7 +68,7 @@ COMMANDS = {
 
 
 def product_sources():
-    for folder in "core", "lib", "plugins", "sdk/kit", "swarmctl", "swarmd":
+    for folder in "client", "core", "lib", "plugins", "sdk/kit", "swarmctl", "swarmd":
         for file in sorted((ROOT / folder).rglob("*.cpp")):
             if "tests" not in file.relative_to(ROOT).parts:
                 yield str(file.relative_to(ROOT)), file.read_text()

@@ -1,17 +1,13 @@
-// The commands that reach into a task on any node.
+// A local port on which `swarmctl port-forward` or `swarmctl web` listens.
 #pragma once
 
 #include <cstdint>
 #include <string>
 
 #include "base/fd.h"
-#include "cli/command.h"
+#include "swarm/status.h"
 
 namespace swarm::ctl {
-
-Command CopyCommand();
-Command ExecCommand();
-Command PortForwardCommand();
 
 struct PortListener {
   base::Fd socket;  // it does not block

@@ -1,4 +1,4 @@
-// The functions of the backup plugin's commands that `swarmctl init --from` uses.
+// The steps of `swarmctl init --from`, which restores a cluster from a repository of backups.
 #pragma once
 
 #include <vector>
