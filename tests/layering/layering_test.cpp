@@ -320,43 +320,34 @@ TEST_F(LayeringTest, TheKitAndNotifyIncludeNoLibrary) {
   EXPECT_THAT(wrong, IsEmpty());
 }
 
-TEST_F(LayeringTest, OnlyTheListedFoldersKnowAFeaturesProtocol) {
-  const std::map<std::string, std::set<std::string>> clients = {
-      {"plugins/admission-http", {"lib/policy"}},
-      {"plugins/backup", {"lib/log", "plugins/webview", "swarmctl/src"}},
-      {"plugins/controlapi", {"plugins/webview", "swarmctl/src"}},
-      {"plugins/gateway", {"plugins/webview", "swarmctl/src"}},
-      {"plugins/local-volumes",
-       {"lib/model", "lib/node", "plugins/access", "plugins/agent", "plugins/backup",
-        "plugins/dockerapi", "plugins/usage", "plugins/webview", "swarmctl/src"}},
-      {"plugins/notify", {}},
-      {"plugins/releases", {"lib/model", "plugins/webview", "swarmctl/src"}}};
-  std::map<std::string, std::set<std::string>> found;
-  const std::vector<std::string> plugins = Below("plugins", "");
-  for (const char* top : {"client", "core", "lib", "plugins", "sdk", "swarmctl", "swarmd"}) {
-    for (const std::string& file : tree_.Sources(top)) {
-      const std::string folder = file.substr(0, file.find('/', file.find('/') + 1));
-      for (const Include& include : tree_.Includes(file)) {
-        if (InTests(file) || !include.target.starts_with("swarmd/v1/")) continue;
-        const std::string proto =
-            "/proto/" + include.target.substr(0, include.target.find('.')) + ".proto";
-        for (const std::string& plugin : plugins) {
-          if (tree_.Exists(plugin + proto)) found[plugin].insert(folder);
-        }
+// swarm_api holds the generated code of all .proto files, so the compiler accepts such an include.
+TEST_F(LayeringTest, NoFolderBelowThePluginsIncludesTheirMessages) {
+  const std::vector<std::string> protocols = Below("plugins", "/proto");
+  std::vector<std::string> wrong;
+  for (const char* folder : {"client", "core", "lib", "sdk"}) {
+    for (const std::string& file : tree_.Sources(folder)) {
+      for (Include include : tree_.Includes(file)) {
+        if (!include.target.ends_with(".pb.h")) continue;
+        include.target.replace(include.target.rfind("pb.h"), std::string::npos, "proto");
+        if (Within(include, protocols)) wrong.push_back(Name(include));
       }
     }
   }
-  for (auto& [plugin, folders] : found) folders.erase(plugin);
-  EXPECT_EQ(found, clients);
+  EXPECT_THAT(wrong, IsEmpty()) << "Messages that a library needs belong in api/proto.";
 }
 
-TEST_F(LayeringTest, AFeatureHasItsProtocolAndTestsInItsFolder) {
-  for (const std::string name :
-       {"admission-http", "gateway", "local-volumes", "notify", "releases"}) {
-    const std::string folder = "plugins/" + name;
-    EXPECT_TRUE(tree_.Exists(folder + "/proto")) << name;
-    EXPECT_TRUE(tree_.Exists(folder + "/tests/cluster")) << name;
+// Plugin authors get the SDK without the rest of the tree.
+TEST_F(LayeringTest, TheSdkIncludesNeitherLibrariesNorTheSourcesOfTheCoreOrOfPlugins) {
+  std::vector<std::string> unpublished = Foreign("sdk");
+  for (std::string& folder : Below("lib", "/include")) unpublished.push_back(std::move(folder));
+  std::vector<std::string> wrong;
+  for (const std::string& file : tree_.Sources("sdk")) {
+    for (const Include& include : tree_.Includes(file)) {
+      if (InTests(file) || Within(include, {FolderOf(include)})) continue;
+      if (Within(include, unpublished)) wrong.push_back(Name(include));
+    }
   }
+  EXPECT_THAT(wrong, IsEmpty());
 }
 
 TEST_F(LayeringTest, EveryPluginHasItsParts) {
