@@ -84,8 +84,8 @@ class LateStartTest : public ProcessFixture, public testing::WithParamInterface<
     }
     if (next_) next_->Stop([] {});
   }
-  // Repeats an operation whenever it asks for that, as the agent does. Returns whether the task's
-  // command has begun.
+  // Repeats an operation after each temporary failure, as the agent does. Returns whether the
+  // task's command has begun.
   bool CommandBeginsWith(void (Controller::*operation)(StepDone)) {
     Pending pending = Begin(operation);
     return Eventually([&] {

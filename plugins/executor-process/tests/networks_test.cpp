@@ -1,4 +1,4 @@
-// Tasks with a network namespace of their own, which something else connects.
+// Tasks with a network namespace of their own, which a fake TaskNetworks connects.
 #include <fcntl.h>
 #include <gmock/gmock.h>
 #include <limits.h>
@@ -164,7 +164,8 @@ TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
 TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
   const auto runtime = MakeRuntime();
   const TaskFolder folder(runtime->files(), rig_.folder());
-  // The two files are pipes too, so that the task stops waiting between them.
+  // resolv.conf and hosts are pipes too. So the test can close the gate between the writes of these
+  // two files.
   for (const char* name : {"unconnected", "resolv.conf", "hosts"}) {
     ASSERT_EQ(mkfifo(folder.file(name).c_str(), 0600), 0);
   }

@@ -235,7 +235,7 @@ TEST_F(VolumeStoreTest, AFolderThatIsGoneIsListedOnlyInTmp) {
   EXPECT_TRUE(store().List().contains("/tmp/no/such/folder"));
 }
 
-// The executor sweeps its own folder when it starts, so this test has another one.
+// The executor sweeps its own folder when it starts, so this test sweeps a separate folder.
 TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
   EXPECT_EQ(Sh("mkdir -p uploads store/.swarm-tmp-{a,b}/sub; touch uploads/file\n"
                "mount --bind uploads store/.swarm-tmp-a/sub\n" +

@@ -5,7 +5,7 @@ namespace {
 
 // The parser quotes the token at which it stopped, which may be as long as the input.
 constexpr std::size_t kMaxErrorLength = 300;
-// A value of three bytes, `{},`, takes up to a hundred in memory.
+// Limits memory use: the three bytes `{},` take up to a hundred bytes once they are parsed.
 constexpr std::size_t kMaxValues = 4'000'000;
 
 // Returns which limit the text exceeds, or "".
@@ -40,7 +40,8 @@ nlohmann::json Refuse(std::string_view why, std::string* error) {
 nlohmann::json ParseJson(std::string_view text, std::string* error) {
   if (const std::string why = ExceededLimit(text); !why.empty()) return Refuse(why, error);
   try {
-    // An exception is slow, and many callers try a text that is usually empty.
+    // Allow exceptions only if the caller wants the reason. They are slow, and many callers parse a
+    // text that is usually empty.
     return nlohmann::json::parse(text, nullptr, /*allow_exceptions=*/error != nullptr);
   } catch (const nlohmann::json::exception& exception) {
     // The text begins with the name of the exception's class, in brackets.

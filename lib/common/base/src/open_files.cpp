@@ -6,8 +6,8 @@
 namespace swarm::base {
 namespace {
 
-// An environment variable is used, because each plugin has its own copy of this library and of its
-// globals.
+// The original limit is kept in an environment variable, because each plugin has its own copy of
+// this library and of its globals.
 constexpr const char* kOriginalSoftLimit = "SWARMD_ORIGINAL_OPEN_FILES";
 
 }  // namespace

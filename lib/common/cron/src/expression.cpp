@@ -19,7 +19,8 @@ using absl::CivilSecond;
 constexpr std::size_t kLongestText = 256;
 constexpr std::uint64_t kEveryHour = (std::uint64_t{1} << 24) - 1;
 constexpr int kMinutesPerDay = 24 * 60;
-// A 29 February on a given day of the week recurs within 40 years.
+// How far NextMatch searches. The rarest date, 29 February on a given weekday, recurs within 40
+// years.
 constexpr int kHorizonYears = 41;
 constexpr std::int64_t kLastYear = 2261;
 
@@ -112,7 +113,7 @@ std::optional<CivilMinute> Expression::NextMatch(CivilMinute from) const {
   return std::nullopt;
 }
 
-// Matches the wall-clock time, even if the clock has shown the same time before.
+// Fires whenever the local clock shows a match, so twice in a repeated hour.
 std::optional<absl::Time> Expression::NextEveryHour(absl::Time after,
                                                     const absl::TimeZone& zone) const {
   const CivilMinute now(zone.At(after).cs);

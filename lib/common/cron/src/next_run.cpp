@@ -14,7 +14,8 @@ std::optional<Time> NextRun(const Reader& reader, const pb::Service& service) {
   if (!record) return std::nullopt;
   const auto& fields = record->annotations().labels();
   if (!fields.contains("schedule") || !fields.contains("settled")) return std::nullopt;
-  // The expression, a space and the zone.
+  // The field `schedule` holds the expression, a space and the zone. The field `settled` holds the
+  // time up to which all runs have been handled.
   const std::string& schedule = fields.at("schedule");
   const std::size_t space = schedule.rfind(' ');
   const auto times = Expression::Parse(schedule.substr(0, space));

@@ -23,7 +23,7 @@ bool IsName(std::string_view text) {
          std::all_of(text.begin(), text.end(), allowed);
 }
 
-// The machine's database comes before the archive's, because it gets updates.
+// Prefers the machine's database, which gets updates, to the copy that is bundled with swarmd.
 std::filesystem::path FileOfZone(std::string_view name) {
   const char* folder = std::getenv("TZDIR");
   std::error_code error;

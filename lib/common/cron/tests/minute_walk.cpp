@@ -47,7 +47,7 @@ std::tm WallClock::At(Time time) const {
 
 std::optional<Time> WalkToNext(const Sets& sets, const WallClock& clock, Time after, Time end) {
   const bool every_hour = sets.hours.size() == 24;
-  // Begins a day before, to know what the clock has shown already.
+  // Begin a day earlier, to know which local times have already occurred.
   Time time = std::chrono::floor<std::chrono::minutes>(after) - std::chrono::days(1);
   std::time_t latest = Count(clock.At(time));
   for (time += kWalkStep; time <= end; time += kWalkStep) {

@@ -47,7 +47,7 @@ Result<Character> TakeNumbered(std::string_view& rest) {
   return Character{value, byte};
 }
 
-// Takes one character of what stands between `quote`s.
+// Consumes one character, or one escape sequence, of a text that is enclosed in `quote`.
 Result<Character> TakeCharacter(std::string_view& rest, char quote) {
   constexpr std::string_view kNames = "abfnrtv\\";
   constexpr std::string_view kMeant = "\a\b\f\n\r\t\v\\";
@@ -181,7 +181,7 @@ Result<std::optional<Value>> ReadNumber(std::string_view text) {
   constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
   if (whole && (*whole < kSignBit || (parts->negative && *whole == kSignBit))) {
     const auto value = static_cast<std::int64_t>(parts->negative ? 0 - *whole : *whole);
-    // Go mistakes the E in -0x1E for an exponent.
+    // Go mistakes the E in -0x1E for an exponent and yields a float, so do the same.
     if (looks_real && !IsHexInteger(text)) return std::optional(Value{static_cast<double>(value)});
     return std::optional(Value{value});
   }

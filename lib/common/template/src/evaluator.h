@@ -65,29 +65,33 @@ class Evaluator {
   // Implements the context's method Expand, which expands another template.
   Result<Value> Expand(const Operand& operand, const Value& context, const Value& dot,
                        const Arguments& arguments);
+  // Evaluates the arguments, and checks their number and types.
   Result<std::vector<Value>> Gather(const Function& function, const Value& dot,
                                     const Arguments& arguments);
   Result<Value> Argument(const Operand& operand, const Value& dot, bool text);
   Status CheckText(const Value& value);
-  // "and" and "or" evaluate only as many arguments as they need.
+  // Implements "and" and "or": returns the first argument whose truth is `wanted`, or else the
+  // last. Later arguments are not evaluated.
   Result<Value> Choose(const Value& dot, const Arguments& arguments, bool wanted);
   Result<Value> Invoke(const Function& function, const Arguments& arguments,
                        const std::vector<Value>& values);
 
   // --- errors ---
   using Place = std::variant<const Action*, const Pipeline*, const Command*, const Operand*>;
+  // At sets the position that the next Error reports.
   template <class Node>
   void At(const Node& node) {
     at_ = &node;
   }
   void At(const Operand& operand);
   Status Error(const std::string& what, Code code = Code::kInvalidArgument) const;
+  // Charges the work to the budget of the Expander, and fails when that is used up.
   Status Spend(std::size_t bytes);
 
   std::string_view text_;
   const Definitions& definitions_;
   Expander& expander_;
-  std::string_view name_ = kRootName;  // of the template that runs
+  std::string_view name_ = kRootName;  // the name of the running template
   Place at_;
   std::vector<std::pair<std::string_view, Value>> variables_;
   Jump jump_ = Jump::kNone;

@@ -10,8 +10,8 @@
 namespace swarm::templates {
 namespace {
 
-// Nested ranges multiply the work. This limit stops templates that do more than any real template
-// needs.
+// The budget of an Expander. It is far more than a real template needs, and stops nested ranges,
+// which multiply the work.
 constexpr std::size_t kSteps = 100'000;
 constexpr std::size_t kBytesOfAStep = 256;
 constexpr std::size_t kParsing = 16;  // parsing costs this many times as much as copying

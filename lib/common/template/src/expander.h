@@ -27,20 +27,20 @@ class Expander {
   // For Render, which passes arbitrary data instead of a context.
   explicit Expander(Value data);
 
-  // The text may use the functions of payloads if the context has any.
+  // The text may call secret, config and env if the context provides them.
   Result<std::string> Expand(std::string_view text);
   // Expands a template that another template has produced.
   Result<std::string> ExpandInner(std::string_view text, bool with_functions);
 
   const Context& context() const { return context_; }
-  // Null if there is none.
+  // Returns null if there is no function of that name.
   const Function* FunctionOf(std::string_view name) const {
     return for_output_ ? FindOutputFunction(name) : FindFunction(name);
   }
   // Returns the lookup function for secret, config or env, or null if the context does not have it.
   const Context::Lookup* Find(std::string_view name) const;
 
-  // False when the budget is used up.
+  // Charges one step, and more for many `bytes`. Returns false when the budget is used up.
   bool Spend(std::size_t bytes);
   // Enter and Leave track the nesting of blocks across all running templates. Enter returns false
   // if it is too deep.

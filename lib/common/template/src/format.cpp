@@ -107,7 +107,7 @@ void Formatter::Entries(const Members& members, std::string_view verb) {
   Write(brackets ? "]" : "}");
 }
 
-// False if the verb is not for this kind of value.
+// Formats a value that has no members. Returns false if the verb does not apply to its type.
 bool Formatter::Simple(const Value& value, std::string_view verb) {
   if (const bool* truth = std::get_if<bool>(&value.of)) {
     if (verb != "t" && verb != "v") return false;

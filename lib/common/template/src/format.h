@@ -36,6 +36,7 @@ class Formatter {
   void PadWithSpaces(std::string_view text);
   void Mismatch(const Value& value, std::string_view verb);
   void Entries(const Members& members, std::string_view verb);
+  // The functions that return bool return false if the verb does not apply to the type.
   bool Simple(const Value& value, std::string_view verb);
   bool Text(std::string_view text, std::string_view verb);
   void Hexadecimal(std::string_view text, bool upper);

@@ -116,7 +116,7 @@ Token Lexer::Inside() {
   const char c = At();
   if (IsSpace(c)) return Spaces();
   if (IsDecimalDigit(c) || c == '+' || c == '-') return Number();
-  // A point at the very end counts as a number.
+  // As in Go, a dot at the very end of the text is read as a number.
   if (c == '.' && (IsDecimalDigit(At(1)) || at_ + 1 == text_.size())) return Number();
   const std::string_view rune = gotext::FirstRune(text_.substr(at_));
   if (IsLetterOrDigit(rune)) return Word();

@@ -30,7 +30,7 @@ struct Token {
     kQuoted,
     kRaw,      // in backquotes
     kOther,    // any other character that can be printed
-    kKeyword,  // the kinds from here on have a word or sign of their own
+    kKeyword,  // only a marker: all later kinds are keywords, or the dot
     kDot,
     kBlock,
     kBreak,
@@ -59,6 +59,7 @@ class Lexer {
   Token Next();
 
  private:
+  // These read the next token outside and inside of {{ }}.
   Token Outside();
   Token Inside();
   Token Close(std::size_t length);

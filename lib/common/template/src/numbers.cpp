@@ -65,7 +65,7 @@ std::string Hexadecimal(double value, std::optional<std::int64_t> precision) {
 }
 
 std::string Rounded(double value, std::chars_format form, std::int64_t precision) {
-  // No number has more digits than that; the largest ones have 309 before the point.
+  // No double has more digits after the point, or more than 309 before it.
   constexpr std::int64_t kMostDigits = 1100;
   const auto digits = static_cast<int>(std::min(precision, kMostDigits));
   std::string text(static_cast<std::size_t>(kMostDigits) + 400, '\0');
@@ -78,7 +78,8 @@ std::string Rounded(double value, std::chars_format form, std::int64_t precision
   return text;
 }
 
-// "#" keeps the point, and for %g and %x the zeros up to the precision.
+// Applies the flag "#": ensures a decimal point, and adds zeros up to `missing` significant digits.
+// `marks` are the letters that begin the exponent.
 std::string WithPoint(std::string text, std::string_view marks, std::int64_t missing) {
   const std::size_t exponent = std::min(text.find_first_of(marks), text.size());
   const std::string tail = text.substr(exponent);

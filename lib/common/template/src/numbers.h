@@ -9,7 +9,7 @@
 
 namespace swarm::templates {
 
-// What stands between "%" and the verb.
+// The flags, width and precision between "%" and the verb.
 struct Flags {
   std::optional<std::int64_t> width;
   std::optional<std::int64_t> precision;
@@ -32,7 +32,7 @@ struct Integer {
 std::string IntegerText(Integer value, std::string_view verb, const Flags& flags);
 // U+0061, or U+0061 'a' if the character is wanted and can be shown.
 std::string CodePointText(std::uint64_t value, std::size_t digits, bool with_character);
-// Always with a sign. `verb` is one of v b g G x X f F e E.
+// The result always has a sign. `verb` is one of v b g G x X f F e E.
 std::string RealText(double value, std::string_view verb, const Flags& flags);
 
 }  // namespace swarm::templates

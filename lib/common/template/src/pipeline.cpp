@@ -1,4 +1,4 @@
-// The parts of Evaluator that find values.
+// The parts of Evaluator that evaluate pipelines, commands and operands.
 #include "evaluator.h"
 #include "gotext/gotext.h"
 

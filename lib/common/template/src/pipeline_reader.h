@@ -18,7 +18,7 @@ namespace swarm::templates {
 // Whether there is a function of this name.
 using KnowsFunction = std::function<bool(std::string_view name)>;
 
-// The variables that are known at one place.
+// The variables that are in scope at one position in the template.
 class Variables {
  public:
   std::size_t size() const { return names_.size(); }

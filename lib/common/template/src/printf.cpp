@@ -11,7 +11,7 @@
 namespace swarm::templates {
 namespace {
 
-constexpr std::int64_t kLargest = 1'000'000;  // width, precision or number of an argument
+constexpr std::int64_t kLargest = 1'000'000;  // the limit for a width, precision or index
 
 bool TooLarge(std::int64_t number) { return number > kLargest || number < -kLargest; }
 

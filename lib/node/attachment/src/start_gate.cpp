@@ -39,7 +39,8 @@ bool WasOpened(const std::string& pipe, const std::string& start) {
   return !start.empty() && ReadContainerFile(LastStartFile(pipe)) == start;
 }
 
-// A process that is exiting has no namespaces any more, and so no mounts.
+// Also fails for a process that is exiting: it has no namespaces any more, so its mountinfo is
+// empty.
 Status CheckProcess(const std::string& process, const std::string& container_id) {
   const std::string mounts = ReadContainerFile(process + "/mountinfo");
   if (!mounts.empty() &&

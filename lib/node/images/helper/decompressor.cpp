@@ -114,7 +114,8 @@ class Gzip final : public Decompressor {
   // With crc_flag, ISA-L would check the trailer. But before 2.32 it then ends a member too early
   // on arm64, if a block ends just behind the output buffer.
   void CheckTrailer() {
-    // ISA-L has read up to 64 bits ahead. The first of them pad the last block.
+    // ISA-L has buffered up to 64 bits of input. Skip those that pad the last block to a whole
+    // byte; the trailer begins after them.
     std::uint64_t trailer = 0;
     for (int byte = 0; byte < 8; ++byte) {
       std::uint8_t next = 0;
@@ -177,7 +178,7 @@ class Zstd final : public Decompressor {
 class OtherFormat final : public Decompressor {
  public:
   explicit OtherFormat(CompressedFile file) : file_(std::move(file)) {
-    // Any other result means that libarchive would run a program for the job.
+    // Any result but ARCHIVE_OK means that libarchive would run an external decompressor.
     for (const auto support : {archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
       if (support(archive_.get()) != ARCHIVE_OK)
         Fail(kHelperCannotWork, "libarchive was built without bzip2 or xz");

@@ -7,6 +7,7 @@
 
 namespace swarm::images::helper {
 
+// Returns whether the file is compressed with zstd.
 bool HasZstd(int file);
 
 class Decompressor {

@@ -17,7 +17,8 @@ namespace {
 
 constexpr std::string_view kWhiteoutPrefix = ".wh.";
 constexpr std::string_view kOpaqueMarker = ".wh..wh..opq";
-// These limits ensure that the store can remove a layer, by paths that begin with its own folder.
+// Paths stay well below PATH_MAX, because the store prepends its own folder when it removes a
+// layer.
 constexpr std::size_t kLongestPath = 3072;
 constexpr std::ptrdiff_t kDeepestPath = 256;
 constexpr std::size_t kMostEntries = 5'000'000;
@@ -48,7 +49,8 @@ void SetAttribute(const std::string& path, const std::string& name, const void* 
       name == "security.selinux")
     return;
   if (lsetxattr(path.c_str(), name.c_str(), value, size, 0) == 0) return;
-  // Archives carry attributes of other systems. Only capabilities decide whether a program works.
+  // Tolerate unsupported attributes, which archives from other systems have. Only capabilities are
+  // required, because programs depend on them.
   if (name != "security.capability" && (errno == ENOTSUP || errno == EPERM)) return;
   Check(-1, "set the attribute " + name.substr(0, 100) + " of", path);
 }
@@ -89,7 +91,7 @@ void CopyAttributes(int from, const std::string& path) {
   }
 }
 
-// Resolves the symbolic links of the path's folder, as far as this layer has that folder.
+// Resolves the symbolic links among the path's parents that exist in this layer.
 std::string WithRealParent(const std::string& path) {
   std::error_code error;
   const auto parent = std::filesystem::weakly_canonical(ParentOf(path) + "/", error);
@@ -187,7 +189,7 @@ void LayerWriter::Add(TarReader& tar, archive_entry* entry) {
 void LayerWriter::AddWhiteout(const std::string& folder, const std::string& name) {
   if (name == kOpaqueMarker) {
     if (!folder.empty()) return MakeOpaque(folder);
-    // overlayfs ignores the mark on the root of a layer.
+    // overlayfs ignores the opaque attribute on a layer's root, so hide each lower entry instead.
     for (const std::string& lower : stack_.NamesInRoot()) whiteouts_.insert("/" + lower);
     return;
   }
@@ -266,14 +268,15 @@ void LayerWriter::CopyLowerFolder(const std::string& path) {
   folder_times_[path] = lower->status.st_mtim;
 }
 
-// A folder sorts before its contents, so it is opaque before they are looked up.
+// The set is sorted, so a folder becomes opaque before the whiteouts inside it are looked up.
 void LayerWriter::ApplyWhiteouts() {
   for (const std::string& path : whiteouts_) {
     // A link has since replaced the whiteout's folder.
     if (WithRealParent(path) != path) continue;
     const mode_t type = TypeAt(path);
     if (type == S_IFDIR) MakeOpaque(path);
-    // A whiteout that hides nothing would show in the listing of a folder that only this layer has.
+    // Create the whiteout only if it hides something. Otherwise it could show up in the listing of
+    // a folder that only this layer has.
     if (type == 0 && stack_.Find(path)) Check(mknod(path.c_str(), S_IFCHR, 0), "hide", path);
   }
 }

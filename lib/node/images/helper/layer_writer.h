@@ -41,9 +41,10 @@ class LayerWriter {
   std::uint64_t bytes_ = 0;
   // Caches the last argument of MakeFolders and its result. It is reset when an entry is replaced.
   std::optional<std::pair<std::string, std::string>> last_folder_;
-  // These three are applied after the last entry. A whiteout hides only files of lower layers,
-  // wherever it stands in the archive. Each new entry changes the time of its folder. And the lower
-  // layers may not be unpacked yet.
+  // These three are applied after the last entry. Implicit folders (those without an entry) copy
+  // their attributes from lower layers, which may not be unpacked yet. Whiteouts must hide only
+  // files of lower layers, wherever they stand in the archive. Times of folders would be changed by
+  // each later entry.
   std::set<std::string> implicit_folders_;
   std::set<std::string> whiteouts_;
   std::map<std::string, timespec> folder_times_;

@@ -29,7 +29,7 @@ int OpenFolder(const std::string& path) {
   return Check(open(path.c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC), "open", path);
 }
 
-// A download renames its file when it is complete.
+// Waits until either file exists. A download writes `partial`, and renames it to `complete`.
 int OpenArchive(const std::string& complete, const std::string& partial) {
   do {
     for (const std::string& path : {complete, partial}) {
@@ -43,7 +43,8 @@ void UnpackLayer(std::uint64_t reserve, const std::string& folder, const base::F
   LayerStack stack(folder);
   const base::Fd root(OpenFolder(folder));
   // Libraries load settings and modules at their first use, and after the chroot they would load
-  // them from the archive. So use OpenSSL (in Input) and iconv, which libarchive calls, before it.
+  // them from the archive. So use OpenSSL (in Input) and iconv, which libarchive calls, before the
+  // chroot.
   Input input(archive.get(), true);
   iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
   Check(reinterpret_cast<std::intptr_t>(converter) == -1 ? -1 : iconv_close(converter), "load",

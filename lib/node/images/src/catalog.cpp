@@ -422,7 +422,8 @@ ImagePtr Catalog::LeasedBy(const std::string& task_id) const {
   return found == leases_.end() ? nullptr : images_.at(found->second).image;
 }
 
-// A lease is not synced: it can be lost only with the machine, and then its container is gone too.
+// A lease is not synced to disk. Only a crash of the machine can lose it, and that ends its
+// container too.
 Status Catalog::Lease(const std::string& task_id, const std::string& manifest) {
   {
     const std::lock_guard lock(mutex_);

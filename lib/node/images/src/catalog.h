@@ -2,8 +2,8 @@
 //
 // Each fact is a file of its own, so that removing one needs no space on a full disk:
 //   images/<manifest>  the digests of the indexes that lead to the manifest; mtime is the last use
-//   names/<hash>       a name, and what it means
-//   leases/<task>      a symbolic link that names a manifest
+//   names/<hash>       a name, with the fields of its struct Name   leases/<task>      a symbolic
+// link that names a manifest
 //
 // The other platforms of an index have no records. They stay as long as the index does.
 #pragma once
@@ -49,6 +49,7 @@ struct Contents {
 // [blocking]
 Contents ReadContents(const Blobs& blobs, const std::string& digest);
 
+// The image that a name refers to. The fields are as in ImageInfo.
 struct Name {
   std::string digest;
   std::string manifest;
@@ -95,6 +96,7 @@ class Catalog {
   // [any] Ends the lease in memory. Returns the leased manifest, or an empty string if there was
   // none.
   std::string Release(const std::string& task_id);
+  // Removes the lease from disk, and records the image's last use. `manifest` comes from Release.
   void StoreRelease(const std::string& task_id, const std::string& manifest);
 
  private:

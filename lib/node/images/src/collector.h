@@ -29,10 +29,12 @@ class Collector {
   // See Store::Remove and Store::Prune.
   Result<Removed> Remove(const std::string& image, bool force);
   Result<Removed> Prune(bool loaded);
-  // Collects if the disk would be fuller than the threshold with `incoming` more bytes.
+  // Removes unused images if the disk would be fuller than the threshold with `incoming` more
+  // bytes.
   void Collect(std::uint64_t incoming);
-  // Collects every image that may be collected, for a full disk. Returns whether that freed
-  // anything.
+  // Removes all unused images that were not loaded on this node, unless collection is turned off.
+  // Call it when the disk is full.
+  // Returns whether that freed any space.
   bool CollectAll();
   // Removes the blobs and layers that no image needs, and returns the bytes freed.
   std::uint64_t Sweep();

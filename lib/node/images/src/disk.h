@@ -39,7 +39,7 @@ class Disk {
 
   // Measures the disk. All fields are zero if the file system gives no numbers.
   Space Look() const;
-  // Returns Full() unless these bytes fit without touching the reserve.
+  // Returns Full() unless `bytes` more fit without touching the reserve.
   Status CheckRoom(std::uint64_t bytes) const;
   Status Full() const;
   // Replaces the file system's error for a full disk by Full(). Returns other errors unchanged.

@@ -199,7 +199,8 @@ std::optional<int> RankOn(const Platform& machine, const Platform& image) {
   if (image.architecture == machine.architecture) {
     const int below = LevelOf(machine) - LevelOf(image);
     if (below >= 0) return below;
-    // The kernel reports the level only for 32-bit ARM. Other CPUs may well have a higher level.
+    // The image needs a higher CPU level than the machine is known to have. Reject it only on
+    // 32-bit ARM, because the kernel reports the real level only there.
     return machine.architecture == "arm" ? std::nullopt : std::optional(10 - below);
   }
   const bool narrower = (machine.architecture == "amd64" && image.architecture == "386") ||

@@ -36,8 +36,8 @@ std::string ListedName(Platform platform);
 // Ranks how well an image suits the machine; lower is better. Returns nothing if the machine cannot
 // run the image. A field that the image leaves empty matches every machine.
 std::optional<int> RankOn(const Platform& machine, const Platform& image);
-// Returns whether an image without a rank is worth a try: its architecture may be mislabeled, or
-// emulated by the kernel.
+// Returns whether an image that RankOn rejects is still worth a try: its architecture may be
+// mislabeled, or emulated by the kernel.
 inline bool MayRunOn(const Platform& machine, const Platform& image) {
   return (image.os.empty() || image.os == machine.os) && image.architecture != machine.architecture;
 }

@@ -22,7 +22,8 @@ namespace {
 
 constexpr std::size_t kLongestHelperOutput = 16 << 20;
 
-// Every task that needs the layer waits for this program, so it is killed if it hangs.
+// Reads the output of swarm-unpack. Kills the process if it hangs, because every task that needs
+// the layer waits for it.
 std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
   constexpr int kMillisecondsBetweenLooks = 5000;
   using base::HangDetector;

@@ -31,7 +31,8 @@ class Importer {
     for (std::size_t i = 0; i + 2 < fields.size(); i += 3) {
       (fields[i] == "link" ? links_ : files_)[fields[i + 1]] = fields[i + 2];
     }
-    // Newer engines write both lists. Only the index keeps the digests that registries know.
+    // Newer engines write both index.json and manifest.json. Prefer the index, because only it has
+    // the digests that registries know.
     SWARM_RETURN_IF_ERROR(ReadIndex().WithContext("index.json"));
     if (entries_.empty()) SWARM_RETURN_IF_ERROR(ReadSavedImages().WithContext("manifest.json"));
     if (entries_.empty()) {
@@ -51,7 +52,7 @@ class Importer {
     }
     std::vector<ImageInfo> out;
     for (const auto& [full_name, digest] : roots) {
-      // Two archives for one tag may come at once.
+      // Lock the name, because two archives with the same tag may be loaded concurrently.
       const auto lock = parts_.downloading.Lock(full_name, stop);
       if (!lock) return Stopped();
       Taken whole = taken[digest];
@@ -137,7 +138,8 @@ class Importer {
     return Status::Ok();
   }
 
-  // Archives often hold only one of the platforms that their index lists.
+  // Chooses the best platform among those that the archive really holds. Its index often lists
+  // more.
   Result<Descriptor> Choose(std::vector<Descriptor> entries) const {
     std::erase_if(entries, [this](const Descriptor& entry) { return !Has(entry.digest); });
     if (entries.empty()) return BadArchive("the archive lacks its manifest");
@@ -148,7 +150,8 @@ class Importer {
     return entries.size() > 1 ? suited : entries[0];
   }
 
-  // Returns digests by full name.
+  // Maps each full name to the digest of its index or manifest. `given` is the name from the user,
+  // or empty.
   Result<std::map<std::string, std::string>> ChooseNames(const std::string& given) const {
     std::map<std::string, std::vector<Descriptor>> by_name;
     for (const Descriptor& entry : entries_) by_name[entry.name].push_back(entry);
@@ -190,6 +193,8 @@ class Importer {
     return parts_.blobs.Adopt(PathOf(digest), digest);
   }
 
+  // Moves the blobs of one image from the archive into the store. If `digest` is an index, Choose
+  // picks the platform.
   Status Take(std::string digest, Taken& out) {
     for (;;) {
       SWARM_RETURN_IF_ERROR(Adopt(digest));
@@ -228,7 +233,7 @@ class Importer {
         if (!IsForNodes(entry) || adopted_.contains(entry.digest)) continue;
         Taken other;
         const Status status = Take(entry.digest, other);
-        // An engine saves only the layers that it has pulled.
+        // Skip an incomplete platform: an engine saves only the layers that it has pulled.
         if (status.code() != Code::kInvalidArgument) SWARM_RETURN_IF_ERROR(status);
       }
     }

@@ -22,7 +22,7 @@ std::string ShortDigest(const std::string& digest) { return HexOf(digest).substr
 
 Result<ImagePtr> Pull::Run() {
   SWARM_ASSIGN_OR_RETURN(reference_, registry::ParseReference(request_.full_name));
-  // An image that the cluster has needs no login, so a malformed login is no reason to fail.
+  // Ignore a malformed login for now, because no login is needed if some node has the image.
   auto login =
       registry::ParseServiceLogin(registry::LoginFor(request_.registry_auth, request_.full_name));
   if (login.ok()) login_ = std::move(*login);
@@ -34,7 +34,8 @@ Result<ImagePtr> Pull::Run() {
     pins_.clear();
     parts_.collector.Sweep();
   }
-  // A rate-limiting registry still resolves the tag, and refuses only the manifest.
+  // Fall back to the cluster's image here too, because a rate-limiting registry still resolves the
+  // tag, and refuses only the manifest.
   const bool fall_back = IsRetryable(image.status()) && !IsDiskFull(image.status()) && fallback_ &&
                          fallback_->name.digest != target.name.digest;
   if (!fall_back) return image;
@@ -50,7 +51,8 @@ void Pull::ReportFallback(const Status& why) const {
 Result<Pull::Target> Pull::Resolve() {
   const PullPolicy policy = parts_.options.pull;
   const auto own = parts_.catalog.Find(request_.full_name);
-  // The sources of an image that the node has matter only if a blob was damaged.
+  // Builds the target for an image that this node or a peer has. If this node has it, the sources
+  // are needed only to replace a damaged blob.
   const auto known = [&](Name name) {
     Target target{std::move(name), {Source::kPeers}};
     if (!target.name.loaded && policy != PullPolicy::kNever)
@@ -104,7 +106,7 @@ Result<std::string> Pull::AskRegistry(bool patiently) {
   for (int failures = 1;; ++failures) {
     auto digest = parts_.remote.Resolve(reference_, login_, stop_.get_token());
     // Give up early on an unreachable registry, so that the task's status shows it. Retry longer on
-    // a rate limit, which passes by itself.
+    // a rate limit, which is temporary.
     const int most = digest.status().code() == Code::kResourceExhausted ? kMostFailures
                      : digest.status().code() == Code::kUnavailable     ? 2
                                                                         : 1;
@@ -303,7 +305,8 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
   std::uint64_t furthest = incoming.size();
   const bool alone = sources.size() == 1 && !parts_.options.mirrors.contains(reference_.registry);
   for (int failures = 1;; ++failures) {
-    // A slow server is waited for only when the other sources have had their turn.
+    // Wait for a slow server only in the second attempt, after the other sources were tried, or if
+    // there is no other source.
     download.slow_start = failures == 2 || (failures == 1 && alone);
     Status why;
     bool again = false;
@@ -319,7 +322,8 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
           peers_first_ = source == Source::kPeers;
           return result;
         }
-        // The wrong bytes may be those of an earlier attempt, or of a mirror.
+        // The digest is wrong. Retry if the bytes may have come from an earlier attempt or from a
+        // mirror.
         const bool mirrored = source == Source::kRegistry &&
                               std::exchange(download.from_mirrors, false) &&
                               parts_.options.mirrors.contains(reference_.registry);

@@ -47,7 +47,7 @@ Result<T> Remote::AskPeers(const std::stop_token& stop, Ask ask) {
   const auto timer = loop_->After(options_.timeout, [outcome] {
     outcome->Set(Status(Code::kDeadlineExceeded, "the other nodes did not answer in time"));
   });
-  // The callback may be destroyed without a call.
+  // Peers may destroy the callback without calling it. End the wait in that case too.
   std::shared_ptr<void> dropped(nullptr, [outcome](void*) {
     outcome->Set(Status(Code::kUnavailable, "the other nodes cannot be reached"));
   });

@@ -51,8 +51,8 @@ struct Job {
   std::vector<WaiterPtr> waiters;
 };
 
-// Leases and waiters belong to one loop, which does nothing slow. So a task whose image is there
-// never waits for a pull or a collection.
+// Leases and waiters belong to one loop, which does nothing slow. So a task whose image is already
+// on the node never waits for a pull or a collection.
 class DiskStore final : public Store {
  public:
   DiskStore(Runtime& runtime, StoreOptions options, Platform platform, std::string authorities)
@@ -119,7 +119,7 @@ class DiskStore final : public Store {
       waiter->done = [done = std::move(done)](const Result<UnpackedImage>& image) mutable {
         done(image.status());
       };
-      // The task's service has changed again.
+      // Cancel any earlier prefetch for this task, because its service has changed again.
       FailWaitersOf(lease, {Code::kCancelled, "another image is wanted now"});
       Begin(waiter);
     });
@@ -260,8 +260,8 @@ class DiskStore final : public Store {
                          leased ? leased->manifest : ""};
     wanted.registry_only = waiter->registry_only;
     if (!leased) wanted.platforms = waiter->platforms;
-    // A pull for a lease, or from the registry only, does not tell what other nodes have under the
-    // name.
+    // The name whose resolution later tasks may reuse. It is empty if the pull does not ask other
+    // nodes: for an existing lease, or with `registry_only`.
     const std::string answers = leased || waiter->registry_only ? "" : *full_name;
     const auto silent = silent_until_.find(*full_name);
     wanted.registry_is_silent =
@@ -336,7 +336,8 @@ class DiskStore final : public Store {
     if (ImagePtr leased = parts_.catalog.LeasedBy(task)) image = std::move(leased);
     Status result = parts_.catalog.Lease(task, image->manifest);
     if (pull != nullptr) pull->Unpin();
-    // The lease only marks the image as used now, which keeps it from being collected soon.
+    // A prefetch releases its lease at once. The lease has marked the image as just used, which
+    // delays its collection.
     if (waiter->prefetch) parts_.catalog.StoreRelease(task, parts_.catalog.Release(task));
     const auto layers =
         waiter->unpack ? parts_.layers.PathsOf(image->chain_ids) : std::vector<std::string>();
@@ -367,8 +368,8 @@ class DiskStore final : public Store {
     DropCancelled();
   }
 
-  // Prefer a task that needs the image now. A prefetch asks in the name of the old task, and loses
-  // its right when that task exits.
+  // Chooses the task on whose behalf other nodes are asked. It avoids prefetches: a prefetch uses
+  // the id of the old task, which other nodes refuse once that task has exited.
   static void AskPeers(const Job& job) {
     const auto needs = std::ranges::find(job.waiters, false, &Waiter::prefetch);
     const ImageRequest& request = (needs == job.waiters.end() ? job.waiters[0] : *needs)->request;

@@ -101,7 +101,7 @@ class PrivateMount {
 
 class Node {
  public:
-  // A call of Acquire that may not have ended.
+  // A call of Acquire that may still be running.
   struct Pending {
     std::shared_ptr<void> handle;
     std::future<Result<UnpackedImage>> result;

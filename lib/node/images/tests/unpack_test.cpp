@@ -209,7 +209,7 @@ TEST_F(UnpackTest, ReadsWhatGnuTarWrites) {
 
 TEST_F(UnpackTest, ReadsWhatGoReadsAndDropsNoEntry) {
   const std::string last = Tar({{"empty"}, {"last", "hello"}});
-  // With the second size, the link's header ends a piece of the input.
+  // With the second size, the hard link's header ends exactly where the reader's buffer ends.
   for (const std::size_t size : {512U, (256U << 10) - 2048}) {
     const auto image =
         Unpack({Tar({{"first", std::string(size, 'x')}}).substr(0, 512 + size) +
@@ -232,7 +232,7 @@ TEST_F(UnpackTest, ReadsZstdWithALongWindow) {
   const std::string tar = Tar({{"a", "1"}});
   BuiltImage image = BuildImage({.name = "app.invalid/app", .layers = {tar}});
   std::string packed = Compress(tar, Compression::kZstd);
-  ASSERT_EQ(packed[4] & 0x20, 0) << "the frame names its window";
+  ASSERT_EQ(packed[4] & 0x20, 0) << "the zstd frame must have a window descriptor";
   packed[5] = static_cast<char>((28 - 10) << 3);
   image.blobs[image.layers[0]] = packed.substr(0, packed.size() - 1);
   ASSERT_THAT(node_.Load(DockerArchive({image})), Succeeds());
@@ -249,7 +249,7 @@ TEST_F(UnpackTest, ReadsEveryMemberOfGzipAndRefusesDamage) {
   std::string packed;
   for (std::size_t at = 0; at < tar.size(); at += 10'007) {
     std::string member = Compress(tar.substr(at, 10'007), Compression::kGzip);
-    ASSERT_EQ(member[3], 0) << "it has no optional fields";
+    ASSERT_EQ(member[3], 0) << "the gzip header must have no optional fields";
     member[3] = 8;
     packed += member.insert(10, std::string(30'000, 'n') + '\0');
   }

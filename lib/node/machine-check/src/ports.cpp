@@ -55,7 +55,7 @@ bool IsInUse(const Port& port) {
   const std::unique_ptr<addrinfo, decltype(&freeaddrinfo)> owner(found, &freeaddrinfo);
   const base::Fd probe(
       socket(found->ai_family, (port.udp ? SOCK_DGRAM : SOCK_STREAM) | SOCK_CLOEXEC, 0));
-  // Closed connections of an earlier run do not count.
+  // With SO_REUSEADDR, connections in TIME_WAIT do not make a TCP port look used.
   const int reuse = port.udp ? 0 : 1;
   setsockopt(probe.get(), SOL_SOCKET, SO_REUSEADDR, &reuse, sizeof reuse);
   return bind(probe.get(), found->ai_addr, found->ai_addrlen) != 0 && errno == EADDRINUSE;

@@ -1,5 +1,5 @@
 // swarm-copy reads and writes the files of a task for its supervisor, so that an image needs no
-// `tar`. Paths mean what TaskFiles of swarm/task_access.h says.
+// `tar`. TaskFiles in swarm/task_access.h defines how paths are interpreted.
 //
 //   swarm-copy stat PATH [FD]     prints "<mode> <size> <modified>", a newline, and a link's target
 //   swarm-copy read PATH [FD]     prints a tar archive
@@ -8,7 +8,7 @@
 // `--owner=UID:GID` before `write` replaces the owners that the archive names.
 //
 // FD is the mount namespace of a container, which the program enters first. The kernel then
-// resolves every path within the container, whatever its links say and whenever they change.
+// resolves every path within the container, even if the task changes symbolic links meanwhile.
 // Without FD, the program has been started with the mounts and rights of the task.
 //
 // The exit code is a Code of swarm/status.h, and the reason is on standard error.
@@ -46,9 +46,11 @@ bool KeepOnlyRightsToFiles() {
 }
 
 void EnterContainer(int mounts) {
-  // libarchive calls iconv, which would otherwise load its modules from the container.
+  // Load iconv now. libarchive calls it, and it would otherwise load its modules from the
+  // container.
   iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
-  // ThreadSanitizer has a thread that shares the working directory, which setns refuses.
+  // setns fails if another thread shares the working directory, as ThreadSanitizer's thread does.
+  // unshare(CLONE_FS) ends that sharing.
   if (reinterpret_cast<std::intptr_t>(converter) == -1 || iconv_close(converter) != 0 ||
       unshare(CLONE_FS) != 0 || setns(mounts, CLONE_NEWNS) != 0 || !KeepOnlyRightsToFiles()) {
     Fail(Code::kInternal, WithErrno("cannot enter the container's files"));

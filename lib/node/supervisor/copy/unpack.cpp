@@ -30,7 +30,8 @@ void CheckWritten(la_ssize_t result, archive* disk, const std::filesystem::path&
 
 archive* OpenInput() {
   archive* input = archive_read_new();
-  // A warning means that libarchive would decompress by running one of the task's programs.
+  // Accept only ARCHIVE_OK. A warning means that libarchive would decompress by running one of the
+  // task's programs.
   for (const auto support : {archive_read_support_format_tar, archive_read_support_filter_gzip,
                              archive_read_support_filter_bzip2, archive_read_support_filter_xz}) {
     if (support(input) != ARCHIVE_OK) FailToRead(input);
@@ -79,7 +80,8 @@ void UnpackEntry(archive* input, archive_entry* entry, archive* disk, const std:
                " has a size; unpack the archive with GNU tar and pack it again");
     }
     archive_entry_copy_hardlink(entry, BelowFolder(original).c_str());
-    // With content, libarchive would open the existing file, which may have become a device.
+    // Clear the size. If the link had content, libarchive would open the existing file, which may
+    // have become a device.
     archive_entry_set_size(entry, 0);
   }
   CheckWritten(archive_write_header(disk, entry), disk, path);

@@ -138,7 +138,7 @@ std::string FindCopyProgram() {
 void ServeAccess(int connection, const Plan& plan, Workload& workload,
                  const std::string& copy_program) {
   prctl(PR_SET_NAME, "swarm-access");
-  // A container's runtime exits, and leaves the command to this process.
+  // Adopt orphans, because a container's OCI runtime exits after it has started the command.
   prctl(PR_SET_CHILD_SUBREAPER, 1);
   const auto request = DecodeAccessRequest(ReceiveMessage(connection, nullptr).value_or(""));
   pid_t process = 0;

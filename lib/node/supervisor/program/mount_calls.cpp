@@ -22,7 +22,8 @@ base::Fd OpenBelow(const std::string& folder, const std::string& path, std::uint
   how.flags = O_PATH | O_CLOEXEC;
   how.resolve = resolve | RESOLVE_NO_MAGICLINKS;
   long opened = -1;
-  // The kernel gives up on ".." if anything on the machine was mounted or renamed meanwhile.
+  // Retry, because resolving ".." fails with EAGAIN if anything on the machine was mounted or
+  // renamed meanwhile.
   for (int attempt = 0; root && attempt < 100; ++attempt) {
     opened = syscall(SYS_openat2, root.get(), path.c_str(), &how, sizeof how);
     if (opened >= 0 || errno != EAGAIN) break;

@@ -20,7 +20,7 @@ OutputLog::OutputLog(std::string folder, std::uint64_t file_size, int file_count
       limit_(file_size),
       files_(std::max(1, file_count)),
       clock_(clock) {
-  // A task that its node restarts continues its newest file.
+  // If the node has restarted the task, append to the newest existing file.
   DIR* const names = opendir(folder_.c_str());
   if (names == nullptr) return;
   while (const dirent* entry = readdir(names)) {

@@ -15,7 +15,7 @@
 //   FOLDER/access  a socket for commands and copies (access_protocol.h)
 //   FOLDER/exit    "exit <code>" or "signal <number>", and "oom" when memory ran out, once all
 //                  processes of the task are gone
-// Each but the output appears whole or not at all; pid, error and exit survive a crash.
+// All files except the logs are written atomically. pid, error and exit also survive a crash.
 #include <fcntl.h>
 #include <linux/close_range.h>
 #include <signal.h>

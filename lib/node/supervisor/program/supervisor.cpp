@@ -133,7 +133,8 @@ std::string Supervisor::Launch(const std::function<void()>& release_launcher) {
   return {};
 }
 
-// A client takes over the command's streams, so they are not logged.
+// Lets the command begin. The client of a one-off task takes over the command's streams, so they
+// are not logged.
 std::string Supervisor::Begin() {
   if (!client_) return workload_->Begin();
   const auto request = DecodeAccessRequest(ReceiveMessage(client_.get(), nullptr).value_or(""));
@@ -184,8 +185,8 @@ void Supervisor::Run() {
   }
   access_.Reset();
   if (probe_) KillProbe();
-  // Finish shipping first, because EndStragglers also kills swarm-logs. A container has no leftover
-  // process that could still write.
+  // Finish shipping first, because EndStragglers also kills swarm-logs. No logs are missed by this
+  // order, because all processes of a container end with its first process.
   if (shipping_) {
     ReadLastOutput();
     shipping_->Finish();

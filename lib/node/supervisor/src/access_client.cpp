@@ -80,7 +80,7 @@ class ProcessChannel final : public task_io::Channel {
   Result<std::size_t> Send(std::string_view data, Waits& waits) override {
     const ssize_t size = write(ends_[kInput].get(), data.data(), data.size());
     if (size > 0) return static_cast<std::size_t>(size);
-    // A terminal that no process has open any more stays full for ever.
+    // Check for a hangup, because a terminal that no process has open any more stays full for ever.
     pollfd state{ends_[kInput].get(), POLLOUT, 0};
     if (errno != EAGAIN || poll(&state, 1, 0) < 0 || (state.revents & POLLHUP) != 0) {
       return TakesNoInput();
@@ -143,7 +143,7 @@ class ProcessChannel final : public task_io::Channel {
   const base::Fd connection_;
   const bool copy_;
   const bool terminal_;
-  const bool attached_;  // to the task's own command
+  const bool attached_;  // true for the main command of a one-off task
   std::vector<base::Fd> ends_;
   bool errors_first_ = true;
   std::optional<SteadyTime> deadline_;  // for output, once the command has ended

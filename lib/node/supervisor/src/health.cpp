@@ -7,7 +7,8 @@ namespace swarm::supervisor {
 std::int64_t Health::next() const {
   constexpr std::int64_t kShortestPause = 200'000'000;
   constexpr std::int64_t kLongestPause = 5'000'000'000;
-  // With this pause, the task is reported healthy at most an eighth later than it really is.
+  // The pause between extra probes is an eighth of the task's age. That bounds the delay with which
+  // the task is found healthy.
   const std::int64_t pause = std::clamp((last_ - started_) / 8, kShortestPause, kLongestPause);
   return was_healthy_ ? next_ : std::min(next_, last_ + pause);
 }
@@ -21,7 +22,7 @@ bool Health::OnResult(bool good, std::int64_t begun, std::int64_t now) {
     failures_ = 0;
     state_ = State::kHealthy;
   } else if (state_ != State::kStarting || begun - started_ >= rules_.start_period) {
-    // While the task is given time to start, failures do not count.
+    // Failures count only after the start period, or once the task has left kStarting.
     if (++failures_ >= rules_.retries) state_ = State::kUnhealthy;
   }
   next_ = now + Interval(now);

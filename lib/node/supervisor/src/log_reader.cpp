@@ -84,7 +84,7 @@ void LogReader::Read() {
     auto opened = core_->files().Open(task_output::LogFilePath(logs_, position_.number), {});
     if (opened.ok()) file_ = *std::move(opened);
   }
-  // The next file exists only once the current file is complete.
+  // If a later file exists, the current file is complete.
   const std::vector<std::uint64_t> numbers = task_output::ListLogFiles(core_->files(), logs_);
   const bool whole = !numbers.empty() && numbers.back() > position_.number;
   if (file_) {

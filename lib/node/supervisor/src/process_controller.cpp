@@ -18,7 +18,8 @@ namespace {
 StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
 
 constexpr const char* kUnderWay = "another start of the task is under way";
-// A start takes a moment, unless it fills a volume or waits for a file server.
+// How long a stop waits for a launch that is under way. A launch is quick, unless it fills a volume
+// or waits for a file server.
 constexpr Duration kTimeToEndStart = std::chrono::seconds(3);
 
 std::string FormatBytes(std::int64_t bytes) {
@@ -264,7 +265,7 @@ ProcessView ProcessController::Look() {
     for (const pb::PortConfig& port : manners_.ports) *ports->add_ports() = port;
   }
   if (running && network_) ports = network_->ports();
-  // A task is started at most once.
+  // A task is started at most once, so its plan is no longer needed.
   if (view.state > ProcessState::kStarting) beginning_.reset();
   SetStatus(std::move(status), std::move(ports));
   return view;

@@ -19,9 +19,11 @@
 namespace swarm::supervisor {
 namespace {
 
-// This is far longer than a task's process takes to enter its new cgroup.
+// How long a cgroup must stay empty before it is removed. This is far longer than a task's process
+// takes to enter its new cgroup.
 constexpr Duration kSecondLook = std::chrono::seconds(10);
-// A start takes a moment, unless it fills a volume or waits for a file server.
+// How long Stop waits for launches that are under way. A launch is quick, unless it fills a volume
+// or waits for a file server.
 constexpr std::int64_t kNanosForLaunches = 5'000'000'000;
 
 // Killing the child is harmless: it only waits for the supervisor, which goes on without it.

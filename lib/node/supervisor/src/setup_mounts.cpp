@@ -49,8 +49,8 @@ void SetUpBind(const pb::Mount& mount, const NodeRules& rules, PlanMount* out) {
   out->propagation_recursive = options.propagation() == Options::RSHARED ||
                                options.propagation() == Options::RSLAVE ||
                                options.propagation() == Options::RPRIVATE;
-  // A private copy would keep cluster volumes mounted that the node has released. A Docker Engine
-  // has this default too.
+  // Use slave propagation for a mount that contains the state folder. A private mount would keep
+  // cluster volumes mounted after the node has released them. A Docker Engine has this default too.
   if (options.propagation() == Options::RPRIVATE && ContainsStateFolder(mount.source(), rules)) {
     out->propagation = PlanMount::Propagation::kSlave;
   }
@@ -114,8 +114,8 @@ Status SetUpMount(const pb::Mount& mount, const pb::Task& task, int number, cons
       if (!IsAbsolute(mount.source())) {
         return Invalid("invalid bind mount source, must be an absolute path: " + mount.source());
       }
-      // Treat a borrowed folder as a volume, so that it goes to the user of its first writing
-      // process.
+      // A borrowed folder is another executor's volume. Treat it as a volume, so that it is owned
+      // by the user of the first task that writes to it.
       const bool borrowed = !rules.containers && volumes::IsBorrowed(task, mount.source());
       out->kind = borrowed ? PlanMount::Kind::kVolume : PlanMount::Kind::kBind;
       SWARM_ASSIGN_OR_RETURN(const std::string socket,

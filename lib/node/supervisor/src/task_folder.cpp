@@ -46,8 +46,8 @@ Result<ProcessRecord> FindSupervisor(const std::string& folder) {
     out.supervisor_start = StartTimeOf(pid);
     out.process = static_cast<std::int32_t>(std::strtol(children.c_str(), nullptr, 10));
     out.process_start = StartTimeOf(out.process);
-    // Skip the waiting parent: its child is the supervisor. A supervisor has no child left when its
-    // task is about to exit.
+    // Skip the foreground process, whose child is itself a helper (the supervisor). A helper
+    // without any child is accepted: it is a supervisor whose task has just exited.
     const bool waits = std::ranges::find(helpers, out.process) != helpers.end();
     if (!waits) return out;
   }

@@ -131,8 +131,8 @@ TaskUsage ReadUsage(const std::vector<PlanGroup>& groups, std::int32_t superviso
 }
 
 std::vector<int> ProcessesOfTask(std::int32_t supervisor, bool container) {
-  // A helper runs the supervisor's executable. A container also has its runtime beside it, so for
-  // containers the PID namespace identifies the task's processes.
+  // Leave out the supervisor's helpers. They run the supervisor's executable. For a container,
+  // compare the PID namespace instead, because the OCI runtime must be left out too.
   const auto mark = [container](const std::string& pid) {
     std::error_code ignored;
     return std::filesystem::read_symlink("/proc/" + pid + (container ? "/ns/pid" : "/exe"),

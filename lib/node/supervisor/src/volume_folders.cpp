@@ -197,7 +197,7 @@ void VolumeFolders::Create(const NodeVolume& volume, Done done) {
                                     usable.message()});
 }
 
-// While this file exists, swarm-container copies the image's files over those of the volume.
+// While the marker file exists, swarm-container copies the image's files over those of the volume.
 Status VolumeFolders::RemoveFillMarker(const std::string& name) {
   const std::string marker = PathOf("." + name + ".incomplete");
   return runtime_.files().Exists(marker) ? runtime_.files().Remove(marker) : Status::Ok();

@@ -79,7 +79,8 @@ Watchdog::Verdict Watchdog::LookAtSupervisor(WatchedHelper& helper) const {
   const ProcessRecord& record = helper.record;
   if (StartTimeOf(record.supervisor) != record.supervisor_start) return Verdict::kWorking;
   const Verdict verdict = helper.detector.Look({record.supervisor});
-  // A supervisor of any release wakes up at this signal, and finds nothing to do.
+  // Wake the supervisor, so that the next check can see whether it responds. SIGCHLD is harmless
+  // for supervisors of every release.
   if (kill(record.supervisor, SIGCHLD) != 0) return Verdict::kWorking;
   const bool runs = StartTimeOf(record.process) == record.process_start;
   if (verdict != Verdict::kHung && !(helper.hung && runs)) return verdict;
@@ -89,9 +90,9 @@ Watchdog::Verdict Watchdog::LookAtSupervisor(WatchedHelper& helper) const {
     helper.grace -= interval_;
     return Verdict::kHung;
   }
-  // The supervisor may only be waiting for a child, such as the runtime, and can then still write
-  // the exit status. Its exit marks the task as ended, so no process may be left that could write
-  // to a volume.
+  // Kill the children first. The supervisor may only be waiting for a child, such as the runtime,
+  // and can then still write the exit status. Also, the supervisor's exit marks the task as ended,
+  // so by then no process may be left that could write to a volume.
   const std::vector<pid_t> children = base::LivingChildrenOf(record.supervisor);
   const bool blocked = std::ranges::any_of(children, base::WaitsForDisk);
   for (const pid_t child : children) kill(child, SIGKILL);

@@ -10,9 +10,11 @@
 namespace swarm::task_link {
 namespace {
 
-// A sender may begin its largest frame when the window is almost full, and then add its outcome.
+// The most unacknowledged bytes that the other end may send. It may begin its largest frame when
+// the window is almost full, and then add its outcome.
 constexpr std::size_t kMaxOwed = kWindow + kMaxMessageBytes + std::size_t{32} * 1024;
-// Credit is returned in few frames. A sender never waits for less than this.
+// Credit is returned only in amounts of at least this size, to save frames. That cannot stall a
+// sender, which waits only when a whole window is outstanding.
 constexpr std::size_t kLeastCredit = kWindow / 4;
 
 }  // namespace

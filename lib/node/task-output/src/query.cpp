@@ -48,7 +48,9 @@ bool IsWarning(const docker::swarmkit::v1::LogMessage& line) {
 
 struct LineFilter::Patterns {
   explicit Patterns(const std::string& text) : of_line(text, PatternOptions()) {
-    // A record has its time before the line, so an anchor would not find the line's beginning.
+    // `of_records` is a prefilter that searches raw records, in which a timestamp precedes each
+    // line. Anchors would not match there, so drop a leading ^, and build no prefilter if any other
+    // anchor remains.
     const std::string loose = text.substr(text.starts_with('^') ? 1 : 0);
     for (const char* anchor : {"^", "\\A", "\\z", "(?-"}) {
       if (loose.find(anchor) != std::string::npos) return;
@@ -81,7 +83,8 @@ bool LineFilter::Matches(std::int64_t time, std::string_view line) const {
 }
 
 bool LineFilter::Matches(const docker::swarmkit::v1::LogMessage& line) const {
-  // With such a line, a node reports that it cannot read a file, which may have had matches.
+  // Always pass a node's report that it cannot read a log file, because the file may have had
+  // matches.
   const bool is_read_error = !line.has_timestamp() && line.data().starts_with("swarmd: ");
   return IsWarning(line) || is_read_error ||
          Matches(base::BoundedTime(line.timestamp()).time_since_epoch().count(), line.data());

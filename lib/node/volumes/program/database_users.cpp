@@ -21,7 +21,8 @@ namespace {
 using Path = std::filesystem::path;
 using FileId = std::tuple<std::uint32_t, std::uint32_t, std::uint64_t>;
 
-// A server opens its main files first, and a process may have a million sockets.
+// Only the first descriptors of a process are read. A server opens its main files first, and a
+// process may have a million sockets.
 constexpr std::size_t kDescriptorsPerProcess = 64;
 constexpr std::size_t kFilesPerDatabase = 256;
 constexpr std::size_t kMostForeignWriters = 32;
@@ -86,7 +87,8 @@ std::map<std::string, Process> ReadProcesses() {
     Process& process = out[folder.filename()];
     process.name = line.substr(begin, end - begin);
     process.parent = words[1];
-    // A person's shell in the folder is no server. It has a terminal, or belongs to another user.
+    // Ignore the working directory of a person's shell, which is recognised by its terminal, or by
+    // a user who does not own the folder.
     if (words[4] == "0" && OwnerOf(folder) == OwnerOf(folder / "cwd"))
       AddId(folder / "cwd", &process.used);
     for (const Path& link : EntriesOf(folder / "fd", kDescriptorsPerProcess)) {
@@ -97,7 +99,8 @@ std::map<std::string, Process> ReadProcesses() {
     std::error_code error;
     if (!namespaces.insert(std::filesystem::read_symlink(folder / "ns/mnt", error)).second)
       continue;
-    // A sandboxed service has copies of the machine's mounts.
+    // Skip the mounts that this process has too, because a sandboxed service has copies of all the
+    // machine's mounts.
     for (const auto& [mount, point] : WritableMounts(folder)) {
       if (!own_mounts.contains(mount)) AddId((folder / "root").native() + point, &process.mounted);
     }

@@ -8,7 +8,8 @@
 namespace swarm::volumes::program {
 
 struct DatabaseUsers {
-  // True if a process works in a database's folder, or has a file in it open for writing.
+  // True if a database's folder is a process's working directory, or has a file that is open for
+  // writing.
   bool is_served = false;
   // "PID:NAME:CONTAINER_ID" of such processes, and of those that have the files mounted writable.
   // The processes that swarmd has started are left out, and a container appears once.

@@ -78,7 +78,8 @@ class FolderExchange {
     const bool has_mount =
         IsRealFolder(old.Path()) &&
         (MountOf(old.Path()) != MountOf(old.Folder()) || HasMountBelow(old.Path()));
-    // An overwrite would follow a link.
+    // A folder with a mount point is overwritten, and that would follow a link. So the replacement
+    // must be a real folder.
     if (has_mount && !IsRealFolder(fresh.Path())) {
       return OutcomePacket(
           Code::kFailedPrecondition,

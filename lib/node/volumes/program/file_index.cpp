@@ -37,8 +37,8 @@ std::string ReadWorkFile(const std::string& path) {
   return base::ReadAll(file.get());
 }
 
-// Returns nothing if the entry is gone, or is no regular file. Opening a device that a task has
-// just put there could have effects.
+// Returns nothing if the entry is gone, or is no regular file. The type is checked through O_PATH
+// first, because opening a device that a task has just put there could have effects.
 base::Fd OpenRegularFile(int folder, const std::string& name) {
   const base::Fd found(openat(folder, name.c_str(), O_PATH | O_NOFOLLOW));
   struct stat info{};

@@ -1,6 +1,6 @@
-// Lists the files of a volume, pass after pass, and copies those that have changed since the last
-// backup. The other files are read from the volume itself, for as long as their ctime stays the
-// same. A failure ends the process.
+// Lists the files of a volume in several passes, and stages (copies) those that have changed since
+// the last backup. The other files are read from the volume itself, for as long as their ctime
+// stays the same. A failure ends the process.
 #pragma once
 
 #include <cstdint>

@@ -37,7 +37,7 @@ bool IsFrozen(const std::string& group) {
   return base::ReadAll(file.get()).find(first ? "FROZEN" : "frozen 1") != std::string::npos;
 }
 
-// Errors are ignored, because a root that may not set trusted attributes can still pause.
+// Errors are ignored, because pausing works even if this process may not set trusted attributes.
 void RecordPauseEnd(const std::string& group, PauseTime end) {
   (void)setxattr(group.c_str(), kPauseEndAttribute, &end, sizeof end, 0);
 }

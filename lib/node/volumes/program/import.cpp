@@ -38,8 +38,9 @@ std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std:
   if (!SendPacket(kControlSocket, kStaged)) return OutcomePacket(Code::kCancelled);
   std::string answer = ReceivePacket(kControlSocket);
   if (!answer.empty() && answer != OutcomePacket(Code::kOk)) return answer;
-  // Without an answer, swarmd may have died just after an engine created the volume, which must not
-  // stay empty. A plain rename replaces no data.
+  // Try a plain rename even without an answer: swarmd may have died just after an engine created
+  // the volume, which must not stay empty. That rename succeeds only if the target is missing or
+  // empty. Existing data is exchanged only if swarmd has agreed.
   if (rename(folder.c_str(), target.c_str()) != 0 &&
       (answer.empty() ||
        renameat2(AT_FDCWD, folder.c_str(), AT_FDCWD, target.c_str(), RENAME_EXCHANGE) != 0)) {

@@ -60,7 +60,7 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
-// swarmd waits for all probes for only two seconds.
+// Returns true after one second, because swarmd waits only two seconds for all probes.
 bool IsLate() {
   static const auto kDeadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   return std::chrono::steady_clock::now() > kDeadline;

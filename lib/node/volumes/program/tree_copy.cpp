@@ -60,8 +60,8 @@ class TreeCopy {
   }
 
  private:
-  // Allow one second: some file systems keep whole seconds, and the kernel takes the time before it
-  // writes.
+  // Returns whether the entry may have changed since the last pass began. Allows one second of
+  // slack: some file systems keep whole seconds, and the kernel takes the time before it writes.
   bool IsRecent(const struct stat& info) const { return info.st_ctime >= (last_.began / 1000) - 1; }
 
   void CopyFolder(int source, std::size_t parent_hash, int depth, const std::string& name = "") {
@@ -134,7 +134,8 @@ class TreeCopy {
     if (info.st_nlink > 1 && LinkToCopy(name, LinkPath(info, !has_times || IsRecent(info)))) return;
     const bool is_new = Provide(name, info.st_mode & S_IFMT, target);
     if (S_ISREG(info.st_mode)) {
-      // Opening a device that a task has just put there could have effects.
+      // Check the type through O_PATH first, because opening a device that a task has just put
+      // there could have effects.
       const base::Fd found(openat(folder, name.c_str(), O_PATH | O_NOFOLLOW));
       struct stat opened{};
       if (!found || fstat(found.get(), &opened) != 0) return SkipVanished(name);

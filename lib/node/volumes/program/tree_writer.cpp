@@ -19,7 +19,8 @@ namespace {
 static_assert(std::endian::native == std::endian::little, "nodes exchange TreeStep as it is");
 constexpr std::uint64_t kMaxStepBytes = std::uint64_t{16} << 20;
 
-// The calls for extended attributes take no descriptor of a folder.
+// Returns a path through /proc, because the system calls for extended attributes have no *at
+// variants.
 std::string PathAt(int folder, const std::string& name) {
   return "/proc/self/fd/" + std::to_string(folder) + "/" + name;
 }
@@ -29,7 +30,7 @@ std::vector<std::string> AttributeNames(const std::string& path) {
   std::string list(XATTR_LIST_MAX, '\0');
   if (llistxattr(path.c_str(), list.data(), list.size()) < 0) return {};
   std::vector<std::string> names = base::SplitNonEmpty(list, {"\0", 1});
-  // These attributes belong to the machine's SELinux policy and to the NFS server.
+  // Leave out these attributes, which belong to the machine's SELinux policy and to the NFS server.
   std::erase(names, "security.selinux");
   std::erase(names, "system.nfs4_acl");
   return names;

@@ -58,7 +58,8 @@ class Unpacker {
         (info.st_uid != 0 || (info.st_mode & 07777) != 0755)) {
       root_ = Root{info.st_uid, info.st_gid, info.st_mode & 07777};
     }
-    // A warning means that libarchive would decompress by running a program from the volume.
+    // Accept only ARCHIVE_OK. A warning means that libarchive would decompress by running a program
+    // from the volume.
     for (const auto support : {archive_read_support_format_tar, archive_read_support_filter_gzip,
                                archive_read_support_filter_bzip2, archive_read_support_filter_xz,
                                archive_read_support_filter_zstd}) {
@@ -112,7 +113,8 @@ class Unpacker {
   }
 
   // restic's archives have no entry for the root, and a database refuses a folder that it does not
-  // own. So the root gets the owner that all entries have, and is private if they all are.
+  // own. So if all entries have the same owner, the root gets that owner. It gets mode 0700 if all
+  // entries are private too.
   void GuessRoot(const struct stat& info) {
     if (!guess_) guess_ = Root{info.st_uid, info.st_gid, 0700};
     if (guess_->user != info.st_uid) guess_ = Root();
@@ -122,7 +124,7 @@ class Unpacker {
   void Add(archive_entry* entry) {
     const std::string name = NameInVolume(archive_entry_pathname(entry));
     const struct stat info = *archive_entry_stat(entry);
-    // pg_basebackup adds this file on its client, with an owner that it makes up.
+    // Ignore backup_manifest, which pg_basebackup adds on its client with an arbitrary owner.
     if (!guess_ || name != "backup_manifest") GuessRoot(info);
     if (name == ".") {
       if (!S_ISDIR(info.st_mode)) RefuseInput("its root is not a folder");
@@ -138,7 +140,8 @@ class Unpacker {
                  " has a size; unpack the archive with GNU tar and pack it again");
       }
       archive_entry_copy_hardlink(entry, NameInVolume(original).c_str());
-      // With content, libarchive would open the existing file, which may be a pipe.
+      // Clear the size. If the link had content, libarchive would open the existing file, which may
+      // be a pipe.
       archive_entry_set_size(entry, 0);
     }
     // Devices get the number 0:0, which no driver has. The whiteouts of overlayfs have it too.
@@ -159,7 +162,7 @@ class Unpacker {
       if (result != ARCHIVE_OK) FailToRead();
       CheckWritten(archive_write_data_block(disk_, block, size, offset), name);
       if (offset - on_its_way < kWritebackBytes) continue;
-      // The disk works while the rest arrives, so the sync at the end has little left to do.
+      // Start the writeback while the rest arrives, so that the final sync has little left to do.
       const base::Fd file(open(name.c_str(), O_RDONLY));
       const la_int64_t end = offset - offset % kWritebackBytes;
       (void)sync_file_range(file.get(), on_its_way, end - on_its_way, SYNC_FILE_RANGE_WRITE);
@@ -195,7 +198,8 @@ class Unpacker {
 
 void Unpack(const std::string& folder, const std::string& replaced) {
   Unpacker unpacker(replaced);
-  // libarchive calls iconv, which would otherwise load its modules from the unpacked files.
+  // Load iconv before the chroot. libarchive calls it, and it would otherwise load its modules from
+  // the unpacked files.
   iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
   if (reinterpret_cast<std::intptr_t>(converter) == -1 || iconv_close(converter) != 0 ||
       chroot(folder.c_str()) != 0 || chdir("/") != 0) {

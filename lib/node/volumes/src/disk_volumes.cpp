@@ -194,7 +194,8 @@ void DiskVolumes::NoteFolders(const std::vector<BindFolder>& folders, Done done)
   for (const BindFolder& folder : folders) {
     const auto known = folders_.find(folder.path);
     if (known == folders_.end()) unknown.push_back((folder.of_project ? "+" : "?") + folder.path);
-    // After an older backup is restored, only the node knows which stack owns the folder.
+    // Record the stack too. After the cluster is restored from an older backup, only the node knows
+    // which stack owns the folder.
     const bool has_stack = folder.of_project && CheckVolumeName(folder.stack + "_").ok();
     if (has_stack && (known == folders_.end() || known->second.empty()))
       unknown.push_back("=" + folder.stack + folder.path);

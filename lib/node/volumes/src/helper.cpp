@@ -13,7 +13,8 @@
 namespace swarm::volumes {
 namespace {
 
-// A move passes each chunk on as one request, and several must fit into a link's window.
+// When a volume is moved between nodes, each chunk becomes one request. Several chunks must fit
+// into task_link::kWindow.
 constexpr std::size_t kChunkBytes = std::size_t{128} * 1024;
 constexpr int kPipeBytes = 1 << 20;
 

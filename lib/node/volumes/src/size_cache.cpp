@@ -51,7 +51,8 @@ void SizeCache::Answer(std::uint64_t key) {
   std::vector<NodeVolume> out;
   for (NodeVolume& volume : listing.volumes) {
     if (const auto last = known_.find(volume.path()); last != known_.end()) {
-      // A boot empties /tmp. Tasks would wait for ever for a folder that is no longer listed.
+      // Keep listing a missing folder in /tmp, which a boot empties. Otherwise its tasks would wait
+      // for it for ever.
       const bool gone = last->second.missing() && !volume.path().starts_with("/tmp/");
       if (volume.kind() == NodeVolume::FOLDER && gone) continue;
       if (last->second.error == 0) *volume.mutable_size() = last->second.size;

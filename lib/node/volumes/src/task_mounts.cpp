@@ -129,8 +129,8 @@ void TakeSlotFromLabels(NodeVolume* volume) {
   slot.set_service_id(ValueIn(labels, kSlotServiceLabel));
   slot.set_number(std::strtoull(ValueIn(labels, kSlotNumberLabel).c_str(), nullptr, 10));
   slot.set_target(ValueIn(labels, kSlotTargetLabel));
-  // A slot's volume is removed with its service. A volume that merely has copies of the labels must
-  // not be.
+  // Check the name too. A slot's volume is removed with its service, and that must not happen to a
+  // volume that merely has copies of the labels.
   if (slot.service_id().empty() || !volume->name().ends_with(SlotSuffix(slot))) return;
   volume->set_kind(NodeVolume::SLOT);
   *volume->mutable_slot() = slot;

@@ -142,7 +142,8 @@ std::string Describe(const FolderProbe::ForeignWriter& foreign) {
 }
 
 std::string HowToStop(const FolderProbe::ForeignWriter& foreign) {
-  // Anybody who starts a container can choose its labels, and the text is meant for a shell.
+  // Use the project's name only if it is safe to paste into a shell. It comes from a label, which
+  // anybody who starts a container can choose.
   const std::string& project = foreign.compose_project();
   const bool is_plain = std::ranges::all_of(
       project, [](unsigned char c) { return std::isalnum(c) != 0 || c == '-' || c == '_'; });

@@ -39,7 +39,7 @@ class QuotedValues {
       const std::string quoted = gotext::Quote(value);
       if (quoted.size() != value.size() + 2) Mark(name, quoted.substr(1, quoted.size() - 2));
       if (value.find('=') == std::string::npos) continue;
-      // An engine rearranges the options of mount(8).
+      // Look for each option of mount(8) separately, because an engine reorders them.
       for (const auto part : absl::StrSplit(value, ',')) {
         const std::string option(part);
         const std::size_t equals = option.find('=');
@@ -61,7 +61,8 @@ class QuotedValues {
   }
 
  private:
-  // An error may have only the beginning of a long value.
+  // Marks the occurrences of the value for hiding. Prefixes count too, because an error may quote
+  // only the beginning of a long value.
   void Mark(const std::string& name, std::string_view value) {
     if (value.empty()) return;
     const std::string_view head = value.substr(0, kShortestBare);
@@ -82,7 +83,8 @@ class QuotedValues {
     }
   }
 
-  // A variable often repeats the name of the image or a mount's path.
+  // Returns whether the value also occurs in a field that viewers may see. A variable often repeats
+  // the image's name or a mount's path.
   bool IsPublic(std::string_view value) {
     if (!public_bytes_) {
       const std::unique_ptr<google::protobuf::Message> shown(holder_.New());

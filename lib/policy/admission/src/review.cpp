@@ -8,7 +8,8 @@
 namespace swarm::admission {
 namespace {
 
-// A service that others keep changing must not hold a request for ever.
+// Limits how often the servers are asked for one change, because other clients may keep changing
+// the service meanwhile.
 constexpr int kMostRounds = 3;
 
 bool IsAbout(const Question& question, std::string_view operation, const pb::ServiceSpec& spec,
@@ -85,7 +86,7 @@ void Review::Ask(Function<void()> done) {
   const auto round = std::make_shared<Round>();
   round->missing = servers.size();
   round->done = std::move(done);
-  // Each answer has its own entry, so they need no lock.
+  // Create all entries first. Each callback then writes only its own entry, and needs no lock.
   for (const Server& server : servers) answers_[server.key];
   const auto self = shared_from_this();
   for (Server& server : servers) {

@@ -13,18 +13,20 @@
 namespace swarm::automation {
 namespace {
 
-// A refusal that goes on is recorded again after this time.
+// A refusal that keeps recurring is written to the audit log again after this time.
 constexpr Duration kRecordAgain = std::chrono::hours(1);
 
 }  // namespace
 
 struct Author::Shared {
-  // Whether this refusal is worth a record.
+  // Returns whether the refusal differs from the last recorded refusal of this service, and if so
+  // remembers it.
   bool IsNews(const std::string& service_id, const Status& why, SteadyTime now) {
     std::erase_if(recorded,
                   [now](const auto& entry) { return entry.second.second + kRecordAgain <= now; });
     const auto last = recorded.find(service_id);
-    // The texts of a server's failures may differ each time.
+    // For a failing admission server, compare only the code, because the message may differ each
+    // time.
     if (last != recorded.end() && last->second.first.code() == why.code() &&
         (!IsRefused(why) || last->second.first == why)) {
       return false;

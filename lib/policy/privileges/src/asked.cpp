@@ -24,7 +24,7 @@ class List {
   std::vector<Asked> all_;
 };
 
-// Only a permission for all folders permits the result.
+// A mount of an unknown folder. Only the permission `mount` without a pattern covers it.
 Asked AnyFolder() { return {Kind::kMount, "", true}; }
 
 bool HasTemplate(std::string_view text) { return text.find("{{") != std::string_view::npos; }
@@ -57,7 +57,8 @@ void AddMount(const pb::Mount& mount, const Labelled& labelled, List* out) {
   } else if (mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::NPIPE) {
     out->Add(AskedByFolder(mount.source()));
   } else if (mount.type() == pb::Mount::TMPFS) {
-    // The options are JSON, which can spell a word in many ways.
+    // These options could turn the tmpfs into a bind mount. A backslash counts too, because the
+    // options are JSON, in which an escape could hide such a word.
     const std::string& options = mount.tmpfs_options().options();
     const auto has = [&options](const char* word) {
       return options.find(word) != std::string::npos;
@@ -76,7 +77,8 @@ bool ChangesProfile(const pb::Privileges& privileges) {
          !selinux.type().empty() || !selinux.level().empty();
 }
 
-// Whether a command without the label swarm.executor may be placed where it runs as a process.
+// Whether a command without the label swarm.executor may be scheduled on a node that runs it as a
+// plain process.
 bool AllowsUnlabelledProcesses(const Reader* objects) {
   return objects != nullptr && !constraint::ClusterRequiresImages(*objects);
 }
@@ -127,7 +129,7 @@ std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
   if (ChangesProfile(container.privileges())) out.Add(Kind::kSecurityProfile);
   if (const std::string executor = UnconfinedExecutor(spec, objects); !executor.empty())
     out.Add(Kind::kExecutor, executor);
-  // The options of other log drivers name sockets and files of the node.
+  // The options of all log drivers but these three can name sockets and files of the node.
   const pb::Driver& log = spec.task().log_driver();
   if (!log.options().empty() && !log.name().empty() && log.name() != "json-file" &&
       log.name() != "local" && log.name() != "journald")

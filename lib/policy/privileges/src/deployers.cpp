@@ -7,7 +7,7 @@
 namespace swarm::privileges {
 namespace {
 
-// Every container has these, so a service that drops all and adds one back gains nothing.
+// Every container has these capabilities by default, so adding them needs no permission.
 bool IsDefaultCapability(const Asked& asked) {
   constexpr std::array<std::string_view, 14> kDefaults = {
       "AUDIT_WRITE",      "CHOWN",   "DAC_OVERRIDE", "FOWNER", "FSETID",  "KILL",   "MKNOD",

@@ -67,7 +67,8 @@ std::string MayNotHave(std::string_view noun, std::string_view name,
   return subject + " may not have " + ListOf(missing) + ": " + std::string(why);
 }
 
-// Without this hint, users would learn of the node's setting only after changing the managers'.
+// Without this hint, users would learn of the node's setting only after they have changed the
+// managers' rules.
 std::string HintForNodes(std::string_view noun, const std::vector<Asked>& missing) {
   std::vector<std::string> permissions;
   for (const Asked& one : missing) {
@@ -153,7 +154,8 @@ Status Refusal(std::string_view service, const std::vector<Asked>& missing, std:
 std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing) {
   constexpr std::string_view kPlain =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=@%+";
-  // An administrator pastes this into a shell, and the deployer has chosen the text.
+  // Replace special characters by the wildcard `?`, because the deployer has chosen the text and an
+  // administrator pastes it into a shell.
   std::vector<Asked> harmless = missing;
   for (Asked& one : harmless) {
     std::ranges::replace_if(

@@ -108,7 +108,8 @@ Result<std::vector<std::string>> AddressesIn(const std::vector<Binding>& binding
     if (binding.address.empty()) return std::vector<std::string>();
     if (std::ranges::find(out, binding.address) == out.end()) out.push_back(binding.address);
   }
-  // A port whose number was changed must not open on all addresses.
+  // Refuse a port that the list omits. Otherwise a change of a port's number would open it on all
+  // addresses.
   if (out.empty() && port.publish_mode() == pb::PortConfig::HOST) {
     return InvalidAddresses("a port in mode host is missing; add " + BindingText(own) +
                             ", with 0.0.0.0 for all addresses");

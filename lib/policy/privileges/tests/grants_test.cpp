@@ -97,7 +97,8 @@ TEST(Asked, FindsFoldersBehindVolumes) {
   EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{"mount:/etc"});
   driver->clear_options();
   driver->mutable_options()->insert({{"type", "nfs"}, {"o", "addr=nas"}, {"device", ":/export"}});
-  EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{}) << "of an NFS server";
+  EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{})
+      << "an NFS export is not a folder of the node";
 }
 
 TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
@@ -178,7 +179,8 @@ TEST(NewlyAsked, ServicesKeepWhatTheyHave) {
   SetLabel(&spec, "team", "home");
   spec.mutable_task()->mutable_resources()->mutable_limits()->set_memory_bytes(1 << 30);
   spec.mutable_task()->mutable_placement()->add_constraints("node.labels.a==b");
-  EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{}) << "an unrelated change";
+  EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{})
+      << "an unrelated change needs no new permission";
   SetLabel(&spec, "swarm.devices", "/dev/a");
   EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{"device:/dev/a"});
 }

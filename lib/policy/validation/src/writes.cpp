@@ -8,7 +8,8 @@
 namespace swarm::validation {
 namespace {
 
-// A request of this size still fits into one message to the leader, with the guard's refusals.
+// A request of this size still fits into one message to the leader, even after the plugin `access`
+// has added its refusals.
 constexpr std::size_t kMaxRequestBytes = std::size_t{3} << 20U;
 
 bool Creates(const Write& write) {

@@ -14,7 +14,7 @@ namespace swarm::base {
 // At the limit, a new connection replaces the oldest connection of the host that has the most. So a
 // host that opens thousands of connections displaces only its own.
 //
-// Threading: one thread at a time, also for the tickets.
+// Threading: one thread at a time, which also applies to destroying tickets.
 class ConnectionLimit {
  public:
   // A connection counts until its ticket is destroyed. A ticket may outlive this object.
@@ -30,8 +30,8 @@ class ConnectionLimit {
   // connections.
   bool HasItsShare(const std::string& host) const;
 
-  // These log at most ten lines in ten seconds, and no line twice in that period. The next line
-  // says how many were suppressed.
+  // These two functions log at most ten lines in ten seconds, and no line twice in that period. The
+  // next line says how many were suppressed.
   void LogRefusal(const std::string& host, const std::string& why);
   void LogAcceptFailure(const std::string& why);
 

@@ -8,7 +8,8 @@
 
 namespace swarm::base {
 
-// Copying, comparing and writing a value recurse, so deeper text is refused.
+// Copying, comparing and writing a value recurse, so text that is nested deeper than this is
+// refused.
 inline constexpr int kMaxJsonDepth = 64;
 
 // Never throws. If the text is not JSON or is nested too deeply, the result's `is_discarded()` is

@@ -1,5 +1,5 @@
 // The limit on open files. swarmd raises its own limit, but the programs that it runs get the
-// original limit, because some use select, which fails for descriptors from 1,024.
+// original limit, because some use select, which fails for descriptors above 1,023.
 #pragma once
 
 #include <sys/resource.h>

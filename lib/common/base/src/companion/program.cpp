@@ -27,7 +27,7 @@ std::string ProgramFolder() {
 }
 
 // A Docker Engine may be asked to mount the program, so the path must be canonical. The engine has
-// another working directory, and may not see the folders that precede a "..".
+// a different working directory, and may not see the folders that precede a "..".
 std::string CanonicalPath(const std::string& path) {
   std::error_code error;
   const std::filesystem::path whole = std::filesystem::canonical(path, error);

@@ -13,8 +13,8 @@ namespace {
 
 constexpr std::int32_t kNanosPerSecond = 1'000'000'000;
 
-// Whether each byte is written unescaped. It is a table, because long lists spend most of their
-// time on this test.
+// Whether each byte is written unescaped. A table is used, because this test dominates the time for
+// writing long lists.
 constexpr auto kPlain = [] {
   std::array<bool, 256> plain{};
   for (std::size_t c = ' '; c < 0x7f; ++c) plain[c] = c != '"' && c != '\\' && c != '<' && c != '>';

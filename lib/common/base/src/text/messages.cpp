@@ -20,7 +20,7 @@ using google::protobuf::Reflection;
 using google::protobuf::internal::WireFormatLite;
 using google::protobuf::io::CodedInputStream;
 
-// Enough bytes for a user to recognise the text.
+// An error quotes this much of an invalid string, which is enough for a user to recognise it.
 constexpr std::size_t kShownBytes = 60;
 
 std::vector<const FieldDescriptor*> SetFields(const Message& message) {

@@ -28,11 +28,11 @@ namespace swarm::cron {
 // Threading: [any]; immutable.
 class Expression {
  public:
-  // InvalidArgument says which field is wrong, and how it should be.
+  // On failure, returns InvalidArgument with the wrong field and its valid values.
   static Result<Expression> Parse(std::string_view text);
 
   // Returns the first matching time after `after`, in the local time of `zone`. Returns nothing if
-  // there is none before the year 2262, where the runtime's time ends.
+  // there is none before the year 2262, in which WallTime overflows.
   //
   // When clocks go forward, matches in the skipped hour fire once, right after that hour. When
   // clocks go back, matches in the repeated hour fire only in its first pass. An expression that
@@ -43,6 +43,8 @@ class Expression {
   bool OnDay(absl::CivilDay day) const;
   // The first matching minute that is not before `from`.
   std::optional<absl::CivilMinute> NextMatch(absl::CivilMinute from) const;
+  // These implement Next: NextEveryHour for expressions that match every hour, and NextOnce for all
+  // others.
   std::optional<absl::Time> NextEveryHour(absl::Time after, const absl::TimeZone& zone) const;
   std::optional<absl::Time> NextOnce(absl::Time after, const absl::TimeZone& zone) const;
 

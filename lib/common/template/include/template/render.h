@@ -13,7 +13,7 @@ namespace swarm::templates {
 // output: join LIST SEPARATOR, json, lower, pad, split, title, truncate and upper. `node_id` may
 // also be written as `NodeID`.
 //
-// Threading: [any]. InvalidArgument names line and column, and what is wrong, in Go's words.
+// Threading: [any]. Errors are InvalidArgument, with the line, the column and Go's wording.
 Result<std::string> Render(std::string_view text, const nlohmann::json& data);
 
 }  // namespace swarm::templates

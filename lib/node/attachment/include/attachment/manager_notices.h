@@ -10,7 +10,7 @@
 
 namespace swarm::attachment {
 
-// Optional: TaskNetworks that also derive from it pass these addresses on.
+// Optional: TaskNetworks that also derive from this class pass these addresses on.
 // Threading: [any]. The watcher runs on any thread, and must not block.
 class SWARM_EXPORT ManagerNotices {
  public:

@@ -13,7 +13,7 @@ namespace swarm::attachment {
 struct PathReport {
   // False if this node has no tunnels. `answering` is then meaningless.
   bool has_tunnels = false;
-  // The ingress addresses of the other nodes that answer through the tunnels. A node does so while
+  // The ingress addresses of the other nodes that answer through the tunnels. A node answers while
   // its tasks are connected, even if its swarmd is stopped.
   std::set<std::string> answering;
   // True if some other node does not answer through its tunnel or by gossip.
@@ -26,7 +26,7 @@ struct PathReport {
   bool can_serve = true;
 };
 
-// Optional: TaskNetworks that also derive from it measure their paths.
+// Optional: TaskNetworks that also derive from this class test their connections to other nodes.
 // Threading: [any].
 class SWARM_EXPORT Paths {
  public:

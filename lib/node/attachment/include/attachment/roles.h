@@ -14,16 +14,16 @@ namespace swarm::attachment {
 
 // Is notified of this node's tasks that have networks. Its unit has the scope kNode.
 //
-// To connect a container, the observer makes up a task. That task has the container's id,
-// `spec.attachment`, and the networks of all the container's attachments.
+// To connect a container, the observer creates a stand-in task for TaskNetworks. That task has the
+// container's id, `spec.attachment`, and the networks of all the container's attachments.
 // Threading: [any]. The agent calls from its loop, so no call may block.
 class TaskObserver {
  public:
   static constexpr const char* kRole = "task-observer/1";
 
   virtual ~TaskObserver() = default;
-  // Is called after the calls for the tasks that the agent had stored. `networks` is borrowed until
-  // OnAgentStopped.
+  // Is called after the agent has reported the tasks that it had stored. `networks` is borrowed
+  // until OnAgentStopped.
   virtual void OnAgentStarted(std::shared_ptr<ManagerSource> managers, TaskNetworks& networks) = 0;
   virtual void OnAgentStopped() = 0;
   virtual void OnTask(const pb::Task& task) = 0;

@@ -15,8 +15,8 @@ struct SilentMachine {
   std::string address;
   SteadyTime since;  // the machine has been unreachable since this time, or longer
   // True if the machine answered this node before, and other nodes have also failed to reach it for
-  // some seconds. Only managers get such reports. If false, the machine is a manager's, and this
-  // node has tried to reach it once.
+  // some seconds. Only managers get confirmed reports. An unconfirmed report is always about a
+  // manager's machine, which this node has failed to reach once.
   bool confirmed = false;
   bool answers_again = false;  // withdraws an earlier confirmation
 };

@@ -26,8 +26,9 @@ class Registry {
   // Raises a condition, or clears it if `message` is empty. A condition holds as long as any source
   // has raised it.
   virtual void Set(const void* source, std::string_view name, std::string message) noexcept = 0;
-  // Returns the engine labels for this node's conditions and logged faults. A leader whose disk is
-  // full cannot write its own labels to the store, so they are read from here.
+  // Returns the engine labels for this node's conditions and for warnings that its modules keep
+  // logging. A leader whose disk is full cannot write its own labels to the store, so they are read
+  // from here.
   virtual std::map<std::string, std::string> Labels() noexcept = 0;
 };
 

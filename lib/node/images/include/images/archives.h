@@ -16,7 +16,8 @@ namespace swarm::images {
 // The image that a name refers to on this node or in the cluster.
 struct KnownImage {
   std::string id;  // the digest of its configuration
-  // True if the image comes from `swarmctl image load`. It then takes precedence over a registry's.
+  // True if the image comes from `swarmctl image load`. It then takes precedence over a registry's
+  // image.
   bool loaded = false;
 };
 

@@ -5,7 +5,8 @@
 
 namespace swarm::images {
 
-// Tells a full disk from a registry's rate limit, which has the same status code.
+// Returns whether the disk is full. The status code cannot tell, because a registry's rate limit
+// has the same code.
 bool IsDiskFull(const Status& status);
 // Returns whether a retry may succeed, either by itself or once the disk has more free space.
 inline bool IsRetryable(const Status& status) {

@@ -37,7 +37,7 @@ struct UnpackedImage {
 };
 
 struct ImageRequest {
-  std::string task_id;        // this task holds a lease on the image until Release
+  std::string task_id;        // this task gets a lease, which keeps the image until Release
   std::string image;          // as the service names it
   std::string registry_auth;  // from the service's PullOptions; may be empty
 };

@@ -12,8 +12,8 @@
 
 namespace swarm::images {
 
-// Threading: [any]. No call blocks; callbacks may run on any thread. Destroy a returned object to
-// cancel, and before the provider stops.
+// Threading: [any]. No call blocks; callbacks may run on any thread. Destroying a returned object
+// cancels its call. All such objects must be destroyed before the provider stops.
 class LocalImages {
  public:
   static constexpr const char* kRole = "local-images/1";

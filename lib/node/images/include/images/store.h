@@ -184,7 +184,8 @@ class Store : public Images {
   virtual Status CheckRoom(std::uint64_t bytes) const noexcept = 0;
   // Loads the images of an archive from `docker save` or in the OCI layout, plain or compressed. If
   // `name` is not empty, the archive must hold a single image, which gets that name instead of its
-  // own. If a loaded tag has only other architectures, the image is added to them.
+  // own. If the tag was loaded before, but only for other architectures, it becomes a
+  // multi-platform image.
   virtual void Import(std::string path, std::string name,
                       Function<void(Result<std::vector<ImageInfo>>)> done) noexcept = 0;
   // Writes the image that the task has leased as an archive for `docker load`. If `tag` is not

@@ -61,7 +61,7 @@ constexpr UnitDescriptor UnitFor() {
   return UnitOf<CheckWith<kProbe>>(Scope::kNode);
 }
 
-// Returns the message for missing kernel options. `loss` is a clause, such as "no container
+// Returns the message for missing kernel options. `loss` is the consequence, such as "no container
 // starts".
 inline std::string KernelLacks(const std::string& options, const std::string& loss) {
   return "the kernel lacks " + options + ", so " + loss +

@@ -1,11 +1,11 @@
-// Notifies plugins when the node departs from its cluster. It is for plugins whose programs outlive
-// swarmd as tasks do, and so must stop when the tasks must.
+// Notifies plugins when the node departs from its cluster. It is for plugins whose programs keep
+// running without swarmd, as tasks do. Such programs must be stopped together with the tasks.
 #pragma once
 
 namespace swarm::own_tasks {
 
 // Provide it in the scope kNode. The agent calls every provider.
-// Threading: [any]. It must not block.
+// Threading: [any]. OnDeparture must not block.
 class Departure {
  public:
   static constexpr const char* kRole = "swarmd.departure/1";

@@ -44,8 +44,8 @@ class OwnTasks {
   // Returns null while the agent does not run. The node's tasks are not known then.
   virtual std::shared_ptr<const pb::Node> Node() noexcept = 0;
   // Returns the tasks that have or had a container. A task matches if its ID or its container's ID
-  // begins with `id_prefix`, or if it has inherited that text as its hostname. The timestamp of a
-  // running task is its start time.
+  // begins with `id_prefix`, or if `id_prefix` is the hostname that it has inherited from an
+  // earlier task. The timestamp of a running task is its start time.
   virtual std::vector<pb::Task> List(std::string_view id_prefix) noexcept = 0;
 
   // Returns a batch of events, beginning with number `first`. Events are numbered from 0.

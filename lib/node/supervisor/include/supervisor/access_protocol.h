@@ -11,7 +11,6 @@
 // The supervisor of a one-off task gets such a connection as its standard output, and connects it
 // to the task's main command. It keeps that command's input open until the executor sends "end", so
 // that the command cannot mistake a lost client for the end of its input.
-// so that the command cannot take the input of a lost client for complete.
 #pragma once
 
 #include <sys/un.h>

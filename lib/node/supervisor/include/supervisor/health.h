@@ -1,5 +1,6 @@
 // Schedules a task's health probes and evaluates their results, as a Docker Engine does. Until the
-// first success there are extra probes, whose failures do not count. The class reads no clock:
+// first success, extra probes run between the regular probes, and their failures do not count. The
+// class reads no clock:
 // times are arguments, in nanoseconds.
 #pragma once
 
@@ -42,7 +43,7 @@ class Health {
   std::int64_t failures_ = 0;  // in a row
   bool was_healthy_ = false;
   std::int64_t next_;  // when the next regular probe is due
-  std::int64_t last_;  // when the last probe of either kind ended
+  std::int64_t last_;  // when the last regular or extra probe ended
 };
 
 const char* NameOf(Health::State state);

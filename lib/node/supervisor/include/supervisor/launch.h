@@ -11,7 +11,8 @@
 
 namespace swarm::supervisor {
 
-// A helper program that has been started and has not yet gone to the background.
+// A helper program that has been started and has not yet gone to the background. It is swarm-task
+// or swarm-container, and becomes the task's supervisor.
 struct LaunchedHelper {
   std::int32_t pid = 0;  // a child process; wait for it with Finish
   base::Fd words;        // the helper's messages are read from here

@@ -1,7 +1,7 @@
 // Hands a task's stored logs to the program swarm-logs, which sends them to journald or syslog. The
 // log files are the queue, so the task never waits for the log server.
 //
-// The standard input of swarm-logs is a message socket. It gets a batch of whole records
+// The standard input of swarm-logs is a message socket. swarm-logs gets a batch of whole records
 // (output.h), and gets the next batch when it has sent them all. It answers "<records> <reason>":
 // how many more records it has sent and, unless the reason is empty, why it cannot go on. A
 // supervisor may start the swarm-logs of a later release, so this protocol and the settings must

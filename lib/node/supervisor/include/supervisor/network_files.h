@@ -20,8 +20,8 @@ std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addr
                       std::string host_address = "");
 
 // Returns /etc/resolv.conf. `networks` is the text that the task's networks provide, whose DNS
-// servers resolve service names. If it is empty, the machine's text `machine` is used, and the
-// service may choose the servers too.
+// servers resolve service names. If it is empty, `machine`, the machine's resolv.conf, is used
+// instead. Only then do the service's own nameservers apply.
 std::string ResolvConf(const pb::ContainerSpec::DNSConfig& service, const std::string& networks,
                        const std::string& machine);
 

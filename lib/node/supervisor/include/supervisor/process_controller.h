@@ -69,6 +69,7 @@ class ProcessController : public ControllerBase,
   // removed.
   virtual void OnEnded() {}
 
+  // Stores the setup for the start of the task.
   void Take(TaskSetup setup);
   void Report(std::string progress);
   void Finish(StepResult result);
@@ -86,7 +87,8 @@ class ProcessController : public ControllerBase,
     std::vector<NodeVolume> named_volumes;
     std::vector<volumes::BindFolder> folders;
   };
-  // What an operation waits for.
+  // What Await waits for, and how the operation then ends. kHealthy ends when the task is up. The
+  // others wait for the task's exit, and then report it or remove the task.
   enum class Then : std::uint8_t {
     kHealthy,
     kTellOutcome,
@@ -103,7 +105,7 @@ class ProcessController : public ControllerBase,
   void OnceLaunched(Function<void(const std::string& words)> then);
   // Works like OnceLaunched, for a task that must stop. Kills a launch that does not finish soon.
   void OnceLaunchedOrKilled(Function<void(const std::string& words)> then);
-  // Looks at the process, and sets the status that the agent sees.
+  // Inspects the process, and sets the status that the agent sees.
   ProcessView Look();
   // Connects the task's network, and then waits for the task to be healthy. Either the command is
   // waiting for its network, or the networks have forgotten the task in a restart of the node.
@@ -123,6 +125,7 @@ class ProcessController : public ControllerBase,
   void WatchFolder();
   void StopGracefully(const ProcessView& view);
   void StopUnhealthy(const ProcessView& view);
+  // Ends the operation for a task whose process is gone.
   void Settle(Then then, const ProcessView& view);
   StepResult Outcome(const ProcessView& view);
   // [any]
@@ -145,7 +148,7 @@ class ProcessController : public ControllerBase,
   // The state of the current operation.
   bool awaits_client_ = false;
   Then then_ = Then::kHealthy;
-  Status unconnected_;  // why its networks have refused the task
+  Status unconnected_;  // why the task could not be connected to its networks
   std::unique_ptr<Watch> exit_watch_;
   std::unique_ptr<Watch> folder_watch_;
   std::shared_ptr<const WatchedHelper> watched_;

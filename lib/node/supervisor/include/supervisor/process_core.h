@@ -34,7 +34,7 @@ std::string SuffixOf(const std::string& state_dir);
 // Threading: [loop] unless tagged.
 class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
  public:
-  // Replaces the messages of a helper program that the watchdog has killed.
+  // This text is reported instead of the messages of a helper program that the watchdog has killed.
   static constexpr const char* kHungStart = "it hung during the start, and was killed";
 
   // Creates the controller that stops and removes an orphan, a task that the agent does not know.

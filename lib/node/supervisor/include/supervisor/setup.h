@@ -21,7 +21,7 @@ namespace swarm::supervisor {
 
 using volumes::NodeVolume;
 
-// What swarmd itself may do on this machine.
+// The Linux capabilities of swarmd itself.
 struct Permissions {
   std::uint64_t capabilities = 0;
   bool Has(int capability) const { return (capabilities >> capability & 1) != 0; }

@@ -26,8 +26,8 @@ class Supervisor {
   Supervisor(Plan plan, std::string folder, MakeWorkload make, base::Fd client);
 
   // Starts the command. On failure, returns the error and also writes it to FOLDER/error. If the
-  // command must wait for its network, calls `release_launcher`, both here and in the new process,
-  // to release the launcher that waits for the start.
+  // command must wait for its network, calls `release_launcher` first, both here and in the new
+  // process. That lets the foreground process (the launcher) exit without waiting for the command.
   std::string Start(const std::function<void()>& release_launcher);
   // Returns once all of the task's processes have exited and FOLDER/exit holds the status.
   void Run();

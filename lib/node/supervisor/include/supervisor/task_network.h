@@ -44,8 +44,8 @@ class TaskNetwork {
   void Withdraw() const {
     if (on_cluster_network_) networks_->Withdraw(task_id_, [] {});
   }
-  // Call it when the task has exited. Disconnects a task that is on none of the node's networks,
-  // since the agent disconnects only the other tasks.
+  // Call it when the task has exited. Disconnects the task if it is on no cluster network. Tasks on
+  // cluster networks are disconnected by the agent.
   void End() const {
     if (networks_ != nullptr && !on_cluster_network_) networks_->Disconnect(task_id_, [] {});
   }

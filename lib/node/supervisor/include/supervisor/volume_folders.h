@@ -1,5 +1,5 @@
-// The volumes of an executor with supervisors. A volume exists if `volumes/NAME` in the state
-// folder does. Its options and labels are in `volume-records`, which earlier releases did not
+// The volumes of an executor with supervisors. A volume exists if the state folder has
+// `volumes/NAME`. Its options and labels are in `volume-records`, which earlier releases did not
 // write. Threading: [loop], which may block.
 #pragma once
 
@@ -21,8 +21,8 @@ class VolumeFolders final : public volumes::DiskVolumes {
 
   // Deletes the leftovers of removals and imports that a crash has interrupted.
   void CleanUp();
-  // Creates the volume of a task that is about to start. The plan's mounts of the volume get its
-  // options, unless they have their own.
+  // Creates the volume of a task that is about to start. The plan's mounts of the volume get the
+  // volume's recorded options, unless they have their own.
   Status Mount(const NodeVolume& wanted, Plan* plan);
   // Records a volume's options and labels from a mount, also for a task of an earlier release.
   void Adopt(const NodeVolume& mounted);

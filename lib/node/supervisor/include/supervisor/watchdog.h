@@ -1,7 +1,7 @@
 // Detects supervisors that hang. A supervisor that was stopped by a signal is continued. Any other
 // hung supervisor is killed with its task, since only a process's parent gets its exit status. The
 // managers then replace the task.
-// Threading: [loop], the executor's.
+// Threading: [loop], on the executor's loop.
 #pragma once
 
 #include <memory>

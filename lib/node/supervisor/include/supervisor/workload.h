@@ -26,8 +26,8 @@ class Workload {
   struct Request {
     Streams streams;
     int errors = -1;  // the reading end of `streams.errors`; it does not block
-    // A forked process calls this before it waits, to close descriptors that other processes wait
-    // on.
+    // A forked process calls this before it waits, to close its copy of the pipe on which the
+    // supervisor's foreground process waits.
     std::function<void()> release_launcher;
   };
   struct Created {
@@ -43,7 +43,7 @@ class Workload {
   virtual std::string Begin() = 0;
   // In a forked process: runs the health check, and exits with its code.
   [[noreturn]] virtual void RunProbe(int output) = 0;
-  // Kills what a probe has started outside of its process group.
+  // Kills the processes that a probe has started outside of its process group.
   virtual void KillProbe() {}
   // In a forked process: starts a command in the task, in a session of its own. `command` has the
   // whole environment.

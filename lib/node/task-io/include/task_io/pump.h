@@ -63,7 +63,7 @@ class Pump {
 
   // A channel that does not open within a minute fails.
   void Open(std::unique_ptr<Channel> channel, StreamOpened opened);
-  // Reads a channel with a short answer to its end.
+  // Reads the channel to its end, and passes all its output to `done`. Fails above 64 KiB.
   void ReadAll(std::unique_ptr<Channel> channel, Function<void(Result<std::string>)> done);
   // [blocking] Destroys all channels. No callback runs afterwards. Idempotent.
   void Stop();

@@ -1,5 +1,5 @@
-// Optional for a Controller: its task can run again under the same id. An agent needs that while no
-// manager can create a new task.
+// Optional for a Controller: its task can run again under the same id. The agent uses this to
+// restart a task while no manager is available to create a new task.
 #pragma once
 
 #include "swarm/export.h"

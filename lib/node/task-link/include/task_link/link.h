@@ -37,7 +37,8 @@ class FrameStream {
   virtual ~FrameStream() = default;
   // `closed` runs once, when the stream has ended or is given up. No callback follows it.
   virtual void Start(Function<void(const Status&)> closed) = 0;
-  // `ready` runs later, when the next frame may be sent. Only an outcome may be sent before that.
+  // `ready` runs later, when the next frame may be sent. Until then, only the final frame, which
+  // has the `outcome`, may be sent.
   virtual void Send(Frame frame, Function<void()> ready) = 0;
   // Calls `done` with the next request, response or outcome, perhaps at once. By calling Read, the
   // caller confirms that the previous frame has left this end's memory.

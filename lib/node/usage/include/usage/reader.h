@@ -17,15 +17,15 @@ struct TaskSample {
   double memory_bytes = 0;
 };
 
-// plugins/usage provides it in the scope kLeader. It may be absent, so name "usage" in the `after`
-// of your unit, and do not require it.
+// plugins/usage provides this role in the scope kLeader. It may be absent, so name "usage" in the
+// `after` of your unit, and do not require it.
 // Threading: [any].
 class UsageReader {
  public:
   static constexpr const char* kRole = "swarmd.usage/1";
 
   virtual ~UsageReader() = default;
-  // Calls `done` on any thread, with a sample for each running task of the service that is
+  // Calls `done` on any thread, with a sample for each of the service's running tasks that has been
   // measured.
   virtual void ReadService(std::string service_id,
                            Function<void(std::vector<TaskSample>)> done) noexcept = 0;

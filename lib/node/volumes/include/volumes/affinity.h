@@ -11,13 +11,14 @@
 namespace swarm::volumes {
 
 struct Affinity {
-  // The ids of the nodes that come before all others, sorted.
+  // The ids of the preferred nodes, sorted.
   std::vector<std::string> nodes{};
   // If true, the task waits when none of `nodes` can take it.
   bool required = false;
   // The text for the error of a waiting task.
   std::string reason{};
-  // The nodes on which other slots will need all the places that `max_replicas` allows, sorted.
+  // The nodes to avoid, because other slots that are tied to them will use up their `max_replicas`.
+  // Sorted.
   std::vector<std::string> reserved{};
   // There is no answer yet, because nodes are being asked. The task waits without an error.
   bool pending = false;

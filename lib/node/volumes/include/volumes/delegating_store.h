@@ -1,5 +1,5 @@
-// Optional for an Executor with a VolumeStore: another program runs its tasks. They may run on
-// another machine, and that program may keep their volumes itself.
+// Optional for an Executor with a VolumeStore: its tasks are run by an external program, which may
+// be on another machine and may keep their volumes itself.
 #pragma once
 
 #include "swarm/export.h"
@@ -11,7 +11,7 @@ class SWARM_EXPORT DelegatingStore {
  public:
   virtual ~DelegatingStore() = default;
   // [any] If this returns false, the executor's tasks get neither the store's volumes nor those of
-  // other executors. Returns Unavailable until the other program has given its answer.
+  // other executors. Returns Unavailable until the external program has said which applies.
   virtual Result<bool> UsesNodeVolumes() const noexcept = 0;
 };
 

@@ -1,7 +1,7 @@
 // Shared code for executors whose volumes are folders: sizes, archives, and the folders that were
-// created for bind mounts. An executor derives its list of volumes from DiskVolumes, and itself
-// from DiskVolumeStore. All file access runs in the program swarm-volume, so a hung network share
-// blocks no loop.
+// created for bind mounts. An executor derives from DiskVolumeStore, and owns an object that
+// derives from DiskVolumes. All file access runs in the program swarm-volume, so a hung network
+// share blocks no loop.
 #pragma once
 
 #include <map>
@@ -19,8 +19,8 @@ class Helper;
 class Prober;
 class SizeCache;
 
-// The warning for a shadowed volume. Such a volume is not copied, because the copy might hold the
-// wrong files.
+// The warning for a shadowed volume: its folder has files, but a mount with options hides them.
+// Such a volume is not copied, because the copy might hold the wrong files.
 inline constexpr const char* kShadowedWarning =
     "it has files of its own, but a service mounts it with options and sees other files; empty its "
     "folder, or give that service's volume another name and restart swarmd on the node";
@@ -35,8 +35,8 @@ class DiskVolumes {
 
   virtual ~DiskVolumes();
 
-  // Call it before the folders are created. Those that count as a NodeVolume::FOLDER are then
-  // listed whenever they exist.
+  // Records the sources of bind mounts. Call it before these folders are created. Those that count
+  // as a NodeVolume::FOLDER (see BindFolder) are then listed whenever they exist.
   void NoteFolders(const std::vector<BindFolder>& folders, Done done);
 
  protected:
@@ -60,7 +60,8 @@ class DiskVolumes {
   // Is called just before the imported files move to the path from PlaceImport. The volume may
   // already exist.
   virtual void RegisterImport(const NodeVolume& volume, Done done) = 0;
-  // Corrects the foreign writers in `probes`, if the executor's engine can identify containers.
+  // Corrects the foreign writers (processes outside of tasks) in `probes`, if the executor's engine
+  // can identify their containers.
   virtual void NameWriters(const std::vector<std::string>& /*paths*/,
                            std::vector<FolderProbe> probes, Probed done) {
     done(std::move(probes));

@@ -1,4 +1,5 @@
-// The rule "never empty". The leader and the nodes apply it with the same functions.
+// The rule "never empty": a task must not start on an empty folder in place of its data. The leader
+// and the nodes apply it with the same functions.
 //
 // An expectation identifies the folder in which a slot had its data. If that same folder is empty,
 // a user has emptied it on purpose. If a different folder has files, a user has restored them. Data
@@ -37,10 +38,12 @@ inline bool SeeSameFiles(const FolderProbe& a, const FolderProbe& b) {
   const auto number = [](const FolderProbe& of) {
     return of.inode().substr(of.inode().rfind(':') + 1);
   };
-  // The share's server has the files on its own disk, and NFS preserves inode numbers.
+  // If only one node sees a network share, the other may be the share's server. NFS preserves inode
+  // numbers, so compare those.
   if (a.shared() != b.shared()) return a.has_files() && b.has_files() && number(a) == number(b);
   if (a.shared()) return (b.has_files() || !a.has_files()) && (b.database() || !a.database());
-  // Nodes that are containers on one machine may have different boot ids.
+  // An inode text with a birth time (before the slash) is unique without the boot id. That matters
+  // for nodes that are containers on one machine, whose boot ids may differ.
   const bool is_unique = a.inode().find('/') != std::string::npos;
   return !a.inode().empty() && a.inode() == b.inode() && (is_unique || a.boot_id() == b.boot_id());
 }

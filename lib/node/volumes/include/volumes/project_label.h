@@ -18,7 +18,8 @@ inline bool HasProjectLabel(const docker::swarmkit::v1::ServiceSpec& spec) {
 }
 
 // Returns whether a project's task starts on its new node before it stops on the old node. No user
-// has asked for that move, so it causes no downtime unless data or an update policy require it.
+// has asked for that move, so it should cause no downtime, unless the service's data or its update
+// policy require a stop first.
 inline bool MovesWithoutGap(const docker::swarmkit::v1::ServiceSpec& spec) {
   const auto needs_one_user = [&spec](const docker::swarmkit::v1::Mount& mount) {
     return mount.type() == docker::swarmkit::v1::Mount::CLUSTER ||

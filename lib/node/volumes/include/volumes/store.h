@@ -1,5 +1,5 @@
-// The local volumes of an executor. Optional: the agent serves those of each Executor that also
-// derives from VolumeStore. The rules of swarm/task_access.h apply to callbacks and streams.
+// The local volumes of an executor. Optional: the agent serves the volumes of each Executor that
+// also derives from VolumeStore. The rules of swarm/task_access.h apply to callbacks and streams.
 #pragma once
 
 #include <string>
@@ -13,7 +13,8 @@ namespace swarm::volumes {
 using ::swarmd::v1::FolderProbe;
 using ::swarmd::v1::NodeVolume;
 
-// An operation of the program swarm-volume that gets the store's folder for temporary files.
+// An operation of the program swarm-volume. OpenFileOperation inserts the store's folder for
+// temporary files as the first argument.
 struct FileOperation {
   std::string name;
   std::vector<std::string> arguments{};

@@ -38,13 +38,14 @@ inline bool IsSystemPath(const std::string& path) {
   for (const char* system : {"/dev", "/proc", "/sys", "/etc/localtime"}) {
     if (is_within(path, system)) return true;
   }
-  // Mount options imply private propagation, which a Docker Engine refuses for paths that overlap
-  // its own data.
+  // Paths that overlap a Docker Engine's data count too. They cannot be given bind options, because
+  // those imply private propagation, which the engine refuses there.
   constexpr const char* kEngineData = "/var/lib/docker";
   return path.ends_with(".sock") || is_within(path, kEngineData) || is_within(kEngineData, path);
 }
 
-// Whether the rules for data cover a bind mount of a clean path. A boot empties /run.
+// Whether a bind mount of this clean path counts as data that ties a task to its node. /run does
+// not, because a boot empties it.
 inline bool MayHoldData(const std::string& path) {
   const std::string folder = path + "/";
   return !IsSystemPath(path) && path != "/tmp" && !folder.starts_with("/run/") &&

@@ -46,8 +46,8 @@ struct Writer {
   bool strict = false;  // see kStrictWriterLabel
 };
 
-// How likely it is that a server runs on a database in the data. If there are several databases,
-// the highest value counts. It has no value if there is no database.
+// How likely it is that a database server uses the files in a volume or folder. If these hold
+// several databases, the highest value counts. It has no value if they hold none.
 using DatabaseUse = std::optional<swarmd::v1::FolderProbe::DatabaseUse>;
 DatabaseUse DatabaseUseOf(const swarmd::v1::FolderProbe& probe);
 
@@ -55,7 +55,8 @@ DatabaseUse DatabaseUseOf(const swarmd::v1::FolderProbe& probe);
 // their PGDATA differs, or if they are different programs of one stack.
 bool MayShareDatabase(const Writer& a, const Writer& b);
 // Returns whether `next` must not start beside `running`, given the data that they have in common.
-// If a writer runs on a database of its own, the common database is assumed to be a backup.
+// `common` describes that data, and `own_of_*` each writer's other data. If a writer's own database
+// is more likely in use, the common database is assumed to be a backup.
 bool IsSecondWriter(const Writer& next, const Writer& running, DatabaseUse common,
                     DatabaseUse own_of_next, DatabaseUse own_of_running);
 // Returns whether `next` must not start beside a writer that is not a task.

@@ -17,9 +17,9 @@ inline std::string OwningStack(const Reader& store, const std::string& volume,
   return owner && !owner->stack.empty() ? owner->stack : first;
 }
 
-// Returns the stack whose deployers may read the data that the stack `first` has left of a volume,
-// such as its backups. Only an administrator's record transfers that right, and such a record may
-// give it to no stack at all.
+// Returns the stack whose deployers may read a volume's old data, such as its backups. That is
+// `first`, the stack that wrote the data, unless an administrator's owner record says otherwise.
+// The result is empty if that record names no stack.
 inline std::string StackWithRights(const Reader& store, const std::string& volume,
                                    const std::string& first) {
   const auto records = store.Find<pb::Resource>(By::Name(OwnerRecordName(kOwnedVolume, volume)));

@@ -47,7 +47,8 @@ struct Answer {
   bool silent = false;
 };
 
-// plugins/admission-http provides it in the scope kManager. It may be absent, so do not require it.
+// plugins/admission-http provides this role in the scope kManager. It may be absent, so do not
+// require it.
 // Threading: [any]. No function blocks.
 class Client {
  public:

@@ -1,5 +1,5 @@
-// Admission servers in the store. Each is a resource, which only admins can read, and which backups
-// and Docker Engines among the managers keep.
+// Admission servers in the store. Each is a resource, so only admins can read it, and it is
+// preserved by backups and by managers that are Docker Engines.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -10,7 +10,7 @@ namespace swarm::audit {
 
 class Recorder;
 
-// Threading: [loop], the component's.
+// Threading: [loop], on the component's loop.
 class Author {
  public:
   // Records nothing.

@@ -27,8 +27,8 @@ struct AutomaticChange {
 // Whether the service's specification differs, or a run of its job begins.
 bool ChangesAnything(const AutomaticChange& change);
 
-// plugins/audit provides it in the scope kNode. It may be absent, so do not require it: find it in
-// Start, or name "audit" in the `after` of your unit.
+// plugins/audit provides this role in the scope kNode. It may be absent, so do not require it: find
+// it in Start, or name "audit" in the `after` of your unit.
 // Threading: [any]. No function blocks.
 class Recorder {
  public:

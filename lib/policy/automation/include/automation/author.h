@@ -14,7 +14,7 @@ namespace swarm::automation {
 // admission server gives a different error.
 inline bool IsRefused(const Status& status) { return status.code() == Code::kPermissionDenied; }
 
-// Copies share their state. Threading: [loop], the component's.
+// Copies share their state. Threading: [loop], on the component's loop.
 class Author {
  public:
   // Records nothing, and asks no plugin.

@@ -32,8 +32,9 @@ bool HasDefaults(const Reader* cluster, int min_defaults);
 using MakeLogic =
     Function<std::unique_ptr<ComponentLogic>(ComponentContext& context, bool switched)>;
 
-// Works like MakeComponent, for a component that watches services and has kMinDefaultsSetting. A
-// logic that is created at a switch may get commits that its first view already contained.
+// Works like MakeComponent, for a component that watches services and has kMinDefaultsSetting. If
+// the ComponentLogic is created because the defaults have just switched, it may get commits that
+// its first view already contained.
 Result<std::unique_ptr<Instance>> MakeLabelComponent(InstanceContext& host, std::string name,
                                                      MakeLogic make);
 

@@ -12,7 +12,7 @@ namespace swarm::privileges {
 
 // Absolute paths of the sockets. An empty path means that the socket is not offered.
 struct SocketPaths {
-  std::string full;    // if it is empty, tasks get the file that they name
+  std::string full;    // if it is empty, tasks get the machine's own socket
   std::string viewer;  // for tasks with the label swarm.docker-socket=viewer
 };
 

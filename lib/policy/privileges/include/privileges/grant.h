@@ -1,4 +1,4 @@
-// Permissions, as configuration files write them, and what needs one.
+// Parses permissions, and finds those that a service needs. Configuration files write them so:
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
 //   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
@@ -24,7 +24,7 @@ namespace swarm::privileges {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Each has a row in the table of src/grant.cpp.
+// Each kind has a row in the table of src/grant.cpp.
 enum class Kind : unsigned char {
   kPrivileged,
   kDevice,
@@ -47,7 +47,7 @@ enum class Kind : unsigned char {
   kDomain,  // a host in the label swarm.domain, with all its paths
 };
 
-// Docker Swarm gives the other kinds to every service.
+// True for privileged, device and gpus, which Docker Swarm does not offer to services.
 constexpr bool IsBeyondSwarm(Kind kind) { return kind <= Kind::kGpus; }
 constexpr bool IsForDeployers(Kind kind) { return kind >= Kind::kNetwork; }
 // Returns the word that a grant uses, such as "device".
@@ -96,8 +96,9 @@ Result<std::vector<Asked>> AskedBy(const pb::ServiceSpec& spec, const Reader* ob
 Result<std::vector<Asked>> AddedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                    const Reader* objects);
 // Returns the part of AddedBy that needs a rule in the managers' configuration files, because no
-// stored grant for the service's stack permits it. Any such grant will do: CheckDeployer limits a
-// deployer to its own grant, and other callers can create grants anyway.
+// stored grant for the service's stack permits it. The grant need not be the caller's:
+// CheckDeployer already limits a deployer to its own grant, and other callers could create grants
+// anyway.
 Result<std::vector<Asked>> NewlyAskedBy(const pb::ServiceSpec& spec, const pb::ServiceSpec* stored,
                                         const Reader* objects);
 

@@ -9,8 +9,8 @@
 
 namespace swarm::privileges {
 
-// Returns the grant's permissions. Without stored permissions, a deployer may publish ports and
-// enter its tasks.
+// Returns the grant's permissions. Without stored permissions, a deployer may publish ports and run
+// commands in its tasks.
 std::vector<std::string> PermissionsOf(const swarmd::v1::Grant& grant);
 bool Permits(const swarmd::v1::Grant& grant, const Asked& asked);
 // Returns the grants of the deployers of the service's stack, including expired grants.

@@ -29,8 +29,8 @@ Status CheckRequest(const Request& request);
 const google::protobuf::Message* RequestIn(const Write& write);
 google::protobuf::Message* MutableRequestIn(Write* write);
 
-// Cuts the middle out of a long text. Errors quote what was sent, but gRPC clients accept only
-// 8 KiB of headers.
+// Cuts the middle out of a long text. Errors quote parts of the request, but gRPC clients accept
+// only 8 KiB of headers.
 Status Shortened(const Status& error);
 
 Refusal RefusalOf(int write, const Status& error);
