@@ -142,7 +142,7 @@ TEST_F(ProcessAccessTest, UsageIsReadFromControlGroupsOfEitherVersion) {
   EXPECT_EQ(usage.network_sent_bytes, 22U);
 }
 
-TEST(HealthOutputTest, ItIsOneLineOfValidTextWithItsBeginningAndEnd) {
+TEST(HealthOutputTest, IsOneValidLineAndIsCutInTheMiddle) {
   EXPECT_EQ(task_io::WithHealthOutput("ill", " \n"), "ill");
   EXPECT_EQ(task_io::WithHealthOutput("ill", "exit code 1: a\r\n\tb\x1b\xff\n"),
             "ill; the last health check said: exit code 1: a b \xef\xbf\xbd");

@@ -135,7 +135,7 @@ class LateHelperTest : public ProcessFixture {
 };
 
 // Otherwise the next swarmd could stop or remove the task, and the helper would still start it.
-TEST_F(LateHelperTest, AStartShowsBeforeTheHelperRuns) {
+TEST_F(LateHelperTest, TheTaskIsStartingBeforeTheHelperRuns) {
   const Pending start = StartHeld("");
   EXPECT_EQ(View().state, ProcessState::kStarting);
   Release();

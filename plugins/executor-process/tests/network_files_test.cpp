@@ -5,7 +5,7 @@
 namespace swarm::supervisor {
 namespace {
 
-TEST(NetworkFilesTest, AHostnameIsTheTasksOrComesFromItsId) {
+TEST(NetworkFilesTest, TheHostnameDefaultsToAPrefixOfTheTaskId) {
   pb::Task task;
   task.set_id("2ahc9ra4zhhhvyx4lbc6yb3f1");
   EXPECT_EQ(HostnameOf(task), "2ahc9ra4zhhh");
@@ -30,7 +30,7 @@ TEST(NetworkFilesTest, HostGatewayIsAnAddressOrLeftOut) {
   EXPECT_TRUE(HostsFile(task, {}).ends_with("\n127.0.0.1 machine\n"));
 }
 
-TEST(NetworkFilesTest, ServersOfTheNetworksStay) {
+TEST(NetworkFilesTest, TheNetworksNameserversOverrideTheServices) {
   pb::ContainerSpec::DNSConfig service;
   service.add_nameservers("192.0.2.1");
   service.add_search("example");
@@ -40,7 +40,7 @@ TEST(NetworkFilesTest, ServersOfTheNetworksStay) {
             "nameserver 127.0.0.11\nsearch example\noptions edns0 ndots:2\n");
 }
 
-TEST(NetworkFilesTest, OtherwiseTheServicesServersCountThenTheMachines) {
+TEST(NetworkFilesTest, WithoutNetworksTheServiceOverridesTheMachinesNameservers) {
   pb::ContainerSpec::DNSConfig service;
   const std::string machine = "# by hand\nnameserver 192.0.2.9\ndomain here\n";
   EXPECT_EQ(ResolvConf(service, "", machine), "nameserver 192.0.2.9\nsearch here\n");

@@ -91,7 +91,7 @@ TEST_F(NetworksTest, TheNamespaceIsTheTasksOwn) {
   EXPECT_NE(namespaces_.at(0), NamespaceAt("/proc/self/ns/net"));
 }
 
-TEST_F(NetworksTest, NamesAndServers) {
+TEST_F(NetworksTest, SetsHostnameHostsAndResolvConf) {
   task_.set_id("task");
   container().set_hostname("web-1.example");
   container().add_hosts("192.0.2.1 database db");
@@ -127,7 +127,7 @@ TEST_F(NetworksTest, AnErrorOfTheNetworksFailsTheTaskBeforeItBegins) {
   EXPECT_EQ(Output(), "");
 }
 
-TEST_F(NetworksTest, ATaskWaitsForWhatIsNotThereYet) {
+TEST_F(NetworksTest, AnUnavailableNetworkIsRetriedWithTheSameProcess) {
   refusal_ = Status(Code::kUnavailable, "no address on network web yet");
   MakeShell("echo up; exec sleep 3600");
   const StepResult start = StartUp();
@@ -161,7 +161,7 @@ TEST_F(NetworksTest, ATaskThatWaitsIsStoppedAtOnce) {
             "it was stopped before it was connected to its networks");
 }
 
-TEST_F(NetworksTest, ATaskMayStopWaitingWhileItIsLetThrough) {
+TEST_F(NetworksTest, OpeningTheGateSucceedsIfTheTaskHasJustStoppedWaiting) {
   const auto runtime = MakeRuntime();
   const TaskFolder folder(runtime->files(), rig_.folder());
   // resolv.conf and hosts are pipes too. So the test can close the gate between the writes of these
@@ -210,7 +210,7 @@ TEST_F(NetworksTest, ARunningTaskIsConnectedAgainAfterARestart) {
   EXPECT_EQ(Output(), "up\n");
 }
 
-TEST_F(NetworksTest, OthersHaveTheMachinesNetwork) {
+TEST_F(NetworksTest, ATaskOnTheHostNetworkIsNotConnected) {
   task_.clear_networks();
   auto* host = task_.add_networks()->mutable_network()->mutable_spec();
   host->mutable_annotations()->set_name("host");
@@ -218,7 +218,7 @@ TEST_F(NetworksTest, OthersHaveTheMachinesNetwork) {
   EXPECT_TRUE(networks_.calls().empty());
 }
 
-TEST_F(NetworksTest, ANetworkThatIsLeftOutFailsTheTaskWithTheDefaults3) {
+TEST_F(NetworksTest, AnUnsupportedNetworkFailsTheTaskWithDefaults3) {
   networks_.carries = [](const pb::Task& task) {
     return task.networks(0).network().spec().annotations().name() == "web";
   };

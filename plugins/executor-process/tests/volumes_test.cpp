@@ -101,7 +101,7 @@ TEST_F(VolumeStoreTest, ACopyEqualsItsOriginal) {
   EXPECT_LT(store().Measure("b")->size().disk_bytes(), 1U << 20);
 }
 
-TEST_F(VolumeStoreTest, AHardLinkWithASizeDropsNoEntryInSilence) {
+TEST_F(VolumeStoreTest, AHardLinkWithASizeIsRefused) {
   Sh("mkdir new; head -c 1024 /dev/zero > new/a; ln new/a new/b; cp new/a new/c");
   const std::string archive = Sh("tar --format=posix --pax-option=size:=1024 -C new -c a b c");
   EXPECT_THAT(store().Import("db", archive).message(), HasSubstr("hard link b has a size"));
@@ -159,7 +159,7 @@ TEST_F(VolumeStoreTest, AnImportStaysInItsVolumeAndMakesNoDevices) {
   EXPECT_EQ(Sh("ls outside; stat -c %h file; stat -c %t:%T volumes/v/null"), "2\n0:0\n");
 }
 
-TEST_F(VolumeStoreTest, ARootWithoutAnEntrySuitsTheFiles) {
+TEST_F(VolumeStoreTest, AnArchiveWithoutARootEntryGetsASuitableRootOwner) {
   const std::string archive =
       Sh("install -o 70 -g 71 -m 600 /dev/null file; install -o 2048 file backup_manifest\n"
          "tar -cz file backup_manifest");
@@ -245,7 +245,7 @@ TEST_F(VolumeStoreTest, ASweepSparesWhatIsMountedInAVolume) {
             "file\n.swarm-tmp-a\n");
 }
 
-TEST_F(VolumeStoreTest, AnotherExecutorsNewVolumeGoesToItsFirstWriter) {
+TEST_F(VolumeStoreTest, AnotherExecutorsNewVolumeIsOwnedByItsFirstWriter) {
   Sh("mkdir -m 755 other");
   AddMount(pb::Mount::BIND, rig_.folder() + "/other", "/data");
   (*task_.mutable_annotations()->mutable_labels())[volumes::kBorrowedLabel] =

@@ -8,7 +8,7 @@
 namespace swarm::executor_sim {
 namespace {
 
-constexpr int kKilled = 137;  // 128 + SIGKILL
+constexpr int kKilledExitCode = 137;  // 128 + SIGKILL
 
 Duration GraceOf(const pb::Task& task) {
   const pb::ContainerSpec& container = task.spec().container();
@@ -46,7 +46,7 @@ Status SimController::Update(const pb::Task& task) noexcept {
 
 void SimController::OnPrepare() {
   if (container().phase != Phase::kAbsent) return Finish();
-  After(Draw(node_->options.prepare, overrides_->prepare), [this] {
+  After(PickDelay(node_->options.prepare, overrides_->prepare), [this] {
     if (container().prepare_attempts++ < overrides_->prepare_retries) {
       return Finish(StepResult::Retry({Code::kUnavailable, "sim: not yet, as the label asks"}));
     }
@@ -61,7 +61,7 @@ void SimController::OnStart() {
   const Phase phase = container().phase;
   if (phase == Phase::kAbsent) return Fail("sim: container destroyed");
   if (phase != Phase::kPrepared) return Finish();
-  After(Draw(node_->options.start, overrides_->start), [this] {
+  After(PickDelay(node_->options.start, overrides_->start), [this] {
     if (!overrides_->start_error.empty()) return Fail(overrides_->start_error);
     if (Chance(node_->options.start_failures)) return Fail("sim: start failed by chance");
     Launch();
@@ -75,17 +75,18 @@ void SimController::Launch() {
   container.pid = ++node_->last_pid;
   container.started_at = node_->clock.Now();
   container.phase = Phase::kRunning;
-  const Duration run = Draw(options.run, overrides_->run);
-  const Duration sick = overrides_->unhealthy_after.value_or(options.unhealthy_after);
-  const bool falls_ill = sick > Duration::zero() && (run <= Duration::zero() || sick < run);
-  if (!falls_ill && run <= Duration::zero()) return;
+  const Duration run = PickDelay(options.run, overrides_->run);
+  const Duration time_to_unhealthy = overrides_->unhealthy_after.value_or(options.unhealthy_after);
+  const bool turns_unhealthy =
+      time_to_unhealthy > Duration::zero() && (run <= Duration::zero() || time_to_unhealthy < run);
+  if (!turns_unhealthy && run <= Duration::zero()) return;
   int code =
       overrides_->exit_code.value_or(Chance(options.run_failures) ? options.failure_exit_code : 0);
-  if (falls_ill) code = kKilled;
+  if (turns_unhealthy) code = kKilledExitCode;
   // The callback must not use `this`: the container, which owns the timer, outlives the controller.
-  container.end = node_->loop->After(falls_ill ? sick : run,
-                                     [&clock = node_->clock, &container, code, falls_ill] {
-                                       container.unhealthy = falls_ill;
+  container.end = node_->loop->After(turns_unhealthy ? time_to_unhealthy : run,
+                                     [&clock = node_->clock, &container, code, turns_unhealthy] {
+                                       container.unhealthy = turns_unhealthy;
                                        container.Exit(code, clock.Now());
                                      });
 }
@@ -123,9 +124,9 @@ void SimController::OnWait() {
 void SimController::OnShutdown() {
   if (container().phase != Phase::kRunning) return Finish();
   if (!overrides_->stop_error.empty()) return Fail(overrides_->stop_error);
-  const Duration asked = Draw(node_->options.stop, overrides_->stop);
-  const int code = asked > grace_ ? kKilled : overrides_->stop_exit_code.value_or(0);
-  After(std::min(asked, grace_), [this, code] {
+  const Duration stop_delay = PickDelay(node_->options.stop, overrides_->stop);
+  const int code = stop_delay > grace_ ? kKilledExitCode : overrides_->stop_exit_code.value_or(0);
+  After(std::min(stop_delay, grace_), [this, code] {
     Exit(code);
     StepResult result;
     result.exit_code = container().exit_code;
@@ -134,20 +135,20 @@ void SimController::OnShutdown() {
 }
 
 void SimController::OnTerminate() {
-  Exit(kKilled);
+  Exit(kKilledExitCode);
   Finish();
 }
 
 void SimController::OnRemove() {
-  Exit(kKilled);
+  Exit(kKilledExitCode);
   node_->containers.erase(id_);
   Finish();
 }
 
 void SimController::Exit(int code) { container().Exit(code, node_->clock.Now()); }
 
-Duration SimController::Draw(const DelayRange& range,
-                             const std::optional<Duration>& override_value) {
+Duration SimController::PickDelay(const DelayRange& range,
+                                  const std::optional<Duration>& override_value) {
   return override_value ? *override_value : node_->random->Between(range.low, range.high);
 }
 

@@ -72,7 +72,7 @@ class SimController final : public ControllerBase, public LogSource, public Usag
   void Exit(int code);
   void Read(const std::shared_ptr<SimLog>& reader);
   SimContainer& container() { return node_->containers[id_]; }
-  Duration Draw(const DelayRange& range, const std::optional<Duration>& override_value);
+  Duration PickDelay(const DelayRange& range, const std::optional<Duration>& override_value);
   bool Chance(std::int64_t per_mille);
   // Runs `fn` after `delay`, unless the operation has ended by then.
   void After(Duration delay, Function<void()> fn);

@@ -13,12 +13,12 @@ namespace {
 
 constexpr Duration kLogPeriod = std::chrono::seconds(10);
 constexpr std::size_t kLinesPerPeriod = 10;
-constexpr rlim_t kPartOfFiles = 8;
+constexpr rlim_t kFileLimitDivisor = 8;
 
 std::size_t WithinFileLimit(std::size_t most) {
   rlimit files{};
   if (getrlimit(RLIMIT_NOFILE, &files) != 0) return most;
-  return std::clamp<std::size_t>(files.rlim_cur / kPartOfFiles, 1, most);
+  return std::clamp<std::size_t>(files.rlim_cur / kFileLimitDivisor, 1, most);
 }
 
 }  // namespace
@@ -52,12 +52,12 @@ struct ConnectionLimit::State {
       logged.clear();
     }
     if (logged.size() >= kLinesPerPeriod || !logged.emplace(host, why).second) {
-      ++left_out;
+      ++suppressed;
       return;
     }
     std::vector<LogField> fields = {{"listener", listener}, {"error", why}};
     if (!host.empty()) fields.push_back({"peer", host});
-    fields.push_back({"repeated", std::to_string(std::exchange(left_out, 0))});
+    fields.push_back({"repeated", std::to_string(std::exchange(suppressed, 0))});
     // Without a host, the listener itself has failed.
     host.empty() ? logger.Warn(message, std::move(fields)) : logger.Notice(message, fields);
   }
@@ -71,7 +71,7 @@ struct ConnectionLimit::State {
   std::uint64_t last_number = 0;
   SteadyTime period_end{};
   std::set<std::pair<std::string, std::string>> logged{};  // in this period
-  std::uint64_t left_out = 0;
+  std::uint64_t suppressed = 0;
 };
 
 ConnectionLimit::ConnectionLimit(std::string listener, std::size_t most, const Clock& clock,

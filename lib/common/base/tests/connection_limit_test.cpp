@@ -35,7 +35,7 @@ class ConnectionLimitTest : public ::testing::Test, public Clock {
   std::vector<std::string> closed_;
 };
 
-TEST_F(ConnectionLimitTest, TheHostWithTheMostLosesItsOldest) {
+TEST_F(ConnectionLimitTest, ClosesTheOldestConnectionOfTheBusiestHost) {
   for (const char* name : {"a1", "b1", "b2"}) Connect(name);
   EXPECT_TRUE(limit_.HasItsShare("b"));
   EXPECT_FALSE(limit_.HasItsShare("a"));
@@ -44,7 +44,7 @@ TEST_F(ConnectionLimitTest, TheHostWithTheMostLosesItsOldest) {
   EXPECT_THAT(log_.str(), ::testing::HasSubstr("the limit of 3 connections is reached"));
 }
 
-TEST_F(ConnectionLimitTest, AmongEqualHostsTheOldestGoes) {
+TEST_F(ConnectionLimitTest, ATieClosesTheOldestConnection) {
   for (const char* name : {"b1", "c1", "a1", "d1"}) Connect(name);
   EXPECT_THAT(closed_, ElementsAre("b1"));
 }

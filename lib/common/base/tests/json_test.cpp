@@ -42,12 +42,12 @@ TEST(JsonTextTest, RefusesTextWithTooManyValues) {
   EXPECT_EQ(ErrorOf(text + "]"), "it has more than 4000000 values");
 }
 
-TEST(JsonTextTest, BracketsInStringsAreNoDepth) {
+TEST(JsonTextTest, BracketsInStringsDoNotCountAsNesting) {
   EXPECT_TRUE(ParseJson(R"(["\")" + std::string(100, '[') + R"("])").is_array());
   EXPECT_THAT(ErrorOf(R"(["\\",)" + Nested(100) + "]"), HasSubstr("nested deeper"));
 }
 
-TEST(JsonTextTest, RepairsTextThatIsNoUtf8) { EXPECT_EQ(WriteJson("a\xff"), "\"a\xef\xbf\xbd\""); }
+TEST(JsonTextTest, RepairsInvalidUtf8) { EXPECT_EQ(WriteJson("a\xff"), "\"a\xef\xbf\xbd\""); }
 
 }  // namespace
 }  // namespace swarm::base

@@ -9,7 +9,7 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-TEST(TextTest, Utf8IsTold) {
+TEST(TextTest, DetectsAndRepairsInvalidUtf8) {
   for (const char* good : {"", "plain", "caf\xc3\xa9", "\xe2\x82\xac 5", "\xf0\x9f\x90\xb3"}) {
     EXPECT_TRUE(IsUtf8(good)) << good;
     EXPECT_EQ(Repaired(good), good);
@@ -20,7 +20,7 @@ TEST(TextTest, Utf8IsTold) {
   }
 }
 
-TEST(TextTest, ARunOfBadBytesBecomesOneMark) {
+TEST(TextTest, ARunOfBadBytesBecomesOneReplacementCharacter) {
   EXPECT_EQ(Repaired("caf\xe9\xe8 x\xff"), "caf\xef\xbf\xbd x\xef\xbf\xbd");
 }
 
@@ -62,7 +62,7 @@ TEST(TextTest, ARefusalNamesTheFieldAndTheText) {
             R"(spec.annotations.labels.value is not UTF-8 text: "\xff"; write it as UTF-8)");
 }
 
-TEST(TextTest, FieldsOfANewerClientAreNotRead) {
+TEST(TextTest, UnknownFieldsAreNotCheckedForUtf8) {
   auto request = Request();
   auto& unknown = *request.GetReflection()->MutableUnknownFields(&request);
   unknown.AddLengthDelimited(900, "\xff");
@@ -70,13 +70,13 @@ TEST(TextTest, FieldsOfANewerClientAreNotRead) {
   EXPECT_EQ(CheckUtf8(request), Status::Ok());
 }
 
-TEST(TextTest, BytesOfSecretsAreNoText) {
+TEST(TextTest, SecretDataNeedNotBeUtf8) {
   pb::CreateSecretRequest request;
   request.mutable_spec()->set_data("\xff\xfe");
   EXPECT_EQ(CheckUtf8(request), Status::Ok());
 }
 
-TEST(TextTest, ARepairedMessageIsUtf8AndElseTheSame) {
+TEST(TextTest, RepairChangesOnlyInvalidStrings) {
   auto request = Request();
   const std::string before = request.SerializeAsString();
   Repair(request);

@@ -81,7 +81,7 @@ Result<Expression> Expression::Parse(std::string_view text) {
   return out;
 }
 
-bool Expression::OnDay(CivilDay day) const {
+bool Expression::MatchesDay(CivilDay day) const {
   const int weekday = (static_cast<int>(absl::GetWeekday(day)) + 1) % 7;  // absl: Monday is 0
   const bool by_date = Has(days_, day.day());
   const bool by_weekday = Has(weekdays_, weekday);
@@ -97,7 +97,7 @@ std::optional<CivilMinute> Expression::NextMatch(CivilMinute from) const {
       minute_of_day = 0;
       continue;
     }
-    if (OnDay(day)) {
+    if (MatchesDay(day)) {
       for (; minute_of_day < kMinutesPerDay; ++minute_of_day) {
         const int hour = minute_of_day / 60;
         if (!Has(hours_, hour)) {
@@ -118,14 +118,15 @@ std::optional<absl::Time> Expression::NextEveryHour(absl::Time after,
                                                     const absl::TimeZone& zone) const {
   const CivilMinute now(zone.At(after).cs);
   const auto here = zone.At(CivilSecond(now));
-  const bool comes_again = here.kind == absl::TimeZone::TimeInfo::REPEATED && after < here.trans;
+  const bool now_will_repeat =
+      here.kind == absl::TimeZone::TimeInfo::REPEATED && after < here.trans;
   for (auto match = NextMatch(now + 1); match; match = NextMatch(*match + 1)) {
     const auto info = zone.At(CivilSecond(*match));
-    if (comes_again && info.pre >= here.trans) break;
+    if (now_will_repeat && info.pre >= here.trans) break;
     if (info.kind == absl::TimeZone::TimeInfo::SKIPPED) continue;
     return info.pre > after ? info.pre : info.post;
   }
-  if (!comes_again) return std::nullopt;
+  if (!now_will_repeat) return std::nullopt;
   // The clock goes back before the next match.
   const auto match = NextMatch(CivilMinute(zone.At(here.trans).cs));
   if (!match) return std::nullopt;

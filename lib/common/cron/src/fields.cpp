@@ -42,7 +42,7 @@ class FieldParser {
     unsigned last;
   };
 
-  Status Wrong(const std::string& why) const {
+  Status FieldError(const std::string& why) const {
     return {Code::kInvalidArgument,
             std::string(field_.name) + " \"" + std::string(text_) + "\": " + why};
   }
@@ -54,12 +54,12 @@ class FieldParser {
     unsigned step = 1;
     if (slash != std::string_view::npos) {
       if (values != "*" && values.find('-') == std::string_view::npos) {
-        return Wrong("a step needs a range, such as " + std::string(values) + "-" +
-                     std::to_string(field_.last) + std::string(item.substr(slash)));
+        return FieldError("a step needs a range, such as " + std::string(values) + "-" +
+                          std::to_string(field_.last) + std::string(item.substr(slash)));
       }
       const std::optional<unsigned> read = Number(item.substr(slash + 1));
       if (!read || *read == 0 || *read > field_.last) {
-        return Wrong("a step is a number from 1 to " + std::to_string(field_.last));
+        return FieldError("a step is a number from 1 to " + std::to_string(field_.last));
       }
       step = *read;
     }
@@ -79,7 +79,7 @@ class FieldParser {
     SWARM_ASSIGN_OR_RETURN(unsigned last, Value(text.substr(dash + 1)));
     // In a range such as "fri-sun", Sunday is 7.
     if (field_.last == 7 && last == 0 && first > 0) last = 7;
-    if (first > last) return Wrong("a range begins with its lower value; use a list instead");
+    if (first > last) return FieldError("a range begins with its lower value; use a list instead");
     return Range{first, last};
   }
 
@@ -98,7 +98,7 @@ class FieldParser {
       valid += ", or names from " + std::string(field_.names.substr(0, 3)) + " to " +
                std::string(field_.names.substr(field_.names.size() - 3));
     }
-    return Wrong(valid);
+    return FieldError(valid);
   }
 
   const Field& field_;

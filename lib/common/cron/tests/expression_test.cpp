@@ -50,7 +50,7 @@ TEST(CronTest, FindsTheNextRuns) {
             (Texts{"2028-02-29T03:00:00+00:00", "2032-02-29T03:00:00+00:00"}));
 }
 
-TEST(CronTest, ARunIsAfterTheTimeThatIsAskedFor) {
+TEST(CronTest, TheNextRunIsStrictlyLater) {
   EXPECT_EQ(Runs("0 3 * * *", "2026-12-20T03:00:00+00:00", {}, 1),
             Texts{"2026-12-21T03:00:00+00:00"});
   EXPECT_EQ(Runs("0 3 * * *", "2026-12-20T02:59:59+00:00", {}, 1),
@@ -84,7 +84,7 @@ TEST(CronTest, NamesAndNumbersMeanTheSame) {
 }
 
 // In Berlin, clocks go from 02:00 to 03:00 on 29 March 2026.
-TEST(CronTest, TheMissingHourComesOnceAfterIt) {
+TEST(CronTest, ASkippedHourFiresOnceRightAfterIt) {
   const Zone berlin = Find("Europe/Berlin");
   EXPECT_EQ(Runs("30 2 * * *", "2026-03-28T12:00:00+01:00", berlin, 2),
             (Texts{"2026-03-29T03:00:00+02:00", "2026-03-30T02:30:00+02:00"}));
@@ -93,13 +93,13 @@ TEST(CronTest, TheMissingHourComesOnceAfterIt) {
 }
 
 // In Berlin, clocks go from 03:00 back to 02:00 on 25 October 2026.
-TEST(CronTest, TheDoubledHourCountsOnce) {
+TEST(CronTest, ARepeatedHourFiresOnlyOnce) {
   const Zone berlin = Find("Europe/Berlin");
   EXPECT_EQ(Runs("30 2 * * *", "2026-10-24T12:00:00+02:00", berlin, 2),
             (Texts{"2026-10-25T02:30:00+02:00", "2026-10-26T02:30:00+01:00"}));
 }
 
-TEST(CronTest, WhatComesEveryHourIgnoresTheChange) {
+TEST(CronTest, HourlyExpressionsIgnoreClockChanges) {
   const Zone berlin = Find("Europe/Berlin");
   EXPECT_EQ(Runs("30 * * * *", "2026-03-29T01:00:00+01:00", berlin, 2),
             (Texts{"2026-03-29T01:30:00+01:00", "2026-03-29T03:30:00+02:00"}));
@@ -122,7 +122,7 @@ TEST(CronTest, ErrorsSayWhatToDo) {
   EXPECT_EQ(ErrorOf("0 0 30 2 *"), "schedule \"0 0 30 2 *\": this date never occurs");
 }
 
-TEST(CronTest, RefusesWhatIsNoExpression) {
+TEST(CronTest, RefusesInvalidCronExpressions) {
   for (const char* text :
        {"", "@", "@reboot", "* * * * * *", "*/0 * * * *", "*/60 * * * *", "60 * * * *",
         "-1 * * * *", "+1 * * * *", "1- * * * *", "1,,2 * * * *", "5-1 * * * *", "1.5 * * * *",
@@ -132,7 +132,7 @@ TEST(CronTest, RefusesWhatIsNoExpression) {
   EXPECT_LT(ErrorOf(std::string(100'000, '*')).size(), 400u);
 }
 
-TEST(CronTest, EndsWhereTheRuntimesTimeDoes) {
+TEST(CronTest, HasNoRunsAfterTheYear2261) {
   EXPECT_TRUE(Runs("@yearly", "2261-06-01T00:00:00+00:00", {}, 1).empty());
   EXPECT_TRUE(Runs("* * * * *", "9000-06-01T00:00:00+00:00", {}, 1).empty());
 }

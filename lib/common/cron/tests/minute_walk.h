@@ -22,7 +22,7 @@ struct Sets {
   std::set<int> weekdays;  // Sunday is 0
   bool either_day = false;
 
-  bool Match(const std::tm& shown) const;
+  bool Match(const std::tm& local_time) const;
 };
 
 // Sets the process's time zone for as long as the object exists.

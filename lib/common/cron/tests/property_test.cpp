@@ -16,9 +16,9 @@ namespace {
 using std::chrono::days;
 using std::chrono::minutes;
 
-class Author {
+class ExpressionGenerator {
  public:
-  explicit Author(std::uint64_t seed) : random_(seed) {}
+  explicit ExpressionGenerator(std::uint64_t seed) : random_(seed) {}
 
   int Below(int limit) { return static_cast<int>(random_() % static_cast<std::uint64_t>(limit)); }
 
@@ -70,13 +70,13 @@ class Author {
   std::mt19937_64 random_;
 };
 
-struct Place {
+struct ClockChange {
   const char* zone;
   std::int64_t change;  // the time at which its clocks change
 };
 
 // These clocks change forward and back, by half an hour, at midnight, by a whole day, and never.
-constexpr Place kPlaces[] = {
+constexpr ClockChange kClockChanges[] = {
     {"Europe/Berlin", 1774746000},       {"Europe/Berlin", 1792890000},
     {"America/New_York", 1772953200},    {"America/New_York", 1793512800},
     {"Australia/Lord_Howe", 1775314800}, {"Australia/Lord_Howe", 1791041400},
@@ -90,18 +90,18 @@ TEST(CronPropertyTest, AgreesWithLookingAtTheClockEveryMinute) {
   const int runs = soak != nullptr ? 200 : 12;
   int found = 0;
   std::uint64_t seed = 1;
-  for (const Place& place : kPlaces) {
+  for (const ClockChange& place : kClockChanges) {
     const auto zone = Zone::Find(place.zone);
     ASSERT_TRUE(zone.ok()) << zone.status();
     const WallClock clock(place.zone);
     for (int run = 0; run < runs; ++run, ++seed) {
-      Author author(seed);
+      ExpressionGenerator generator(seed);
       Sets sets;
-      const std::string text = author.Write(sets);
+      const std::string text = generator.Write(sets);
       auto expression = Expression::Parse(text);
       ASSERT_TRUE(expression.ok()) << expression.status();
       const Time change{std::chrono::seconds(place.change)};
-      Time after = change - minutes(30 * 60) + std::chrono::seconds(author.Below(36 * 3600));
+      Time after = change - minutes(30 * 60) + std::chrono::seconds(generator.Below(36 * 3600));
       for (int i = 0; i < 8; ++i) {
         const Time end = after + days(2);
         const auto expected = WalkToNext(sets, clock, after, end);

@@ -7,14 +7,14 @@
 namespace swarm::cron {
 namespace {
 
-TEST(ZoneTest, FindsThoseOfTheSystem) {
+TEST(ZoneTest, FindsZonesInTheSystemDatabase) {
   EXPECT_EQ(Zone::Find("Europe/Berlin")->name(), "Europe/Berlin");
   EXPECT_EQ(Zone::Find("UTC")->name(), "UTC");
   EXPECT_EQ(Format(Time(std::chrono::seconds(0)), *Zone::Find("America/New_York")),
             "1969-12-31T19:00:00-05:00");
 }
 
-TEST(ZoneTest, NamesNoOtherFile) {
+TEST(ZoneTest, RefusesNamesThatAreNotZones) {
   for (const char* name :
        {"", "Nowhere/Land", "../../../etc/passwd", "/etc/localtime", "/usr/share/zoneinfo/UTC",
         "file:UTC", "localtime", "Europe", "Europe/", "Europe/Berlin ", "zone.tab"}) {

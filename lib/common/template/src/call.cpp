@@ -18,9 +18,10 @@ std::string WrongCount(const Function& function, std::size_t count, std::size_t 
 Result<Value> Evaluator::Call(const Operand& operand, const Value& dot, const Arguments& arguments,
                               const Command* call) {
   const Function& function = *expander_.FunctionOf(operand.text);
-  const bool chooses = function.name == "and" || function.name == "or";
-  if (chooses && arguments.any()) return Choose(dot, arguments, function.name == "or");
-  SWARM_ASSIGN_OR_RETURN(const std::vector<Value> values, Gather(function, dot, arguments));
+  const bool is_and_or = function.name == "and" || function.name == "or";
+  if (is_and_or && arguments.any()) return EvaluateAndOr(dot, arguments, function.name == "or");
+  SWARM_ASSIGN_OR_RETURN(const std::vector<Value> values,
+                         EvaluateArguments(function, dot, arguments));
   auto result = Invoke(function, arguments, values);
   if (result.ok()) return result;
   if (call) {
@@ -35,7 +36,8 @@ Result<Value> Evaluator::Call(const Operand& operand, const Value& dot, const Ar
 
 Result<Value> Evaluator::Expand(const Operand& operand, const Value& context, const Value& dot,
                                 const Arguments& arguments) {
-  SWARM_ASSIGN_OR_RETURN(const std::vector<Value> values, Gather(kExpand, dot, arguments));
+  SWARM_ASSIGN_OR_RETURN(const std::vector<Value> values,
+                         EvaluateArguments(kExpand, dot, arguments));
   if (!expander_.Enter()) return Error("the expansion is nested too deeply");
   auto text =
       expander_.ExpandInner(*values.front().text(), context.members()->type == kPayloadType);
@@ -45,8 +47,8 @@ Result<Value> Evaluator::Expand(const Operand& operand, const Value& context, co
   return Error("error calling Expand: " + text.status().message(), text.status().code());
 }
 
-Result<std::vector<Value>> Evaluator::Gather(const Function& function, const Value& dot,
-                                             const Arguments& arguments) {
+Result<std::vector<Value>> Evaluator::EvaluateArguments(const Function& function, const Value& dot,
+                                                        const Arguments& arguments) {
   const std::size_t piped = arguments.piped ? 1 : 0;
   const std::size_t count = arguments.count + piped;
   if (count < function.least || (!function.open && count > function.least)) {
@@ -91,7 +93,7 @@ Status Evaluator::CheckText(const Value& value) {
   return Error("wrong type for value; expected string; got " + value.Type());
 }
 
-Result<Value> Evaluator::Choose(const Value& dot, const Arguments& arguments, bool wanted) {
+Result<Value> Evaluator::EvaluateAndOr(const Value& dot, const Arguments& arguments, bool wanted) {
   for (std::size_t i = 0; i < arguments.count; ++i) {
     SWARM_ASSIGN_OR_RETURN(Value value, Argument(arguments.first[i], dot, false));
     const bool last = i + 1 == arguments.count && !arguments.piped;

@@ -29,7 +29,7 @@ struct Character {
 };
 
 // Takes the digits of \xff, \377, \u00e9 or \U0001F600; `rest` begins behind the backslash.
-Result<Character> TakeNumbered(std::string_view& rest) {
+Result<Character> TakeNumericEscape(std::string_view& rest) {
   const char kind = rest.front();
   const bool octal = kind >= '0' && kind <= '7';
   const bool byte = octal || kind == 'x';
@@ -50,7 +50,7 @@ Result<Character> TakeNumbered(std::string_view& rest) {
 // Consumes one character, or one escape sequence, of a text that is enclosed in `quote`.
 Result<Character> TakeCharacter(std::string_view& rest, char quote) {
   constexpr std::string_view kNames = "abfnrtv\\";
-  constexpr std::string_view kMeant = "\a\b\f\n\r\t\v\\";
+  constexpr std::string_view kEscapedValues = "\a\b\f\n\r\t\v\\";
   if (rest.empty() || rest.front() == quote) return BadSyntax();
   if (rest.front() != '\\') {
     const std::string_view rune = gotext::FirstRune(rest);
@@ -61,9 +61,9 @@ Result<Character> TakeCharacter(std::string_view& rest, char quote) {
   if (rest.empty()) return BadSyntax();
   const char c = rest.front();
   const std::size_t named = kNames.find(c);
-  if (c != quote && named == kNames.npos) return TakeNumbered(rest);
+  if (c != quote && named == kNames.npos) return TakeNumericEscape(rest);
   rest.remove_prefix(1);
-  return Character{static_cast<char32_t>(c == quote ? c : kMeant[named]), false};
+  return Character{static_cast<char32_t>(c == quote ? c : kEscapedValues[named]), false};
 }
 
 // Underscores may stand between digits, and between a base's prefix and a digit.
@@ -103,7 +103,7 @@ std::optional<Parts> SplitNumber(std::string_view text) {
   return out;
 }
 
-std::optional<std::uint64_t> ReadWhole(std::string_view digits) {
+std::optional<std::uint64_t> ReadUnsigned(std::string_view digits) {
   int base = 10;
   if (digits.size() > 1 && digits[0] == '0') {
     const char kind = Lower(digits[1]);
@@ -177,7 +177,7 @@ Result<std::optional<Value>> ReadNumber(std::string_view text) {
   }
   const bool looks_real = text.find_first_of(".eEpP") != text.npos;
   const auto parts = SplitNumber(text);
-  const auto whole = parts ? ReadWhole(parts->digits) : std::nullopt;
+  const auto whole = parts ? ReadUnsigned(parts->digits) : std::nullopt;
   constexpr std::uint64_t kSignBit = std::uint64_t{1} << 63;
   if (whole && (*whole < kSignBit || (parts->negative && *whole == kSignBit))) {
     const auto value = static_cast<std::int64_t>(parts->negative ? 0 - *whole : *whole);

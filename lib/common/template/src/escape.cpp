@@ -44,17 +44,17 @@ std::string EscapeHtml(std::string_view text) {
 }
 
 std::string EscapeJavaScript(std::string_view text) {
-  constexpr std::string_view kQuoted = "\\'\"";
-  constexpr std::string_view kNumbered = "<>&=";
+  constexpr std::string_view kBackslashEscaped = "\\'\"";
+  constexpr std::string_view kUnicodeEscaped = "<>&=";
   std::string out;
   while (!text.empty()) {
     const std::string_view rune = gotext::FirstRune(text);
     const char32_t value = gotext::DecodeRune(rune);
     text.remove_prefix(rune.size());
-    if (kQuoted.find(rune) != std::string_view::npos) {
+    if (kBackslashEscaped.find(rune) != std::string_view::npos) {
       out += '\\';
       out += rune;
-    } else if (value < ' ' || kNumbered.find(rune) != std::string_view::npos ||
+    } else if (value < ' ' || kUnicodeEscaped.find(rune) != std::string_view::npos ||
                (value >= 0x80 && !gotext::IsPrintable(value))) {
       out += "\\u" + Hex(value, value > 0xfffff ? 6 : value > 0xffff ? 5 : 4);
     } else {

@@ -66,13 +66,13 @@ class Evaluator {
   Result<Value> Expand(const Operand& operand, const Value& context, const Value& dot,
                        const Arguments& arguments);
   // Evaluates the arguments, and checks their number and types.
-  Result<std::vector<Value>> Gather(const Function& function, const Value& dot,
-                                    const Arguments& arguments);
+  Result<std::vector<Value>> EvaluateArguments(const Function& function, const Value& dot,
+                                               const Arguments& arguments);
   Result<Value> Argument(const Operand& operand, const Value& dot, bool text);
   Status CheckText(const Value& value);
   // Implements "and" and "or": returns the first argument whose truth is `wanted`, or else the
   // last. Later arguments are not evaluated.
-  Result<Value> Choose(const Value& dot, const Arguments& arguments, bool wanted);
+  Result<Value> EvaluateAndOr(const Value& dot, const Arguments& arguments, bool wanted);
   Result<Value> Invoke(const Function& function, const Arguments& arguments,
                        const std::vector<Value>& values);
 

@@ -12,9 +12,9 @@ namespace {
 
 // The budget of an Expander. It is far more than a real template needs, and stops nested ranges,
 // which multiply the work.
-constexpr std::size_t kSteps = 100'000;
-constexpr std::size_t kBytesOfAStep = 256;
-constexpr std::size_t kParsing = 16;  // parsing costs this many times as much as copying
+constexpr std::size_t kStepBudget = 100'000;
+constexpr std::size_t kBytesPerStep = 256;
+constexpr std::size_t kParsingCostFactor = 16;  // parsing costs this many times as much as copying
 
 Value MakeMap(const std::map<std::string, std::string>& from) {
   auto members = std::make_shared<Members>();
@@ -58,14 +58,14 @@ Expander::Expander(const Context& context)
       has_functions_(context.secret || context.config || context.env),
       plain_(MakeContext(context)),
       payload_(MakeStruct({{"Context", plain_}}, std::string(kPayloadType))),
-      steps_(kSteps) {}
+      steps_left_(kStepBudget) {}
 
 Expander::Expander(Value data)
     : context_(NoContext()),
       for_output_(true),
       has_functions_(false),
       plain_(std::move(data)),
-      steps_(kSteps) {}
+      steps_left_(kStepBudget) {}
 
 const Context::Lookup* Expander::Find(std::string_view name) const {
   const Context::Lookup* found = name == "secret"   ? &context_.secret
@@ -76,23 +76,23 @@ const Context::Lookup* Expander::Find(std::string_view name) const {
 }
 
 bool Expander::Spend(std::size_t bytes) {
-  const std::size_t cost = 1 + bytes / kBytesOfAStep;
-  if (cost > steps_) {
-    steps_ = 0;
+  const std::size_t cost = 1 + bytes / kBytesPerStep;
+  if (cost > steps_left_) {
+    steps_left_ = 0;
     return false;
   }
-  steps_ -= cost;
+  steps_left_ -= cost;
   return true;
 }
 
 Result<std::string> Expander::Expand(std::string_view text) {
   // A longer text gets a larger budget.
-  steps_ += text.size();
+  steps_left_ += text.size();
   return Run(text, has_functions_);
 }
 
 Result<std::string> Expander::ExpandInner(std::string_view text, bool with_functions) {
-  if (Spend(text.size() * kParsing)) return Run(text, with_functions);
+  if (Spend(text.size() * kParsingCostFactor)) return Run(text, with_functions);
   return Status(Code::kResourceExhausted, "the expansion takes too long");
 }
 

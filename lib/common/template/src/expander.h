@@ -57,7 +57,7 @@ class Expander {
   const bool has_functions_;
   Value plain_;    // the data that ordinary templates see
   Value payload_;  // the data that templates in payloads see
-  std::size_t steps_;
+  std::size_t steps_left_;
   int depth_ = 0;
 };
 

@@ -64,7 +64,7 @@ void Formatter::Describe(const Value& value) {
   Show(value, "v");
 }
 
-void Formatter::Mismatch(const Value& value, std::string_view verb) {
+void Formatter::ShowWrongVerb(const Value& value, std::string_view verb) {
   Write("%!" + std::string(verb) + '(');
   Describe(value);
   Write(")");
@@ -73,20 +73,20 @@ void Formatter::Mismatch(const Value& value, std::string_view verb) {
 void Formatter::Show(const Value& value, std::string_view verb) {
   if (full_) return;
   if (value.is_nil()) {
-    return verb == "v" || verb == "T" ? Pad("<nil>") : Mismatch(value, verb);
+    return verb == "v" || verb == "T" ? Pad("<nil>") : ShowWrongVerb(value, verb);
   }
   if (verb == "T") {
-    Text(value.Type(), "s");
+    ShowText(value.Type(), "s");
   } else if (const Members* members = value.members()) {
-    if (verb == "w") return Mismatch(value, verb);
+    if (verb == "w") return ShowWrongVerb(value, verb);
     if (value.is_pointer) Write("&");
-    Entries(*members, verb);
-  } else if (!Simple(value, verb)) {
-    Mismatch(value, verb);
+    ShowEntries(*members, verb);
+  } else if (!ShowScalar(value, verb)) {
+    ShowWrongVerb(value, verb);
   }
 }
 
-void Formatter::Entries(const Members& members, std::string_view verb) {
+void Formatter::ShowEntries(const Members& members, std::string_view verb) {
   if (flags.syntax) {
     Write(members.type);
     if (members.is_map && members.entries.empty()) return Write("(nil)");
@@ -108,7 +108,7 @@ void Formatter::Entries(const Members& members, std::string_view verb) {
 }
 
 // Formats a value that has no members. Returns false if the verb does not apply to its type.
-bool Formatter::Simple(const Value& value, std::string_view verb) {
+bool Formatter::ShowScalar(const Value& value, std::string_view verb) {
   if (const bool* truth = std::get_if<bool>(&value.of)) {
     if (verb != "t" && verb != "v") return false;
     Pad(*truth ? "true" : "false");
@@ -116,21 +116,22 @@ bool Formatter::Simple(const Value& value, std::string_view verb) {
   }
   if (const std::int64_t* number = value.number()) {
     const auto bits = static_cast<std::uint64_t>(*number);
-    return Whole({*number < 0 ? 0 - bits : bits, *number < 0}, verb);
+    return ShowInteger({*number < 0 ? 0 - bits : bits, *number < 0}, verb);
   }
   if (const Value::Byte* byte = value.byte()) {
-    if (verb != "v" || !flags.syntax) return Whole({*byte, false}, verb);
+    if (verb != "v" || !flags.syntax) return ShowInteger({*byte, false}, verb);
     const bool sharp = std::exchange(flags.sharp, true);
-    Whole({*byte, false}, "x");
+    ShowInteger({*byte, false}, "x");
     flags.sharp = sharp;
     return true;
   }
-  if (const double* real = std::get_if<double>(&value.of)) return Real(*real, verb);
-  if (const auto* complex = std::get_if<Value::Complex>(&value.of)) return Complex(*complex, verb);
-  return Text(*value.text(), verb);
+  if (const double* real = std::get_if<double>(&value.of)) return ShowReal(*real, verb);
+  if (const auto* complex = std::get_if<Value::Complex>(&value.of))
+    return ShowComplex(*complex, verb);
+  return ShowText(*value.text(), verb);
 }
 
-bool Formatter::Text(std::string_view text, std::string_view verb) {
+bool Formatter::ShowText(std::string_view text, std::string_view verb) {
   if (verb == "x" || verb == "X") {
     Hexadecimal(text, verb == "X");
     return true;
@@ -165,7 +166,7 @@ void Formatter::Hexadecimal(std::string_view text, bool upper) {
   Pad(out);
 }
 
-bool Formatter::Whole(Integer value, std::string_view verb) {
+bool Formatter::ShowInteger(Integer value, std::string_view verb) {
   constexpr std::string_view kNumeric = "vbdoOxX";
   if (kNumeric.find(verb) != kNumeric.npos) {
     PadWithSpaces(IntegerText(value, verb, flags));
@@ -188,15 +189,15 @@ bool Formatter::Whole(Integer value, std::string_view verb) {
   return true;
 }
 
-bool Formatter::Real(double value, std::string_view verb) {
+bool Formatter::ShowReal(double value, std::string_view verb) {
   constexpr std::string_view kVerbs = "vbgGxXfFeE";
   if (kVerbs.find(verb) == kVerbs.npos) return false;
   std::string text = RealText(value, verb, flags);
   if (flags.space && text[0] == '+' && !flags.plus) text[0] = ' ';
-  const bool shown = flags.plus || text[0] != '+';
+  const bool has_sign = flags.plus || text[0] != '+';
   if (!std::isfinite(value)) {
-    PadWithSpaces(shown || !std::isnan(value) ? text : text.substr(1));
-  } else if (shown && flags.zero && !flags.minus && flags.width) {
+    PadWithSpaces(has_sign || !std::isnan(value) ? text : text.substr(1));
+  } else if (has_sign && flags.zero && !flags.minus && flags.width) {
     // The sign comes before the zeros.
     const std::int64_t width = *flags.width;
     Write(text.substr(0, 1));
@@ -204,18 +205,18 @@ bool Formatter::Real(double value, std::string_view verb) {
     Pad(text.substr(1));
     flags.width = width;
   } else {
-    Pad(shown ? text : text.substr(1));
+    Pad(has_sign ? text : text.substr(1));
   }
   return true;
 }
 
-bool Formatter::Complex(Value::Complex value, std::string_view verb) {
+bool Formatter::ShowComplex(Value::Complex value, std::string_view verb) {
   constexpr std::string_view kVerbs = "vbgGxXfFeE";
   if (kVerbs.find(verb) == kVerbs.npos) return false;
   Write("(");
-  Real(value.real(), verb);
+  ShowReal(value.real(), verb);
   const bool plus = std::exchange(flags.plus, true);
-  Real(value.imag(), verb);
+  ShowReal(value.imag(), verb);
   flags.plus = plus;
   Write("i)");
   return true;

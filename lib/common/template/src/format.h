@@ -34,15 +34,15 @@ class Formatter {
   void Fill(std::int64_t count);
   void Pad(std::string_view text);
   void PadWithSpaces(std::string_view text);
-  void Mismatch(const Value& value, std::string_view verb);
-  void Entries(const Members& members, std::string_view verb);
+  void ShowWrongVerb(const Value& value, std::string_view verb);
+  void ShowEntries(const Members& members, std::string_view verb);
   // The functions that return bool return false if the verb does not apply to the type.
-  bool Simple(const Value& value, std::string_view verb);
-  bool Text(std::string_view text, std::string_view verb);
+  bool ShowScalar(const Value& value, std::string_view verb);
+  bool ShowText(std::string_view text, std::string_view verb);
   void Hexadecimal(std::string_view text, bool upper);
-  bool Whole(Integer value, std::string_view verb);
-  bool Real(double value, std::string_view verb);
-  bool Complex(Value::Complex value, std::string_view verb);
+  bool ShowInteger(Integer value, std::string_view verb);
+  bool ShowReal(double value, std::string_view verb);
+  bool ShowComplex(Value::Complex value, std::string_view verb);
 
   const std::size_t limit_;
   std::string out_;

@@ -44,12 +44,12 @@ Kind KindOfWord(std::string_view word) {
 }  // namespace
 
 std::string Describe(const Token& token) {
-  constexpr std::size_t kShown = 10;
+  constexpr std::size_t kMaxQuotedRunes = 10;
   if (token.kind == Kind::kEnd) return "EOF";
   if (token.kind == Kind::kError) return token.text;
   if (token.kind > Kind::kKeyword) return '<' + token.text + '>';
-  if (token.text.size() <= kShown) return gotext::Quote(token.text);
-  return gotext::Quote(gotext::FirstRunes(token.text, kShown)) + "...";
+  if (token.text.size() <= kMaxQuotedRunes) return gotext::Quote(token.text);
+  return gotext::Quote(gotext::FirstRunes(token.text, kMaxQuotedRunes)) + "...";
 }
 
 Token Lexer::Make(Kind kind) const {

@@ -22,12 +22,12 @@ class Parser : private PipelineReader {
     while (Peek().kind != Kind::kEnd) {
       if (Peek().kind == Kind::kOpen) {
         Token open = Take();
-        if (PeekInside().kind == Kind::kDefine) {
+        if (PeekNonSpace().kind == Kind::kDefine) {
           Take();
           SWARM_RETURN_IF_ERROR(Define());
           continue;
         }
-        Return(std::move(open));
+        PushBack(std::move(open));
       }
       SWARM_ASSIGN_OR_RETURN(const Stop stop, TextOrAction(&root));
       if (stop != Stop::kNone) return Error("unexpected " + NameOf(stop));
@@ -43,7 +43,7 @@ class Parser : private PipelineReader {
   // Reads up to {{end}} or {{else}}.
   Result<Stop> Body(std::vector<Action>* out) {
     if (++depth() > kMaxDepth) return Error("blocks are nested too deeply");
-    while (PeekInside().kind != Kind::kEnd) {
+    while (PeekNonSpace().kind != Kind::kEnd) {
       SWARM_ASSIGN_OR_RETURN(const Stop stop, TextOrAction(out));
       if (stop == Stop::kNone) continue;
       --depth();
@@ -53,7 +53,7 @@ class Parser : private PipelineReader {
   }
 
   Result<Stop> TextOrAction(std::vector<Action>* out) {
-    Token token = TakeInside();
+    Token token = TakeNonSpace();
     if (token.kind == Kind::kText) {
       Action plain;
       plain.offset = token.offset;
@@ -69,7 +69,7 @@ class Parser : private PipelineReader {
   }
 
   Result<Stop> ReadAction(std::vector<Action>* out) {
-    Token token = TakeInside();
+    Token token = TakeNonSpace();
     Action action;
     action.offset = token.offset;
     switch (token.kind) {
@@ -78,22 +78,22 @@ class Parser : private PipelineReader {
         return Stop::kEnd;
       case Kind::kElse:
         // For {{else if}} and {{else with}}, the enclosing block reads the rest.
-        if (PeekInside().kind != Kind::kIf && Peek().kind != Kind::kWith) {
+        if (PeekNonSpace().kind != Kind::kIf && Peek().kind != Kind::kWith) {
           SWARM_RETURN_IF_ERROR(Expect(Kind::kClose, "else"));
         }
         return Stop::kElse;
       case Kind::kIf:
-        SWARM_RETURN_IF_ERROR(Control(Action::Kind::kIf, "if", &action));
+        SWARM_RETURN_IF_ERROR(ReadControlBlock(Action::Kind::kIf, "if", &action));
         break;
       case Kind::kWith:
-        SWARM_RETURN_IF_ERROR(Control(Action::Kind::kWith, "with", &action));
+        SWARM_RETURN_IF_ERROR(ReadControlBlock(Action::Kind::kWith, "with", &action));
         break;
       case Kind::kRange:
-        SWARM_RETURN_IF_ERROR(Control(Action::Kind::kRange, "range", &action));
+        SWARM_RETURN_IF_ERROR(ReadControlBlock(Action::Kind::kRange, "range", &action));
         break;
       case Kind::kBreak:
       case Kind::kContinue:
-        SWARM_RETURN_IF_ERROR(Leave(token, &action));
+        SWARM_RETURN_IF_ERROR(ReadBreakOrContinue(token, &action));
         break;
       case Kind::kTemplate:
         SWARM_RETURN_IF_ERROR(Call("template clause", &action));
@@ -103,7 +103,7 @@ class Parser : private PipelineReader {
         SWARM_RETURN_IF_ERROR(Definition(action.name, "block clause"));
         break;
       default:
-        Return(std::move(token));
+        PushBack(std::move(token));
         action.kind = Action::Kind::kOutput;
         SWARM_ASSIGN_OR_RETURN(action.pipeline, ReadPipeline("command", Kind::kClose));
     }
@@ -111,7 +111,7 @@ class Parser : private PipelineReader {
     return Stop::kNone;
   }
 
-  Status Control(Action::Kind kind, std::string_view word, Action* action) {
+  Status ReadControlBlock(Action::Kind kind, std::string_view word, Action* action) {
     action->kind = kind;
     const std::size_t known = scope().variables.size();
     const bool range = kind == Action::Kind::kRange;
@@ -136,7 +136,7 @@ class Parser : private PipelineReader {
     return {};
   }
 
-  Status Leave(const Token& word, Action* action) {
+  Status ReadBreakOrContinue(const Token& word, Action* action) {
     const std::string name = "{{" + word.text + "}}";
     SWARM_RETURN_IF_ERROR(Expect(Kind::kClose, name));
     if (scope().ranges == 0) return Error(name + " outside {{range}}");
@@ -145,7 +145,7 @@ class Parser : private PipelineReader {
   }
 
   Result<std::string> Name(std::string_view where) {
-    const Token name = TakeInside();
+    const Token name = TakeNonSpace();
     if (name.kind != Kind::kQuoted && name.kind != Kind::kRaw) return Unexpected(name, where);
     auto read = ReadQuoted(name.text);
     if (!read.ok()) return Error(read.status().message());
@@ -155,9 +155,9 @@ class Parser : private PipelineReader {
   // {{template "name" pipeline}}, and the same with "block", which must have a pipeline.
   Status Call(std::string_view where, Action* action) {
     action->kind = Action::Kind::kTemplate;
-    action->offset = PeekInside().offset;
+    action->offset = PeekNonSpace().offset;
     SWARM_ASSIGN_OR_RETURN(action->name, Name(where));
-    if (where.starts_with("template") && PeekInside().kind == Kind::kClose) {
+    if (where.starts_with("template") && PeekNonSpace().kind == Kind::kClose) {
       Take();
       return {};
     }

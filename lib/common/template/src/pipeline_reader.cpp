@@ -57,33 +57,33 @@ Result<std::optional<Value>> Constant(const Token& token) {
 }  // namespace
 
 Token PipelineReader::Take() {
-  if (returned_.empty()) {
+  if (pushed_back_.empty()) {
     Token token = lexer_.Next();
-    latest_ = token.offset;
+    last_token_offset_ = token.offset;
     return token;
   }
-  Token token = std::move(returned_.back());
-  returned_.pop_back();
+  Token token = std::move(pushed_back_.back());
+  pushed_back_.pop_back();
   return token;
 }
 
 const Token& PipelineReader::Peek() {
-  if (returned_.empty()) Return(Take());
-  return returned_.back();
+  if (pushed_back_.empty()) PushBack(Take());
+  return pushed_back_.back();
 }
 
-const Token& PipelineReader::PeekInside() {
+const Token& PipelineReader::PeekNonSpace() {
   while (Peek().kind == Kind::kSpace) Take();
   return Peek();
 }
 
-Token PipelineReader::TakeInside() {
-  PeekInside();
+Token PipelineReader::TakeNonSpace() {
+  PeekNonSpace();
   return Take();
 }
 
 Status PipelineReader::Error(const std::string& what) const {
-  return {Code::kInvalidArgument, "template: " + LineOf(text_, latest_) + ": " + what};
+  return {Code::kInvalidArgument, "template: " + LineOf(text_, last_token_offset_) + ": " + what};
 }
 
 Status PipelineReader::Unexpected(const Token& token, std::string_view where) const {
@@ -99,15 +99,15 @@ Status PipelineReader::Unexpected(const Token& token, std::string_view where) co
 }
 
 Status PipelineReader::Expect(Kind kind, std::string_view where) {
-  const Token token = TakeInside();
+  const Token token = TakeNonSpace();
   return token.kind == kind ? Status() : Unexpected(token, where);
 }
 
 Result<Pipeline> PipelineReader::ReadPipeline(std::string_view where, Kind end) {
   Pipeline out;
-  out.offset = PeekInside().offset;
+  out.offset = PeekNonSpace().offset;
   SWARM_RETURN_IF_ERROR(Declarations(where, &out));
-  while (PeekInside().kind != end) {
+  while (PeekNonSpace().kind != end) {
     if (!BeginsOperand(Peek().kind)) return Unexpected(Take(), where);
     SWARM_ASSIGN_OR_RETURN(Command command, ReadCommand());
     out.commands.push_back(std::move(command));
@@ -126,15 +126,15 @@ Result<Pipeline> PipelineReader::ReadPipeline(std::string_view where, Kind end) 
 
 // "$x :=", "$x =", and for ranges "$x, $y :="
 Status PipelineReader::Declarations(std::string_view where, Pipeline* out) {
-  while (PeekInside().kind == Kind::kVariable) {
+  while (PeekNonSpace().kind == Kind::kVariable) {
     Token variable = Take();
     const Token behind = Peek();
-    const Token next = PeekInside();
+    const Token next = PeekNonSpace();
     const bool comma = next.kind == Kind::kOther && next.text == ",";
     if (next.kind != Kind::kAssign && next.kind != Kind::kDeclare && !comma) {
       // The variable is an operand, not a declaration.
-      if (behind.kind == Kind::kSpace) Return(behind);
-      Return(std::move(variable));
+      if (behind.kind == Kind::kSpace) PushBack(behind);
+      PushBack(std::move(variable));
       return {};
     }
     Take();
@@ -145,7 +145,7 @@ Status PipelineReader::Declarations(std::string_view where, Pipeline* out) {
     if (where != "range" || out->variables.size() > 1) {
       return Error("too many declarations in " + std::string(where));
     }
-    const Kind second = PeekInside().kind;
+    const Kind second = PeekNonSpace().kind;
     if (second != Kind::kVariable && second != Kind::kClose && second != Kind::kRightParen) {
       return Error("range can only initialize variables");
     }
@@ -155,16 +155,16 @@ Status PipelineReader::Declarations(std::string_view where, Pipeline* out) {
 
 Result<Command> PipelineReader::ReadCommand() {
   Command out;
-  out.offset = PeekInside().offset;
+  out.offset = PeekNonSpace().offset;
   while (true) {
-    if (BeginsOperand(PeekInside().kind)) {
+    if (BeginsOperand(PeekNonSpace().kind)) {
       SWARM_ASSIGN_OR_RETURN(Operand operand, ReadOperand());
       out.operands.push_back(std::move(operand));
     }
     Token token = Take();
     if (token.kind == Kind::kSpace) continue;
     if (token.kind == Kind::kClose || token.kind == Kind::kRightParen) {
-      Return(std::move(token));
+      PushBack(std::move(token));
     } else if (token.kind != Kind::kPipe) {
       return Unexpected(token, "operand");
     }

@@ -55,11 +55,11 @@ class PipelineReader {
 
   Token Take();
   // Pushes a token back, so that it is the next token again.
-  void Return(Token token) { returned_.push_back(std::move(token)); }
+  void PushBack(Token token) { pushed_back_.push_back(std::move(token)); }
   const Token& Peek();
   // Like Peek and Take, but these skip spaces, which only separate operands.
-  const Token& PeekInside();
-  Token TakeInside();
+  const Token& PeekNonSpace();
+  Token TakeNonSpace();
   Status Expect(Token::Kind kind, std::string_view where);
 
   // Reads up to and including `end`. `where` is used in error messages.
@@ -81,8 +81,8 @@ class PipelineReader {
   const std::string_view text_;
   const KnowsFunction& knows_;
   Lexer lexer_;
-  std::vector<Token> returned_;  // tokens that were pushed back; the last is taken first
-  std::size_t latest_ = 0;       // where the last token of the lexer begins
+  std::vector<Token> pushed_back_;     // tokens that were pushed back; the last is taken first
+  std::size_t last_token_offset_ = 0;  // where the last token of the lexer begins
   Scope scope_;
   int depth_ = 0;
 };

@@ -28,7 +28,7 @@ class Printer {
       if (percent == format_.size()) break;
       if (!Directive()) break;
     }
-    if (!reordered_ && next_ < arguments_.size()) Extra();
+    if (!reordered_ && next_ < arguments_.size()) WriteUnusedArguments();
     return out_.Take();
   }
 
@@ -38,9 +38,9 @@ class Printer {
   // Processes the directive after a "%". Returns false if the format ends before the verb.
   bool Directive() {
     Flags& flags = out_.flags = {};
-    good_number_ = true;
+    index_is_valid_ = true;
     while (Flag(At(at_))) ++at_;
-    bool indexed = ArgumentNumber();
+    bool indexed = ReadArgumentIndex();
     if (At(at_) == '*') {
       ++at_;
       flags.width = FromArgument();
@@ -53,10 +53,10 @@ class Printer {
       indexed = false;
     } else {
       flags.width = Number(format_.size());
-      if (indexed && flags.width) good_number_ = false;
+      if (indexed && flags.width) index_is_valid_ = false;
     }
     if (At(at_) == '.') indexed = Precision(indexed);
-    if (!indexed) ArgumentNumber();
+    if (!indexed) ReadArgumentIndex();
     if (at_ >= format_.size()) {
       out_.Write("%!(NOVERB)");
       return false;
@@ -87,8 +87,8 @@ class Printer {
   // thing read.
   bool Precision(bool indexed) {
     ++at_;
-    if (indexed) good_number_ = false;
-    indexed = ArgumentNumber();
+    if (indexed) index_is_valid_ = false;
+    indexed = ReadArgumentIndex();
     if (At(at_) != '*') {
       out_.flags.precision = Number(format_.size()).value_or(0);
       return indexed;
@@ -119,13 +119,13 @@ class Printer {
     return *value.number();
   }
   // Reads an index such as "[2]", which selects the next argument, counted from 1 after the format.
-  bool ArgumentNumber() {
+  bool ReadArgumentIndex() {
     if (At(at_) != '[') return false;
     reordered_ = true;
     const std::size_t close = format_.size() - at_ < 3 ? format_.npos : format_.find(']', at_);
     if (close == format_.npos) {
       ++at_;
-      good_number_ = false;
+      index_is_valid_ = false;
       return false;
     }
     ++at_;
@@ -136,14 +136,14 @@ class Printer {
       next_ = static_cast<std::size_t>(*number);
       return true;
     }
-    good_number_ = false;
+    index_is_valid_ = false;
     return whole;
   }
 
   void Verb(std::string_view verb) {
     const std::string complaint = "%!" + std::string(verb);
     if (verb == "%") return out_.Write("%");
-    if (!good_number_) return out_.Write(complaint + "(BADINDEX)");
+    if (!index_is_valid_) return out_.Write(complaint + "(BADINDEX)");
     if (next_ >= arguments_.size()) return out_.Write(complaint + "(MISSING)");
     if (verb == "v") {
       out_.flags.syntax = std::exchange(out_.flags.sharp, false);
@@ -151,7 +151,7 @@ class Printer {
     }
     out_.Show(arguments_[next_++], verb);
   }
-  void Extra() {
+  void WriteUnusedArguments() {
     out_.flags = {};
     out_.Write("%!(EXTRA ");
     for (std::size_t i = next_; i < arguments_.size(); ++i) {
@@ -166,7 +166,7 @@ class Printer {
   Formatter out_;
   std::size_t at_ = 0;
   std::size_t next_ = 1;  // the index of the next argument
-  bool good_number_ = true;
+  bool index_is_valid_ = true;
   bool reordered_ = false;
 };
 

@@ -31,7 +31,7 @@ Context Sample(bool payload) {
   return context;
 }
 
-TEST(GoResultsTest, AreOurs) {
+TEST(GoResultsTest, MatchOurExpansion) {
   const char* source = std::getenv("SWARM_SOURCE_DIR");
   const char* other = std::getenv("SWARM_GO_RESULTS");
   ASSERT_TRUE(source) << "SWARM_SOURCE_DIR is not set";

@@ -36,7 +36,7 @@ std::string Input::Digest() {
 
 // Pads the input to whole blocks for libarchive. Some writers stop at the last file's last byte.
 std::string_view TarReader::Feed() {
-  if (!again_.empty()) return std::exchange(again_, {});
+  if (!replay_.empty()) return std::exchange(replay_, {});
   chunk_start_ += static_cast<std::int64_t>(chunk_.size());
   chunk_ = input_.Next();
   size_ += static_cast<std::int64_t>(chunk_.size());
@@ -53,7 +53,7 @@ void TarReader::CheckComplete(std::int64_t end) const {
 
 void TarReader::OpenAt(std::int64_t position) {
   if (position < chunk_start_) Fail(kHelperCannotWork, "libarchive has read beyond a header");
-  again_ = chunk_.substr(static_cast<std::size_t>(position - chunk_start_));
+  replay_ = chunk_.substr(static_cast<std::size_t>(position - chunk_start_));
   start_ = position;
   archive_read_free(std::exchange(archive_, archive_read_new()));
   const auto feed = [](archive*, void* self, const void** buffer) {
@@ -69,7 +69,7 @@ void TarReader::OpenAt(std::int64_t position) {
 }
 
 archive_entry* TarReader::NextEntry() {
-  if (std::exchange(false_size_, false)) OpenAt(Position());
+  if (std::exchange(has_bogus_size_, false)) OpenAt(Position());
   archive_entry* entry = nullptr;
   const int result = archive_read_next_header(archive_, &entry);
   if (result == ARCHIVE_EOF) {
@@ -89,8 +89,8 @@ archive_entry* TarReader::NextEntry() {
   CheckComplete(Position());
   // Only regular files have content, whatever a header says. libarchive would skip the next entries
   // as if they were this entry's content.
-  false_size_ = archive_entry_size(entry) > 0 && (archive_entry_hardlink(entry) != nullptr ||
-                                                  archive_entry_filetype(entry) != AE_IFREG);
+  has_bogus_size_ = archive_entry_size(entry) > 0 && (archive_entry_hardlink(entry) != nullptr ||
+                                                      archive_entry_filetype(entry) != AE_IFREG);
   return entry;
 }
 

@@ -59,13 +59,13 @@ class TarReader {
 
   Input& input_;
   archive* archive_ = nullptr;
-  std::int64_t start_ = 0;  // the position at which the current libarchive reader began
-  std::string_view chunk_;  // the bytes last read from the input, with padding
-  std::string_view again_;  // the part of chunk_ that a new reader gets first
+  std::int64_t start_ = 0;   // the position at which the current libarchive reader began
+  std::string_view chunk_;   // the bytes last read from the input, with padding
+  std::string_view replay_;  // the part of chunk_ that a new reader gets first
   std::string padded_;
   std::int64_t chunk_start_ = 0;
-  std::int64_t size_ = 0;    // bytes of input so far, without padding
-  bool false_size_ = false;  // the current entry's header gives a size, but no data follows
+  std::int64_t size_ = 0;        // bytes of input so far, without padding
+  bool has_bogus_size_ = false;  // the current entry's header gives a size, but no data follows
 };
 
 // Normalizes a name: "./a//c/../b/" becomes "/a/b", and the root becomes "". Fails if the name

@@ -25,24 +25,26 @@ bool IsOpaque(int folder) {
 }  // namespace
 
 LayerStack::LayerStack(const std::string& top)
-    : all_(Check(open(ParentOf(top).c_str(), O_PATH | O_CLOEXEC), "open", ParentOf(top))) {
+    : layers_folder_(
+          Check(open(ParentOf(top).c_str(), O_PATH | O_CLOEXEC), "open", ParentOf(top))) {
   layers_.emplace_back(Check(open(top.c_str(), kOpenFolder), "open", top));
 }
 
-bool LayerStack::Reach(std::size_t depth) {
-  if (depth > 0 && all_) {
+bool LayerStack::OpenDownTo(std::size_t depth) {
+  if (depth > 0 && layers_folder_) {
     const std::vector<std::string> names = AwaitLowerLayers();
     for (const std::string& name : std::views::reverse(names)) {
-      layers_.emplace_back(Check(openat(all_.get(), name.c_str(), kOpenFolder), "open", name));
+      layers_.emplace_back(
+          Check(openat(layers_folder_.get(), name.c_str(), kOpenFolder), "open", name));
     }
-    all_.Reset();
+    layers_folder_.Reset();
   }
   return depth < layers_.size();
 }
 
 std::optional<LayerStack::Found> LayerStack::Find(const std::string& path, bool below) {
   const std::vector<std::string> parents = ComponentsOf(ParentOf(path));
-  for (std::size_t depth = 0; Reach(depth); ++depth) {
+  for (std::size_t depth = 0; OpenDownTo(depth); ++depth) {
     const base::Fd& layer = layers_[depth];
     Found found{
         base::Fd(Check(openat(layer.get(), ".", kOpenFolder), "look for", path)), BaseOf(path), {}};
@@ -69,7 +71,7 @@ std::optional<LayerStack::Found> LayerStack::Find(const std::string& path, bool 
 
 std::set<std::string> LayerStack::NamesInRoot() {
   std::set<std::string> out;
-  for (std::size_t depth = 0; Reach(depth); ++depth) {
+  for (std::size_t depth = 0; OpenDownTo(depth); ++depth) {
     DIR* folder = fdopendir(Check(openat(layers_[depth].get(), ".", kOpenFolder), "list", "/"));
     if (folder == nullptr) Fail(kHelperCannotWork, "cannot list a lower layer");
     while (const dirent* entry = readdir(folder)) out.insert(entry->d_name);

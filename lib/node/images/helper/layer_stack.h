@@ -34,9 +34,9 @@ class LayerStack {
 
  private:
   // Opens the lower layers if `depth` needs them. Returns false if there is no layer at that depth.
-  bool Reach(std::size_t depth);
+  bool OpenDownTo(std::size_t depth);
 
-  base::Fd all_;                  // empty once the lower layers are open
+  base::Fd layers_folder_;        // empty once the lower layers are open
   std::vector<base::Fd> layers_;  // the top first
 };
 

@@ -22,7 +22,7 @@ constexpr std::string_view kOpaqueMarker = ".wh..wh..opq";
 constexpr std::size_t kLongestPath = 3072;
 constexpr std::ptrdiff_t kDeepestPath = 256;
 constexpr std::size_t kMostEntries = 5'000'000;
-constexpr std::size_t kMostRemembered = 256 << 20;
+constexpr std::size_t kMaxDeferredBytes = 256 << 20;
 constexpr std::size_t kBytesOfEntry = 4096;
 
 void CheckLength(const std::string& path) {
@@ -109,7 +109,7 @@ bool IsReplaced(std::string folder) {
 std::uint64_t LayerWriter::WriteAll(TarReader& tar) {
   std::size_t entries = 0;
   while (archive_entry* entry = tar.NextEntry()) {
-    if (++entries > kMostEntries || remembered_ > kMostRemembered) {
+    if (++entries > kMostEntries || deferred_bytes_ > kMaxDeferredBytes) {
       Fail(kHelperBadArchive, "it has too many entries");
     }
     disk_.Count(kBytesOfEntry);
@@ -183,7 +183,7 @@ void LayerWriter::Add(TarReader& tar, archive_entry* entry) {
                       std::clamp(archive_entry_mtime_nsec(entry), 0L, 999'999'999L)};
   if (type != S_IFDIR) return SetTime(path, time);
   folder_times_[path] = time;
-  remembered_ += path.size() + 100;
+  deferred_bytes_ += path.size() + 100;
 }
 
 void LayerWriter::AddWhiteout(const std::string& folder, const std::string& name) {
@@ -199,7 +199,7 @@ void LayerWriter::AddWhiteout(const std::string& folder, const std::string& name
          "the whiteout " + folder.substr(0, 200) + "/" + name + " names no file");
   }
   whiteouts_.insert(folder + "/" + hidden);
-  remembered_ += folder.size() + hidden.size() + 100;
+  deferred_bytes_ += folder.size() + hidden.size() + 100;
 }
 
 void LayerWriter::AddFile(TarReader& tar, archive_entry* entry, const std::string& path) {
@@ -250,7 +250,7 @@ void LayerWriter::MakeImplicitFolder(const std::string& path) {
   disk_.Count(kBytesOfEntry);
   Check(mkdir(path.c_str(), 0700), "create", path);
   implicit_folders_.insert(path);
-  remembered_ += 2 * (path.size() + 100);
+  deferred_bytes_ += 2 * (path.size() + 100);
 }
 
 // overlayfs shows the owner and the mode of the topmost folder, so copy them from the lower folder.

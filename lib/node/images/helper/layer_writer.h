@@ -48,7 +48,7 @@ class LayerWriter {
   std::set<std::string> implicit_folders_;
   std::set<std::string> whiteouts_;
   std::map<std::string, timespec> folder_times_;
-  std::size_t remembered_ = 0;  // approximate memory use of the three containers above
+  std::size_t deferred_bytes_ = 0;  // approximate memory use of the three containers above
 };
 
 }  // namespace swarm::images::helper

@@ -29,10 +29,11 @@ void FailToRead(archive* from) {
 int Check(int result, std::string_view action, std::string_view path) {
   if (result >= 0) return result;
   const int error = errno;
-  const bool of_machine = error == EIO || error == EROFS || error == EPERM || error == EACCES ||
-                          error == ENOTSUP || error == ENOMEM || error == EMFILE;
+  const bool is_machine_fault = error == EIO || error == EROFS || error == EPERM ||
+                                error == EACCES || error == ENOTSUP || error == ENOMEM ||
+                                error == EMFILE;
   Fail(error == ENOSPC || error == EDQUOT ? kHelperDiskFull
-       : of_machine                       ? kHelperCannotWork
+       : is_machine_fault                 ? kHelperCannotWork
                                           : kHelperBadArchive,
        "cannot " + std::string(action) + " " + std::string(path.substr(0, 200)) + ": " +
            std::strerror(error));

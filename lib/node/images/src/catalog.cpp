@@ -452,7 +452,7 @@ std::string Catalog::Release(const std::string& task_id) {
   return std::move(lease.mapped());
 }
 
-void Catalog::StoreRelease(const std::string& task_id, const std::string& manifest) {
+void Catalog::PersistRelease(const std::string& task_id, const std::string& manifest) {
   unlink(disk_.Path("leases", task_id).c_str());
   if (!manifest.empty()) utimensat(AT_FDCWD, RecordOf(manifest).c_str(), nullptr, 0);
 }

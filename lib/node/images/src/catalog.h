@@ -90,14 +90,14 @@ class Catalog {
 
   std::vector<std::string> Leases() const;
   ImagePtr LeasedBy(const std::string& task_id) const;
-  // Returns NotFound if the image is gone. Lease and StoreRelease must be called from the same
+  // Returns NotFound if the image is gone. Lease and PersistRelease must be called from the same
   // thread.
   Status Lease(const std::string& task_id, const std::string& manifest);
   // [any] Ends the lease in memory. Returns the leased manifest, or an empty string if there was
   // none.
   std::string Release(const std::string& task_id);
   // Removes the lease from disk, and records the image's last use. `manifest` comes from Release.
-  void StoreRelease(const std::string& task_id, const std::string& manifest);
+  void PersistRelease(const std::string& task_id, const std::string& manifest);
 
  private:
   struct Entry {

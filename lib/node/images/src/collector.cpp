@@ -130,7 +130,7 @@ std::vector<std::string> Collector::Unused(Duration at_least) const {
 }
 
 bool Collector::IsAbove(unsigned percent, std::uint64_t incoming) const {
-  const Disk::Space space = disk_.Look();
+  const Disk::Space space = disk_.MeasureSpace();
   return space.reserve != 0 &&
          (space.used + incoming) * 100 > (space.used + space.available) * percent;
 }

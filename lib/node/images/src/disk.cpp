@@ -45,7 +45,7 @@ std::string Disk::NewName() {
   return base::FormatHex(random_->Next() >> 16, 12);
 }
 
-Disk::Space Disk::Look() const {
+Disk::Space Disk::MeasureSpace() const {
   struct statvfs disk{};
   if (statvfs(folder_.c_str(), &disk) != 0) return {};
   const std::uint64_t block = disk.f_frsize;
@@ -54,7 +54,7 @@ Disk::Space Disk::Look() const {
 }
 
 Status Disk::CheckRoom(std::uint64_t bytes) const {
-  const Space space = Look();
+  const Space space = MeasureSpace();
   return space.reserve == 0 || space.available >= space.reserve + bytes ? Status::Ok() : Full();
 }
 

@@ -38,7 +38,7 @@ class Disk {
   std::string TemporaryPath() { return Path("tmp", NewName()); }
 
   // Measures the disk. All fields are zero if the file system gives no numbers.
-  Space Look() const;
+  Space MeasureSpace() const;
   // Returns Full() unless `bytes` more fit without touching the reserve.
   Status CheckRoom(std::uint64_t bytes) const;
   Status Full() const;

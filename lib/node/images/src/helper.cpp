@@ -25,13 +25,13 @@ constexpr std::size_t kLongestHelperOutput = 16 << 20;
 // Reads the output of swarm-unpack. Kills the process if it hangs, because every task that needs
 // the layer waits for it.
 std::vector<std::string> ReadFields(int from, pid_t program, bool* hung) {
-  constexpr int kMillisecondsBetweenLooks = 5000;
+  constexpr int kHangCheckMilliseconds = 5000;
   using base::HangDetector;
   HangDetector detector;
   std::string text;
   while (text.size() < kLongestHelperOutput && !*hung) {
     pollfd readable{from, POLLIN, 0};
-    if (TEMP_FAILURE_RETRY(poll(&readable, 1, kMillisecondsBetweenLooks)) == 0) {
+    if (TEMP_FAILURE_RETRY(poll(&readable, 1, kHangCheckMilliseconds)) == 0) {
       *hung = detector.Look(base::ThreadsOfTree(program)) == HangDetector::Verdict::kHung;
       continue;
     }
@@ -66,7 +66,7 @@ Result<std::unique_ptr<HelperProcess>> Helper::Start(const std::string& command,
   base::Fd reading(ends[0]);
   const base::Fd writing(ends[1]);
   base::SpawnOptions helper;
-  helper.command = {program_, command, std::to_string(disk_.Look().reserve)};
+  helper.command = {program_, command, std::to_string(disk_.MeasureSpace().reserve)};
   helper.command.insert(helper.command.end(), arguments.begin(), arguments.end());
   helper.descriptors = {input, writing.get(), STDERR_FILENO};
   static_assert(kHelperOutputFile == STDERR_FILENO + 1 && kHelperProgress == STDERR_FILENO + 1);

@@ -15,7 +15,7 @@ constexpr std::size_t kMostNamesOfArchive = 1000;
 
 Status BadArchive(const std::string& why) { return {Code::kInvalidArgument, why}; }
 
-bool IsForNodes(const Descriptor& entry) { return !ListedName(entry.platform).empty(); }
+bool HasNodePlatform(const Descriptor& entry) { return !ListedName(entry.platform).empty(); }
 
 class Importer {
  public:
@@ -42,20 +42,20 @@ class Importer {
     SWARM_ASSIGN_OR_RETURN(const auto roots, ChooseNames(name));
 
     // Verify that all images are complete before any name changes.
-    std::map<std::string, Taken> taken;
+    std::map<std::string, ImportedImage> imported;
     for (const auto& [full_name, digest] : roots) {
       if (stop.stop_requested()) return Stopped();
-      if (taken.contains(digest)) continue;
+      if (imported.contains(digest)) continue;
       SWARM_RETURN_IF_ERROR(
-          Take(digest, taken[digest]).WithContext("image " + ShortName(full_name)));
-      SWARM_RETURN_IF_ERROR(TakeOtherPlatforms(taken[digest]));
+          ImportImage(digest, imported[digest]).WithContext("image " + ShortName(full_name)));
+      SWARM_RETURN_IF_ERROR(ImportOtherPlatforms(imported[digest]));
     }
     std::vector<ImageInfo> out;
     for (const auto& [full_name, digest] : roots) {
       // Lock the name, because two archives with the same tag may be loaded concurrently.
       const auto lock = parts_.downloading.Lock(full_name, stop);
       if (!lock) return Stopped();
-      Taken whole = taken[digest];
+      ImportedImage whole = imported[digest];
       SWARM_ASSIGN_OR_RETURN(auto kept, AddEarlierPlatforms(full_name, whole));
       SWARM_RETURN_IF_ERROR(parts_.catalog.Add(
           whole.image, whole.indexes, full_name,
@@ -67,7 +67,7 @@ class Importer {
   }
 
  private:
-  struct Taken {
+  struct ImportedImage {
     const std::string& digest() const { return indexes.empty() ? image->manifest : indexes[0]; }
 
     ImagePtr image;
@@ -145,7 +145,7 @@ class Importer {
     if (entries.empty()) return BadArchive("the archive lacks its manifest");
     auto suited = ChooseManifest(entries, parts_.platform);
     if (suited.ok()) return suited;
-    const auto other = std::ranges::find_if(entries, IsForNodes);
+    const auto other = std::ranges::find_if(entries, HasNodePlatform);
     if (other != entries.end()) return *other;
     return entries.size() > 1 ? suited : entries[0];
   }
@@ -176,7 +176,7 @@ class Importer {
         return BadArchive("the image " + full_name + " has another digest, " + chosen.digest);
       }
       if (full_name.find('@') == std::string::npos &&
-          std::ranges::count_if(entries, IsForNodes) > 1) {
+          std::ranges::count_if(entries, HasNodePlatform) > 1) {
         SWARM_ASSIGN_OR_RETURN(chosen, Write(WriteIndex(entries)));
       }
       if (out.emplace(full_name, chosen.digest).first->second != chosen.digest) return several;
@@ -195,7 +195,7 @@ class Importer {
 
   // Moves the blobs of one image from the archive into the store. If `digest` is an index, Choose
   // picks the platform.
-  Status Take(std::string digest, Taken& out) {
+  Status ImportImage(std::string digest, ImportedImage& out) {
     for (;;) {
       SWARM_RETURN_IF_ERROR(Adopt(digest));
       SWARM_ASSIGN_OR_RETURN(const std::string text, parts_.blobs.ReadDocument(digest));
@@ -225,14 +225,14 @@ class Importer {
     return Status::Ok();
   }
 
-  Status TakeOtherPlatforms(const Taken& first) {
+  Status ImportOtherPlatforms(const ImportedImage& first) {
     for (const std::string& digest : first.indexes) {
       SWARM_ASSIGN_OR_RETURN(const std::string text, parts_.blobs.ReadDocument(digest));
       SWARM_ASSIGN_OR_RETURN(const Manifest index, ParseManifest(text));
       for (const Descriptor& entry : index.manifests) {
-        if (!IsForNodes(entry) || adopted_.contains(entry.digest)) continue;
-        Taken other;
-        const Status status = Take(entry.digest, other);
+        if (!HasNodePlatform(entry) || adopted_.contains(entry.digest)) continue;
+        ImportedImage other;
+        const Status status = ImportImage(entry.digest, other);
         // Skip an incomplete platform: an engine saves only the layers that it has pulled.
         if (status.code() != Code::kInvalidArgument) SWARM_RETURN_IF_ERROR(status);
       }
@@ -243,18 +243,19 @@ class Importer {
   // Merges a single-platform image with the tag's other platforms, and returns their names. If the
   // tag has this architecture already, the image is a new version, so the other platforms are
   // dropped as outdated.
-  Result<std::vector<std::string>> AddEarlierPlatforms(const std::string& full_name, Taken& taken) {
+  Result<std::vector<std::string>> AddEarlierPlatforms(const std::string& full_name,
+                                                       ImportedImage& imported) {
     const std::vector<std::string> none;
     const auto present = parts_.catalog.Find(full_name);
     if (!present || !present->loaded || full_name.find('@') != std::string::npos) return none;
-    auto all = ReadContents(parts_.blobs, taken.digest()).platforms;
+    auto all = ReadContents(parts_.blobs, imported.digest()).platforms;
     if (all.size() != 1) return none;
     const Contents earlier = ReadContents(parts_.blobs, present->digest);
     std::vector<std::string> kept;
     for (const auto& [platform, image] : earlier.platforms) {
-      if (image->config.digest == taken.image->config.digest) continue;
+      if (image->config.digest == imported.image->config.digest) continue;
       if (image->configuration.platform.architecture ==
-          taken.image->configuration.platform.architecture)
+          imported.image->configuration.platform.architecture)
         return none;
       if (all.emplace(platform, image).second) kept.push_back(platform);
     }
@@ -268,8 +269,8 @@ class Importer {
                          "application/vnd.oci.image.manifest.v1+json", platform});
     }
     SWARM_ASSIGN_OR_RETURN(const Descriptor index, Write(WriteIndex(entries)));
-    taken = {};
-    SWARM_RETURN_IF_ERROR(Take(index.digest, taken));
+    imported = {};
+    SWARM_RETURN_IF_ERROR(ImportImage(index.digest, imported));
     return kept;
   }
 

@@ -134,7 +134,7 @@ Status Layers::Record(const std::string& chain_id, const std::string& folder,
 }
 
 std::uint64_t Layers::KeepOnly(const std::set<std::string>& chain_ids,
-                               std::vector<std::string>& doomed) {
+                               std::vector<std::string>& to_delete) {
   std::map<std::string, Layer> unused;
   {
     const std::lock_guard lock(mutex_);
@@ -153,7 +153,7 @@ std::uint64_t Layers::KeepOnly(const std::set<std::string>& chain_ids,
   }
   // Sync first, so that after a crash no record points to a half-removed folder.
   if (folders.empty() || !disk_.files().SyncDirectory(disk_.Path("layers")).ok()) return 0;
-  doomed.insert(doomed.end(), folders.begin(), folders.end());
+  to_delete.insert(to_delete.end(), folders.begin(), folders.end());
   return bytes;
 }
 

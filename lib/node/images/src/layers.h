@@ -43,8 +43,9 @@ class Layers {
   Result<std::unique_ptr<Unpacking>> Begin(std::vector<std::string> chain_ids, Archive archive,
                                            const std::stop_token& stop);
   // Forgets all layers that are not in `chain_ids`, and returns their size. Adds their folders to
-  // `doomed`, for the caller to delete.
-  std::uint64_t KeepOnly(const std::set<std::string>& chain_ids, std::vector<std::string>& doomed);
+  // `to_delete`, for the caller to delete.
+  std::uint64_t KeepOnly(const std::set<std::string>& chain_ids,
+                         std::vector<std::string>& to_delete);
 
  private:
   struct Layer {

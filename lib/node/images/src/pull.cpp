@@ -80,8 +80,8 @@ Result<Pull::Target> Pull::Resolve() {
       best = known({peer->digest, "", peer->loaded, false, peer->named_at});
     }
   }
-  if (best && (best->name.loaded || request_.registry_is_silent || policy == PullPolicy::kNever ||
-               (own && policy == PullPolicy::kMissing)))
+  if (best && (best->name.loaded || request_.registry_recently_timed_out ||
+               policy == PullPolicy::kNever || (own && policy == PullPolicy::kMissing)))
     return *best;
   if (policy == PullPolicy::kNever) {
     return Status(Code::kNotFound,
@@ -102,7 +102,7 @@ Result<Pull::Target> Pull::Resolve() {
   return *best;
 }
 
-Result<std::string> Pull::AskRegistry(bool patiently) {
+Result<std::string> Pull::AskRegistry(bool with_retries) {
   for (int failures = 1;; ++failures) {
     auto digest = parts_.remote.Resolve(reference_, login_, stop_.get_token());
     // Give up early on an unreachable registry, so that the task's status shows it. Retry longer on
@@ -110,7 +110,7 @@ Result<std::string> Pull::AskRegistry(bool patiently) {
     const int most = digest.status().code() == Code::kResourceExhausted ? kMostFailures
                      : digest.status().code() == Code::kUnavailable     ? 2
                                                                         : 1;
-    if (digest.ok() || !patiently || failures >= most) return digest;
+    if (digest.ok() || !with_retries || failures >= most) return digest;
     SWARM_RETURN_IF_ERROR(Pause(failures, digest.status(), stop_.get_token()));
   }
 }
@@ -199,7 +199,7 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
   }
   if (!missing.empty()) {
     // An image that can never fit must not cause other images to be collected.
-    const Disk::Space space = parts_.disk.Look();
+    const Disk::Space space = parts_.disk.MeasureSpace();
     if (space.reserve != 0 && bytes > space.used + space.available) {
       return Status(Code::kFailedPrecondition, "its layers have " + Megabytes(bytes) +
                                                    ", more than the whole disk of " +
@@ -364,7 +364,7 @@ Status Pull::Pause(int failures, const Status& why, const std::stop_token& stop)
     if (asked > kLongestPause) return why;
     delay = std::max(delay, asked);
     const std::lock_guard lock(mutex_);
-    limited_until_ = parts_.clock.SteadyNow() + delay;
+    rate_limited_until_ = parts_.clock.SteadyNow() + delay;
   }
   return parts_.remote.Wait(delay, stop);
 }
@@ -405,7 +405,7 @@ void Pull::SetProgress(std::string text, std::vector<Descriptor> downloading) {
 
 std::string Pull::Progress() const {
   const std::lock_guard lock(mutex_);
-  if (parts_.clock.SteadyNow() < limited_until_)
+  if (parts_.clock.SteadyNow() < rate_limited_until_)
     return "waiting for the rate limit of " + reference_.registry;
   if (downloading_.empty()) return progress_;
   std::uint64_t arrived = 0;

@@ -29,7 +29,7 @@ class Pull : public std::enable_shared_from_this<Pull> {
     std::string manifest;
     // True if the registry has just timed out. It is then asked only if the cluster has no such
     // image.
-    bool registry_is_silent = false;
+    bool registry_recently_timed_out = false;
     // If true, neither other nodes nor an earlier pull may stand in for the registry.
     bool registry_only = false;
     // If not empty, these platforms are fetched, even if the node already has one of them.
@@ -60,7 +60,7 @@ class Pull : public std::enable_shared_from_this<Pull> {
   };
 
   Result<Target> Resolve();
-  Result<std::string> AskRegistry(bool patiently);
+  Result<std::string> AskRegistry(bool with_retries);
   Result<ImagePtr> Obtain(Target target);
   // Fetches the request's platforms, and returns the platform that suits this node best.
   Result<Platform> FetchPlatforms(Target target);
@@ -103,7 +103,7 @@ class Pull : public std::enable_shared_from_this<Pull> {
   Peers::Request task_;
   std::string progress_ = "waiting for other images";
   std::vector<Descriptor> downloading_;
-  SteadyTime limited_until_;
+  SteadyTime rate_limited_until_;
 };
 
 }  // namespace swarm::images

@@ -40,7 +40,7 @@ struct Waiter {
   Function<void(std::string)> progress;
   Function<void(Result<UnpackedImage>)> done;
   std::atomic<bool> cancelled = false;
-  std::string told;  // the last progress text that was reported
+  std::string last_progress;  // the last progress text that was reported
   int attempts = 0;
 };
 using WaiterPtr = std::shared_ptr<Waiter>;
@@ -132,7 +132,7 @@ class DiskStore final : public Store {
     loop_->Post([this, task = std::move(task), manifest = std::move(manifest)] {
       // Release again, in case an earlier Acquire has taken its lease in the meantime.
       parts_.catalog.Release(task);
-      parts_.catalog.StoreRelease(task, manifest);
+      parts_.catalog.PersistRelease(task, manifest);
       for (const std::string& name : {task, std::string(kPrefetchPrefix) + task})
         FailWaitersOf(name, {Code::kCancelled, "the task has released it"});
     });
@@ -252,8 +252,8 @@ class DiskStore final : public Store {
     const auto full_name = FullName(request.image);
     if (!full_name.ok()) return Finish(*waiter, full_name.status());
     const ImagePtr leased = parts_.catalog.LeasedBy(request.task_id);
-    const bool asks = waiter->registry_only || waiter->platforms.size() > 1;
-    const ImagePtr image = leased || asks ? leased : WithoutAsking(*full_name);
+    const bool must_resolve = waiter->registry_only || waiter->platforms.size() > 1;
+    const ImagePtr image = leased || must_resolve ? leased : FindWithoutResolving(*full_name);
     if (image && IsReady(*image, waiter->unpack)) return Deliver(waiter, image);
 
     Pull::Request wanted{*full_name, request.registry_auth, waiter->unpack,
@@ -262,37 +262,38 @@ class DiskStore final : public Store {
     if (!leased) wanted.platforms = waiter->platforms;
     // The name whose resolution later tasks may reuse. It is empty if the pull does not ask other
     // nodes: for an existing lease, or with `registry_only`.
-    const std::string answers = leased || waiter->registry_only ? "" : *full_name;
-    const auto silent = silent_until_.find(*full_name);
-    wanted.registry_is_silent =
-        silent != silent_until_.end() && parts_.clock.SteadyNow() < silent->second;
+    const std::string resolved_name = leased || waiter->registry_only ? "" : *full_name;
+    const auto silent = skip_registry_until_.find(*full_name);
+    wanted.registry_recently_timed_out =
+        silent != skip_registry_until_.end() && parts_.clock.SteadyNow() < silent->second;
     const std::string key = wanted.full_name + (wanted.unpack ? " 1 " : " 0 ") + wanted.manifest +
                             (wanted.registry_only ? " 1 " : " 0 ") +
                             base::Join(wanted.platforms, ",") + " " + wanted.registry_auth;
     Job& job = jobs_[key];
     job.waiters.push_back(waiter);
-    if (job.pull) return AskPeers(job);
+    if (job.pull) return ChooseTaskForPeers(job);
     job.pull = std::make_shared<Pull>(parts_, std::move(wanted));
-    AskPeers(job);
+    ChooseTaskForPeers(job);
     pulls_.Run(
-        [this, key, pull = job.pull, answers]() mutable {
+        [this, key, pull = job.pull, resolved_name]() mutable {
           Result<ImagePtr> result = pull->Run();
-          loop_->Post([this, key, pull = std::move(pull), answers, result = std::move(result)] {
-            OnPulled(key, *pull, answers, result);
-          });
+          loop_->Post(
+              [this, key, pull = std::move(pull), resolved_name, result = std::move(result)] {
+                OnPulled(key, *pull, resolved_name, result);
+              });
         },
         full_name->substr(0, full_name->find('/')));
     if (!ticker_) ticker_ = loop_->After(kFirstProgress, [this] { Tick(); });
   }
 
   // Returns the node's image of that name, or null if the name must be resolved first.
-  ImagePtr WithoutAsking(const std::string& full_name) const {
+  ImagePtr FindWithoutResolving(const std::string& full_name) const {
     const auto own = parts_.catalog.Find(full_name);
     if (!own) return nullptr;
-    const auto answered = answered_until_.find(full_name);
+    const auto answered = resolved_until_.find(full_name);
     const bool certain =
         full_name.find('@') != std::string::npos ||
-        (answered != answered_until_.end() && parts_.clock.SteadyNow() < answered->second) ||
+        (answered != resolved_until_.end() && parts_.clock.SteadyNow() < answered->second) ||
         (!parts_.options.peers && (own->loaded || parts_.options.pull != PullPolicy::kAlways));
     return certain ? parts_.catalog.Get(own->manifest) : nullptr;
   }
@@ -315,11 +316,11 @@ class DiskStore final : public Store {
     if (image.ok() && !answered.empty()) {
       const SteadyTime now = parts_.clock.SteadyNow();
       const auto is_over = [now](const auto& entry) { return entry.second <= now; };
-      std::erase_if(answered_until_, is_over);
-      std::erase_if(silent_until_, is_over);
+      std::erase_if(resolved_until_, is_over);
+      std::erase_if(skip_registry_until_, is_over);
       // Other nodes are still asked meanwhile, because a user may load an image of that name.
-      if (pull.registry_timed_out()) silent_until_[answered] = now + kReuseAfterTimeout;
-      answered_until_[answered] =
+      if (pull.registry_timed_out()) skip_registry_until_[answered] = now + kReuseAfterTimeout;
+      resolved_until_[answered] =
           now + (pull.peers_timed_out() ? kReuseAfterTimeout : parts_.options.reuse_answer_for);
     }
     for (const WaiterPtr& waiter : waiters) {
@@ -338,7 +339,7 @@ class DiskStore final : public Store {
     if (pull != nullptr) pull->Unpin();
     // A prefetch releases its lease at once. The lease has marked the image as just used, which
     // delays its collection.
-    if (waiter->prefetch) parts_.catalog.StoreRelease(task, parts_.catalog.Release(task));
+    if (waiter->prefetch) parts_.catalog.PersistRelease(task, parts_.catalog.Release(task));
     const auto layers =
         waiter->unpack ? parts_.layers.PathsOf(image->chain_ids) : std::vector<std::string>();
     if (result.ok() && layers) {
@@ -370,7 +371,7 @@ class DiskStore final : public Store {
 
   // Chooses the task on whose behalf other nodes are asked. It avoids prefetches: a prefetch uses
   // the id of the old task, which other nodes refuse once that task has exited.
-  static void AskPeers(const Job& job) {
+  static void ChooseTaskForPeers(const Job& job) {
     const auto needs = std::ranges::find(job.waiters, false, &Waiter::prefetch);
     const ImageRequest& request = (needs == job.waiters.end() ? job.waiters[0] : *needs)->request;
     job.pull->AskPeersFor({request.task_id, request.image});
@@ -385,7 +386,7 @@ class DiskStore final : public Store {
         at = jobs_.erase(at);
         continue;
       }
-      AskPeers(job);
+      ChooseTaskForPeers(job);
       ++at;
     }
   }
@@ -395,7 +396,8 @@ class DiskStore final : public Store {
     for (const auto& [key, job] : jobs_) {
       const std::string text = job.pull->Progress();
       for (const WaiterPtr& waiter : job.waiters) {
-        if (waiter->cancelled || !waiter->progress || std::exchange(waiter->told, text) == text)
+        if (waiter->cancelled || !waiter->progress ||
+            std::exchange(waiter->last_progress, text) == text)
           continue;
         waiter->progress(text);
       }
@@ -421,8 +423,9 @@ class DiskStore final : public Store {
   Workers removals_;
   // These members are used only on the loop.
   std::map<std::string, Job> jobs_;
-  std::map<std::string, SteadyTime> answered_until_;  // by full name
-  std::map<std::string, SteadyTime> silent_until_;    // by full name: its registry has timed out
+  std::map<std::string, SteadyTime> resolved_until_;  // by full name
+  std::map<std::string, SteadyTime>
+      skip_registry_until_;  // by full name: its registry has timed out
   std::unique_ptr<Timer> ticker_;
   std::unique_ptr<Timer> collection_;
 };

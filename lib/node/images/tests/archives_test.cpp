@@ -36,7 +36,7 @@ TEST_F(ArchivesTest, LoadsBothFormsPlainAndCompressed) {
     EXPECT_THAT(NamesIn(node_.folder + part), IsEmpty());
 }
 
-TEST_F(ArchivesTest, TakesThePlatformThatIsThere) {
+TEST_F(ArchivesTest, ChoosesAPlatformThatTheArchiveContains) {
   const BuiltImage own = ImageWith("", "1");
   const BuiltImage foreign = BuildImage({.architecture = "s390x"});
   BuiltImage index = BuildIndex("web", {foreign, own});
@@ -69,7 +69,7 @@ TEST_F(ArchivesTest, ATagGathersThePlatformsOfOneVersion) {
   EXPECT_THAT(NamesIn(node_.folder + "/blobs"), IsEmpty());
 }
 
-TEST_F(ArchivesTest, VersionsThatDifferOnlyForOtherNodesAreKeptApart) {
+TEST_F(ArchivesTest, VersionsThatDifferOnlyInAForeignPlatformAreKeptApart) {
   const BuiltImage old = WebFor("s390x", "1");
   const BuiltImage first = BuildIndex("web", {WebFor("riscv64", "1"), old});
   ASSERT_THAT(node_.Load(OciArchive({first})), Succeeds());

@@ -7,7 +7,7 @@
 namespace swarm::images::test {
 namespace {
 
-TEST(RemovalTest, RemovesByNameOrIdWhatNoTaskUses) {
+TEST(RemovalTest, RemovesUnusedImagesByNameOrId) {
   std::atomic<int> changes = 0;
   Node node;
   ASSERT_EQ(node.Open([&](StoreOptions& options) { options.on_change = [&] { ++changes; }; }),

@@ -226,7 +226,7 @@ TEST_F(PullTest, UsesTheClustersImageIfOnlyTheNewerManifestIsRefused) {
   for (Node* node : {&other_.node, &node_}) EXPECT_EQ(node->Fetch("b", name_)->id, image_.id);
 }
 
-TEST_F(PullTest, LogsInOverTlsWithAPrivateAuthority) {
+TEST_F(PullTest, LogsInOverTlsWithAPrivateCa) {
   RegistryServer closed({.tls = true, .login = "me:secret", .tokens = true});
   Push(closed, "app:v1", image_);
   const std::string name = closed.host() + "/app:v1";
@@ -292,7 +292,7 @@ TEST_F(PullTest, TheProgramsDecideWhetherAnImageIsForAnotherArchitecture) {
   EXPECT_THAT(node_.Unpack("c", name_), Succeeds());
 }
 
-TEST_F(PullTest, AsksMirrorsFirstAndPassesOneThatLies) {
+TEST_F(PullTest, AsksMirrorsFirstAndFallsBackOnWrongBytes) {
   RegistryServer mirror;
   Push(mirror, "team/app:v1", image_);
   mirror.Intercept([this](const Request& request) {
@@ -374,7 +374,7 @@ TEST_F(PullTest, ContinuesWhereAKilledNodeStopped) {
   EXPECT_EQ(Count(server_, image_.layers[1]), 1);
 }
 
-TEST_F(PullTest, CopesWithIgnoredRangesAndDamagedBeginnings) {
+TEST_F(PullTest, CopesWithIgnoredRangesAndDamagedPartialFiles) {
   const std::string& blob = image_.blobs.at(image_.layers[0]);
   WriteText(node_.folder + "/partial/" + image_.layers[0].substr(7), blob.substr(0, 1000));
   WriteText(node_.folder + "/partial/" + image_.layers[1].substr(7), "junk");
@@ -456,7 +456,7 @@ TEST_F(PullTest, PrefetchesOnlyForATaskThatRunsAnUnpackedImage) {
   EXPECT_EQ(Count(server_, next.layers[0]), 1);
 }
 
-TEST_F(PullTest, FetchesAgainWhatTheDiskHasDamaged) {
+TEST_F(PullTest, FetchesDamagedBlobsAgain) {
   SKIP_UNLESS_ROOT();
   ASSERT_THAT(node_.Fetch("a", name_), Succeeds());
   WriteText(node_.folder + "/blobs/" + image_.layers[1].substr(7), "junk");
@@ -507,7 +507,7 @@ TEST_F(PullTest, TakesALoadedImageFromAnotherNodeAndAsksNoRegistry) {
   EXPECT_EQ(node_.Fetch("3", name_)->id, info.id);
 }
 
-TEST_F(PullTest, ALoadCountsAtOnceAlthoughTheRegistryHasTimedOut) {
+TEST_F(PullTest, UsesANewlyLoadedImageAfterARegistryTimeout) {
   JoinOther();
   ASSERT_THAT(node_.Fetch("a", name_), Succeeds());
   ASSERT_EQ(node_.Open([this](StoreOptions& options) {

@@ -207,7 +207,7 @@ TEST_F(UnpackTest, ReadsWhatGnuTarWrites) {
   }
 }
 
-TEST_F(UnpackTest, ReadsWhatGoReadsAndDropsNoEntry) {
+TEST_F(UnpackTest, ReadsMalformedArchivesAsGoDoes) {
   const std::string last = Tar({{"empty"}, {"last", "hello"}});
   // With the second size, the hard link's header ends exactly where the reader's buffer ends.
   for (const std::size_t size : {512U, (256U << 10) - 2048}) {

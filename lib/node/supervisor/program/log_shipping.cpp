@@ -36,8 +36,8 @@ void LogShipping::Advance() {
   if (!socket_ && SteadyNanos() >= next_start_) StartProgram();
   NoteDropped();
   if (batch_.empty()) ReadBatch();
-  if (!socket_ || handed_over_ || batch_.empty()) return;
-  handed_over_ = send(socket(), batch_.data(), batch_.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
+  if (!socket_ || batch_sent_ || batch_.empty()) return;
+  batch_sent_ = send(socket(), batch_.data(), batch_.size(), MSG_DONTWAIT | MSG_NOSIGNAL) > 0;
 }
 
 void LogShipping::Finish() {
@@ -56,7 +56,7 @@ void LogShipping::Finish() {
 
 void LogShipping::StartProgram() {
   next_start_ = SteadyNanos() + kRestartPause;
-  handed_over_ = false;
+  batch_sent_ = false;
   int ends[2];
   if (socketpair(AF_UNIX, SOCK_SEQPACKET | SOCK_CLOEXEC, 0, ends) != 0)
     return Fail(WithErrno("cannot make a socket"));
@@ -93,7 +93,7 @@ void LogShipping::ReadAnswers() {
 }
 
 void LogShipping::ReadBatch() {
-  handed_over_ = false;
+  batch_sent_ = false;
   for (;;) {
     batch_.resize(kLargestLogBatch);
     const ssize_t size =

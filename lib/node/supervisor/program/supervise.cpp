@@ -81,9 +81,9 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   if (pipe2(started, O_CLOEXEC) != 0) return Fail("pipe");
   const pid_t background = fork();
   if (background < 0) return Fail("fork");
-  base::Fd told(started[1]);
+  base::Fd launcher_pipe(started[1]);
   if (background > 0) {
-    told.Reset();
+    launcher_pipe.Reset();
     const std::string failure = base::ReadAll(started[0]);
     (void)base::WriteAll(2, failure);
     return failure.empty() ? 0 : 1;
@@ -97,9 +97,9 @@ int Supervise(const char* name, MakeWorkload make, int argc, char** argv) {
   Detach();
   prctl(PR_SET_NAME, name);
   Supervisor supervisor(std::move(*plan), folder, make, std::move(client));
-  const std::string failure = supervisor.Start([&told] { told.Reset(); });
-  (void)base::WriteAll(told.get(), failure);
-  told.Reset();
+  const std::string failure = supervisor.Start([&launcher_pipe] { launcher_pipe.Reset(); });
+  (void)base::WriteAll(launcher_pipe.get(), failure);
+  launcher_pipe.Reset();
   if (failure.empty()) supervisor.Run();
   // Skip the destructors: the kernel frees everything anyway.
   _exit(failure.empty() ? 0 : 1);

@@ -58,7 +58,7 @@ std::string Supervisor::Start(const std::function<void()>& release_launcher) {
     kill(-command_, SIGKILL);
     kill(command_, SIGKILL);
   }
-  EndStragglers();
+  KillLeftoverProcesses();
   workload_->Destroy();
   RemoveGroups(plan_.control_groups);
   (void)rename((folder_ + "/exit.new").c_str(), (folder_ + "/error.new").c_str());
@@ -127,7 +127,7 @@ std::string Supervisor::Launch(const std::function<void()>& release_launcher) {
   if (std::string why = Begin(); !why.empty()) return why;
   if (!plan_.health.command.empty()) {
     health_.emplace(plan_.health, SteadyNanos());
-    TellHealth("");
+    PublishHealth("");
   }
   if (plan_.own_network) gate.Remove();
   return {};
@@ -185,15 +185,15 @@ void Supervisor::Run() {
   }
   access_.Reset();
   if (probe_) KillProbe();
-  // Finish shipping first, because EndStragglers also kills swarm-logs. No logs are missed by this
-  // order, because all processes of a container end with its first process.
+  // Finish shipping first, because KillLeftoverProcesses also kills swarm-logs. No logs are missed
+  // by this order, because all processes of a container end with its first process.
   if (shipping_) {
     ReadLastOutput();
     shipping_->Finish();
   }
-  EndStragglers();
+  KillLeftoverProcesses();
   ReadLastOutput();
-  TellExit();
+  RecordExit();
 }
 
 void Supervisor::ReadLastOutput() {
@@ -346,10 +346,10 @@ void Supervisor::EndProbe(int status) {
     text = "no answer within " + std::to_string(plan_.health.timeout / 1'000'000) +
            " ms: " + probe.text;
   }
-  TellHealth(good ? probe.text : text);
+  PublishHealth(good ? probe.text : text);
 }
 
-void Supervisor::TellHealth(const std::string& text) {
+void Supervisor::PublishHealth(const std::string& text) {
   unwritten_health_ = std::string(NameOf(health_->state())) + "\n" + text;
   WriteHealth();
 }
@@ -365,7 +365,7 @@ void Supervisor::WriteHealth() {
 
 // Kills the processes that the command left behind, as happens when a container's first process
 // exits.
-void Supervisor::EndStragglers() {
+void Supervisor::KillLeftoverProcesses() {
   KillGroups(plan_.control_groups);
   for (;;) {
     const std::string children =
@@ -380,7 +380,7 @@ void Supervisor::EndStragglers() {
   }
 }
 
-void Supervisor::TellExit() {
+void Supervisor::RecordExit() {
   const int code = WIFSIGNALED(status_) ? 128 + WTERMSIG(status_) : WEXITSTATUS(status_);
   if (client_) SendMessage(client_.get(), std::string(kAccessExit) + std::to_string(code));
   std::string outcome = WIFSIGNALED(status_) ? "signal " + std::to_string(WTERMSIG(status_))

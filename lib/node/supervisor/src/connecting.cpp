@@ -9,7 +9,7 @@ namespace swarm::supervisor {
 namespace {
 
 // The delay before a failed reconnection of a running task is retried.
-constexpr Duration kReconnect = std::chrono::seconds(5);
+constexpr Duration kReconnectDelay = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -29,27 +29,27 @@ void ProcessController::ConnectAndAwait(const ProcessView& view) {
 
 void ProcessController::OnConnected(const Result<ConnectedTask>& connected) {
   const Status status = network_->Take(connected, folder_);
-  if (status.ok()) return Await(Then::kHealthy, Look());
+  if (status.ok()) return Await(Then::kHealthy, InspectProcess());
   // The command keeps waiting for its network.
   if (status.code() == Code::kUnavailable) return Finish(StepResult::Retry(status));
-  const ProcessView view = Look();
+  const ProcessView view = InspectProcess();
   KillTask(view.record);
-  unconnected_ = status;
-  Await(Then::kTellUnconnected, view);
+  connect_error_ = status;
+  Await(Then::kReportUnconnected, view);
 }
 
 void ProcessController::Reconnect(const ProcessView& view) {
   if (!network_ || network_->connected() || !view.alive()) return;
   network_->Connect(NetworkHolder(view), Resume([this](const Result<ConnectedTask>& connected) {
                       const Status status = network_->Take(connected, folder_);
-                      Look();  // for the published ports
+                      InspectProcess();  // for the published ports
                       if (status.ok()) return;
                       core_->logger().Warn(
                           "A running task cannot be connected to its networks again",
                           {{"task.id", task_id_}, {"error", status.ToString()}});
                       // Retry, unless the task is being stopped.
-                      if (then_ == Then::kTellOutcome)
-                        SetTimer(kReconnect, [this] { Reconnect(Look()); });
+                      if (then_ == Then::kReportOutcome)
+                        SetTimer(kReconnectDelay, [this] { Reconnect(InspectProcess()); });
                     }));
 }
 

@@ -45,19 +45,20 @@ void AddMemory(const ResourceLimits& limits, int version, Files* files) {
   if (limits.memory <= 0) return;
   // By default, a Docker Engine allows as much swap as memory.
   const std::int64_t swap = limits.swap.value_or(limits.memory);
-  const bool told = limits.swap.has_value();
+  const bool swap_is_explicit = limits.swap.has_value();
   const bool unlimited =
       swap < 0 || swap > std::numeric_limits<std::int64_t>::max() - limits.memory;
   if (version == 1) {
     files->push_back({"memory.limit_in_bytes", std::to_string(limits.memory)});
     files->push_back({"memory.memsw.limit_in_bytes",
-                      std::to_string(unlimited ? -1 : limits.memory + swap), told});
+                      std::to_string(unlimited ? -1 : limits.memory + swap), swap_is_explicit});
     if (limits.swappiness) {
       files->push_back({"memory.swappiness", std::to_string(*limits.swappiness)});
     }
   } else {
     files->push_back({"memory.max", std::to_string(limits.memory)});
-    files->push_back({"memory.swap.max", swap < 0 ? "max" : std::to_string(swap), told});
+    files->push_back(
+        {"memory.swap.max", swap < 0 ? "max" : std::to_string(swap), swap_is_explicit});
   }
 }
 
@@ -128,29 +129,29 @@ std::string LacksController(const std::string& name) {
 ControlGroups ControlGroups::Detect(std::string_view mountinfo, std::string_view parent) {
   ControlGroups out;
   if (parent.empty()) {
-    out.why_not_ = "the setting cgroup_parent is empty";
+    out.failure_ = "the setting cgroup_parent is empty";
     return out;
   }
   const std::vector<Hierarchy> hierarchies = HierarchiesIn(mountinfo);
-  if (hierarchies.empty()) out.why_not_ = "this machine has no cgroups mounted";
-  std::string second;
+  if (hierarchies.empty()) out.failure_ = "this machine has no cgroups mounted";
+  std::string v2_mount;
   for (const auto& [mount, version, controllers] : hierarchies) {
     if (version == 1) out.AddV1(controllers, mount, parent);
-    if (version == 2 && second.empty()) second = mount;
+    if (version == 2 && v2_mount.empty()) v2_mount = mount;
   }
-  if (!second.empty()) out.AddV2(second, parent);
+  if (!v2_mount.empty()) out.AddV2(v2_mount, parent);
   return out;
 }
 
 bool ControlGroups::MakeParent(const std::string& folder) {
   if (MakeFolders(folder, 0755) && ::access(folder.c_str(), W_OK) == 0) return true;
-  why_not_ = WithErrno("cannot use " + folder);
+  failure_ = WithErrno("cannot use " + folder);
   return false;
 }
 
 void ControlGroups::AddV1(const std::string& options, const std::string& mount,
                           std::string_view parent) {
-  first_parents_.push_back(mount + "/" + std::string(parent));
+  v1_parents_.push_back(mount + "/" + std::string(parent));
   for (const char* name : kControllers) {
     if (!HasWord(options, name, ',')) continue;
     const std::string folder = mount + "/" + std::string(parent);
@@ -168,14 +169,14 @@ void ControlGroups::AddV2(const std::string& mount, std::string_view parent) {
   }
   if (found.empty() && !controllers_.empty()) return;
   if (!MakeParent(folder)) return;
-  tracking_ = folder;
+  v2_parent_ = folder;
   for (const std::string& name : found) {
     const bool enabled = WriteFile(mount + "/cgroup.subtree_control", "+" + name) &&
                          WriteFile(folder + "/cgroup.subtree_control", "+" + name);
     if (enabled) {
       controllers_[name] = {folder, 2};
     } else {
-      why_not_ =
+      failure_ =
           WithErrno(std::string("cannot enable ").append(name).append(" in ").append(folder));
     }
   }
@@ -195,7 +196,7 @@ std::vector<std::string> ControlGroups::Apply(const std::string& name, const Res
   };
   std::vector<std::string> missing;
   const auto miss = [&](const char* what, const char* controller) {
-    missing.push_back(what + (": " + (why_not_.empty() ? LacksController(controller) : why_not_)));
+    missing.push_back(what + (": " + (failure_.empty() ? LacksController(controller) : failure_)));
   };
   int version = 0;
   if (Files* files = files_of("memory", &version)) {
@@ -226,7 +227,7 @@ std::vector<std::string> ControlGroups::OwnFolders() const {
   std::vector<std::string> out;
   out.reserve(controllers_.size() + 1);
   for (const auto& [name, controller] : controllers_) out.push_back(controller.folder);
-  if (!tracking_.empty()) out.push_back(tracking_);
+  if (!v2_parent_.empty()) out.push_back(v2_parent_);
   std::sort(out.begin(), out.end());
   out.erase(std::unique(out.begin(), out.end()), out.end());
   return out;
@@ -235,7 +236,7 @@ std::vector<std::string> ControlGroups::OwnFolders() const {
 std::vector<std::string> ControlGroups::Folders() const {
   std::vector<std::string> out = OwnFolders();
   if (!all_hierarchies_) return out;
-  for (const std::string& folder : first_parents_) {
+  for (const std::string& folder : v1_parents_) {
     if (std::find(out.begin(), out.end(), folder) == out.end()) out.push_back(folder);
   }
   return out;
@@ -275,7 +276,7 @@ void ControlGroups::RemoveParents() const {
   // rmdir fails for a parent that still has tasks. The v2 parent is kept, because another process
   // with the same parent relies on its enabled controllers.
   for (const std::string& folder : Folders()) {
-    if (folder != tracking_) (void)rmdir(folder.c_str());
+    if (folder != v2_parent_) (void)rmdir(folder.c_str());
   }
 }
 
@@ -285,7 +286,7 @@ std::string ControlGroups::Describe() const {
     out += (out.empty() ? "" : ", ") + name + " (v" + std::to_string(controller.version) + ")";
   }
   if (!out.empty()) return out;
-  return why_not_.empty() ? "this machine's cgroups have no controllers" : why_not_;
+  return failure_.empty() ? "this machine's cgroups have no controllers" : failure_;
 }
 
 }  // namespace swarm::supervisor

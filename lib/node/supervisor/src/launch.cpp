@@ -25,8 +25,8 @@ Result<LaunchedHelper> Launch(const std::string& helper, const std::string& fold
                               std::string_view plan, const base::Fd& client) {
   LaunchedHelper out;
   const base::Fd input = base::MemoryFile(plan);
-  out.words = base::MemoryFile();
-  if (!input || !out.words) {
+  out.messages = base::MemoryFile();
+  if (!input || !out.messages) {
     return Status(Code::kResourceExhausted, WithErrno("cannot hand a task to " + helper));
   }
   // The helper inherits the lock, so the next swarmd sees this start even if this swarmd is killed
@@ -37,15 +37,15 @@ Result<LaunchedHelper> Launch(const std::string& helper, const std::string& fold
   // Nothing of the task's environment reaches the helper, which may have more rights.
   out.pid = base::Spawn({.command = {helper, folder},
                          .descriptors = {input.get(), client ? client.get() : base::kDevNull,
-                                         out.words.get(), lock.get()}});
+                                         out.messages.get(), lock.get()}});
   if (out.pid < 0) return Status(Code::kResourceExhausted, WithErrno("cannot run " + helper));
   return out;
 }
 
 std::string Finish(LaunchedHelper helper) {
   base::WaitForChild(helper.pid);
-  lseek(helper.words.get(), 0, SEEK_SET);
-  std::string out = base::ReadAll(helper.words.get());
+  lseek(helper.messages.get(), 0, SEEK_SET);
+  std::string out = base::ReadAll(helper.messages.get());
   while (!out.empty() && out.back() == '\n') out.pop_back();
   return out;
 }

@@ -7,7 +7,7 @@ namespace swarm::supervisor {
 namespace {
 
 // The most bytes read at a time. Other tasks get their turn between the reads.
-constexpr std::size_t kPiece = 64 << 10;
+constexpr std::size_t kLogReadBytes = 64 << 10;
 
 bool MayGrow(const ProcessView& view) {
   return view.state == ProcessState::kRunning || view.state == ProcessState::kStarting;
@@ -86,9 +86,9 @@ void LogReader::Read() {
   }
   // If a later file exists, the current file is complete.
   const std::vector<std::uint64_t> numbers = task_output::ListLogFiles(core_->files(), logs_);
-  const bool whole = !numbers.empty() && numbers.back() > position_.number;
+  const bool file_is_complete = !numbers.empty() && numbers.back() > position_.number;
   if (file_) {
-    const auto piece = file_->Read(position_.offset, kPiece);
+    const auto piece = file_->Read(position_.offset, kLogReadBytes);
     if (!piece.ok()) return End(piece.status());
     if (!piece->empty()) {
       position_.offset += piece->size();
@@ -96,7 +96,7 @@ void LogReader::Read() {
       return ReadSoon();
     }
   }
-  if (whole && Advance()) return ReadSoon();
+  if (file_is_complete && Advance()) return ReadSoon();
   if (!more) return End(Status::Ok());
   if (!exit_watch_ && view.state == ProcessState::kRunning) {
     exit_watch_ =

@@ -8,7 +8,7 @@ namespace swarm::supervisor {
 namespace {
 
 // Counts only the CPUs in this process's affinity mask.
-std::int64_t UsableProcessors() {
+std::int64_t UsableCpus() {
   cpu_set_t set;
   CPU_ZERO(&set);
   if (sched_getaffinity(0, sizeof set, &set) == 0) return CPU_COUNT(&set);
@@ -29,7 +29,7 @@ pb::NodeDescription DescribeMachine(const std::string& hostname, std::int64_t cp
   utsname names{};
   if (uname(&names) == 0) out.mutable_platform()->set_architecture(names.machine);
   out.mutable_platform()->set_os("linux");
-  out.mutable_resources()->set_nano_cpus((cpus > 0 ? cpus : UsableProcessors()) * 1'000'000'000);
+  out.mutable_resources()->set_nano_cpus((cpus > 0 ? cpus : UsableCpus()) * 1'000'000'000);
   out.mutable_resources()->set_memory_bytes(
       memory > 0 ? memory : sysconf(_SC_PHYS_PAGES) * sysconf(_SC_PAGESIZE));
   return out;

@@ -17,10 +17,10 @@ namespace {
 
 StepResult Fail(std::string text) { return StepResult::Failed({Code::kUnknown, std::move(text)}); }
 
-constexpr const char* kUnderWay = "another start of the task is under way";
+constexpr const char* kStartUnderWayMessage = "another start of the task is under way";
 // How long a stop waits for a launch that is under way. A launch is quick, unless it fills a volume
 // or waits for a file server.
-constexpr Duration kTimeToEndStart = std::chrono::seconds(3);
+constexpr Duration kLaunchWaitBeforeKill = std::chrono::seconds(3);
 
 std::string FormatBytes(std::int64_t bytes) {
   constexpr std::int64_t kMebi = 1 << 20;
@@ -62,9 +62,9 @@ ProcessController::ProcessController(std::shared_ptr<ProcessCore> core, std::str
 ProcessController::~ProcessController() { core_->Unclaim(task_id_); }
 
 void ProcessController::Take(TaskSetup setup) {
-  manners_ = std::move(setup.manners);
-  beginning_ = std::make_unique<Beginning>(
-      Beginning{EncodePlan(setup.plan), std::move(setup.sources), std::move(setup.named_volumes),
+  run_settings_ = std::move(setup.manners);
+  start_data_ = std::make_unique<StartData>(
+      StartData{EncodePlan(setup.plan), std::move(setup.sources), std::move(setup.named_volumes),
                 std::move(setup.folders)});
   if (!setup.networked || (network_ && network_->connected())) return;
   network_ = std::make_unique<TaskNetwork>(core_->rules().networks, std::move(setup.networked));
@@ -96,37 +96,37 @@ void ProcessController::Report(std::string progress) {
 // --- operations ---
 
 void ProcessController::OnPrepare() {
-  if (beginning_) {
-    const Status sources = CheckSources(beginning_->plan, folder_.path());
+  if (start_data_) {
+    const Status sources = CheckSources(start_data_->plan, folder_.path());
     if (!sources.ok()) return Finish(StepResult::Failed(sources));
   }
   const Status made = folder_.Create();
   if (!made.ok()) return Finish(StepResult::Failed(made));
-  Look();
-  if (!beginning_ || beginning_->folders.empty()) return Finish(StepResult::Ok());
+  InspectProcess();
+  if (!start_data_ || start_data_->folders.empty()) return Finish(StepResult::Ok());
   core_->volume_folders().NoteFolders(
-      beginning_->folders, Resume([this](const Status& noted) {
+      start_data_->folders, Resume([this](const Status& noted) {
         Finish(noted.ok() ? StepResult::Ok() : StepResult::Failed(noted));
       }));
 }
 
 void ProcessController::OnStart() {
   OnceLaunched([this](const std::string&) {
-    const ProcessView before = Look();
+    const ProcessView before = InspectProcess();
     if (before.state == ProcessState::kAbsent) {
       return Finish(Fail("the task's folder is gone: " + folder_.path()));
     }
     // Adopt a task that is running or has exited. Wait reports its outcome.
     if (before.state != ProcessState::kPrepared) return ConnectAndAwait(before);
-    awaits_client_ = manners_.one_off && !client_;
+    awaits_client_ = run_settings_.one_off && !client_;
     if (awaits_client_) return;
     const Status started = Launch();
     if (!started.ok()) return Finish(StepResult::Failed(started));
-    OnceLaunched([this](const std::string& words) {
-      const ProcessView after = Look();
+    OnceLaunched([this](const std::string& messages) {
+      const ProcessView after = InspectProcess();
       // The processes of a start that was killed may not have exited yet.
-      if (after.state == ProcessState::kPrepared || words == ProcessCore::kHungStart) {
-        const std::string why = words.empty() ? "it exited without an error message" : words;
+      if (after.state == ProcessState::kPrepared || messages == ProcessCore::kHungStart) {
+        const std::string why = messages.empty() ? "it exited without an error message" : messages;
         return Finish(Fail("the helper program " + core_->helper() + " failed: " + why));
       }
       if (after.state == ProcessState::kFailed) return Settle(Then::kHealthy, after);
@@ -138,39 +138,39 @@ void ProcessController::OnStart() {
 }
 
 void ProcessController::OnWait() {
-  if (beginning_) {
-    for (const NodeVolume& volume : beginning_->named_volumes)
+  if (start_data_) {
+    for (const NodeVolume& volume : start_data_->named_volumes)
       core_->volume_folders().Adopt(volume);
   }
   OnceLaunched([this](const std::string&) {
-    then_ = Then::kTellOutcome;
-    const ProcessView view = Look();
+    then_ = Then::kReportOutcome;
+    const ProcessView view = InspectProcess();
     Reconnect(view);
-    Await(Then::kTellOutcome, view);
+    Await(Then::kReportOutcome, view);
   });
 }
 
 void ProcessController::OnShutdown() {
   OnceLaunchedOrKilled([this](const std::string&) {
-    const ProcessView view = Look();
+    const ProcessView view = InspectProcess();
     if (view.state == ProcessState::kRunning) StopGracefully(view);
     // The command has not started, so no grace period is needed.
     if (view.state == ProcessState::kUnconnected) KillTask(view.record);
-    Await(Then::kTellStopped, view);
+    Await(Then::kReportStopped, view);
   });
 }
 
 void ProcessController::OnTerminate() {
   OnceLaunchedOrKilled([this](const std::string&) {
-    const ProcessView view = Look();
+    const ProcessView view = InspectProcess();
     KillTask(view.record);
-    Await(Then::kTellStopped, view);
+    Await(Then::kReportStopped, view);
   });
 }
 
 void ProcessController::OnRemove() {
   OnceLaunchedOrKilled([this](const std::string&) {
-    const ProcessView view = Look();
+    const ProcessView view = InspectProcess();
     KillTask(view.record);
     Await(Then::kRemove, view);
   });
@@ -191,20 +191,20 @@ void ProcessController::Finish(StepResult result) {
 // --- steps of the operations ---
 
 bool ProcessController::Launched() {
-  return core_->launching(task_id_) || Look().state > ProcessState::kPrepared;
+  return core_->launching(task_id_) || InspectProcess().state > ProcessState::kPrepared;
 }
 
-void ProcessController::OnceLaunched(Function<void(const std::string& words)> then) {
+void ProcessController::OnceLaunched(Function<void(const std::string& messages)> then) {
   if (!core_->launching(task_id_)) return then("");
   core_->OnceLaunched(task_id_, Resume(std::move(then)));
 }
 
-void ProcessController::OnceLaunchedOrKilled(Function<void(const std::string& words)> then) {
+void ProcessController::OnceLaunchedOrKilled(Function<void(const std::string& messages)> then) {
   if (core_->launching(task_id_)) {
-    SetTimer(kTimeToEndStart, [this] {
+    SetTimer(kLaunchWaitBeforeKill, [this] {
       folder_.KillStart();
       // The launch may also hang after its process has been recorded.
-      if (core_->launching(task_id_)) KillTask(Look().record);
+      if (core_->launching(task_id_)) KillTask(InspectProcess().record);
     });
   } else {
     // A start from before the node's restart may still be under way.
@@ -214,12 +214,12 @@ void ProcessController::OnceLaunchedOrKilled(Function<void(const std::string& wo
 }
 
 Result<std::string> ProcessController::CompletePlan() const {
-  if (beginning_->sources.empty() && beginning_->named_volumes.empty()) return beginning_->plan;
-  std::optional<Plan> plan = DecodePlan(beginning_->plan);
-  SWARM_CHECK(plan && plan->files.size() == beginning_->sources.size(),
+  if (start_data_->sources.empty() && start_data_->named_volumes.empty()) return start_data_->plan;
+  std::optional<Plan> plan = DecodePlan(start_data_->plan);
+  SWARM_CHECK(plan && plan->files.size() == start_data_->sources.size(),
               "the decoded plan must match the encoded plan");
-  for (std::size_t i = 0; i < beginning_->sources.size(); ++i) {
-    const TaskSetup::Source& source = beginning_->sources[i];
+  for (std::size_t i = 0; i < start_data_->sources.size(); ++i) {
+    const TaskSetup::Source& source = start_data_->sources[i];
     if (!dependencies_) {
       return Status(Code::kNotFound,
                     (source.secret ? "secret " : "config ") + source.id + " not found");
@@ -232,7 +232,7 @@ Result<std::string> ProcessController::CompletePlan() const {
       plan->files[i].data = config->spec().data();
     }
   }
-  for (const NodeVolume& volume : beginning_->named_volumes) {
+  for (const NodeVolume& volume : start_data_->named_volumes) {
     SWARM_RETURN_IF_ERROR(core_->volume_folders().Mount(volume, &*plan));
   }
   return EncodePlan(*plan);
@@ -240,16 +240,16 @@ Result<std::string> ProcessController::CompletePlan() const {
 
 Status ProcessController::Launch() {
   const base::Fd client = std::move(client_);
-  if (!beginning_) return {Code::kInternal, "the task was started before"};
+  if (!start_data_) return {Code::kInternal, "the task was started before"};
   SWARM_ASSIGN_OR_RETURN(const std::string plan, CompletePlan());
   // This file is for package/stop-tasks, which falls back to defaults if the write fails.
-  const auto grace = std::chrono::ceil<std::chrono::seconds>(manners_.grace).count();
+  const auto grace = std::chrono::ceil<std::chrono::seconds>(run_settings_.grace).count();
   (void)WriteForAll(folder_.file("stop"),
-                    std::to_string(manners_.stop_signal) + " " + std::to_string(grace) + "\n");
+                    std::to_string(run_settings_.stop_signal) + " " + std::to_string(grace) + "\n");
   return core_->Launch(task_id_, plan, client);
 }
 
-ProcessView ProcessController::Look() {
+ProcessView ProcessController::InspectProcess() {
   ProcessView view = folder_.Inspect();
   std::optional<pb::ContainerStatus> status;
   std::optional<pb::PortStatus> ports;
@@ -260,13 +260,13 @@ ProcessView ProcessController::Look() {
     if (running) status->set_pid(view.record.process);
     if (view.state == ProcessState::kExited) status->set_exit_code(view.exit.code);
   }
-  if (running && !manners_.ports.empty()) {
+  if (running && !run_settings_.ports.empty()) {
     ports.emplace();
-    for (const pb::PortConfig& port : manners_.ports) *ports->add_ports() = port;
+    for (const pb::PortConfig& port : run_settings_.ports) *ports->add_ports() = port;
   }
   if (running && network_) ports = network_->ports();
   // A task is started at most once, so its plan is no longer needed.
-  if (view.state > ProcessState::kStarting) beginning_.reset();
+  if (view.state > ProcessState::kStarting) start_data_.reset();
   SetStatus(std::move(status), std::move(ports));
   return view;
 }
@@ -276,14 +276,14 @@ void ProcessController::Await(Then then, ProcessView view) {
   if (view.state == ProcessState::kUnconnected && !folder_watch_) {
     // Watch the folder before reading it, so that no change is missed.
     WatchFolder();
-    view = Look();
+    view = InspectProcess();
   }
   if (view.state == ProcessState::kStarting) {
-    return Finish(StepResult::Retry({Code::kUnavailable, kUnderWay}));
+    return Finish(StepResult::Retry({Code::kUnavailable, kStartUnderWayMessage}));
   }
   if (view.alive()) {
     if (AwaitRunning(then, view)) return;
-    view = Look();
+    view = InspectProcess();
     if (view.alive()) {
       return Finish(StepResult::Retry({Code::kUnavailable, "cannot watch the process"}));
     }
@@ -294,7 +294,7 @@ void ProcessController::Await(Then then, ProcessView view) {
 bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
   const bool starting = then == Then::kHealthy;
   const bool begun = view.state == ProcessState::kRunning;
-  const bool health = begun && manners_.health && (starting || then == Then::kTellOutcome);
+  const bool health = begun && run_settings_.health && (starting || then == Then::kReportOutcome);
   if (starting && begun && !health) {
     Finish(StepResult::Ok());
     return true;
@@ -303,8 +303,8 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     // Watch the folder before reading it, so that no change is missed.
     if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
-    if (state == "unhealthy" && starting && manners_.may_start_unhealthy) {
-      Report(task_io::WithHealthOutput(constraint::kUnhealthyPrefix, folder_.Health().words));
+    if (state == "unhealthy" && starting && run_settings_.may_start_unhealthy) {
+      Report(task_io::WithHealthOutput(constraint::kUnhealthyPrefix, folder_.Health().output));
     } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;
@@ -315,28 +315,29 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     }
   }
   if (!exit_watch_) {
-    watched_ = core_->watchdog().WatchSupervisor(task_id_, view.record, manners_.stop_signal,
-                                                 manners_.grace);
+    watched_ = core_->watchdog().WatchSupervisor(task_id_, view.record, run_settings_.stop_signal,
+                                                 run_settings_.grace);
     exit_watch_ = core_->watcher().Exit(view.record.supervisor, view.record.supervisor_start,
-                                        Resume([this] { Await(then_, Look()); }));
+                                        Resume([this] { Await(then_, InspectProcess()); }));
   }
   return exit_watch_ != nullptr && ((begun && !health) || folder_watch_ != nullptr);
 }
 
 void ProcessController::WatchFolder() {
-  folder_watch_ = core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_, Look()); }));
+  folder_watch_ =
+      core_->watcher().Folder(folder_.path(), Resume([this] { Await(then_, InspectProcess()); }));
 }
 
 void ProcessController::StopGracefully(const ProcessView& view) {
-  SignalProcess(view.record, manners_.stop_signal);
-  SetTimer(manners_.grace, [record = view.record] { KillTask(record); });
+  SignalProcess(view.record, run_settings_.stop_signal);
+  SetTimer(run_settings_.grace, [record = view.record] { KillTask(record); });
 }
 
 void ProcessController::StopUnhealthy(const ProcessView& view) {
   core_->logger().Debug("process is unhealthy", {{"task.id", task_id_}});
   if (network_) network_->Withdraw();
   StopGracefully(view);
-  Await(Then::kTellUnhealthy, view);
+  Await(Then::kReportUnhealthy, view);
 }
 
 StepResult ProcessController::Outcome(const ProcessView& view) {
@@ -351,7 +352,7 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   result.exit_code = view.exit.code;
   result.container = ContainerStatus();
   if (view.exit.code == 0) {
-    if (manners_.may_complete && user_signal_ != 0)
+    if (run_settings_.may_complete && user_signal_ != 0)
       result.status = {Code::kUnknown, constraint::kStoppedFromOutside};
     return result;
   }
@@ -359,7 +360,7 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   if (view.exit.out_of_memory) {
     text = constraint::OutOfMemoryError(view.exit.code,
                                         view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
-    const std::int64_t limit = manners_.memory_limit;
+    const std::int64_t limit = run_settings_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }
   result.status = {Code::kUnknown, std::move(text)};
@@ -376,29 +377,29 @@ void ProcessController::Settle(Then then, const ProcessView& view) {
   switch (then) {
     case Then::kHealthy:
       // A task that ran and exited counts as started, unless it had to become healthy first.
-      if (view.state == ProcessState::kFailed || manners_.health) {
+      if (view.state == ProcessState::kFailed || run_settings_.health) {
         result = Outcome(view);
       }
       break;
-    case Then::kTellOutcome:
+    case Then::kReportOutcome:
       result = Outcome(view);
       break;
-    case Then::kTellStopped:
+    case Then::kReportStopped:
       if (view.state == ProcessState::kExited) result = Outcome(view);
       result.status = Status::Ok();
       break;
-    case Then::kTellUnhealthy:
+    case Then::kReportUnhealthy:
       result = Fail(task_io::WithHealthOutput(
           core_->rules().containers ? "unhealthy container" : "unhealthy process",
-          folder_.Health().words));
+          folder_.Health().output));
       result.container = ContainerStatus();
       break;
-    case Then::kTellUnconnected:
-      result = StepResult::Failed(unconnected_);
+    case Then::kReportUnconnected:
+      result = StepResult::Failed(connect_error_);
       break;
     case Then::kRemove:
       result.status = folder_.Remove();
-      Look();
+      InspectProcess();
       break;
   }
   Finish(std::move(result));

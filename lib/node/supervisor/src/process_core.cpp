@@ -21,10 +21,10 @@ namespace {
 
 // How long a cgroup must stay empty before it is removed. This is far longer than a task's process
 // takes to enter its new cgroup.
-constexpr Duration kSecondLook = std::chrono::seconds(10);
+constexpr Duration kEmptyGroupGrace = std::chrono::seconds(10);
 // How long Stop waits for launches that are under way. A launch is quick, unless it fills a volume
 // or waits for a file server.
-constexpr std::int64_t kNanosForLaunches = 5'000'000'000;
+constexpr std::int64_t kLaunchWaitNanos = 5'000'000'000;
 
 // Killing the child is harmless: it only waits for the supervisor, which goes on without it.
 void KillIfLate(std::int32_t child, std::int64_t deadline) {
@@ -92,7 +92,7 @@ void ProcessCore::Stop() {
   watcher_.Stop();
   pump_.Stop();
   // Wait for the helpers that are still going to the background, so that they leave no zombies.
-  const std::int64_t deadline = SteadyNanos() + kNanosForLaunches;
+  const std::int64_t deadline = SteadyNanos() + kLaunchWaitNanos;
   for (auto& [task_id, launching] : launching_) {
     launching.watch.reset();
     KillIfLate(launching.helper.pid, deadline);
@@ -139,16 +139,16 @@ Status ProcessCore::Launch(const std::string& task_id, const std::string& plan,
 }
 
 void ProcessCore::OnceLaunched(const std::string& task_id,
-                               Function<void(const std::string& words)> launched) {
+                               Function<void(const std::string& messages)> launched) {
   launching_.at(task_id).launched.push_back(std::move(launched));
 }
 
 void ProcessCore::OnHelperEnded(const std::string& task_id) {
   auto entry = launching_.extract(task_id);
   if (entry.empty()) return;
-  std::string words = Finish(std::move(entry.mapped().helper));
-  if (entry.mapped().watched->hung) words = kHungStart;
-  for (auto& launched : entry.mapped().launched) launched(words);
+  std::string messages = Finish(std::move(entry.mapped().helper));
+  if (entry.mapped().watched->hung) messages = kHungStart;
+  for (auto& launched : entry.mapped().launched) launched(messages);
 }
 
 void ProcessCore::EndGroups(const std::string& task_id) {
@@ -170,7 +170,7 @@ void ProcessCore::KillGroupsWithoutFolder() {
 // Removes the empty cgroups of executors that were killed and whose state folder is gone. No other
 // process would remove them.
 void ProcessCore::RemoveDesertedGroups() {
-  deserted_groups_ = loop_->After(kSecondLook, [folders = rules_.groups.Deserted()] {
+  deserted_groups_ = loop_->After(kEmptyGroupGrace, [folders = rules_.groups.Deserted()] {
     // rmdir fails for a cgroup that has gained a process meanwhile.
     for (const std::string& folder : folders) (void)rmdir(folder.c_str());
   });

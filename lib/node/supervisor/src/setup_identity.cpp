@@ -82,17 +82,19 @@ std::vector<std::string> ToVector(const List& list) {
 
 // Combines the lists as a Docker Engine does. Adding ALL gives all capabilities except the dropped
 // ones. Dropping ALL leaves only the added ones.
-Result<std::uint64_t> Compose(const pb::ContainerSpec& container, std::uint64_t usual) {
+Result<std::uint64_t> CombineCapabilities(const pb::ContainerSpec& container,
+                                          std::uint64_t default_value) {
   constexpr std::uint64_t kAll = ~std::uint64_t{0};
   SWARM_ASSIGN_OR_RETURN(const auto add, ParseCapabilities(ToVector(container.capability_add())));
   SWARM_ASSIGN_OR_RETURN(const auto drop, ParseCapabilities(ToVector(container.capability_drop())));
   if (add == kAll) return drop == kAll ? 0 : kAll & ~drop;
   if (drop == kAll) return add;
-  return (usual & ~drop) | add;
+  return (default_value & ~drop) | add;
 }
 
 Status SetUpCapabilities(const pb::ContainerSpec& container, const NodeRules& rules, Plan* plan) {
-  SWARM_ASSIGN_OR_RETURN(const std::uint64_t wanted, Compose(container, rules.capabilities));
+  SWARM_ASSIGN_OR_RETURN(const std::uint64_t wanted,
+                         CombineCapabilities(container, rules.capabilities));
   const std::uint64_t own = rules.permissions.capabilities;
   if (container.capability_add_size() > 0 && wanted != ~std::uint64_t{0}) {
     SWARM_ASSIGN_OR_RETURN(const auto add, ParseCapabilities(ToVector(container.capability_add())));
@@ -220,14 +222,14 @@ Status SetUpHealth(const pb::HealthConfig& config, Plan* plan) {
   PlanHealth* const out = &plan->health;
   if (kind == "CMD-SHELL") out->command = {"/bin/sh", "-c"};
   out->command.insert(out->command.end(), config.test().begin() + 1, config.test().end());
-  const auto take = [](const google::protobuf::Duration& given, std::int64_t usual,
+  const auto take = [](const google::protobuf::Duration& given, std::int64_t default_value,
                        const char* name, std::int64_t* value) -> Status {
     const std::int64_t nanos = ToDuration(given).count();
     if (nanos != 0 && nanos < 1'000'000) {
       return {Code::kInvalidArgument,
               std::string(name) + " in Healthcheck cannot be less than 1ms"};
     }
-    *value = nanos == 0 ? usual : nanos;
+    *value = nanos == 0 ? default_value : nanos;
     return Status::Ok();
   };
   constexpr std::int64_t kSecond = 1'000'000'000;

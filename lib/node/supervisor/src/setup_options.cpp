@@ -17,7 +17,7 @@ Status NotPermitted(std::string_view what) {
 
 // Allows only namespaced sysctls, because any other sysctl would change the machine.
 Status CheckSysctls(const pb::ContainerSpec& container, bool host_network) {
-  constexpr std::string_view kOwn[] = {
+  constexpr std::string_view kNamespacedSysctls[] = {
       "kernel.domainname", "kernel.msgmax", "kernel.msgmnb", "kernel.msgmni",         "kernel.sem",
       "kernel.shmall",     "kernel.shmmax", "kernel.shmmni", "kernel.shm_rmid_forced"};
   for (const auto& [name, value] : container.sysctls()) {
@@ -26,9 +26,10 @@ Status CheckSysctls(const pb::ContainerSpec& container, bool host_network) {
       return {Code::kInvalidArgument,
               "sysctl " + name + " is not allowed on the network host; set it on the machine"};
     }
-    const bool own = network || name.starts_with("fs.mqueue.") ||
-                     std::ranges::find(kOwn, name) != std::end(kOwn);
-    if (own && name.find('/') == std::string::npos) continue;
+    const bool is_namespaced =
+        network || name.starts_with("fs.mqueue.") ||
+        std::ranges::find(kNamespacedSysctls, name) != std::end(kNamespacedSysctls);
+    if (is_namespaced && name.find('/') == std::string::npos) continue;
     return {Code::kInvalidArgument,
             "sysctl " + name + " is not in a separate kernel namespace; set it on the machine"};
   }

@@ -43,9 +43,9 @@ void ProcessController::Exec(ExecOptions options, StreamOpened opened) noexcept 
 
 void ProcessController::Attach(TerminalSize size, StreamOpened opened) noexcept {
   Post([this, size, opened = std::move(opened)]() mutable {
-    if (!manners_.one_off || client_ || Launched()) return opened(AwaitsNoClient());
+    if (!run_settings_.one_off || client_ || Launched()) return opened(AwaitsNoClient());
     AccessRequest request;
-    request.terminal = manners_.terminal;
+    request.terminal = run_settings_.terminal;
     request.rows = size.rows;
     request.columns = size.columns;
     auto channel = AttachToLaunch(request, &client_);

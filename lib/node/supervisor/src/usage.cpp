@@ -59,23 +59,23 @@ Figure GroupCpu(const std::vector<PlanGroup>& groups) {
 
 Figure GroupMemory(const std::vector<PlanGroup>& groups, std::uint64_t* limit) {
   Figure used = LeadingNumber(GroupFile(groups, "memory.usage_in_bytes"));
-  const bool first = used.has_value();
-  if (!first) used = LeadingNumber(GroupFile(groups, "memory.current"));
+  const bool is_v1 = used.has_value();
+  if (!is_v1) used = LeadingNumber(GroupFile(groups, "memory.current"));
   if (!used) return std::nullopt;
   const Figure most =
-      LeadingNumber(GroupFile(groups, first ? "memory.limit_in_bytes" : "memory.max"));
+      LeadingNumber(GroupFile(groups, is_v1 ? "memory.limit_in_bytes" : "memory.max"));
   *limit = most && *most < kNoMemoryLimit ? *most : 0;
   const Figure cache =
-      SumAfter(GroupFile(groups, "memory.stat"), first ? "total_inactive_file " : "inactive_file ");
+      SumAfter(GroupFile(groups, "memory.stat"), is_v1 ? "total_inactive_file " : "inactive_file ");
   return *used - std::min(*used, cache.value_or(0));
 }
 
 void AddDiskUsage(const std::vector<PlanGroup>& groups, TaskUsage* usage) {
   std::string text = GroupFile(groups, "blkio.throttle.io_service_bytes_recursive");
-  const bool first = !text.empty();
-  if (!first) text = GroupFile(groups, "io.stat");
-  usage->disk_read_bytes = SumAfter(text, first ? "Read " : "rbytes=");
-  usage->disk_written_bytes = SumAfter(text, first ? "Write " : "wbytes=");
+  const bool is_v1 = !text.empty();
+  if (!is_v1) text = GroupFile(groups, "io.stat");
+  usage->disk_read_bytes = SumAfter(text, is_v1 ? "Read " : "rbytes=");
+  usage->disk_written_bytes = SumAfter(text, is_v1 ? "Write " : "wbytes=");
 }
 
 // Each thread has its own list of children.
@@ -133,17 +133,17 @@ TaskUsage ReadUsage(const std::vector<PlanGroup>& groups, std::int32_t superviso
 std::vector<int> ProcessesOfTask(std::int32_t supervisor, bool container) {
   // Leave out the supervisor's helpers. They run the supervisor's executable. For a container,
   // compare the PID namespace instead, because the OCI runtime must be left out too.
-  const auto mark = [container](const std::string& pid) {
+  const auto identity_of = [container](const std::string& pid) {
     std::error_code ignored;
     return std::filesystem::read_symlink("/proc/" + pid + (container ? "/ns/pid" : "/exe"),
                                          ignored);
   };
   std::vector<std::string> all = {std::to_string(supervisor)};
-  const std::filesystem::path of_helpers = mark(all[0]);
+  const std::filesystem::path helper_identity = identity_of(all[0]);
   std::vector<int> out;
   for (std::size_t i = 0; i < all.size() && out.size() < kMostCountedProcesses; ++i) {
     const std::string pid = all[i];
-    if (i > 0 && (of_helpers.empty() || mark(pid) != of_helpers)) {
+    if (i > 0 && (helper_identity.empty() || identity_of(pid) != helper_identity)) {
       out.push_back(static_cast<int>(LeadingNumber(pid).value_or(0)));
     }
     AddChildren(pid, &all);

@@ -42,10 +42,10 @@ std::shared_ptr<const WatchedHelper> Watchdog::Add(WatchedHelper helper) {
 }
 
 void Watchdog::Arm() {
-  timer_ = loop_.After(interval_, [this] { LookAtAll(); });
+  timer_ = loop_.After(interval_, [this] { CheckAll(); });
 }
 
-void Watchdog::LookAtAll() {
+void Watchdog::CheckAll() {
   const auto fired = std::move(timer_);
   std::erase_if(helpers_, [](const auto& helper) { return helper.expired(); });
   if (!helpers_.empty()) Arm();
@@ -53,20 +53,21 @@ void Watchdog::LookAtAll() {
   for (const auto& weak : helpers_) {
     const auto helper = weak.lock();
     if (!helper) continue;
-    const Verdict verdict = helper->launcher > 0 ? LookAtStart(*helper) : LookAtSupervisor(*helper);
-    const bool news = std::exchange(helper->last, verdict) != verdict;
+    const Verdict verdict = helper->launcher > 0 ? CheckStart(*helper) : CheckSupervisor(*helper);
+    const bool verdict_changed = std::exchange(helper->last, verdict) != verdict;
     if (verdict == Verdict::kWorking) continue;
     const char* what = verdict == Verdict::kResumed ? "was stopped by a signal, and was continued"
                        : verdict == Verdict::kHung  ? "did not respond, so the task was killed"
                                                     : "waits for a disk: check the task's mounts";
     any = true;
     condition_->Raise("the supervisor of task " + helper->task_id + " " + what);
-    if (news) logger_.Warn(std::string("A supervisor ") + what, {{"task.id", helper->task_id}});
+    if (verdict_changed)
+      logger_.Warn(std::string("A supervisor ") + what, {{"task.id", helper->task_id}});
   }
   if (!any) condition_->Clear();
 }
 
-Watchdog::Verdict Watchdog::LookAtStart(WatchedHelper& helper) {
+Watchdog::Verdict Watchdog::CheckStart(WatchedHelper& helper) {
   const std::vector<pid_t> threads = base::ThreadsOfTree(helper.launcher);
   const Verdict verdict = helper.detector.Look(threads);
   if (verdict != Verdict::kHung) return verdict;
@@ -75,7 +76,7 @@ Watchdog::Verdict Watchdog::LookAtStart(WatchedHelper& helper) {
   return verdict;
 }
 
-Watchdog::Verdict Watchdog::LookAtSupervisor(WatchedHelper& helper) const {
+Watchdog::Verdict Watchdog::CheckSupervisor(WatchedHelper& helper) const {
   const ProcessRecord& record = helper.record;
   if (StartTimeOf(record.supervisor) != record.supervisor_start) return Verdict::kWorking;
   const Verdict verdict = helper.detector.Look({record.supervisor});

@@ -62,8 +62,8 @@ Status CheckPath(std::string_view path) {
   return {Code::kInvalidArgument, "a path must have 1 to 4095 bytes, and no NUL among them"};
 }
 
-std::string WithHealthOutput(std::string error, std::string_view said) {
-  std::string line = OneLine(said);
+std::string WithHealthOutput(std::string error, std::string_view health_output) {
+  std::string line = OneLine(health_output);
   if (line.empty()) return error;
   const std::size_t length = gotext::CountRunes(line);
   if (length > kOutputHead + kOutputTail) {

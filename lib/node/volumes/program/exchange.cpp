@@ -124,14 +124,14 @@ class FolderExchange {
   struct Step {
     std::string from;
     std::string to;
-    std::string shown;     // for errors
-    std::string former{};  // if set, `to` is overwritten, and this holds its former files
+    std::string display_path;  // for errors
+    std::string former{};      // if set, `to` is overwritten, and this holds its former files
   };
 
   std::string Apply(const Step& step, bool undoes) {
     if (step.former.empty()) {
       return SwapEntries(step.from, step.to) ? OutcomePacket(Code::kOk)
-                                             : ErrorPacket(errno, "replace " + step.shown);
+                                             : ErrorPacket(errno, "replace " + step.display_path);
     }
     // Do not abort halfway when swarmd exits.
     const std::string work = temporary_.front() + "/overwrite-" + std::to_string(++overwrites_);
@@ -156,8 +156,8 @@ class FolderExchange {
     const base::Fd& lock = locks_.emplace_back(CreateTemporaryFolder(parent, &path));
     if (!lock) return ErrorPacket(errno, "write a temporary copy");
     // Keep the real path, because the program rm has none of this process's descriptors.
-    std::error_code keeps_the_path;
-    temporary_.push_back(std::filesystem::canonical(path, keeps_the_path));
+    std::error_code ignored;
+    temporary_.push_back(std::filesystem::canonical(path, ignored));
     const std::string own = "/proc/self/fd/" + std::to_string(lock.get());
     *copy = own + "/data/" + source.name;
     return RunInChild([&] {

@@ -50,7 +50,7 @@ base::Fd OpenRegularFile(int folder, const std::string& name) {
 }
 
 // Flushes the file, because a write through mmap to a dirty page does not update the ctime.
-void CleanPages(int file, const std::string& name) {
+void FlushDirtyPages(int file, const std::string& name) {
   if (sync_file_range(file, 0, 0, SYNC_FILE_RANGE_WRITE_AND_WAIT) != 0) Fail(errno, "sync " + name);
 }
 
@@ -102,7 +102,8 @@ class IndexPass {
   void Run() {
     const base::Fd root(open(index_.source_.c_str(), O_RDONLY | O_DIRECTORY));
     if (!root || fstat(root.get(), &root_) != 0) Fail(errno, "read " + index_.source_);
-    if (stat((index_.work_ + "/..").c_str(), &temporary_) != 0) Fail(errno, "read " + index_.work_);
+    if (stat((index_.work_ + "/..").c_str(), &work_parent_) != 0)
+      Fail(errno, "read " + index_.work_);
     AddFolder(root.get(), ".", 1, 0);
     Append({});
     struct stat staging{};
@@ -120,9 +121,9 @@ class IndexPass {
     if (depth > kDeepestFolder) Fail(ENAMETOOLONG, "list the folder " + name);
     if (fstat(folder, &info) != 0) Fail(errno, "read " + name);
     // Skip the work folder, which may lie inside a source that is a host folder.
-    if (info.st_dev == temporary_.st_dev && info.st_ino == temporary_.st_ino) return;
-    const bool has_times = TimesShowAllWrites(folder);
-    Add(*Describe(folder, ".", info, has_times), name, depth, info);
+    if (info.st_dev == work_parent_.st_dev && info.st_ino == work_parent_.st_ino) return;
+    const bool ctime_is_reliable = TimesShowAllWrites(folder);
+    Add(*Describe(folder, ".", info, ctime_is_reliable), name, depth, info);
     for (const std::string& child : NamesIn(folder)) {
       longest_path_ = std::max(longest_path_, path_bytes + child.size());
       if (fstatat(folder, child.c_str(), &info, AT_SYMLINK_NOFOLLOW) != 0) {
@@ -131,7 +132,7 @@ class IndexPass {
         const base::Fd inner(openat(folder, child.c_str(), kOpenSubfolder));
         if (!inner && !HasVanished(errno)) Fail(errno, "read " + child);
         if (inner) AddFolder(inner.get(), child, depth + 1, path_bytes + child.size() + 1);
-      } else if (auto file = Describe(folder, child, info, has_times)) {
+      } else if (auto file = Describe(folder, child, info, ctime_is_reliable)) {
         Add(*std::move(file), child, depth + 1, info);
       }
     }
@@ -139,7 +140,7 @@ class IndexPass {
 
   // Returns nothing for a socket, and for an entry that has just vanished.
   std::optional<ListedFile> Describe(int folder, const std::string& name, const struct stat& info,
-                                     bool has_times) {
+                                     bool ctime_is_reliable) {
     if (S_ISSOCK(info.st_mode)) return std::nullopt;
     const std::uint64_t disk = info.st_dev == root_.st_dev ? 0 : info.st_dev;
     const auto inode = static_cast<std::int64_t>(info.st_ino ^ (disk << 40));
@@ -162,7 +163,8 @@ class IndexPass {
                     .inode = inode,
                     .changed_at = ChangeTimeOf(info)};
     if (S_ISLNK(info.st_mode) && file.link_target.empty()) return std::nullopt;
-    if (!has_times || info.st_ctime >= settled_until_) file.flags = kUnsettledFile | kChangedFile;
+    if (!ctime_is_reliable || info.st_ctime >= settled_until_)
+      file.flags = kUnsettledFile | kChangedFile;
     if (info.st_ctime >= index_.since_ || !index_.list_.empty()) file.flags |= kChangedFile;
     if (S_ISREG(info.st_mode) && !AddContent(folder, name, info, before, &file))
       return std::nullopt;
@@ -178,7 +180,7 @@ class IndexPass {
     if (!has_holes && !stages) return true;
     const base::Fd source = OpenRegularFile(folder, name);
     if (!source) return false;
-    if (stages && !is_last_) CleanPages(source.get(), name);
+    if (stages && !is_last_) FlushDirtyPages(source.get(), name);
     // This seek waits for a write that is under way.
     (void)NextData(source.get(), 0, 0);
     if (stages) file->size = lseek(source.get(), 0, SEEK_END);
@@ -249,7 +251,7 @@ class IndexPass {
   std::int64_t settled_until_ = 0;
   off_t staging_end_ = 0;
   struct stat root_{};
-  struct stat temporary_{};
+  struct stat work_parent_{};
   std::unordered_map<std::int64_t, ListedFile> links_;  // files with several names, by inode
   std::uint32_t checksum_ = 0;
   std::int64_t file_bytes_ = 0;
@@ -309,7 +311,7 @@ bool ReadUnchanged(const std::string& source, const ListedFile& file, off_t at, 
                    std::string* out) {
   const base::Fd live = OpenBelow(source, file.name);
   if (!live) return false;
-  if (at == 0) CleanPages(live.get(), file.name);
+  if (at == 0) FlushDirtyPages(live.get(), file.name);
   ReadExactly(live.get(), at, size, out, file.name);
   struct stat info{};
   return fstat(live.get(), &info) == 0 && ChangeTimeOf(info) == file.changed_at &&

@@ -22,19 +22,19 @@ bool HasOwnPause(const std::string& group) {
 }
 
 bool SetFrozen(const std::string& group, bool frozen) {
-  const bool first = HasFreezerOfVersion1();
+  const bool is_v1 = HasFreezerOfVersion1();
   const base::Fd file(
-      open((group + (first ? "/freezer.state" : "/cgroup.freeze")).c_str(), O_WRONLY));
+      open((group + (is_v1 ? "/freezer.state" : "/cgroup.freeze")).c_str(), O_WRONLY));
   if (!file) return false;
-  return first ? base::WriteAll(file.get(), frozen ? "FROZEN" : "THAWED")
+  return is_v1 ? base::WriteAll(file.get(), frozen ? "FROZEN" : "THAWED")
                : base::WriteAll(file.get(), frozen ? "1" : "0");
 }
 
 bool IsFrozen(const std::string& group) {
-  const bool first = HasFreezerOfVersion1();
+  const bool is_v1 = HasFreezerOfVersion1();
   const base::Fd file(
-      open((group + (first ? "/freezer.state" : "/cgroup.events")).c_str(), O_RDONLY));
-  return base::ReadAll(file.get()).find(first ? "FROZEN" : "frozen 1") != std::string::npos;
+      open((group + (is_v1 ? "/freezer.state" : "/cgroup.events")).c_str(), O_RDONLY));
+  return base::ReadAll(file.get()).find(is_v1 ? "FROZEN" : "frozen 1") != std::string::npos;
 }
 
 // Errors are ignored, because pausing works even if this process may not set trusted attributes.

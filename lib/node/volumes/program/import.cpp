@@ -32,7 +32,8 @@ std::string UnpackInChild(const std::string& folder, const std::string& target) 
   });
 }
 
-std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std::string& target) {
+std::string CommitImport(const base::Fd& disk, const std::string& folder,
+                         const std::string& target) {
   if (ReceivePacket(kControlSocket) != kInputComplete) return OutcomePacket(Code::kCancelled);
   if (syncfs(disk.get()) != 0) return ErrorPacket(errno, "write the files to the disk");
   if (!SendPacket(kControlSocket, kStaged)) return OutcomePacket(Code::kCancelled);
@@ -87,7 +88,7 @@ void Import(const std::string& parent, const std::string& target) {
 
   const std::string ok = OutcomePacket(Code::kOk);
   std::string outcome = UnpackInChild(temporary + "/data", target);
-  if (outcome == ok) outcome = SwitchTo(lock, temporary + "/data", target);
+  if (outcome == ok) outcome = CommitImport(lock, temporary + "/data", target);
   // On success, report before deleting the old files. After a failure, delete first, because the
   // next attempt needs the space.
   const bool gone = rmdir(temporary.c_str()) == 0;

@@ -66,7 +66,7 @@ bool IsLate() {
   return std::chrono::steady_clock::now() > kDeadline;
 }
 
-bool IsAsItsImageLeftIt(const fs::path& root) {
+bool MatchesImageRecord(const fs::path& root) {
   std::string record;
   std::getline(
       std::ifstream(root.parent_path() / ("." + root.filename().native() + kImageFilesEnding)),
@@ -95,7 +95,7 @@ std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& dat
 
 // A folder that cannot be read completely is assumed to have files.
 std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
-  if (IsAsItsImageLeftIt(root)) return "";
+  if (MatchesImageRecord(root)) return "";
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {

@@ -63,15 +63,17 @@ void Export(const std::string& folder) {
        .search_path = true});
   if (tar < 0) Exit(Code::kFailedPrecondition, "cannot run GNU tar; install it on the node");
   const int status = base::WaitForChild(tar);
-  const std::string said = base::ReadMemoryFile(errors, std::size_t{16} << 20);
+  const std::string tar_errors = base::ReadMemoryFile(errors, std::size_t{16} << 20);
   // GNU tar exits with 1 if files changed while it read them, as they do in a volume in use. For
   // other tars, 1 is a failure. Only GNU tar prints the totals, after the end of the archive.
   if (WIFEXITED(status) && WEXITSTATUS(status) <= 1) {
-    if (said.find("Total bytes written") != std::string::npos) return;
+    if (tar_errors.find("Total bytes written") != std::string::npos) return;
     Exit(Code::kFailedPrecondition, "tar has written no archive; install GNU tar on the node");
   }
-  const std::string first = said.substr(0, std::min<std::size_t>(said.find('\n'), kLongestPacket));
-  Exit(Code::kUnknown, "cannot read " + folder + ": " + (said.empty() ? "tar was killed" : first));
+  const std::string first =
+      tar_errors.substr(0, std::min<std::size_t>(tar_errors.find('\n'), kLongestPacket));
+  Exit(Code::kUnknown,
+       "cannot read " + folder + ": " + (tar_errors.empty() ? "tar was killed" : first));
 }
 
 // A record consists of NUL, then "+", "-" or "=STACK", then the path and a newline. A torn write

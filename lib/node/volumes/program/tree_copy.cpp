@@ -44,7 +44,7 @@ class TreeCopy {
     record >> last_.began >> last_.clock_offset;
     last_.folders.assign(std::istream_iterator<std::size_t>(record), {});
     if (std::abs(now_.clock_offset - last_.clock_offset) > 500) last_ = {};
-    if (stat((work + "/..").c_str(), &temporary_) != 0) Fail(errno, "read " + work);
+    if (stat((work + "/..").c_str(), &work_parent_) != 0) Fail(errno, "read " + work);
   }
 
   void Run(const std::string& source) {
@@ -69,12 +69,12 @@ class TreeCopy {
     if (depth > kDeepestFolder) Fail(ENAMETOOLONG, "copy the folder " + name);
     if (fstat(source, &info) != 0) Fail(errno, "read " + name);
     // Skip the copy itself, which may lie inside a source that is a host folder.
-    if (info.st_dev == temporary_.st_dev && info.st_ino == temporary_.st_ino) return;
+    if (info.st_dev == work_parent_.st_dev && info.st_ino == work_parent_.st_ino) return;
     const std::size_t hash = std::hash<std::string>()(std::to_string(parent_hash) + "/" + name +
                                                       "/" + std::to_string(info.st_ino));
     now_.folders.push_back(hash);
-    const bool has_times = TimesShowAllWrites(source);
-    const bool known = has_times && std::ranges::binary_search(last_.folders, hash);
+    const bool ctime_is_reliable = TimesShowAllWrites(source);
+    const bool known = ctime_is_reliable && std::ranges::binary_search(last_.folders, hash);
     const std::vector<std::string> names =
         depth == 0 && !only_.empty() ? std::vector{only_} : NamesIn(source);
     const bool same_names = known && !IsRecent(info);
@@ -92,7 +92,7 @@ class TreeCopy {
         CopySubfolder(source, child, hash, depth + 1);
       } else if (!known || IsRecent(entry) ||
                  !(same_names || std::ranges::binary_search(copied, child))) {
-        CopyEntry(source, child, entry, has_times);
+        CopyEntry(source, child, entry, ctime_is_reliable);
         changed = true;
       }
     }
@@ -102,7 +102,7 @@ class TreeCopy {
   void CopySubfolder(int parent, const std::string& name, std::size_t parent_hash, int depth) {
     const base::Fd source(openat(parent, name.c_str(), kOpenSubfolder));
     if (!source) return SkipVanished(name);
-    Provide(name, S_IFDIR);
+    EnsureEntry(name, S_IFDIR);
     writer_.Apply({TreeStep::kEnter}, name);
     CopyFolder(source.get(), parent_hash, depth, name);
     writer_.Apply({TreeStep::kLeave});
@@ -115,7 +115,7 @@ class TreeCopy {
 
   // Ensures that the copy has an entry of this type with no other hard links. Returns whether the
   // entry is new.
-  bool Provide(const std::string& name, mode_t type, const std::string& link_target = "") {
+  bool EnsureEntry(const std::string& name, mode_t type, const std::string& link_target = "") {
     struct stat old{};
     if (fstatat(writer_.folder(), name.c_str(), &old, AT_SYMLINK_NOFOLLOW) == 0) {
       if ((old.st_mode & S_IFMT) == type &&
@@ -127,12 +127,14 @@ class TreeCopy {
     return true;
   }
 
-  void CopyEntry(int folder, const std::string& name, const struct stat& info, bool has_times) {
+  void CopyEntry(int folder, const std::string& name, const struct stat& info,
+                 bool ctime_is_reliable) {
     const std::string target = S_ISLNK(info.st_mode) ? LinkTarget(folder, name) : "";
     if (S_ISSOCK(info.st_mode) || (S_ISLNK(info.st_mode) && target.empty()))
       return writer_.Apply({TreeStep::kRemove}, name);
-    if (info.st_nlink > 1 && LinkToCopy(name, LinkPath(info, !has_times || IsRecent(info)))) return;
-    const bool is_new = Provide(name, info.st_mode & S_IFMT, target);
+    if (info.st_nlink > 1 && LinkToCopy(name, LinkPath(info, !ctime_is_reliable || IsRecent(info))))
+      return;
+    const bool is_new = EnsureEntry(name, info.st_mode & S_IFMT, target);
     if (S_ISREG(info.st_mode)) {
       // Check the type through O_PATH first, because opening a device that a task has just put
       // there could have effects.
@@ -212,7 +214,7 @@ class TreeCopy {
   TreeWriter writer_;
   PassRecord last_;
   PassRecord now_;
-  struct stat temporary_{};
+  struct stat work_parent_{};
   std::string source_block_ = std::string(kCopyBytes, '\0');
   std::string copy_block_ = source_block_;
 };

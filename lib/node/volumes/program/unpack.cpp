@@ -80,14 +80,14 @@ class Unpacker {
       if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead();
       Add(entry);
     }
-    if (!guess_) RefuseInput("it has no entries");
+    if (!guessed_root_) RefuseInput("it has no entries");
     // A whole archive ends with blocks of zeros.
     if (archive_filter_bytes(input_, 0) - archive_read_header_position(input_) < kTarBlockBytes) {
       RefuseInput(nullptr);
     }
     CheckWritten(archive_write_close(disk_), "the folders");
     for (const auto& [path, acl] : default_acls_) SetAttribute(path, kDefaultAcl, acl);
-    const Root root = root_.value_or(*guess_);
+    const Root root = root_.value_or(*guessed_root_);
     const timespec times[] = {{0, UTIME_OMIT}, root.modified};
     if (chown("/", root.user, root.group) != 0 || chmod("/", root.mode) != 0 ||
         utimensat(AT_FDCWD, "/", times, 0) != 0) {
@@ -116,16 +116,16 @@ class Unpacker {
   // own. So if all entries have the same owner, the root gets that owner. It gets mode 0700 if all
   // entries are private too.
   void GuessRoot(const struct stat& info) {
-    if (!guess_) guess_ = Root{info.st_uid, info.st_gid, 0700};
-    if (guess_->user != info.st_uid) guess_ = Root();
-    if (!S_ISLNK(info.st_mode) && (info.st_mode & 077) != 0) guess_->mode = 0755;
+    if (!guessed_root_) guessed_root_ = Root{info.st_uid, info.st_gid, 0700};
+    if (guessed_root_->user != info.st_uid) guessed_root_ = Root();
+    if (!S_ISLNK(info.st_mode) && (info.st_mode & 077) != 0) guessed_root_->mode = 0755;
   }
 
   void Add(archive_entry* entry) {
     const std::string name = NameInVolume(archive_entry_pathname(entry));
     const struct stat info = *archive_entry_stat(entry);
     // Ignore backup_manifest, which pg_basebackup adds on its client with an arbitrary owner.
-    if (!guess_ || name != "backup_manifest") GuessRoot(info);
+    if (!guessed_root_ || name != "backup_manifest") GuessRoot(info);
     if (name == ".") {
       if (!S_ISDIR(info.st_mode)) RefuseInput("its root is not a folder");
       root_ = Root{info.st_uid, info.st_gid, info.st_mode & 07777, info.st_mtim};
@@ -153,7 +153,7 @@ class Unpacker {
   }
 
   void AddContent(const std::string& name) {
-    for (la_int64_t on_its_way = 0;;) {
+    for (la_int64_t flushed_until = 0;;) {
       const void* block = nullptr;
       std::size_t size = 0;
       la_int64_t offset = 0;
@@ -161,12 +161,12 @@ class Unpacker {
       if (result == ARCHIVE_EOF) return;
       if (result != ARCHIVE_OK) FailToRead();
       CheckWritten(archive_write_data_block(disk_, block, size, offset), name);
-      if (offset - on_its_way < kWritebackBytes) continue;
+      if (offset - flushed_until < kWritebackBytes) continue;
       // Start the writeback while the rest arrives, so that the final sync has little left to do.
       const base::Fd file(open(name.c_str(), O_RDONLY));
       const la_int64_t end = offset - offset % kWritebackBytes;
-      (void)sync_file_range(file.get(), on_its_way, end - on_its_way, SYNC_FILE_RANGE_WRITE);
-      on_its_way = end;
+      (void)sync_file_range(file.get(), flushed_until, end - flushed_until, SYNC_FILE_RANGE_WRITE);
+      flushed_until = end;
     }
   }
 
@@ -189,7 +189,7 @@ class Unpacker {
   archive* const input_ = archive_read_new();
   archive* const disk_ = archive_write_disk_new();
   std::optional<Root> root_;
-  std::optional<Root> guess_;
+  std::optional<Root> guessed_root_;
   // Default ACLs are set last, because new files would inherit them.
   std::vector<std::pair<std::string, std::string>> default_acls_;
 };

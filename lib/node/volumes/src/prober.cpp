@@ -48,7 +48,7 @@ struct ProbeRun {
   std::vector<FolderProbe> probes;
   Function<void(std::vector<FolderProbe>)> done;
   std::vector<std::string> asked;
-  std::vector<std::size_t> places;  // the index in `probes` of each asked path
+  std::vector<std::size_t> probe_indexes;  // the index in `probes` of each asked path
   std::size_t answered = 0;
   std::string hangs_at;
   std::unique_ptr<Timer> timeout;
@@ -66,7 +66,7 @@ void Prober::Probe(const std::vector<std::string>& paths,
     run->probes[i].set_state(FolderProbe::TIMED_OUT);
     if (hanging_.contains(paths[i])) continue;
     run->asked.push_back(paths[i]);
-    run->places.push_back(i);
+    run->probe_indexes.push_back(i);
   }
   if (run->asked.empty()) return run->Answer();
   run->timeout = loop_.After(kProbeTimeout, [this, own = run.get()] {
@@ -77,7 +77,7 @@ void Prober::Probe(const std::vector<std::string>& paths,
     own->Answer();
   });
   const auto note = [run](std::size_t index, const std::string& line) {
-    run->probes[run->places[index]] = ParseProbe(line);
+    run->probes[run->probe_indexes[index]] = ParseProbe(line);
     run->answered = index + 1;
   };
   helper_.RunOnPaths("probe", run->asked, note, [this, run](const Status&) {

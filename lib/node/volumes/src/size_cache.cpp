@@ -12,8 +12,8 @@ namespace {
 
 constexpr Duration kListTimeout = std::chrono::seconds(1);
 // A volume with many files is measured less often: with a million files, about once an hour.
-constexpr Duration kShortestLife = std::chrono::minutes(2);
-constexpr Duration kLifePerEntry = std::chrono::milliseconds(4);
+constexpr Duration kMinCacheTime = std::chrono::minutes(2);
+constexpr Duration kCacheTimePerEntry = std::chrono::milliseconds(4);
 
 }  // namespace
 
@@ -29,7 +29,7 @@ void SizeCache::Complete(std::vector<NodeVolume> volumes, bool fresh, Listed don
     const auto last = known_.find(volume.path());
     const bool is_new = last == known_.end();
     const bool folder = volume.kind() == NodeVolume::FOLDER;
-    Queue& queue = folder || !volume.options().empty() ? elsewhere_ : own_disk_;
+    Queue& queue = folder || !volume.options().empty() ? maybe_remote_ : own_disk_;
     const bool waits = fresh || (folder && (is_new || last->second.missing()));
     if (waits || (!queue.busy && (is_new || last->second.expires <= clock_.SteadyNow()))) {
       queue.paths.insert(volume.path());
@@ -39,7 +39,7 @@ void SizeCache::Complete(std::vector<NodeVolume> volumes, bool fresh, Listed don
   listing.volumes = std::move(volumes);
   listing.done = std::move(done);
   RunBatch(own_disk_);
-  RunBatch(elsewhere_);
+  RunBatch(maybe_remote_);
   if (listing.batches == 0) return Answer(key);
   listing.timeout = loop_.After(kListTimeout, [this, key] { Answer(key); });
 }
@@ -47,7 +47,7 @@ void SizeCache::Complete(std::vector<NodeVolume> volumes, bool fresh, Listed don
 void SizeCache::Answer(std::uint64_t key) {
   Listing listing = std::move(listings_.extract(key).mapped());
   own_disk_.listings.erase(key);
-  elsewhere_.listings.erase(key);
+  maybe_remote_.listings.erase(key);
   std::vector<NodeVolume> out;
   for (NodeVolume& volume : listing.volumes) {
     if (const auto last = known_.find(volume.path()); last != known_.end()) {
@@ -98,7 +98,7 @@ SizeCache::Measurement SizeCache::Parse(const std::string& line) const {
   out.size.set_entries(entries);
   out.size.set_file_bytes(file_bytes);
   out.expires =
-      clock_.SteadyNow() + kShortestLife + kLifePerEntry * static_cast<std::int64_t>(entries);
+      clock_.SteadyNow() + kMinCacheTime + kCacheTimePerEntry * static_cast<std::int64_t>(entries);
   return out;
 }
 

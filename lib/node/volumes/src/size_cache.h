@@ -62,7 +62,7 @@ class SizeCache {
   std::map<std::uint64_t, Listing> listings_;
   std::uint64_t next_key_ = 0;
   Queue own_disk_;
-  Queue elsewhere_;  // for paths that may lie on a network share that hangs
+  Queue maybe_remote_;  // for paths that may lie on a network share that hangs
 };
 
 }  // namespace swarm::volumes

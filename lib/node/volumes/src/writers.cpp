@@ -47,7 +47,7 @@ std::string DatabaseFolderOf(const pb::ContainerSpec& container) {
   return out;
 }
 
-bool AreAlike(const Writer& a, const Writer& b) {
+bool IsSameServiceOrProgram(const Writer& a, const Writer& b) {
   return a.service == b.service || a.program == b.program;
 }
 
@@ -117,14 +117,14 @@ bool MayShareDatabase(const Writer& a, const Writer& b) {
   const bool are_apart = !a.database_folder.empty() && !b.database_folder.empty() &&
                          a.database_folder != b.database_folder;
   if (a.shares || b.shares || are_apart) return true;
-  if (AreAlike(a, b)) return false;
+  if (IsSameServiceOrProgram(a, b)) return false;
   return (!a.stack.empty() && a.stack == b.stack) || (!a.strict && !b.strict);
 }
 
 bool IsSecondWriter(const Writer& next, const Writer& running, DatabaseUse common,
                     DatabaseUse own_of_next, DatabaseUse own_of_running) {
   if (!common || MayShareDatabase(next, running) || own_of_running > common) return false;
-  return AreAlike(next, running) || !IsOnlyBackup(common, own_of_next);
+  return IsSameServiceOrProgram(next, running) || !IsOnlyBackup(common, own_of_next);
 }
 
 bool MustAwait(const Writer& next, const FolderProbe::ForeignWriter& foreign, DatabaseUse common,

@@ -48,7 +48,7 @@ class QuotedValues {
     }
   }
 
-  std::string TextWithoutThem() const {
+  std::string RedactedText() const {
     std::string out;
     for (std::size_t i = 0; i < text_.size(); ++i) {
       if (!hidden_[i]) {
@@ -107,7 +107,7 @@ void HideValues(google::protobuf::Message* spec) { fields::HideSecretValues(spec
 
 std::string ErrorWithoutValuesOf(const std::string& error,
                                  const google::protobuf::Message& holder) {
-  return error.empty() ? error : QuotedValues(error, holder).TextWithoutThem();
+  return error.empty() ? error : QuotedValues(error, holder).RedactedText();
 }
 
 std::string ErrorWithoutValues(const std::string& error,

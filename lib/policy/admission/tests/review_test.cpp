@@ -82,7 +82,7 @@ TEST_F(ReviewTest, GivesUpOnAServiceThatKeepsChanging) {
   EXPECT_EQ(verdict.message(), "update out of sequence");
 }
 
-TEST_F(ReviewTest, AFailureMeansWhatTheSettingSaysAndIsAwaitedOnce) {
+TEST_F(ReviewTest, AppliesTheFailurePolicyAndAsksAnUnreachableServerOnce) {
   AddServer("a", AdmissionServer::ALLOW);
   answers_["a"] = {.failure = "no answer", .silent = true};
   EXPECT_TRUE(Decide().ok());
@@ -100,7 +100,7 @@ TEST_F(ReviewTest, AFailureMeansWhatTheSettingSaysAndIsAwaitedOnce) {
   EXPECT_TRUE(Decide().ok());
 }
 
-TEST_F(ReviewTest, OnlyAValidationPassesOverARemovedServer) {
+TEST_F(ReviewTest, OnlyADryRunIgnoresARemovedServer) {
   AddServer("a");
   answers_["a"].verdict = {Code::kAborted, "removed"};
   EXPECT_FALSE(Decide().ok());
@@ -120,7 +120,7 @@ TEST(AdmissionServersTest, AShownUrlHasNoLoginAndNoQuery) {
   EXPECT_EQ(Shown(server).url(), "https://host:1/a@b");
 }
 
-TEST(AdmissionWarningsTest, TravelBehindAResponse) {
+TEST(AdmissionWarningsTest, AreAppendedToAResponseAndReadBack) {
   pb::CreateServiceResponse response;
   response.mutable_service()->set_id("id");
   const auto read =

@@ -14,16 +14,17 @@ namespace swarm::automation {
 namespace {
 
 // A refusal that keeps recurring is written to the audit log again after this time.
-constexpr Duration kRecordAgain = std::chrono::hours(1);
+constexpr Duration kRecordAgainAfter = std::chrono::hours(1);
 
 }  // namespace
 
 struct Author::Shared {
   // Returns whether the refusal differs from the last recorded refusal of this service, and if so
   // remembers it.
-  bool IsNews(const std::string& service_id, const Status& why, SteadyTime now) {
-    std::erase_if(recorded,
-                  [now](const auto& entry) { return entry.second.second + kRecordAgain <= now; });
+  bool IsNewRefusal(const std::string& service_id, const Status& why, SteadyTime now) {
+    std::erase_if(recorded, [now](const auto& entry) {
+      return entry.second.second + kRecordAgainAfter <= now;
+    });
     const auto last = recorded.find(service_id);
     // For a failing admission server, compare only the code, because the message may differ each
     // time.
@@ -66,7 +67,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
  private:
   Status Transact(Transaction& tx) {
     change_.refusal = Status::Ok();
-    overridden_.clear();
+    ignored_refusal_.clear();
     change_.before = tx.Get<pb::Service>(service_id_);
     SWARM_RETURN_IF_ERROR(fn_(tx));
     change_.after = tx.Get<pb::Service>(service_id_);
@@ -83,7 +84,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
       if (constraint::AdmitsAutomation(constraint::DefaultsOf(store))) {
         return {Code::kPermissionDenied, verdict.message()};
       }
-      overridden_ = verdict.message();
+      ignored_refusal_ = verdict.message();
     }
     return review_->Check("update", request.spec, request.stored, store);
   }
@@ -98,14 +99,14 @@ class Author::Write : public std::enable_shared_from_this<Write> {
       for (const std::string& warning : review_->TakeWarnings()) {
         context_.logger().Notice(warning, {{"service.id", service_id_}});
       }
-      if (!overridden_.empty()) {
+      if (!ignored_refusal_.empty()) {
         context_.logger().Notice(
             "with version 3 of the defaults, a plugin would have refused this change",
-            {{"service.id", service_id_}, {"reason", overridden_}});
+            {{"service.id", service_id_}, {"reason", ignored_refusal_}});
       }
       record = true;
     } else if (!status.ok() && status == change_.refusal) {
-      record = shared_->IsNews(service_id_, status, context_.SteadyNow());
+      record = shared_->IsNewRefusal(service_id_, status, context_.SteadyNow());
     }
     if (record && shared_->recorder != nullptr) shared_->recorder->RecordChange(change_);
     done_(status);
@@ -116,7 +117,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
   const std::string service_id_;
   audit::AutomaticChange change_;
   bool changed_ = false;
-  std::string overridden_;  // a plugin's refusal that is ignored under this cluster's defaults
+  std::string ignored_refusal_;  // a plugin's refusal that is ignored under this cluster's defaults
   const std::shared_ptr<admission::Review> review_;
   TransactionFn fn_;
   Function<void(Status)> done_;

@@ -10,7 +10,7 @@
 namespace swarm::automation {
 namespace {
 
-constexpr std::size_t kShown = 80;
+constexpr std::size_t kMaxQuotedBytes = 80;
 
 template <class Number>
 std::optional<Number> Read(const std::string& text) {
@@ -61,7 +61,7 @@ const std::string* Labels::Find(std::string_view name) {
 void Labels::Refuse(std::string_view name, std::string_view why) {
   if (!error_.ok()) return;
   const std::string* value = Find(name);
-  const std::string shown = value == nullptr ? "" : value->substr(0, kShown);
+  const std::string shown = value == nullptr ? "" : value->substr(0, kMaxQuotedBytes);
   error_ =
       Status(Code::kInvalidArgument, NameOf(name) + " of service " + spec_.annotations().name() +
                                          " is " + gotext::Quote(shown) + "; " + std::string(why));
@@ -123,7 +123,7 @@ Status Labels::Finish() const {
   for (const auto& [key, value] : spec_.annotations().labels()) {
     const bool ours = key == prefix_ || key.starts_with(prefix_ + ".");
     if (!ours || known_.contains(key)) continue;
-    return {Code::kInvalidArgument, "label " + gotext::Quote(key.substr(0, kShown)) +
+    return {Code::kInvalidArgument, "label " + gotext::Quote(key.substr(0, kMaxQuotedBytes)) +
                                         " of service " + spec_.annotations().name() +
                                         " is unknown; use " + List(known_)};
   }

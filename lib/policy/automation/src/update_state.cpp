@@ -7,7 +7,7 @@
 namespace swarm::automation {
 namespace {
 
-constexpr Duration kUntilItBegins = std::chrono::seconds(5);
+constexpr Duration kUpdateStartDelay = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -27,7 +27,7 @@ UpdateState UpdateStateOf(const pb::Service& service, WallTime now) {
   // update.
   if (service.has_update_status()) return UpdateState::kNone;
   const Duration age = now - base::BoundedTime(service.meta().updated_at());
-  const bool fresh = age >= Duration::zero() && age < kUntilItBegins;
+  const bool fresh = age >= Duration::zero() && age < kUpdateStartDelay;
   return fresh ? UpdateState::kUnderWay : UpdateState::kNone;
 }
 

@@ -15,7 +15,7 @@ pb::ServiceSpec SpecWith(const std::string& value) {
   return spec;
 }
 
-TEST(LabelAdmissionTest, AnErrorFromBeforeDoesNotBlockAService) {
+TEST(LabelAdmissionTest, IgnoresAnErrorThatTheStoredServiceAlreadyHas) {
   LabelAdmission admission([](const pb::ServiceSpec& spec) {
     Labels labels(spec, "swarm.try");
     (void)labels.Flag("");

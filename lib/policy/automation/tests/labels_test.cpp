@@ -36,7 +36,7 @@ TEST(LabelsTest, ReadsValues) {
   EXPECT_TRUE(labels.Finish().ok());
 }
 
-TEST(LabelsTest, OthersLabelsAreNoneOfItsBusiness) {
+TEST(LabelsTest, IgnoresLabelsWithOtherPrefixes) {
   const auto spec = SpecWith({{"swarm.tryout", "x"}, {"swarm.tr", "x"}, {"other", ""}});
   const Labels labels(spec, "swarm.try");
   EXPECT_FALSE(labels.any());

@@ -31,7 +31,7 @@ TEST(UpdateStateTest, FollowsTheStatus) {
   EXPECT_EQ(with(pb::UpdateStatus::ROLLBACK_COMPLETED), UpdateState::kNone);
 }
 
-TEST(UpdateStateTest, WithoutOneAFreshChangeCounts) {
+TEST(UpdateStateTest, ARecentChangeWithoutAStatusCountsAsAnUpdate) {
   EXPECT_EQ(UpdateStateOf(ChangedAgo(1s), kNow), UpdateState::kUnderWay);
   EXPECT_EQ(UpdateStateOf(ChangedAgo(6s), kNow), UpdateState::kNone);
   // The change lies in the future, as after a wrong clock.

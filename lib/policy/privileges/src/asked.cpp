@@ -12,7 +12,7 @@
 namespace swarm::privileges {
 namespace {
 
-class List {
+class AskedList {
  public:
   void Add(Asked asked) {
     if (std::find(all_.begin(), all_.end(), asked) == all_.end()) all_.push_back(std::move(asked));
@@ -51,7 +51,7 @@ bool IsOnDisk(std::string_view type) {
   return std::ranges::find(kTypes, type) != kTypes.end();
 }
 
-void AddMount(const pb::Mount& mount, const Labelled& labelled, List* out) {
+void AddMount(const pb::Mount& mount, const Labelled& labelled, AskedList* out) {
   if (mount.type() == pb::Mount::BIND && labelled.viewer_socket && IsDockerSocket(mount.source())) {
     out->Add(Kind::kViewerSocket, mount.source());
   } else if (mount.type() == pb::Mount::BIND || mount.type() == pb::Mount::NPIPE) {
@@ -118,7 +118,7 @@ bool UsesHostNetwork(const pb::ServiceSpec& spec, const Reader* objects) {
 
 std::vector<Asked> ListOf(const pb::ServiceSpec& spec, const Labelled& labelled,
                           const Reader* objects) {
-  List out;
+  AskedList out;
   if (labelled.privileged) out.Add(Kind::kPrivileged);
   for (const Device& device : labelled.devices) out.Add(Kind::kDevice, device.on_host);
   if (labelled.gpus) out.Add(Kind::kGpus);

@@ -59,7 +59,7 @@ std::string ListOf(const std::vector<Asked>& missing) {
   return list;
 }
 
-std::string MayNotHave(std::string_view noun, std::string_view name,
+std::string DenialText(std::string_view noun, std::string_view name,
                        const std::vector<Asked>& missing, std::string_view why) {
   // A container may have no name.
   const std::string subject =
@@ -140,14 +140,14 @@ Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missi
   std::string rule = service.empty() ? "" : "service=" + std::string(service) + " ";
   if (!grant.empty()) rule += "from=grant:" + std::string(grant) + " ";
   return {Code::kPermissionDenied,
-          MayNotHave(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
+          DenialText(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
               "allow=" + ListOf(missing) + "\"" + HintForNodes(noun, missing)};
 }
 
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant, std::string_view noun) {
   if (grant.empty()) return RefusalWithRule(service, missing, why, grant, noun);
-  return {Code::kPermissionDenied, MayNotHave(noun, service, missing, why) + "\nhint: " +
+  return {Code::kPermissionDenied, DenialText(noun, service, missing, why) + "\nhint: " +
                                        HowToPermit(grant, missing) + HintForNodes(noun, missing)};
 }
 

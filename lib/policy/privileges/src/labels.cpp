@@ -17,7 +17,7 @@ constexpr std::size_t kMostItems = 64;
 constexpr std::size_t kLongestPath = 255;
 constexpr std::int64_t kMostGpus = 1024;
 
-Status Wrong(std::string_view label, const std::string& value, const std::string& why) {
+Status LabelError(std::string_view label, const std::string& value, const std::string& why) {
   constexpr std::size_t kShown = 100;
   return {Code::kInvalidArgument, "label " + std::string(label) + ": \"" + value.substr(0, kShown) +
                                       (value.size() > kShown ? "..." : "") + "\" " + why};
@@ -63,14 +63,14 @@ std::optional<Device> ReadDevice(const std::string& text) {
 Status ReadDevices(const std::string& value, std::vector<Device>* out) {
   const auto items = base::Split(value, ',');
   if (items.size() > kMostItems) {
-    return Wrong(kDevicesLabel, value, "names more than " + std::to_string(kMostItems));
+    return LabelError(kDevicesLabel, value, "names more than " + std::to_string(kMostItems));
   }
   for (const std::string& item : items) {
     const auto device = ReadDevice(item);
     if (!device) {
-      return Wrong(kDevicesLabel, item,
-                   "is not a device; write /dev/NAME, /dev/NAME:/dev/NAME_INSIDE or "
-                   "/dev/NAME:/dev/NAME_INSIDE:rwm, and commas between several");
+      return LabelError(kDevicesLabel, item,
+                        "is not a device; write /dev/NAME, /dev/NAME:/dev/NAME_INSIDE or "
+                        "/dev/NAME:/dev/NAME_INSIDE:rwm, and commas between several");
     }
     out->push_back(*device);
   }
@@ -99,7 +99,7 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   Labelled out;
   if (const auto* value = Find(service, container, kPrivilegedLabel)) {
     if (*value != "true" && *value != "false") {
-      return Wrong(kPrivilegedLabel, *value, "is neither true nor false");
+      return LabelError(kPrivilegedLabel, *value, "is neither true nor false");
     }
     out.privileged = *value == "true";
   }
@@ -109,7 +109,7 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   if (const auto* value = Find(service, container, kGpusLabel); value && !value->empty()) {
     out.gpus = ReadGpus(*value);
     if (!out.gpus) {
-      return Wrong(kGpusLabel, *value, "names no GPUs; write all, a number, or device=ID,ID");
+      return LabelError(kGpusLabel, *value, "names no GPUs; write all, a number, or device=ID,ID");
     }
   }
   if (const auto* value = Find(service, container, kPublishAddressLabel)) {
@@ -117,7 +117,7 @@ Result<Labelled> Read(const Labels& service, const Labels& container) {
   }
   if (const auto* value = Find(service, container, kDockerSocketLabel)) {
     if (*value != "viewer") {
-      return Wrong(
+      return LabelError(
           kDockerSocketLabel, *value,
           "is not a role for the socket; write viewer, or leave the label out for all rights");
     }
@@ -131,19 +131,19 @@ Status CheckNetworkMode(const pb::TaskSpec& spec, bool connected) {
   if (!HasNoNetwork(spec)) return {};
   const std::string& value = spec.container().labels().at(std::string(kNetworkModeLabel));
   if (value != "none")
-    return Wrong(kNetworkModeLabel, value,
-                 "is not a valid mode; write none, or leave the label out");
+    return LabelError(kNetworkModeLabel, value,
+                      "is not a valid mode; write none, or leave the label out");
   if (!connected) return {};
-  return Wrong(kNetworkModeLabel, value,
-               "allows neither networks nor published ports; remove them or the label");
+  return LabelError(kNetworkModeLabel, value,
+                    "allows neither networks nor published ports; remove them or the label");
 }
 
 }  // namespace
 
 Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
   if (const auto* value = Find(service.annotations().labels(), {}, kNetworkModeLabel)) {
-    return Wrong(kNetworkModeLabel, *value,
-                 "has no effect as a label of the service; set it with --container-label");
+    return LabelError(kNetworkModeLabel, *value,
+                      "has no effect as a label of the service; set it with --container-label");
   }
   SWARM_RETURN_IF_ERROR(CheckNetworkMode(
       service.task(), !service.task().networks().empty() || !service.endpoint().ports().empty()));
@@ -156,9 +156,10 @@ Result<Labelled> ReadLabels(const pb::ServiceSpec& service) {
     return one.port.publish_mode() == pb::PortConfig::INGRESS && !one.addresses.empty();
   });
   if (everywhere) {
-    return Wrong(kPublishAddressLabel, out.publish_address,
-                 "cannot be kept, because a port is published in ingress mode, on all addresses of "
-                 "all nodes; publish it with mode=host");
+    return LabelError(
+        kPublishAddressLabel, out.publish_address,
+        "cannot be kept, because a port is published in ingress mode, on all addresses of "
+        "all nodes; publish it with mode=host");
   }
   return out;
 }

@@ -6,7 +6,7 @@ namespace swarm::privileges {
 namespace {
 
 // Keeps only the fields that decide what the container does. Capabilities are checked separately.
-void Strip(pb::ContainerSpec* spec) {
+void KeepProgramFields(pb::ContainerSpec* spec) {
   spec->clear_labels();
   spec->clear_pull_options();
   spec->clear_stop_grace_period();
@@ -26,8 +26,8 @@ bool IsSameProgram(const pb::TaskSpec& a, const pb::TaskSpec& b) {
   }
   pb::ContainerSpec first = a.container();
   pb::ContainerSpec second = b.container();
-  Strip(&first);
-  Strip(&second);
+  KeepProgramFields(&first);
+  KeepProgramFields(&second);
   return google::protobuf::util::MessageDifferencer::Equals(first, second);
 }
 

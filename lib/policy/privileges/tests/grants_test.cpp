@@ -58,7 +58,7 @@ TEST(Grants, AreParsed) {
   }
 }
 
-TEST(Grants, PermitWhatTheySay) {
+TEST(Grants, MatchOnlyTheirKindAndPattern) {
   const Asked usb{Kind::kDevice, "/dev/ttyUSB0"};
   EXPECT_TRUE(ParseGrant("all")->Permits(usb));
   EXPECT_TRUE(ParseGrant("device")->Permits(usb));
@@ -153,7 +153,7 @@ TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
   EXPECT_FALSE(ParseGrant("mount:/srv/*")->Permits(asked->front()));
 }
 
-TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {
+TEST(Asked, UnpredictableValuesNeedAGrantWithoutAPattern) {
   for (const std::string& source : Strings{"/srv/{{.Node.Hostname}}", "/srv/../etc", "/srv/..",
                                            std::string("/srv/..") + '\0'}) {
     pb::ServiceSpec spec = Plain();
@@ -169,7 +169,7 @@ TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {
   EXPECT_FALSE(ParseGrant("capability:A*")->Permits(AskedBy(spec, nullptr)->front()));
 }
 
-TEST(NewlyAsked, ServicesKeepWhatTheyHave) {
+TEST(NewlyAsked, StoredServicesKeepTheirPermissions) {
   pb::ServiceSpec stored = Plain();
   SetLabel(&stored, "swarm.privileged", "true");
   pb::ServiceSpec spec = stored;
@@ -204,7 +204,7 @@ TEST(NewlyAsked, AnotherProgramNeedsItsOwnPermission) {
 }
 
 // A leader that is a Docker Engine checks no labels.
-TEST(NewlyAsked, LabelsThatAnotherManagerTookBlockNothing) {
+TEST(NewlyAsked, AStoredMalformedLabelDoesNotBlockUpdates) {
   pb::ServiceSpec stored = Plain();
   SetLabel(&stored, "swarm.gpus", "some");
   pb::ServiceSpec spec = stored;

@@ -16,14 +16,14 @@ pb::ServiceSpec With(std::string_view label, const std::string& value) {
   return spec;
 }
 
-TEST(Labels, NothingIsAskedForWithoutThem) {
+TEST(Labels, AServiceWithoutLabelsAsksForNothing) {
   const auto read = ReadLabels(pb::ServiceSpec());
   ASSERT_TRUE(read.ok());
   EXPECT_FALSE(read->privileged || read->gpus);
   EXPECT_TRUE(read->devices.empty() && read->publish_address.empty());
 }
 
-TEST(Labels, NoNetworkIsAskedForByTheContainerAndExcludesNetworksAndPorts) {
+TEST(Labels, NetworkModeNoneIsAContainerLabelAndExcludesNetworksAndPorts) {
   EXPECT_FALSE(ReadLabels(With(kNetworkModeLabel, "none")).ok());
   pb::ServiceSpec spec;
   auto& labels = *spec.mutable_task()->mutable_container()->mutable_labels();
@@ -48,7 +48,7 @@ TEST(Labels, DevicesAreWrittenAsForDockerRun) {
                                                 {"/dev/a", "/dev/b", "rwm"}}));
 }
 
-TEST(Labels, WhatIsNoDeviceIsRefused) {
+TEST(Labels, MalformedDevicesAreRefused) {
   std::string many = "/dev/a";
   for (int i = 0; i < 100; ++i) many += ",/dev/a";
   for (const std::string& value :
@@ -78,7 +78,7 @@ TEST(Labels, PrivilegedIsTrueOrFalse) {
   EXPECT_FALSE(ReadLabels(With(kPrivilegedLabel, "yes")).ok());
 }
 
-TEST(Labels, TheServicesCountBeforeItsContainers) {
+TEST(Labels, ServiceLabelsOverrideContainerLabels) {
   pb::ServiceSpec spec = With(kPrivilegedLabel, "false");
   auto* inner = spec.mutable_task()->mutable_container()->mutable_labels();
   (*inner)[std::string(kPrivilegedLabel)] = "true";
@@ -93,7 +93,7 @@ TEST(Labels, TheServicesCountBeforeItsContainers) {
 }
 
 // For a port in ingress mode, Docker would silently publish on all addresses.
-TEST(Labels, AnAddressIsForPortsOfTheNodeAlone) {
+TEST(Labels, APublishAddressNeedsHostMode) {
   pb::ServiceSpec spec = With(kPublishAddressLabel, "127.0.0.1");
   auto* port = spec.mutable_endpoint()->add_ports();
   port->set_publish_mode(pb::PortConfig::HOST);
@@ -149,7 +149,7 @@ TEST(Labels, AListNeverOpensAPortByMistake) {
   EXPECT_FALSE(ReadLabels(task).ok());
 }
 
-TEST(Labels, ExecutorsWithoutThemSayWhichTheyRefuse) {
+TEST(Labels, ExecutorsWithoutSupportNameTheRefusedLabel) {
   pb::Task task;
   EXPECT_TRUE(CheckAsksForNothing(task).ok());
   (*task.mutable_service_annotations()->mutable_labels())[std::string(kGpusLabel)] = "all";

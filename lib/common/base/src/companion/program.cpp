@@ -13,9 +13,10 @@ std::string FolderOf(const std::string& path) {
   return slash == std::string::npos ? "." : path.substr(0, slash);
 }
 
-std::string OwnFolder() {
+std::string FolderOfThisLibrary() {
   Dl_info info{};
-  if (dladdr(reinterpret_cast<void*>(&OwnFolder), &info) == 0 || !info.dli_fname) return ".";
+  if (dladdr(reinterpret_cast<void*>(&FolderOfThisLibrary), &info) == 0 || !info.dli_fname)
+    return ".";
   return FolderOf(info.dli_fname);
 }
 
@@ -42,16 +43,16 @@ Result<std::string> FindProgram(FileSystem& files, std::string_view name,
     if (files.Exists(configured)) return CanonicalPath(configured);
     return Status(Code::kNotFound, "setting " + std::string(setting) + ": no file " + configured);
   }
-  const std::string own = OwnFolder();
-  std::string looked;
+  const std::string own = FolderOfThisLibrary();
+  std::string searched;
   for (const std::string& folder : {own, own + "/../bin", own + "/../../../bin", ProgramFolder(),
                                     ProgramFolder() + "/../bin"}) {
     const std::string path = folder + "/" + std::string(name);
     if (files.Exists(path)) return CanonicalPath(path);
-    looked += (looked.empty() ? "" : ", ") + path;
+    searched += (searched.empty() ? "" : ", ") + path;
   }
   return Status(Code::kNotFound, "the helper program " + std::string(name) + " was not found in " +
-                                     looked + "; give its path in the setting " +
+                                     searched + "; give its path in the setting " +
                                      std::string(setting));
 }
 

@@ -30,11 +30,11 @@ std::vector<const FieldDescriptor*> SetFields(const Message& message) {
 }
 
 // Returns a field's name, with the index if the field is repeated: "env[2]".
-std::string Place(const FieldDescriptor& field, int index) {
+std::string IndexedName(const FieldDescriptor& field, int index) {
   return field.is_repeated() ? field.name() + "[" + std::to_string(index) + "]" : field.name();
 }
 
-struct Broken {
+struct InvalidString {
   std::string place;  // "task.container.env[2]"
   std::string text;
 };
@@ -42,7 +42,7 @@ struct Broken {
 // Finds the first string that is not UTF-8 in a message that protobuf has just encoded. The
 // encoding has only the fields that are set, so scanning it is several times faster than
 // reflection.
-std::optional<Broken> FindBroken(const Descriptor& type, std::string_view encoded) {
+std::optional<InvalidString> FindInvalidString(const Descriptor& type, std::string_view encoded) {
   CodedInputStream in(reinterpret_cast<const std::uint8_t*>(encoded.data()),
                       static_cast<int>(encoded.size()));
   std::uint32_t last_tag = 0;
@@ -59,13 +59,14 @@ std::optional<Broken> FindBroken(const Descriptor& type, std::string_view encode
     if (field == nullptr) continue;
     const std::string_view value = encoded.substr(in.CurrentPosition() - size, size);
     if (field->type() == FieldDescriptor::TYPE_STRING && !IsUtf8(value)) {
-      return Broken{Place(*field, index), std::string(value)};
+      return InvalidString{IndexedName(*field, index), std::string(value)};
     }
     if (field->type() != FieldDescriptor::TYPE_MESSAGE) continue;
-    auto found = FindBroken(*field->message_type(), value);
+    auto found = FindInvalidString(*field->message_type(), value);
     if (!found) continue;
     // The entries of a map have no order, so they get no index.
-    found->place = (field->is_map() ? field->name() : Place(*field, index)) + "." + found->place;
+    found->place =
+        (field->is_map() ? field->name() : IndexedName(*field, index)) + "." + found->place;
     return found;
   }
   return std::nullopt;
@@ -74,7 +75,7 @@ std::optional<Broken> FindBroken(const Descriptor& type, std::string_view encode
 }  // namespace
 
 Status CheckUtf8(const Message& message) {
-  const auto broken = FindBroken(*message.GetDescriptor(), message.SerializeAsString());
+  const auto broken = FindInvalidString(*message.GetDescriptor(), message.SerializeAsString());
   if (!broken) return Status::Ok();
   const std::string& text = broken->text;
   return {Code::kInvalidArgument,

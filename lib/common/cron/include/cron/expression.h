@@ -40,7 +40,7 @@ class Expression {
   std::optional<Time> Next(Time after, const Zone& zone) const;
 
  private:
-  bool OnDay(absl::CivilDay day) const;
+  bool MatchesDay(absl::CivilDay day) const;
   // The first matching minute that is not before `from`.
   std::optional<absl::CivilMinute> NextMatch(absl::CivilMinute from) const;
   // These implement Next: NextEveryHour for expressions that match every hour, and NextOnce for all

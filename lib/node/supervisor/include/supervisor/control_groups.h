@@ -62,10 +62,10 @@ class ControlGroups {
   std::vector<std::string> Folders() const;
 
   std::map<std::string, Controller> controllers_;  // by name: memory, cpu, pids
-  std::string tracking_;  // a parent that tracks processes even without controllers
-  std::vector<std::string> first_parents_;  // the parent in each v1 hierarchy; it may not exist
+  std::string v2_parent_;                // a parent that tracks processes even without controllers
+  std::vector<std::string> v1_parents_;  // the parent in each v1 hierarchy; it may not exist
   bool all_hierarchies_ = false;
-  std::string why_not_;
+  std::string failure_;
 };
 
 }  // namespace swarm::supervisor

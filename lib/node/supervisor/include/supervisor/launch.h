@@ -15,7 +15,7 @@ namespace swarm::supervisor {
 // or swarm-container, and becomes the task's supervisor.
 struct LaunchedHelper {
   std::int32_t pid = 0;  // a child process; wait for it with Finish
-  base::Fd words;        // the helper's messages are read from here
+  base::Fd messages;     // the helper's messages are read from here
 };
 // Starts the helper program. `client` comes from AttachToLaunch, and may be empty.
 Result<LaunchedHelper> Launch(const std::string& helper, const std::string& folder,

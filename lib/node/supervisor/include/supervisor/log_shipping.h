@@ -50,7 +50,7 @@ class LogShipping {
   std::uint64_t number_ = 0;
   std::uint64_t offset_ = 0;
   std::string batch_;  // records that are read and not yet sent
-  bool handed_over_ = false;
+  bool batch_sent_ = false;
   bool failed_ = false;
   bool failure_noted_ = false;
   std::uint64_t dropped_ = 0;

@@ -81,7 +81,7 @@ class ProcessController : public ControllerBase,
 
  private:
   // The data for starting the task. It is dropped once the task has started.
-  struct Beginning {
+  struct StartData {
     std::string plan;
     std::vector<TaskSetup::Source> sources;
     std::vector<NodeVolume> named_volumes;
@@ -91,10 +91,10 @@ class ProcessController : public ControllerBase,
   // others wait for the task's exit, and then report it or remove the task.
   enum class Then : std::uint8_t {
     kHealthy,
-    kTellOutcome,
-    kTellStopped,
-    kTellUnhealthy,
-    kTellUnconnected,
+    kReportOutcome,
+    kReportStopped,
+    kReportUnhealthy,
+    kReportUnconnected,
     kRemove
   };
 
@@ -102,11 +102,11 @@ class ProcessController : public ControllerBase,
   Status Launch();
   // Calls `then` with the helper program's messages once the task's launch has finished. If no
   // launch is under way, the messages are empty.
-  void OnceLaunched(Function<void(const std::string& words)> then);
+  void OnceLaunched(Function<void(const std::string& messages)> then);
   // Works like OnceLaunched, for a task that must stop. Kills a launch that does not finish soon.
-  void OnceLaunchedOrKilled(Function<void(const std::string& words)> then);
+  void OnceLaunchedOrKilled(Function<void(const std::string& messages)> then);
   // Inspects the process, and sets the status that the agent sees.
-  ProcessView Look();
+  ProcessView InspectProcess();
   // Connects the task's network, and then waits for the task to be healthy. Either the command is
   // waiting for its network, or the networks have forgotten the task in a restart of the node.
   void ConnectAndAwait(const ProcessView& view);
@@ -140,15 +140,15 @@ class ProcessController : public ControllerBase,
   const std::shared_ptr<const Dependencies> dependencies_;
   TaskFolder folder_;
   Function<void(std::string)> report_;
-  TaskRunSettings manners_;
-  std::unique_ptr<Beginning> beginning_;
+  TaskRunSettings run_settings_;
+  std::unique_ptr<StartData> start_data_;
   std::unique_ptr<TaskNetwork> network_;  // null if the task uses the host's network
   int user_signal_ = 0;                   // the last signal that `docker kill` has sent
   base::Fd client_;                       // a one-off task's client, from Attach until the launch
   // The state of the current operation.
   bool awaits_client_ = false;
   Then then_ = Then::kHealthy;
-  Status unconnected_;  // why the task could not be connected to its networks
+  Status connect_error_;  // why the task could not be connected to its networks
   std::unique_ptr<Watch> exit_watch_;
   std::unique_ptr<Watch> folder_watch_;
   std::shared_ptr<const WatchedHelper> watched_;

@@ -79,7 +79,8 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   Status Launch(const std::string& task_id, const std::string& plan, const base::Fd& client);
   bool launching(const std::string& task_id) const { return launching_.contains(task_id); }
   // Calls `launched` with the helper program's messages when the task's launch has finished.
-  void OnceLaunched(const std::string& task_id, Function<void(const std::string& words)> launched);
+  void OnceLaunched(const std::string& task_id,
+                    Function<void(const std::string& messages)> launched);
   // Kills the processes that are left in the task's cgroups, and removes the cgroups.
   void EndGroups(const std::string& task_id);
 
@@ -87,7 +88,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   struct Launching {
     LaunchedHelper helper;
     std::unique_ptr<Watch> watch;
-    std::vector<Function<void(const std::string& words)>> launched;
+    std::vector<Function<void(const std::string& messages)>> launched;
     std::shared_ptr<const WatchedHelper> watched;
   };
 

@@ -63,10 +63,10 @@ class Supervisor {
   void KillProbe();
   void BeginProbe();
   void EndProbe(int status);
-  void TellHealth(const std::string& text);
+  void PublishHealth(const std::string& text);
   void WriteHealth();
-  void EndStragglers();
-  void TellExit();
+  void KillLeftoverProcesses();
+  void RecordExit();
 
   Plan plan_;
   const std::string folder_;

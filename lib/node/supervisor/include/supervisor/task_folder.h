@@ -48,8 +48,8 @@ struct ProcessView {
 };
 
 struct HealthView {
-  std::string state;  // "starting", "healthy" or "unhealthy"; empty if unknown
-  std::string words;  // the output of the probe that led to this state
+  std::string state;   // "starting", "healthy" or "unhealthy"; empty if unknown
+  std::string output;  // the output of the probe that led to this state
 };
 
 Result<ProcessRecord> ParseRecord(std::string_view text);

@@ -45,9 +45,9 @@ class Watchdog {
 
   std::shared_ptr<const WatchedHelper> Add(WatchedHelper helper);
   void Arm();
-  void LookAtAll();
-  static Verdict LookAtStart(WatchedHelper& helper);
-  Verdict LookAtSupervisor(WatchedHelper& helper) const;
+  void CheckAll();
+  static Verdict CheckStart(WatchedHelper& helper);
+  Verdict CheckSupervisor(WatchedHelper& helper) const;
 
   Loop& loop_;
   const Logger logger_;

@@ -17,6 +17,6 @@ Status CheckPath(std::string_view path);
 
 // Appends the last health check's output to `error`, such as "exit code 1: no database". The result
 // is one line of valid text. A long output is cut in the middle.
-std::string WithHealthOutput(std::string error, std::string_view said);
+std::string WithHealthOutput(std::string error, std::string_view health_output);
 
 }  // namespace swarm::task_io
