@@ -55,7 +55,7 @@ std::string Describe(const Token& token);
 class Lexer {
  public:
   explicit Lexer(std::string_view text) : text_(text) {}
-  // Returns the next token. After an error, it returns only errors.
+  // Returns the next token. After an error, it returns only kError or kEnd.
   Token Next();
 
  private:

@@ -1,7 +1,6 @@
 // Schedules a task's health probes and evaluates their results, as a Docker Engine does. Until the
 // first success, extra probes run between the regular probes, and their failures do not count. The
-// class reads no clock:
-// times are arguments, in nanoseconds.
+// class reads no clock: times are arguments, in nanoseconds.
 #pragma once
 
 #include <cstdint>

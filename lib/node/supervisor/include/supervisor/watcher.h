@@ -34,8 +34,8 @@ class Watcher {
   // is already gone or cannot be watched. A `start_time` of 0 matches any process. Use that for
   // child processes, whose pid is not reused until they are waited for.
   std::unique_ptr<Watch> Exit(std::int32_t pid, std::uint64_t start_time, Function<void()> ended);
-  // Calls `changed` whenever a file in the folder is written, created, renamed or removed, and when
-  // the folder itself is renamed or removed.
+  // Calls `changed` whenever a file in the folder is written, created, moved in or removed, and
+  // when the folder itself is removed.
   std::unique_ptr<Watch> Folder(const std::string& path, Function<void()> changed);
 
  private:

@@ -1,4 +1,4 @@
-// Parses permissions, and finds those that a service needs. Configuration files write them so:
+// Parses permissions, and finds those that a service needs. Examples of permissions:
 //
 //   privileged   device:/dev/ttyUSB*   gpus   capability:NET_ADMIN   mount:/srv/*   host-network
 //   security-profile   executor:process   driver:syslog   viewer-socket   network:proxy
