@@ -19,7 +19,8 @@ using absl::CivilSecond;
 constexpr std::size_t kLongestText = 256;
 constexpr std::uint64_t kEveryHour = (std::uint64_t{1} << 24) - 1;
 constexpr int kMinutesPerDay = 24 * 60;
-// A 29 February on a given day of the week recurs within 40 years.
+// How far NextMatch searches. The rarest date, 29 February on a given weekday, recurs within 40
+// years.
 constexpr int kHorizonYears = 41;
 constexpr std::int64_t kLastYear = 2261;
 
@@ -80,7 +81,7 @@ Result<Expression> Expression::Parse(std::string_view text) {
   return out;
 }
 
-bool Expression::OnDay(CivilDay day) const {
+bool Expression::MatchesDay(CivilDay day) const {
   const int weekday = (static_cast<int>(absl::GetWeekday(day)) + 1) % 7;  // absl: Monday is 0
   const bool by_date = Has(days_, day.day());
   const bool by_weekday = Has(weekdays_, weekday);
@@ -96,7 +97,7 @@ std::optional<CivilMinute> Expression::NextMatch(CivilMinute from) const {
       minute_of_day = 0;
       continue;
     }
-    if (OnDay(day)) {
+    if (MatchesDay(day)) {
       for (; minute_of_day < kMinutesPerDay; ++minute_of_day) {
         const int hour = minute_of_day / 60;
         if (!Has(hours_, hour)) {
@@ -112,19 +113,20 @@ std::optional<CivilMinute> Expression::NextMatch(CivilMinute from) const {
   return std::nullopt;
 }
 
-// Matches the wall-clock time, even if the clock has shown the same time before.
+// Fires whenever the local clock shows a match, so twice in a repeated hour.
 std::optional<absl::Time> Expression::NextEveryHour(absl::Time after,
                                                     const absl::TimeZone& zone) const {
   const CivilMinute now(zone.At(after).cs);
   const auto here = zone.At(CivilSecond(now));
-  const bool comes_again = here.kind == absl::TimeZone::TimeInfo::REPEATED && after < here.trans;
+  const bool now_will_repeat =
+      here.kind == absl::TimeZone::TimeInfo::REPEATED && after < here.trans;
   for (auto match = NextMatch(now + 1); match; match = NextMatch(*match + 1)) {
     const auto info = zone.At(CivilSecond(*match));
-    if (comes_again && info.pre >= here.trans) break;
+    if (now_will_repeat && info.pre >= here.trans) break;
     if (info.kind == absl::TimeZone::TimeInfo::SKIPPED) continue;
     return info.pre > after ? info.pre : info.post;
   }
-  if (!comes_again) return std::nullopt;
+  if (!now_will_repeat) return std::nullopt;
   // The clock goes back before the next match.
   const auto match = NextMatch(CivilMinute(zone.At(here.trans).cs));
   if (!match) return std::nullopt;

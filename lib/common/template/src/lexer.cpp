@@ -44,12 +44,12 @@ Kind KindOfWord(std::string_view word) {
 }  // namespace
 
 std::string Describe(const Token& token) {
-  constexpr std::size_t kShown = 10;
+  constexpr std::size_t kMaxQuotedRunes = 10;
   if (token.kind == Kind::kEnd) return "EOF";
   if (token.kind == Kind::kError) return token.text;
   if (token.kind > Kind::kKeyword) return '<' + token.text + '>';
-  if (token.text.size() <= kShown) return gotext::Quote(token.text);
-  return gotext::Quote(gotext::FirstRunes(token.text, kShown)) + "...";
+  if (token.text.size() <= kMaxQuotedRunes) return gotext::Quote(token.text);
+  return gotext::Quote(gotext::FirstRunes(token.text, kMaxQuotedRunes)) + "...";
 }
 
 Token Lexer::Make(Kind kind) const {
@@ -116,7 +116,7 @@ Token Lexer::Inside() {
   const char c = At();
   if (IsSpace(c)) return Spaces();
   if (IsDecimalDigit(c) || c == '+' || c == '-') return Number();
-  // A point at the very end counts as a number.
+  // As in Go, a dot at the very end of the text is read as a number.
   if (c == '.' && (IsDecimalDigit(At(1)) || at_ + 1 == text_.size())) return Number();
   const std::string_view rune = gotext::FirstRune(text_.substr(at_));
   if (IsLetterOrDigit(rune)) return Word();

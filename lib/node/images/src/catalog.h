@@ -2,7 +2,7 @@
 //
 // Each fact is a file of its own, so that removing one needs no space on a full disk:
 //   images/<manifest>  the digests of the indexes that lead to the manifest; mtime is the last use
-//   names/<hash>       a name, and what it means
+//   names/<hash>       a name, with the fields of its struct Name
 //   leases/<task>      a symbolic link that names a manifest
 //
 // The other platforms of an index have no records. They stay as long as the index does.
@@ -49,6 +49,7 @@ struct Contents {
 // [blocking]
 Contents ReadContents(const Blobs& blobs, const std::string& digest);
 
+// The image that a name refers to. The fields are as in ImageInfo.
 struct Name {
   std::string digest;
   std::string manifest;
@@ -89,13 +90,14 @@ class Catalog {
 
   std::vector<std::string> Leases() const;
   ImagePtr LeasedBy(const std::string& task_id) const;
-  // Returns NotFound if the image is gone. Lease and StoreRelease must be called from the same
+  // Returns NotFound if the image is gone. Lease and PersistRelease must be called from the same
   // thread.
   Status Lease(const std::string& task_id, const std::string& manifest);
   // [any] Ends the lease in memory. Returns the leased manifest, or an empty string if there was
   // none.
   std::string Release(const std::string& task_id);
-  void StoreRelease(const std::string& task_id, const std::string& manifest);
+  // Removes the lease from disk, and records the image's last use. `manifest` comes from Release.
+  void PersistRelease(const std::string& task_id, const std::string& manifest);
 
  private:
   struct Entry {

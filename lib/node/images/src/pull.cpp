@@ -22,7 +22,7 @@ std::string ShortDigest(const std::string& digest) { return HexOf(digest).substr
 
 Result<ImagePtr> Pull::Run() {
   SWARM_ASSIGN_OR_RETURN(reference_, registry::ParseReference(request_.full_name));
-  // An image that the cluster has needs no login, so a malformed login is no reason to fail.
+  // Ignore a malformed login for now, because no login is needed if some node has the image.
   auto login =
       registry::ParseServiceLogin(registry::LoginFor(request_.registry_auth, request_.full_name));
   if (login.ok()) login_ = std::move(*login);
@@ -34,7 +34,8 @@ Result<ImagePtr> Pull::Run() {
     pins_.clear();
     parts_.collector.Sweep();
   }
-  // A rate-limiting registry still resolves the tag, and refuses only the manifest.
+  // Fall back to the cluster's image here too, because a rate-limiting registry still resolves the
+  // tag, and refuses only the manifest.
   const bool fall_back = IsRetryable(image.status()) && !IsDiskFull(image.status()) && fallback_ &&
                          fallback_->name.digest != target.name.digest;
   if (!fall_back) return image;
@@ -50,7 +51,8 @@ void Pull::ReportFallback(const Status& why) const {
 Result<Pull::Target> Pull::Resolve() {
   const PullPolicy policy = parts_.options.pull;
   const auto own = parts_.catalog.Find(request_.full_name);
-  // The sources of an image that the node has matter only if a blob was damaged.
+  // Builds the target for an image that this node or a peer has. If this node has it, the sources
+  // are needed only to replace a damaged blob.
   const auto known = [&](Name name) {
     Target target{std::move(name), {Source::kPeers}};
     if (!target.name.loaded && policy != PullPolicy::kNever)
@@ -78,8 +80,8 @@ Result<Pull::Target> Pull::Resolve() {
       best = known({peer->digest, "", peer->loaded, false, peer->named_at});
     }
   }
-  if (best && (best->name.loaded || request_.registry_is_silent || policy == PullPolicy::kNever ||
-               (own && policy == PullPolicy::kMissing)))
+  if (best && (best->name.loaded || request_.registry_recently_timed_out ||
+               policy == PullPolicy::kNever || (own && policy == PullPolicy::kMissing)))
     return *best;
   if (policy == PullPolicy::kNever) {
     return Status(Code::kNotFound,
@@ -100,15 +102,15 @@ Result<Pull::Target> Pull::Resolve() {
   return *best;
 }
 
-Result<std::string> Pull::AskRegistry(bool patiently) {
+Result<std::string> Pull::AskRegistry(bool with_retries) {
   for (int failures = 1;; ++failures) {
     auto digest = parts_.remote.Resolve(reference_, login_, stop_.get_token());
     // Give up early on an unreachable registry, so that the task's status shows it. Retry longer on
-    // a rate limit, which passes by itself.
+    // a rate limit, which is temporary.
     const int most = digest.status().code() == Code::kResourceExhausted ? kMostFailures
                      : digest.status().code() == Code::kUnavailable     ? 2
                                                                         : 1;
-    if (digest.ok() || !patiently || failures >= most) return digest;
+    if (digest.ok() || !with_retries || failures >= most) return digest;
     SWARM_RETURN_IF_ERROR(Pause(failures, digest.status(), stop_.get_token()));
   }
 }
@@ -197,7 +199,7 @@ Status Pull::FetchAndUnpackLayers(const Image& image, const std::vector<Source>&
   }
   if (!missing.empty()) {
     // An image that can never fit must not cause other images to be collected.
-    const Disk::Space space = parts_.disk.Look();
+    const Disk::Space space = parts_.disk.MeasureSpace();
     if (space.reserve != 0 && bytes > space.used + space.available) {
       return Status(Code::kFailedPrecondition, "its layers have " + Megabytes(bytes) +
                                                    ", more than the whole disk of " +
@@ -303,7 +305,8 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
   std::uint64_t furthest = incoming.size();
   const bool alone = sources.size() == 1 && !parts_.options.mirrors.contains(reference_.registry);
   for (int failures = 1;; ++failures) {
-    // A slow server is waited for only when the other sources have had their turn.
+    // Wait for a slow server only in the second attempt, after the other sources were tried, or if
+    // there is no other source.
     download.slow_start = failures == 2 || (failures == 1 && alone);
     Status why;
     bool again = false;
@@ -319,7 +322,8 @@ Status Pull::Transfer(registry::Download download, IncomingBlob& incoming,
           peers_first_ = source == Source::kPeers;
           return result;
         }
-        // The wrong bytes may be those of an earlier attempt, or of a mirror.
+        // The digest is wrong. Retry if the bytes may have come from an earlier attempt or from a
+        // mirror.
         const bool mirrored = source == Source::kRegistry &&
                               std::exchange(download.from_mirrors, false) &&
                               parts_.options.mirrors.contains(reference_.registry);
@@ -360,7 +364,7 @@ Status Pull::Pause(int failures, const Status& why, const std::stop_token& stop)
     if (asked > kLongestPause) return why;
     delay = std::max(delay, asked);
     const std::lock_guard lock(mutex_);
-    limited_until_ = parts_.clock.SteadyNow() + delay;
+    rate_limited_until_ = parts_.clock.SteadyNow() + delay;
   }
   return parts_.remote.Wait(delay, stop);
 }
@@ -401,7 +405,7 @@ void Pull::SetProgress(std::string text, std::vector<Descriptor> downloading) {
 
 std::string Pull::Progress() const {
   const std::lock_guard lock(mutex_);
-  if (parts_.clock.SteadyNow() < limited_until_)
+  if (parts_.clock.SteadyNow() < rate_limited_until_)
     return "waiting for the rate limit of " + reference_.registry;
   if (downloading_.empty()) return progress_;
   std::uint64_t arrived = 0;

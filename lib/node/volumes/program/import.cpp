@@ -32,14 +32,16 @@ std::string UnpackInChild(const std::string& folder, const std::string& target) 
   });
 }
 
-std::string SwitchTo(const base::Fd& disk, const std::string& folder, const std::string& target) {
+std::string CommitImport(const base::Fd& disk, const std::string& folder,
+                         const std::string& target) {
   if (ReceivePacket(kControlSocket) != kInputComplete) return OutcomePacket(Code::kCancelled);
   if (syncfs(disk.get()) != 0) return ErrorPacket(errno, "write the files to the disk");
   if (!SendPacket(kControlSocket, kStaged)) return OutcomePacket(Code::kCancelled);
   std::string answer = ReceivePacket(kControlSocket);
   if (!answer.empty() && answer != OutcomePacket(Code::kOk)) return answer;
-  // Without an answer, swarmd may have died just after an engine created the volume, which must not
-  // stay empty. A plain rename replaces no data.
+  // Try a plain rename even without an answer: swarmd may have died just after an engine created
+  // the volume, which must not stay empty. That rename succeeds only if the target is missing or
+  // empty. Existing data is exchanged only if swarmd has agreed.
   if (rename(folder.c_str(), target.c_str()) != 0 &&
       (answer.empty() ||
        renameat2(AT_FDCWD, folder.c_str(), AT_FDCWD, target.c_str(), RENAME_EXCHANGE) != 0)) {
@@ -86,7 +88,7 @@ void Import(const std::string& parent, const std::string& target) {
 
   const std::string ok = OutcomePacket(Code::kOk);
   std::string outcome = UnpackInChild(temporary + "/data", target);
-  if (outcome == ok) outcome = SwitchTo(lock, temporary + "/data", target);
+  if (outcome == ok) outcome = CommitImport(lock, temporary + "/data", target);
   // On success, report before deleting the old files. After a failure, delete first, because the
   // next attempt needs the space.
   const bool gone = rmdir(temporary.c_str()) == 0;

@@ -60,13 +60,13 @@ std::string FileSystemOf(const std::string& device) {
   return "";
 }
 
-// swarmd waits for all probes for only two seconds.
+// Returns true after one second, because swarmd waits only two seconds for all probes.
 bool IsLate() {
   static const auto kDeadline = std::chrono::steady_clock::now() + std::chrono::seconds(1);
   return std::chrono::steady_clock::now() > kDeadline;
 }
 
-bool IsAsItsImageLeftIt(const fs::path& root) {
+bool MatchesImageRecord(const fs::path& root) {
   std::string record;
   std::getline(
       std::ifstream(root.parent_path() / ("." + root.filename().native() + kImageFilesEnding)),
@@ -95,7 +95,7 @@ std::string DatabaseFlags(const fs::path& root, const std::vector<fs::path>& dat
 
 // A folder that cannot be read completely is assumed to have files.
 std::string ContentFlags(const fs::path& root, std::vector<fs::path>* databases) {
-  if (IsAsItsImageLeftIt(root)) return "";
+  if (MatchesImageRecord(root)) return "";
   bool has_files = false;
   std::vector<std::pair<fs::path, int>> folders = {{root, 0}};
   for (std::size_t next = 0; next < folders.size(); ++next) {

@@ -58,7 +58,8 @@ class Unpacker {
         (info.st_uid != 0 || (info.st_mode & 07777) != 0755)) {
       root_ = Root{info.st_uid, info.st_gid, info.st_mode & 07777};
     }
-    // A warning means that libarchive would decompress by running a program from the volume.
+    // Accept only ARCHIVE_OK. A warning means that libarchive would decompress by running a program
+    // from the volume.
     for (const auto support : {archive_read_support_format_tar, archive_read_support_filter_gzip,
                                archive_read_support_filter_bzip2, archive_read_support_filter_xz,
                                archive_read_support_filter_zstd}) {
@@ -79,14 +80,14 @@ class Unpacker {
       if (result != ARCHIVE_OK && result != ARCHIVE_WARN) FailToRead();
       Add(entry);
     }
-    if (!guess_) RefuseInput("it has no entries");
+    if (!guessed_root_) RefuseInput("it has no entries");
     // A whole archive ends with blocks of zeros.
     if (archive_filter_bytes(input_, 0) - archive_read_header_position(input_) < kTarBlockBytes) {
       RefuseInput(nullptr);
     }
     CheckWritten(archive_write_close(disk_), "the folders");
     for (const auto& [path, acl] : default_acls_) SetAttribute(path, kDefaultAcl, acl);
-    const Root root = root_.value_or(*guess_);
+    const Root root = root_.value_or(*guessed_root_);
     const timespec times[] = {{0, UTIME_OMIT}, root.modified};
     if (chown("/", root.user, root.group) != 0 || chmod("/", root.mode) != 0 ||
         utimensat(AT_FDCWD, "/", times, 0) != 0) {
@@ -112,18 +113,19 @@ class Unpacker {
   }
 
   // restic's archives have no entry for the root, and a database refuses a folder that it does not
-  // own. So the root gets the owner that all entries have, and is private if they all are.
+  // own. So if all entries have the same owner, the root gets that owner. It gets mode 0700 if all
+  // entries are private too.
   void GuessRoot(const struct stat& info) {
-    if (!guess_) guess_ = Root{info.st_uid, info.st_gid, 0700};
-    if (guess_->user != info.st_uid) guess_ = Root();
-    if (!S_ISLNK(info.st_mode) && (info.st_mode & 077) != 0) guess_->mode = 0755;
+    if (!guessed_root_) guessed_root_ = Root{info.st_uid, info.st_gid, 0700};
+    if (guessed_root_->user != info.st_uid) guessed_root_ = Root();
+    if (!S_ISLNK(info.st_mode) && (info.st_mode & 077) != 0) guessed_root_->mode = 0755;
   }
 
   void Add(archive_entry* entry) {
     const std::string name = NameInVolume(archive_entry_pathname(entry));
     const struct stat info = *archive_entry_stat(entry);
-    // pg_basebackup adds this file on its client, with an owner that it makes up.
-    if (!guess_ || name != "backup_manifest") GuessRoot(info);
+    // Ignore backup_manifest, which pg_basebackup adds on its client with an arbitrary owner.
+    if (!guessed_root_ || name != "backup_manifest") GuessRoot(info);
     if (name == ".") {
       if (!S_ISDIR(info.st_mode)) RefuseInput("its root is not a folder");
       root_ = Root{info.st_uid, info.st_gid, info.st_mode & 07777, info.st_mtim};
@@ -138,7 +140,8 @@ class Unpacker {
                  " has a size; unpack the archive with GNU tar and pack it again");
       }
       archive_entry_copy_hardlink(entry, NameInVolume(original).c_str());
-      // With content, libarchive would open the existing file, which may be a pipe.
+      // Clear the size. If the link had content, libarchive would open the existing file, which may
+      // be a pipe.
       archive_entry_set_size(entry, 0);
     }
     // Devices get the number 0:0, which no driver has. The whiteouts of overlayfs have it too.
@@ -150,7 +153,7 @@ class Unpacker {
   }
 
   void AddContent(const std::string& name) {
-    for (la_int64_t on_its_way = 0;;) {
+    for (la_int64_t flushed_until = 0;;) {
       const void* block = nullptr;
       std::size_t size = 0;
       la_int64_t offset = 0;
@@ -158,12 +161,12 @@ class Unpacker {
       if (result == ARCHIVE_EOF) return;
       if (result != ARCHIVE_OK) FailToRead();
       CheckWritten(archive_write_data_block(disk_, block, size, offset), name);
-      if (offset - on_its_way < kWritebackBytes) continue;
-      // The disk works while the rest arrives, so the sync at the end has little left to do.
+      if (offset - flushed_until < kWritebackBytes) continue;
+      // Start the writeback while the rest arrives, so that the final sync has little left to do.
       const base::Fd file(open(name.c_str(), O_RDONLY));
       const la_int64_t end = offset - offset % kWritebackBytes;
-      (void)sync_file_range(file.get(), on_its_way, end - on_its_way, SYNC_FILE_RANGE_WRITE);
-      on_its_way = end;
+      (void)sync_file_range(file.get(), flushed_until, end - flushed_until, SYNC_FILE_RANGE_WRITE);
+      flushed_until = end;
     }
   }
 
@@ -186,7 +189,7 @@ class Unpacker {
   archive* const input_ = archive_read_new();
   archive* const disk_ = archive_write_disk_new();
   std::optional<Root> root_;
-  std::optional<Root> guess_;
+  std::optional<Root> guessed_root_;
   // Default ACLs are set last, because new files would inherit them.
   std::vector<std::pair<std::string, std::string>> default_acls_;
 };
@@ -195,7 +198,8 @@ class Unpacker {
 
 void Unpack(const std::string& folder, const std::string& replaced) {
   Unpacker unpacker(replaced);
-  // libarchive calls iconv, which would otherwise load its modules from the unpacked files.
+  // Load iconv before the chroot. libarchive calls it, and it would otherwise load its modules from
+  // the unpacked files.
   iconv_t converter = iconv_open(nl_langinfo(CODESET), "UTF-8");
   if (reinterpret_cast<std::intptr_t>(converter) == -1 || iconv_close(converter) != 0 ||
       chroot(folder.c_str()) != 0 || chdir("/") != 0) {

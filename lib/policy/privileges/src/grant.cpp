@@ -59,7 +59,7 @@ std::string ListOf(const std::vector<Asked>& missing) {
   return list;
 }
 
-std::string MayNotHave(std::string_view noun, std::string_view name,
+std::string DenialText(std::string_view noun, std::string_view name,
                        const std::vector<Asked>& missing, std::string_view why) {
   // A container may have no name.
   const std::string subject =
@@ -67,7 +67,8 @@ std::string MayNotHave(std::string_view noun, std::string_view name,
   return subject + " may not have " + ListOf(missing) + ": " + std::string(why);
 }
 
-// Without this hint, users would learn of the node's setting only after changing the managers'.
+// Without this hint, users would learn of the node's setting only after they have changed the
+// managers' rules.
 std::string HintForNodes(std::string_view noun, const std::vector<Asked>& missing) {
   std::vector<std::string> permissions;
   for (const Asked& one : missing) {
@@ -139,21 +140,22 @@ Status RefusalWithRule(std::string_view service, const std::vector<Asked>& missi
   std::string rule = service.empty() ? "" : "service=" + std::string(service) + " ";
   if (!grant.empty()) rule += "from=grant:" + std::string(grant) + " ";
   return {Code::kPermissionDenied,
-          MayNotHave(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
+          DenialText(noun, service, missing, why) + "; a rule that permits it: \"" + rule +
               "allow=" + ListOf(missing) + "\"" + HintForNodes(noun, missing)};
 }
 
 Status Refusal(std::string_view service, const std::vector<Asked>& missing, std::string_view why,
                std::string_view grant, std::string_view noun) {
   if (grant.empty()) return RefusalWithRule(service, missing, why, grant, noun);
-  return {Code::kPermissionDenied, MayNotHave(noun, service, missing, why) + "\nhint: " +
+  return {Code::kPermissionDenied, DenialText(noun, service, missing, why) + "\nhint: " +
                                        HowToPermit(grant, missing) + HintForNodes(noun, missing)};
 }
 
 std::string HowToPermit(std::string_view grant, const std::vector<Asked>& missing) {
   constexpr std::string_view kPlain =
       "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789_-./:=@%+";
-  // An administrator pastes this into a shell, and the deployer has chosen the text.
+  // Replace special characters by the wildcard `?`, because the deployer has chosen the text and an
+  // administrator pastes it into a shell.
   std::vector<Asked> harmless = missing;
   for (Asked& one : harmless) {
     std::ranges::replace_if(

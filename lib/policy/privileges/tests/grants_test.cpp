@@ -58,7 +58,7 @@ TEST(Grants, AreParsed) {
   }
 }
 
-TEST(Grants, PermitWhatTheySay) {
+TEST(Grants, MatchOnlyTheirKindAndPattern) {
   const Asked usb{Kind::kDevice, "/dev/ttyUSB0"};
   EXPECT_TRUE(ParseGrant("all")->Permits(usb));
   EXPECT_TRUE(ParseGrant("device")->Permits(usb));
@@ -97,7 +97,8 @@ TEST(Asked, FindsFoldersBehindVolumes) {
   EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{"mount:/etc"});
   driver->clear_options();
   driver->mutable_options()->insert({{"type", "nfs"}, {"o", "addr=nas"}, {"device", ":/export"}});
-  EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{}) << "of an NFS server";
+  EXPECT_EQ(Texts(AskedBy(spec, nullptr)), Strings{})
+      << "an NFS export is not a folder of the node";
 }
 
 TEST(Asked, VolumeOptionsThatMayReachTheNodeAreMounts) {
@@ -152,7 +153,7 @@ TEST(Asked, NamesProfilesExecutorsDriversAndTheViewersSocket) {
   EXPECT_FALSE(ParseGrant("mount:/srv/*")->Permits(asked->front()));
 }
 
-TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {
+TEST(Asked, UnpredictableValuesNeedAGrantWithoutAPattern) {
   for (const std::string& source : Strings{"/srv/{{.Node.Hostname}}", "/srv/../etc", "/srv/..",
                                            std::string("/srv/..") + '\0'}) {
     pb::ServiceSpec spec = Plain();
@@ -168,7 +169,7 @@ TEST(Asked, WhatMayBecomeAnythingNeedsAGrantOfEverything) {
   EXPECT_FALSE(ParseGrant("capability:A*")->Permits(AskedBy(spec, nullptr)->front()));
 }
 
-TEST(NewlyAsked, ServicesKeepWhatTheyHave) {
+TEST(NewlyAsked, StoredServicesKeepTheirPermissions) {
   pb::ServiceSpec stored = Plain();
   SetLabel(&stored, "swarm.privileged", "true");
   pb::ServiceSpec spec = stored;
@@ -178,7 +179,8 @@ TEST(NewlyAsked, ServicesKeepWhatTheyHave) {
   SetLabel(&spec, "team", "home");
   spec.mutable_task()->mutable_resources()->mutable_limits()->set_memory_bytes(1 << 30);
   spec.mutable_task()->mutable_placement()->add_constraints("node.labels.a==b");
-  EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{}) << "an unrelated change";
+  EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{})
+      << "an unrelated change needs no new permission";
   SetLabel(&spec, "swarm.devices", "/dev/a");
   EXPECT_EQ(Texts(NewlyAskedBy(spec, &stored, nullptr)), Strings{"device:/dev/a"});
 }
@@ -202,7 +204,7 @@ TEST(NewlyAsked, AnotherProgramNeedsItsOwnPermission) {
 }
 
 // A leader that is a Docker Engine checks no labels.
-TEST(NewlyAsked, LabelsThatAnotherManagerTookBlockNothing) {
+TEST(NewlyAsked, AStoredMalformedLabelDoesNotBlockUpdates) {
   pb::ServiceSpec stored = Plain();
   SetLabel(&stored, "swarm.gpus", "some");
   pb::ServiceSpec spec = stored;

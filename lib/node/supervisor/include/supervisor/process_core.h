@@ -34,7 +34,7 @@ std::string SuffixOf(const std::string& state_dir);
 // Threading: [loop] unless tagged.
 class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
  public:
-  // Replaces the messages of a helper program that the watchdog has killed.
+  // This text is reported instead of the messages of a helper program that the watchdog has killed.
   static constexpr const char* kHungStart = "it hung during the start, and was killed";
 
   // Creates the controller that stops and removes an orphan, a task that the agent does not know.
@@ -79,7 +79,8 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   Status Launch(const std::string& task_id, const std::string& plan, const base::Fd& client);
   bool launching(const std::string& task_id) const { return launching_.contains(task_id); }
   // Calls `launched` with the helper program's messages when the task's launch has finished.
-  void OnceLaunched(const std::string& task_id, Function<void(const std::string& words)> launched);
+  void OnceLaunched(const std::string& task_id,
+                    Function<void(const std::string& messages)> launched);
   // Kills the processes that are left in the task's cgroups, and removes the cgroups.
   void EndGroups(const std::string& task_id);
 
@@ -87,7 +88,7 @@ class ProcessCore : public std::enable_shared_from_this<ProcessCore> {
   struct Launching {
     LaunchedHelper helper;
     std::unique_ptr<Watch> watch;
-    std::vector<Function<void(const std::string& words)>> launched;
+    std::vector<Function<void(const std::string& messages)>> launched;
     std::shared_ptr<const WatchedHelper> watched;
   };
 
