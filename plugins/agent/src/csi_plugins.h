@@ -56,7 +56,7 @@ class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
   const ByName plugins_;
   Function<void()> changed_;
   std::map<std::string, pb::NodeCSIInfo> known_;  // by the plugin's name
-  std::map<std::string, RaisedFault> silent_;     // the plugins that did not answer last time
+  std::map<std::string, RaisedFault> silent_;     // the plugins whose last call failed
 };
 
 }  // namespace swarm::agent

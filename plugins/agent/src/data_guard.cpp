@@ -15,8 +15,8 @@ namespace {
 using volumes::FolderProbe;
 
 constexpr Duration kDataPoll = std::chrono::seconds(1);
-// How long a server may take to write the first files of a new database, counted from when its task
-// begins to start, and from when it runs.
+// How long a server may take to write the first files of a new database, counted from the start of
+// its task, and from the task's state RUNNING. The earlier deadline applies.
 constexpr Duration kCreationAfterStart = std::chrono::seconds(5);
 constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
 // Data that is still empty after those times may belong to a server with a slow entrypoint. Only a
@@ -80,7 +80,8 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
   const auto found = tasks_.find(task_id);
   if (found == tasks_.end()) return Status::Ok();
   User& user = found->second;
-  // The volumes of a slot have no target here, and are not exposed: only the node can mount them.
+  // Data is exposed if a writer that is not a task may use it. That does not apply to a slot's
+  // volumes, whose entry has no target: only the node can mount them.
   const bool is_exposed =
       user.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
         return !data.second.target.empty();
@@ -336,7 +337,8 @@ void DataGuard::OnLists(const std::set<std::string>& task_ids, const VolumeLists
         neighbours.insert(others->second.begin(), others->second.end());
     }
   }
-  // The neighbours' other data shows whether they run on a database of their own.
+  // The neighbours are the tasks that write the same data. Probe their other data too, which shows
+  // whether they have a database of their own.
   for (const std::string& id : neighbours) {
     for (const auto& [key, data] : tasks_.at(id).written) names.insert(data.name);
   }

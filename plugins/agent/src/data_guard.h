@@ -35,14 +35,15 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   std::vector<std::string> End(const std::string& task_id) override;
 
  private:
+  // A task that expects or writes data.
   struct User {
     std::string name;  // "shop_db.1"
     std::string service_id;
     volumes::Writer writer;
-    bool keeps_data = false;  // if false, only the label `exclusive` makes a writer wait
+    bool keeps_data = false;  // if false, only swarm.volumes=exclusive makes a writer wait
     bool writes_folder = false;
     bool writes = false;                          // the task may be running
-    std::map<std::string, std::string> expected;  // by the names of volumes and folders
+    std::map<std::string, std::string> expected;  // expected probes, by volume or folder name
     // The result of WrittenDataOf. The volumes of a slot appear as one entry, whose key and name
     // are their SlotVolumesKey.
     std::map<std::string, volumes::WrittenData> written;
@@ -58,6 +59,7 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   };
 
   // One round of listing and probing serves all tasks in `gathered_`.
+  // The round begins after `delay`, or when the current round has ended.
   void AskAfter(Duration delay);
   void Ask();
   void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
@@ -83,7 +85,7 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   const VolumeStores stores_;
   Function<void(const std::string&)> resume_;
   std::unordered_map<std::string, User> tasks_;           // by id
-  std::map<std::string, std::set<std::string>> writers_;  // the tasks that may run, by key
+  std::map<std::string, std::set<std::string>> writers_;  // task IDs, by key of User::written
   std::set<std::string> gathered_;
   bool asking_ = false;
   bool has_news_ = false;  // something changed since the current round began

@@ -28,8 +28,9 @@ struct DiskThreshold {
 // [blocking] Returns nothing if the folder is absent, or its file system has no size.
 std::optional<DiskSample> SampleDisk(const std::string& path);
 
-// Returns the conditions of these disks. A condition that is in `before` clears only with a quarter
-// more free space, so that it does not flap with every file.
+// Returns the node conditions (low space, disk full) that these disks cause. A condition that is in
+// `before` clears only when the free space is 25% above the threshold, so that it does not flap
+// with every file.
 conditions::Messages JudgeDisks(const std::vector<DiskSample>& disks, DiskThreshold low,
                                 DiskThreshold full, const conditions::Messages& before);
 

@@ -32,8 +32,8 @@ std::string InferExecutor(const Executors& executors, const pb::Task& task,
                           const pb::TaskStatus& status) {
   std::string standard = ChooseExecutor(executors, task);
   if (!NamedExecutor(task).empty()) return standard;
-  // The container IDs of other executors have no known form, so assume that such a default executor
-  // started the task.
+  // If the default executor is none of these three, its container IDs have no known form. Assume
+  // that it started the task.
   if (standard != "process" && standard != "docker" && standard != "oci") return standard;
   const std::string starter = ExecutorByContainerId(task, status.container().container_id());
   return starter.empty() ? standard : starter;

@@ -31,7 +31,7 @@ void ExecutorHealth::OnAnswer(const std::string& executor,
     if (state.answered && now - *state.failing_since < patience_) return;
     reason = answer.status().message().empty() ? "no answer" : answer.status().message();
   } else if (!answer.ok() && !state.answered && state.failing_since) {
-    // The executor has never described itself, so keep its state.
+    // The executor has never described itself, so this error does not end its outage.
     return;
   } else {
     state.answered = true;

@@ -1,4 +1,4 @@
-// Which of a node's executors cannot run tasks, judged by their answers to Describe.
+// Tracks which of a node's executors cannot run tasks, judging by their answers to Describe.
 // Threading: [loop].
 #pragma once
 
@@ -15,7 +15,8 @@ namespace swarm::agent {
 
 class ExecutorHealth {
  public:
-  // `patience` is how long an executor that has answered before may fail, as during a restart.
+  // `patience` is how long an executor that has answered before may keep failing, as during a
+  // restart, before it counts as unavailable.
   ExecutorHealth(Logger log, Duration patience) : log_(std::move(log)), patience_(patience) {}
 
   // Returns false if the executor has not yet answered the previous request.

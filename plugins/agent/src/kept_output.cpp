@@ -12,7 +12,8 @@ namespace {
 constexpr const char* kDescriptionFile = "/task";
 constexpr Duration kShortLife = std::chrono::minutes(10);
 
-// The minimum weight bounds the number of folders, and so the inodes and memory that they take.
+// Returns the bytes that the task counts against the budget. The minimum bounds the number of
+// folders, and so the inodes and memory that they take.
 std::uint64_t WeightOf(const KeptOutput& task) {
   return std::max(task.bytes(), std::uint64_t{64} << 10);
 }

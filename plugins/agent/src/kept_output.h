@@ -24,8 +24,8 @@ class RetainedLogs {
   Status Move(KeptOutput task, const std::string& from);
   Status Write(const KeptOutput& task, std::string_view records);
   // Removes the logs of tasks that ended before `oldest`, and then trims to `max_bytes`.
-  // Short-lived tasks get a quarter of that budget, and other tasks the rest. In each part, the
-  // service with the most logs is trimmed first.
+  // Short-lived tasks get a quarter of that budget, and other tasks the rest. Within each of these
+  // two groups, the service with the most logs is trimmed first.
   void Trim(WallTime oldest, std::uint64_t max_bytes);
 
   // Returns the retained logs by task ID.

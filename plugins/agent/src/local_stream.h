@@ -24,7 +24,7 @@ class LocalStream final : public ClientStream {
 
   // The other end reads `outcome` after the messages, even if this end is gone by then.
   void Finish(const Status& outcome);
-  // `gone` runs once the other end has been cancelled or destroyed.
+  // `gone` runs when the other end has been cancelled or destroyed.
   void OnGone(Function<void()> gone);
 
  private:

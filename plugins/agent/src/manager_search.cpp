@@ -47,7 +47,7 @@ void ManagerSearch::OnSessionEnd(const Status& why) {
       "this node with a new address. No token is needed, and the tasks keep running");
 }
 
-// Handles the notice like the operator's command, so the node verifies the manager's certificate.
+// Handles the notice like `swarmctl join ADDRESS`, so the node verifies the manager's certificate.
 void ManagerSearch::OnNotice(const std::string& address) {
   const SteadyTime now = clock_.SteadyNow();
   if (!lost_since_ || now - *lost_since_ < kLostAfter || now < next_try_) return;

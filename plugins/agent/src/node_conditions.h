@@ -1,4 +1,4 @@
-// The unit that collects the conditions which the plugins of this node raise.
+// The unit that collects the conditions (node faults, such as a full disk) that plugins raise.
 // Threading: [any].
 #pragma once
 

@@ -166,7 +166,7 @@ NodeMonitor::Labels NodeMonitor::NetworkFaults() const {
 void NodeMonitor::SetGauges() {
   Metrics& metrics = FindMetrics(context_);
   if (!metrics.shown()) return;
-  // A gauge is shown while it is held.
+  // A gauge is exported only while a pointer to it exists, so keep the old pointers until the end.
   const auto previous = std::exchange(gauges_, {});
   const auto set = [&](MetricName name, std::uint64_t value) {
     gauges_.emplace_back(metrics.GetGauge(std::move(name)))->Set(static_cast<double>(value));

@@ -27,7 +27,7 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   // [blocking]
   ~NodeMonitor();
 
-  // Calls `changed` whenever the leader should hear of a change at once, until Stop.
+  // Calls `changed` whenever the labels for the node's description change, until Stop.
   void Start(std::shared_ptr<const TaskWriter> writer, Function<MemoryByService()> memory,
              Function<void()> changed);
   void Stop();

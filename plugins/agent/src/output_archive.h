@@ -18,14 +18,15 @@ class OutputArchive {
   // [blocking]
   ~OutputArchive() { disk_->Stop(); }
 
-  // `done` runs once, within a minute. `controller` is not used afterwards.
+  // Archives the task's logs. `done` runs once, within a minute. `controller` is not used
+  // afterwards.
   void Keep(const pb::Task& task, Controller& controller, Function<void()> done);
 
   // The scan includes all logs that Keep has moved before this call.
   std::shared_ptr<OutputScan> BeginScan(const pb::SubscriptionMessage& subscription,
                                         const std::string& node_id, LogRequest request,
                                         std::deque<OutputScan::Source> present);
-  // `done` runs on any thread.
+  // Reads the scan's next lines. `done` runs on any thread.
   void Continue(std::shared_ptr<OutputScan> scan,
                 Function<void(pb::PublishLogsMessage lines, bool ended)> done);
 

@@ -22,7 +22,8 @@ class OutputScan {
              std::deque<Source> present)
       : files_(files), kept_(kept), request_(std::move(request)), sources_(std::move(present)) {}
 
-  // Adds the removed tasks that the subscription selects, oldest first, before the present tasks.
+  // Adds the removed tasks that the subscription selects, oldest first, before the tasks that are
+  // still on the node (`present`).
   void AddKept(const pb::SubscriptionMessage& subscription, const std::string& node_id);
   // Returns the next lines. The result may be empty although the scan has not ended.
   pb::PublishLogsMessage Next();
@@ -40,7 +41,7 @@ class OutputScan {
   std::deque<Source> sources_;
   // The read position in the first source.
   task_output::LogPosition position_;
-  std::uint64_t last_file_ = 0;  // fixed, so that a fast writer does not prolong the scan
+  std::uint64_t last_file_ = 0;  // set once per task, so a fast writer cannot prolong the scan
   std::unique_ptr<File> file_;
 };
 

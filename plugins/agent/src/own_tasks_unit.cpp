@@ -86,7 +86,8 @@ void OwnTasksUnit::Set(const std::string& id, std::shared_ptr<const std::string>
   const bool brief = !ran && has_container && before == pb::STARTING && state == pb::FAILED;
   if (is_new) AddEvent("create", row);
   if (brief || (row.running && !ran)) AddEvent("start", row);
-  // ReadEvents drops this event for a task without a health check, so no task is parsed here.
+  // Add this event for every task, to avoid parsing the task here. ReadEvents drops the event if
+  // the task has no health check.
   if (state == pb::RUNNING && before != state && status.container().pid() != 0)
     AddEvent(kHealthy, row);
   if (brief || (ran && !row.running)) AddEvent("die", row);
@@ -111,7 +112,7 @@ void OwnTasksUnit::Remove(const std::string& id) {
 void OwnTasksUnit::AddEvent(std::string_view action, const Row& row, int signal) {
   if (!attached_) return;
   // Log collectors read from the time of the "start" event, so that time must not be after the
-  // first line.
+  // task's first log line.
   const bool begins = action == "create" || action == "start";
   events_.push_back({action, begins ? row.started : clock_.Now(), row, signal});
   if (events_.size() <= kKeptEvents) return;

@@ -23,8 +23,9 @@ class PortCheck {
   // `is_started` is true if the task has a health check, so that RUNNING means fully started.
   PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
 
-  // Sets the texts of constraint/readiness.h in the status of a running task. Returns the time
-  // until the next check.
+  // Checks the ports, and sets or clears the "closed port" message and error
+  // (constraint/readiness.h) in the status of the running task. Returns the time until the next
+  // check.
   Duration Look(SteadyTime now, pb::TaskStatus* status);
 
  private:

@@ -25,7 +25,8 @@ constexpr auto kLocalFileSystems = std::to_array<std::string_view>(
 // Linux follows at most this many symbolic links in one path.
 constexpr int kMostLinks = 40;
 
-// Whether the file system at each mount point is local. The keys are those of MountKey.
+// Whether the file system at each mount point is local. The keys have the form that MountKey
+// returns.
 using MountPoints = std::map<std::string, bool>;
 
 MountPoints ParseMountPoints(std::string_view table) {

@@ -18,7 +18,8 @@ namespace swarm::agent {
 // This label marks, in the task log, the tasks of an executor for which HasExternalTasks is true.
 inline constexpr std::string_view kExternalTaskLabel = "swarm.external-task";
 
-// Returns whether the executor's tasks outlive it in a place where StrayTasks does not find them.
+// Returns whether the executor's tasks are external: they keep running without the executor, and
+// StrayTasks cannot find their processes.
 bool HasExternalTasks(const Executor* executor);
 
 // Returns a controller for an external task. The controller keeps the task's state, so that the

@@ -1,4 +1,5 @@
-// Listens to a manager for orders to open streams into this node's tasks, and owns those streams.
+// Listens to a manager for orders, and owns the resulting streams. An order asks the node to open a
+// stream into one of its tasks, for example for exec.
 //
 // It uses the session's manager. If that manager has no stream broker (a Docker Engine has none),
 // it tries the other managers. Streams do not depend on the session, so they outlast a change of

@@ -222,7 +222,8 @@ void StreamServer::Fail(const Status& why) {
   Finish(only_this ? Status(Code::kAborted, why.message()) : why);
 }
 
-// The manager ends the link once its client has everything.
+// Sends the outcome, but leaves the link open. The manager closes it once its client has received
+// everything.
 void StreamServer::Finish(const Status& outcome) {
   if (std::exchange(finished_, true)) return;
   task_link::Frame frame;

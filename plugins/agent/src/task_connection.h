@@ -1,5 +1,5 @@
-// Announces a task on its networks, withdraws it, and disconnects it. The task's executor has
-// already connected it.
+// Drives a task through TaskNetworks: Announce makes it a backend of its service, Withdraw reverses
+// that, and Disconnect detaches it. The task's executor has already connected the task.
 // Threading: [loop].
 #pragma once
 
@@ -22,7 +22,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
 
   void Announce();
   // Each returns true if the step is already complete. Otherwise `then` runs on completion, or
-  // after a timeout of a few seconds.
+  // after a timeout.
   bool Withdraw(Function<void()> then);
   bool Disconnect(Function<void()> then);
 

@@ -40,7 +40,8 @@ std::string BeginningOf(FileSystem& files, std::string_view path, std::size_t si
   return text.ok() ? *std::move(text) : std::string();
 }
 
-// The kernel can drop the page cache, so only the other memory counts as used.
+// Replaces the sample's memory figures with those of the cgroup in `folder`, if the cgroup has less
+// memory left. Only anonymous memory counts as used, because the kernel can drop the page cache.
 void ApplyGroupLimit(FileSystem& files, const std::string& folder, bool version1,
                      MachineSample* sample) {
   const auto limit = NumbersAfter(

@@ -28,8 +28,8 @@ MachineSample SampleMachine(FileSystem& files);
 // machine has. Otherwise returns `machine`.
 MachineSample TightestMemory(FileSystem& files, MachineSample machine);
 
-// Returns the message of the condition low-memory, or "". If the condition `held` before, it clears
-// only with a quarter more free memory.
+// Returns the message of the condition low-memory, or "". `held` says that the condition is already
+// raised. It then clears only when the free memory is 25% above the threshold.
 std::string JudgeMemory(const MachineSample& sample, bool held);
 
 using MemoryByService = std::map<std::string, std::uint64_t>;  // bytes by name

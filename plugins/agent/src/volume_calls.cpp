@@ -73,7 +73,7 @@ struct VolumeCalls::Call : std::enable_shared_from_this<Call> {
   Answered done;
   std::vector<NodeVolume> found;
   std::size_t store = 0;     // the store that is being asked, or that has the volume
-  std::size_t compared = 0;  // how many of the later stores were asked for a second volume
+  std::size_t compared = 0;  // how many later stores were asked for a volume of that name
   bool created = false;
   std::unique_ptr<TaskStream> stream;
   bool reading = false;
@@ -253,8 +253,8 @@ Status VolumeCalls::CheckUnused(const NodeVolume& volume) const {
           Cause::kInUse};
 }
 
-// If two executors have a volume of this name, a copy of the wrong volume would be mistaken for the
-// real data.
+// An action that copies data fails if two executors have a volume of this name, because a copy of
+// the wrong volume would be mistaken for the real data.
 bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
   const bool copies = call.request.action() >= NodeVolumeRequest::SNAPSHOT ||
                       call.request.action() == NodeVolumeRequest::EXPORT ||
@@ -291,7 +291,7 @@ void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
                   Status(Code::kAlreadyExists, "volume " + volume.name() + " already exists"));
   }
   if (!unused.ok() && (ChangesVolume(request) || request.unused())) return Finish(call, unused);
-  // Hold the tasks again with the found volume, because the request may not have named its slot.
+  // Lock again with the volume as it was found, because the request may not have named its slot.
   HoldTasks(call, volume);
   volumes::VolumeStore& store = *stores_[call.store].store;
   if (imports) return store.ImportVolume(request.volume(), Then(call, &VolumeCalls::OnOpened));
@@ -338,7 +338,8 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
                                                Then(call, &VolumeCalls::OnOpened));
 }
 
-// No further writer starts until the snapshot's first output.
+// Tells the snapshot which tasks write to its volumes. It also locks the volumes, so that no
+// further writer starts until the snapshot's first output (see AfterPause).
 void VolumeCalls::AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer) {
   std::set<std::string> writers;
   for (const NodeVolume& volume : call.found) {
@@ -358,7 +359,8 @@ void VolumeCalls::AnswerWithWriters(Call& call, Function<void(Result<std::string
 
 void VolumeCalls::AfterPause(Call& call, const Status& status) {
   users_->Unlock(&call);
-  // After a failure, sweep up, because all processes of the snapshot may have been killed.
+  // After a failure, run the operation "sweep" of swarm-volume. All processes of the snapshot may
+  // have been killed before they could clean up.
   if (!status.ok())
     stores_[call.store].store->OpenFileOperation({"sweep"}, [](const auto& /*stream*/) {});
 }

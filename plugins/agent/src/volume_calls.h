@@ -54,8 +54,8 @@ class VolumeCalls {
   // Returns false while further executors are asked for a volume of the same name.
   bool HasAskedAll(Call& call, const NodeVolume& volume);
   void OnFound(Call& call, NodeVolume volume);
-  // Collects a volume for SNAPSHOT and the later actions, which begin once all their volumes are
-  // found.
+  // Collects a volume for SNAPSHOT or an action after it in the enum. These actions begin once all
+  // their volumes are found.
   void AddFound(Call& call, NodeVolume volume);
   void AnswerWithWriters(Call& call, Function<void(Result<std::string>)> answer);
   void AfterPause(Call& call, const Status& status);

@@ -123,7 +123,8 @@ Status VolumeSharing::Decide(const std::string& task_id, const VolumeLists& list
   return Status::Ok();
 }
 
-// The managers check the rights to a volume name, but do not see what a template expands to.
+// Refuses a mount that names a slot's volume. The node must check this, because the managers do not
+// see what a template in a volume's name expands to.
 Status VolumeSharing::CheckNoSlotIsNamed(const TaskVolumes& seeker, const VolumeLists& lists,
                                          const Index& index) {
   for (const std::string& name : seeker.slot_like) {

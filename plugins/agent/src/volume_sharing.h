@@ -67,7 +67,7 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
   VolumeStores stores_;
   Function<void(const std::string&, bool)> resume_;
   std::unordered_map<std::string, TaskVolumes> tasks_;  // by id
-  std::map<std::string, std::string> creators_;  // the task that is to create a volume, by name
+  std::map<std::string, std::string> creators_;  // the ID of the creating task, by volume name
   std::set<std::string> gathered_;
   bool asking_ = false;
   std::unique_ptr<Timer> retry_;

@@ -79,8 +79,8 @@ std::string VolumeUsers::UserOf(const NodeVolume& volume) const {
 std::set<std::string> VolumeUsers::WritersOf(const NodeVolume& volume) const {
   const std::string folder = volume.path() + "/";
   const auto reaches = [&](const std::string& written) {
-    // A mount of a parent folder counts only for plain folders. A task that mounts the node's state
-    // folder is not a writer of every volume.
+    // A mount of a parent folder counts only if the volume is a plain folder. A task that mounts
+    // the node's state folder is not a writer of every volume.
     return written == volume.name() || (written + "/").starts_with(folder) ||
            (volume.kind() == NodeVolume::FOLDER && written.size() > 1 &&
             folder.starts_with(written + "/"));

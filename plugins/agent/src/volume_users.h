@@ -51,7 +51,7 @@ class VolumeUsers final : public StartStep {
 
   Function<void(const std::string&)> resume_;
   std::unordered_map<std::string, User> tasks_;         // by id
-  std::set<std::pair<std::string, std::string>> uses_;  // a key and a task's id
+  std::set<std::pair<std::string, std::string>> uses_;  // an entry of User::keys, a task ID
   std::multimap<std::string, HeldLock> locks_;          // by key
   std::set<std::string> waiting_;
 };

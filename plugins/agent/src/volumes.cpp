@@ -81,7 +81,7 @@ void Volumes::Keep(const std::string& task_id) {
   for (const std::string& id : volumes_of_.at(task_id)) entries_[id].users.insert(task_id);
 }
 
-// The unmount need not wait until the task's last status is stored.
+// Releases the volumes as soon as the task has ended, without waiting until its status is stored.
 void Volumes::SetState(const std::string& task_id, pb::TaskState state) {
   if (IsTerminal(state)) End(task_id);
 }

@@ -59,13 +59,13 @@ class Volumes final : public StartStep {
  private:
   struct Entry {
     pb::VolumeAssignment assignment;
-    bool known = false;   // a manager has named it
-    bool wanted = false;  // ... and wants it here
+    bool known = false;   // an assignment message has named the volume
+    bool wanted = false;  // the managers want the volume on this node
     bool here = false;
-    bool awaited = false;            // a manager waits until it is gone
+    bool awaited = false;            // a manager waits for the report that it is unmounted
     std::string failure;             // of the last attempt
-    std::set<std::string> users;     // tasks that have taken it
-    std::set<std::string> awaiting;  // tasks that have asked for it
+    std::set<std::string> users;     // tasks that keep the volume mounted
+    std::set<std::string> awaiting;  // tasks that wait for the mount
   };
 
   void Wake(const std::string& id) {

@@ -1,4 +1,4 @@
-// What a shutdown and the next boot of the machine mean for its tasks.
+// The part of Worker that stops tasks at the machine's shutdown, and handles them after a reboot.
 #include <algorithm>
 #include <chrono>
 #include <string>
@@ -10,7 +10,7 @@
 namespace swarm::agent {
 namespace {
 
-// The time beyond its grace period for a task to leave the load balancers and be killed.
+// The time that a task gets beyond its grace period, to leave the load balancers and be killed.
 constexpr Duration kShutdownMargin = std::chrono::seconds(30);
 
 Duration GracePeriodOf(const pb::Task& task) {
@@ -41,7 +41,7 @@ bool Worker::IsStopping() {
   std::erase_if(stopping_, [this, spent](const auto& one) {
     const auto found = tasks_.find(one.first);
     if (found == tasks_.end() || IsTerminal(found->second.status.state())) return true;
-    // An executor that cannot send the signal has no use for the grace period.
+    // Do not wait for the grace period if the executor cannot send the stop signal.
     const Duration grace = found->second.runner->cannot_stop() ? Duration::zero() : one.second;
     if (spent < grace + kShutdownMargin) return false;
     parts_.log.Warn("The shutdown continues although a task has not stopped",

@@ -13,7 +13,8 @@
 namespace swarm::agent {
 namespace {
 
-// Longer than an election or a manager's restart takes.
+// The node restarts tasks itself after this long without a session. That is longer than an election
+// or a manager's restart takes.
 constexpr Duration kAloneAfter = std::chrono::seconds(5);
 // Whatever the policy says, a task that fails at once must not keep the machine busy.
 constexpr Duration kShortestRestartDelay = std::chrono::seconds(1);
@@ -117,7 +118,7 @@ void Worker::Restart(const std::string& id) {
                      {"reason", restarts.reason}});
   // The managers never move a task to an earlier state, so they must not learn that it exited.
   parts_.forget(id);
-  // The old runner ends under another name, because the task keeps its ID.
+  // End the old runner under a key with a suffix, because the new runner takes over the task's ID.
   EndRunner(id + "." + count, std::exchange(entry.runner, nullptr), false);
   entry.status.Clear();
   entry.status.set_state(pb::ASSIGNED);

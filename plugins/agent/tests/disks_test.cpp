@@ -32,7 +32,7 @@ TEST(DiskSpaceTest, TheThresholdsSuitSmallAndLargeDisks) {
   EXPECT_EQ(ConditionsOfDisk(DiskInMiB(4'000'000, 40)), "low-disk-space");
   EXPECT_EQ(ConditionsOfDisk(DiskInMiB(4'000'000, 30)), "disk-full");
   EXPECT_EQ(ConditionsOfDisk({"/state", 9000 * kMiB, 0, 400 * kMiB, 0, 0}), "low-disk-space")
-      << "root has its reserve";
+      << "root can still write to its reserved blocks";
   EXPECT_EQ(ConditionsOfDisk({"/state", kMiB, kMiB, kMiB, 65536, 3000}), "low-inodes");
   EXPECT_EQ(ConditionsOfDisk({"/state", kMiB, kMiB, kMiB, 65536, 600}), "disk-full");
   EXPECT_TRUE(JudgeDisks({DiskInMiB(256, 0)}, {5, 0}, {0, kMiB}, {}).empty());

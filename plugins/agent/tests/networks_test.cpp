@@ -55,7 +55,7 @@ TEST_F(AgentNetworksTest, HearOfNodeAndKeysAndAreDescribed) {
   rig_.Start();
   const auto& plugins = rig_.manager.session_requests.at(0).description().engine().plugins();
   ASSERT_EQ(plugins.size(), 2);
-  EXPECT_EQ(plugins[1].name(), "fake") << "after those of the executor";
+  EXPECT_EQ(plugins[1].name(), "fake") << "it comes after the executor's plugins";
   ASSERT_EQ(networks_.nodes().size(), 2u);
   EXPECT_EQ(networks_.nodes()[0].id(), "n1") << "before any manager has answered";
   EXPECT_EQ(networks_.nodes()[1].spec().annotations().name(), "here");
@@ -98,7 +98,7 @@ TEST_F(AgentNetworksTest, ATaskIsFoundOnlyWhileItRuns) {
   EXPECT_THAT(networks_.calls(), ElementsAre("withdraw t", "disconnect t"));
   rig_.executor.automatic = true;
   rig_.Assign({});
-  EXPECT_EQ(networks_.calls().size(), 2u) << "what has ended is disconnected already";
+  EXPECT_EQ(networks_.calls().size(), 2u) << "an ended task is not disconnected again";
 }
 
 TEST_F(AgentNetworksTest, ANewVersionOfATaskChangesNothing) {
@@ -160,7 +160,7 @@ TEST_F(AgentNetworksTest, AfterARestartRunningTasksAreAnnouncedAgain) {
   rig_.sim.Settle();
   networks_.Forget();
   rig_.Stop();
-  EXPECT_THAT(networks_.calls(), IsEmpty()) << "the tasks stay, and their networks with them";
+  EXPECT_THAT(networks_.calls(), IsEmpty()) << "the tasks keep running and stay connected";
   rig_.Start();
   EXPECT_THAT(networks_.calls(), ElementsAre("announce t"));
   rig_.Assign({TaskOnNetwork("t"), TaskOnNetwork("ended")});

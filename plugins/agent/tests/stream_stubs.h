@@ -52,7 +52,7 @@ class ScriptedStream final : public TaskStream {
   TaskSide& side_;
 };
 
-// One call of Attach, with all that the node has sent.
+// One Attach call, with all frames that the node has sent.
 struct Attached {
   ServerStreamPtr stream;
   std::vector<Frame> frames = {};

@@ -107,7 +107,7 @@ TEST_F(AgentVolumesTest, ATaskBeginsOnceItsVolumeIsHere) {
   EXPECT_EQ(TaskOf("t").calls, (Calls{"prepare", "start", "wait"}));
   EXPECT_EQ(rig_.manager.Newest("t").err(), "");
   const pb::Mount& mount = TaskOf("t").made_from.spec().container().mounts(0);
-  EXPECT_EQ(mount.type(), pb::Mount::BIND) << "every executor knows these";
+  EXPECT_EQ(mount.type(), pb::Mount::BIND) << "every executor supports bind mounts";
   EXPECT_EQ(mount.source(), "/state/worker/volumes/published/v1");
   EXPECT_EQ(mount.target(), "/data");
 }
@@ -119,10 +119,10 @@ TEST_F(AgentVolumesTest, AVolumeStaysUntilItsLastTaskHasEnded) {
   SendVolume(true);
   EXPECT_TRUE(IsMounted());
   rig_.Assign({MakeUser("t", pb::RUNNING), MakeUser("late")});
-  EXPECT_THAT(TaskOf("late").calls, IsEmpty()) << "the volume is on its way out";
+  EXPECT_THAT(TaskOf("late").calls, IsEmpty()) << "the volume has been withdrawn";
   rig_.executor.automatic = false;
   rig_.Change(MakeUser("t", pb::SHUTDOWN));
-  EXPECT_TRUE(IsMounted()) << "it is still stopping";
+  EXPECT_TRUE(IsMounted()) << "its task is still stopping";
   EXPECT_THAT(rig_.manager.unpublished, IsEmpty());
   rig_.executor.automatic = true;
   TaskOf("t").End(StepResult::Ok());
@@ -217,7 +217,7 @@ TEST_F(AgentVolumesTest, WhatNoManagerNamesIsUnmounted) {
   EXPECT_TRUE(IsMounted());
   rig_.Assign({});
   EXPECT_FALSE(IsMounted());
-  EXPECT_THAT(rig_.manager.unpublished, IsEmpty()) << "nobody waits for it";
+  EXPECT_THAT(rig_.manager.unpublished, IsEmpty()) << "no manager waits for a report";
 }
 
 TEST_F(AgentVolumesTest, ANodeThatLeavesGivesItsVolumesBack) {
@@ -255,7 +255,7 @@ TEST_F(AgentVolumesTest, SaysWhatATaskCannotHave) {
   SendVolume();
   EXPECT_THAT(rig_.manager.Newest("t").err(), HasSubstr("this node has no CSI plugin \"folders\""));
   SendVolume(true);
-  EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1")) << "it was never here";
+  EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1")) << "reported although never mounted";
 }
 
 TEST_F(AgentVolumesTest, DescribesAPluginThatDoesNotKnowNodeGetInfo) {

@@ -10,8 +10,8 @@
 namespace swarm::ca {
 namespace {
 
-// Renewals in quick succession were dated by the same clock, so they must not replace the pair from
-// before the clock jumped.
+// A certificate becomes the previous pair only if it is this much older than its successor.
+// Otherwise quick renewals under a wrong clock would replace the pair from before the clock jumped.
 constexpr Duration kLeastAge = std::chrono::hours(1);
 
 // Returns the path without ".crt" or ".key".

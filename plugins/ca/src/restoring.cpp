@@ -12,7 +12,8 @@
 namespace swarm::ca {
 namespace {
 
-// Returns the manager that the former certificate names, or else the first.
+// Returns the manager that the former certificate names, or the first manager if there is no
+// certificate.
 Result<std::string> RestoredNode(const Result<std::string>& certificate, const pb::Cluster& cluster,
                                  const std::vector<std::string>& managers,
                                  const std::string& state_dir) {

@@ -161,7 +161,8 @@ void Client::Compact(std::int64_t revision, Function<void(Status)> done) {
   Send(call);
 }
 
-// etcd checks the permission before the revision, so an impossible revision tests only the former.
+// etcd checks the permission before the revision, so an impossible revision tests the permission
+// and compacts nothing.
 void Client::CheckRightToCompact(Function<void(Status)> done) {
   Compact(std::numeric_limits<std::int64_t>::max(), std::move(done));
 }

@@ -2,7 +2,7 @@
 //
 // Unavailable means that another attempt may succeed, and that a write may have taken effect. The
 // client then drops its connection, which ends all other calls and watches in the same way, and
-// uses the next endpoint. Other errors are etcd's answer, with what to do about it.
+// uses the next endpoint. Any other error is etcd's answer, with a remedy added.
 //
 // With several endpoints, a connection is used only if it leads to the etcd cluster that a Survey
 // has chosen.

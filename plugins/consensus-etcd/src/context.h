@@ -14,7 +14,7 @@
 
 namespace swarm::etcd {
 
-// Its owner calls StopLoops before it destroys any part.
+// The owner of a Context calls StopLoops before it destroys any part.
 struct Context {
   Context(Runtime& runtime, Network& network, Options settings, NodeInfo node, const Logger& log)
       : runtime(runtime),

@@ -31,8 +31,8 @@ records::Member& AddMember(records::Group& group, const std::string& node_id, Ra
 const records::Member* FindMember(const records::Group& group, std::uint64_t id);
 const records::Member* FindNode(const records::Group& group, const std::string& node_id);
 
-// Gives the group a new data key for the entries after `last_index`. With `exposed`, all data that
-// earlier keys have encrypted is to be replaced now.
+// Gives the group a new data key for the entries after `last_index`. `exposed` means that the
+// earlier keys may have leaked, so all data that they have encrypted must be replaced now.
 void RotateKey(records::Group& group, std::uint64_t last_index, bool exposed, Random& random);
 bool HasExposedKeys(const records::Group& group);
 

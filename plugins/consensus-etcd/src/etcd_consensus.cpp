@@ -151,7 +151,8 @@ void EtcdConsensus::Review() {
   Announce();
 }
 
-// The comparisons prove that this manager is a member, and has the whole log and its snapshot.
+// Tries to write the leader key. The transaction's comparisons prove that this manager is a member,
+// and has the whole log and its snapshot.
 void EtcdConsensus::Campaign() {
   campaigning_ = true;
   replica_.Pause();

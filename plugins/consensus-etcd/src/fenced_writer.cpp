@@ -55,9 +55,10 @@ void FencedWriter::Send(const TransactionPtr& transaction) {
                       }));
 }
 
-// Reads the key to learn whether the write took effect. A comparison also fails if an earlier
-// attempt has succeeded, and etcd applies the transaction that exceeds its quota although it
-// answers with an error. `refusal` is OK if a comparison has failed.
+// Reads the key to learn whether the write took effect. The answer alone does not tell: a
+// comparison also fails if an earlier attempt has succeeded, and etcd applies the transaction that
+// exceeds its quota although it returns an error. `refusal` is etcd's error, or OK if a comparison
+// has failed.
 void FencedWriter::Resolve(const TransactionPtr& transaction, const Status& refusal) {
   context_.client.Range(
       transaction->key, "", 0,

@@ -25,7 +25,8 @@ class FencedWriter {
   FencedWriter(Context& context, std::int64_t leader_revision, Function<void(Status)> lost);
 
   // Replaces the value that `key` has had since `revision`, and does the operations of `more` in
-  // the same transaction. `value` must differ from that of every other write, past or future.
+  // the same transaction. `value` must be unique among all writes, so that a retry can tell whether
+  // the write took effect.
   void Replace(const std::string& key, std::int64_t revision, std::string value,
                api::TxnRequest more, Written done);
   // For operations that may take effect twice or late, even after an error.

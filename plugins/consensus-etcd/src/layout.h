@@ -24,7 +24,7 @@ inline std::string Sortable(std::uint64_t number) { return base::FormatHex(numbe
 
 class Layout {
  public:
-  // The version also separates two clusters if one's prefix begins with the other's.
+  // The version "v1" also separates two clusters if one's prefix begins with the other's.
   explicit Layout(const std::string& prefix)
       : root_(prefix + (prefix.ends_with('/') ? "v1/" : "/v1/")) {}
 
@@ -48,7 +48,7 @@ class Layout {
   std::string root_;
 };
 
-// What the names of blobs begin with.
+// The prefixes of blob names.
 inline constexpr char kLogBlobs[] = "log/";
 inline constexpr char kSnapshotBlobs[] = "snapshot/";
 

@@ -186,7 +186,7 @@ void Leadership::EndBatch(const Status& outcome) {
   writing_ = false;
 }
 
-// Afterwards, drops the data keys that neither the snapshot nor a remaining entry needs.
+// After the snapshot, drops the data keys that neither the snapshot nor a remaining entry needs.
 void Leadership::TakeSnapshot() {
   snapshotting_ = true;
   snapshotter_.Take(

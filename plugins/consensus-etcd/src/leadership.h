@@ -22,8 +22,8 @@ namespace swarm::etcd {
 // Threading: [loop].
 class Leadership {
  public:
-  // Changes a copy of the group, and returns whether that is to be written. `last_index` is the end
-  // of the log.
+  // Changes a copy of the group, and returns whether the copy must be written. `last_index` is the
+  // end of the log.
   using GroupEdit = Function<Result<bool>(records::Group& group, std::uint64_t last_index)>;
 
   struct Parts {
@@ -82,7 +82,7 @@ class Leadership {
   consensus::Batch batch_;      // under way
   SteadyTime batch_begun_;
   std::uint64_t batches_ended_ = 0;
-  std::vector<Function<void(Status)>> confirmed_;  // these wait for the end of the batch
+  std::vector<Function<void(Status)>> confirmed_;  // confirmations that await the batch's end
   bool writing_ = false;
   RaisedFault refusing_;  // etcd has refused the last batch
   bool snapshotting_ = false;

@@ -82,9 +82,9 @@ void Opening::Continue(const State& state) {
   CompareLogs(state.alive.size() > state.alive.count(local_->member_id()));
 }
 
-// The cluster may have been restored under another prefix. A manager that is told to join it must
-// not keep leading its old log. But a leftover join address must not take a manager out of a
-// working group.
+// Checks whether the manager at the join address has the same log. The cluster may have been
+// restored under another prefix, and this manager must then not keep leading its old log. But if
+// other members of the old log still run, the join address may be a leftover, so only log an error.
 void Opening::CompareLogs(bool others_run) {
   auto manager = DialManager(context_.network, context_.node.join_address);
   if (!manager.ok()) return Finish(*local_);
@@ -184,8 +184,9 @@ void Opening::Create(const records::Group& group, const records::Snapshot* snaps
                    });
 }
 
-// Also accepts a log that is older than this manager has seen. The group's version jumps ahead, so
-// that the other managers notice their removal, whichever version they had seen.
+// Implements --force-new-cluster: removes all other members. The log may be older than the log that
+// this manager has seen. The group's version jumps ahead, so that the other managers notice their
+// removal, whichever version they had seen.
 void Opening::Force(const State& state) {
   records::LocalState anew = *local_;
   anew.clear_index();
@@ -260,7 +261,7 @@ void Opening::OnJoined(const std::string& log_id, const Result<Payload>& reply) 
   Save(*group, 0);
 }
 
-// The writer retries forever, so a timer bounds it.
+// The writer retries forever, so a timer limits the total time.
 FencedWriter& Opening::NewWriter() {
   timer_ = context_.loop->After(std::chrono::minutes(5), [this] {
     Finish(Status(Code::kUnavailable, "etcd has not accepted the new log within five minutes"));

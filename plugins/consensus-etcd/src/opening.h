@@ -14,7 +14,8 @@
 
 namespace swarm::etcd {
 
-// For one call of Open or Restore. Destroying it cancels that call. Threading: [loop].
+// An Opening serves one call of Open or Restore. Destroying the object cancels that call.
+// Threading: [loop].
 class Opening {
  public:
   using Done = Function<void(Result<records::LocalState>)>;

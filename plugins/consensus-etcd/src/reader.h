@@ -1,7 +1,7 @@
 // Reads the state, the snapshot and the entries of a log in etcd.
 //
 // No read is tied to a revision, so a compaction cannot disturb it. Instead a read fails with
-// NotFound if a newer snapshot has replaced what it needs.
+// NotFound if a newer snapshot has replaced the data that the read needs.
 #pragma once
 
 #include <cstdint>

@@ -25,7 +25,7 @@ void Replica::Start(ReplicatedState& store, records::LocalState local) {
 
 void Replica::Sync() {
   Pause();
-  // A leader goes on writing, so the answer is compared with what was known before the request.
+  // Check the answer against `local_` as it is now, because a leader advances it during the read.
   reader_.ReadState(
       [this, seen = local_](Result<State> state) { OnState(std::move(state), seen); });
 }

@@ -1,8 +1,8 @@
 // Keeps this manager's store and its view of the group up to date with etcd.
 //
 // A sync reads the state, loads what the store lacks, and watches from that revision on. The watch
-// delivers ordinary batches. Everything else that it reports, its end included, starts another
-// sync, and so does a timer, in case a watch stalls.
+// delivers ordinary batches. Any other event, and the end of the watch, starts another sync. A
+// timer does so too, in case the watch stalls.
 #pragma once
 
 #include <cstdint>
@@ -41,10 +41,10 @@ class Replica {
   void Sync();
   // Reads nothing until the next Sync.
   void Pause();
-  // A leader does not read the log: it passes on what it has written, with Apply.
+  // A leader does not read the log: it calls Apply with the entries that it has written.
   void SetLeading(bool leading) { leading_ = leading; }
   void Apply(std::vector<CommittedEntry> entries, std::uint64_t batch_id);
-  // Takes a group that this manager has just written.
+  // Replaces group() with a record that this manager has just written.
   void SetGroup(const records::Group& group);
   void AddLogKey(const std::string& key);
 

@@ -38,7 +38,8 @@ void Session::Tick() {
   changed_();
 }
 
-// The time counts from the request, so that this manager gives the lease up before etcd does.
+// The lease's time to live counts from the sending of the request, so that this manager gives the
+// lease up before etcd does.
 void Session::Grant() {
   const SteadyTime until = context_.Now() + context_.options.lease_ttl;
   context_.client.GrantLease(callbacks_.Wrap([this, until](const Reply<api::LeaseResponse>& reply) {
@@ -64,7 +65,8 @@ void Session::Grant() {
   }));
 }
 
-// etcd's proxy answers with the time that is left if it could not renew the lease.
+// Uses the TTL in the answer, because etcd's proxy returns the remaining time if it could not renew
+// the lease.
 void Session::Renew() {
   auto answered = [this, asked = context_.Now()](const Reply<api::LeaseResponse>& reply) {
     if (!reply.ok()) return Finish(reply.status());

@@ -1,5 +1,5 @@
-// The small keys of a cluster as one read has found them, and the checks whether a manager may use
-// them.
+// The result of one read of a cluster's keys `position` and `state/` (see layout.h), and the checks
+// whether a manager may use that log.
 #pragma once
 
 #include <cstdint>

@@ -47,7 +47,7 @@ void Survey::OnAnswer(Endpoint& endpoint, const Reply<api::RangeResponse>& reply
       endpoints_, [](const Endpoint& other) { return other.outcome.has_value(); });
   if (all || (HasLog(endpoint) && endpoint.etcd_id == wanted_.etcd_id)) return Decide();
   // Wait only briefly for unreachable endpoints. Some wait is needed, because the first answer may
-  // come from a stranger or from an old copy of the log.
+  // come from a foreign endpoint or from an old copy of the log.
   const bool usable = MayChoose(endpoint) && (HasLog(endpoint) || wanted_.log_id.empty());
   if (!usable || decision_timer_) return;
   decision_timer_ =
@@ -128,7 +128,7 @@ std::size_t Survey::EndpointsOf(std::uint64_t etcd_id) const {
   });
 }
 
-// A refusal aborts the manager's start, so it is returned only if most endpoints refuse.
+// A permanent error aborts the manager's start, so it is returned only if most endpoints refuse.
 Status Survey::Failure() const {
   std::string message;
   std::string hint;

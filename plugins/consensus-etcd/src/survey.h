@@ -1,5 +1,5 @@
-// Finds out which endpoints belong to this manager's etcd. An endpoint may be a stranger, which
-// belongs to another etcd cluster: a reinstalled member, or an address listed by mistake.
+// Finds out which endpoints belong to this manager's etcd. A foreign endpoint belongs to another
+// etcd cluster. It may be a reinstalled member, or an address listed by mistake.
 //
 // Each answer of etcd has the ID of its cluster. That ID may change when etcd is restored, so it is
 // not saved. The survey chooses the etcd cluster that has the log or, without a log, the cluster
@@ -33,7 +33,8 @@ class Survey {
   Survey(Runtime& runtime, Network& network, const Options& options, std::shared_ptr<Loop> loop,
          Wanted wanted);
 
-  // Calls `done` once. Calls `pass_over` for each stranger, even if it answers after the choice.
+  // Calls `done` once. Calls `pass_over` for each foreign endpoint, even if it answers after the
+  // choice.
   void Start(Function<void(Result<Choice>)> done, OnForeignEndpoint pass_over);
 
  private:

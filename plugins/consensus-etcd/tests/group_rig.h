@@ -44,7 +44,8 @@ class GroupRig final : public conformance::ConsensusGroup {
   Manager& Add();
   Status Start(std::size_t at);
   void Stop(std::size_t at);
-  // Proposes a name at a manager that leads, after OpenEpoch or Commit.
+  // Each proposal is a unique name, padded by `size` bytes. Propose needs a manager that leads, and
+  // an earlier OpenEpoch or Commit.
   void OpenEpoch(std::size_t at);
   std::string Propose(std::size_t at, std::size_t size = 0);
   // Waits for a leader, and lets it commit that many names, one after the other.

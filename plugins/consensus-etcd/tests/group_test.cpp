@@ -45,7 +45,7 @@ TEST_F(EtcdGroupTest, TheWatchDeliversEntriesOfAnySize) {
   rig_.Form(2);
   for (const std::size_t size : {std::size_t{0}, kMaxEntryBytes - 100, std::size_t{0}}) {
     rig_.Commit(1, size);
-    // No timer can help while virtual time stands still.
+    // Virtual time stands still, so only the watch can deliver the entry, not the periodic sync.
     const auto arrived = [&] {
       rig_.Poll();
       return rig_[1].state->Names() == rig_.committed;

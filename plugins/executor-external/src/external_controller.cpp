@@ -15,7 +15,8 @@ namespace swarm::executor_external {
 namespace {
 
 constexpr Duration kAskAgain = std::chrono::milliseconds(200);
-// More than one failure is allowed, because the cause may be another task, or no task at all.
+// A task fails once the program has crashed or hung this often during its Prepare or Start. One
+// crash is not enough, because the cause may be another task, or no task at all.
 constexpr int kMostFailedPrograms = 3;
 
 wire::TaskRequest RequestFor(const std::string& id) {
@@ -273,13 +274,14 @@ void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
   ShowStatus();
   if (!error.ok() && error.code() != Code::kNotFound) return Finish(StepResult::Retry(error));
-  // An interrupted start may still be about to connect the task, and the agent disconnects it next.
+  // Wait for the release. An interrupted start may still be about to connect the task, and that
+  // must happen before the agent disconnects the task.
   resources_->Release(request_.id(), Resume([this] { Finish(StepResult::Ok()); }));
 }
 
 void ExternalController::OnRemove() {
   AfterStart([this] {
-    // If the agent gives up, the task is removed when the next program lists it.
+    // If the agent gives up, the task is removed when the restarted program lists it.
     tasks_->Release(request_.id());
     call_ = program_->Call<wire::Empty>(
         "Remove", request_, program_->options().timeout,

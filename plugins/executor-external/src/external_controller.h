@@ -91,7 +91,7 @@ class ExternalController final : public ControllerBase,
   const std::shared_ptr<Starting> starting_ = std::make_shared<Starting>();
   pb::Task task_;
   TaskPlan plan_;
-  bool has_image_defaults_ = false;          // whether `plan_` includes them
+  bool has_image_defaults_ = false;          // `plan_` includes the image's defaults
   std::optional<pb::PortStatus> published_;  // set once this controller has connected the task
   Status unhealthy_;
   Function<void(std::string)> report_;

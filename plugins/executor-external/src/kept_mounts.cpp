@@ -75,8 +75,8 @@ Status MountImage(const std::vector<std::string>& layers, const std::string& wri
   }
   // The task's root gets this mode, and swarmd's umask must not lock other users out of it.
   if (chmod((writable + "/upper").c_str(), 0755) != 0) return CannotDo(what);
-  // Mount options are limited to one page and treat commas and colons specially, so use short
-  // names.
+  // Mount options are limited to one page and treat commas and colons specially, so name the
+  // folders by short paths in /proc/self/fd.
   std::vector<base::Fd> opened;
   const auto short_name = [&opened](const std::string& folder) {
     opened.emplace_back(open(folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));

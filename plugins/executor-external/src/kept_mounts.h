@@ -18,7 +18,8 @@ Status MountNewNetwork(const std::string& path);
 Status MountNetwork(const std::string& source, const std::string& path);
 // Returns an ID that is unique among existing namespaces, or "" if there is no such file.
 std::string IdOfNamespace(const std::string& path);
-// `layers` has the base layer first. `writable` is a new folder for the task's changes.
+// Mounts an overlay of `layers` at `path`. The base layer comes first. `writable` is a new folder
+// for the task's changes.
 Status MountImage(const std::vector<std::string>& layers, const std::string& writable,
                   const std::string& path);
 // Unmounts `path` and removes the mount point, but never its contents. Succeeds if it is missing.

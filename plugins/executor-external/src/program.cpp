@@ -107,7 +107,8 @@ void Program::Launch() {
 Status Program::Spawn() {
   FileSystem& files = runtime_.files();
   const std::string state = options_.folder + "/state";
-  // Tasks of other users may have to pass through the outer folder, but never reach the socket.
+  // Tasks that run as other users may have to traverse the outer folder, but must not reach the
+  // socket.
   SWARM_RETURN_IF_ERROR(files.CreateDirectory(options_.folder, 0711));
   SWARM_RETURN_IF_ERROR(files.CreateDirectory(options_.folder + "/run", 0700));
   SWARM_RETURN_IF_ERROR(files.CreateDirectory(state, 0700));
@@ -119,7 +120,8 @@ Status Program::Spawn() {
   return Status::Ok();
 }
 
-// Polling needs no thread, and it bounds the work that endless output causes.
+// Polls the program's state and output. Polling needs no thread, and it limits the work that a
+// program with endless output causes.
 void Program::Tick() {
   const SteadyTime present = now();
   if (const std::optional<int> status = child_->Poll(present)) return OnExit(*status);

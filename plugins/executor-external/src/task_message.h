@@ -15,6 +15,7 @@ namespace swarm::executor_external {
 
 namespace wire = ::swarmd::executor::v1;
 
+// A program must declare that it applies a field of Task with this number or a higher one.
 inline constexpr int kFirstOptionalField = 16;  // a field number of Task
 
 // The paths of the resources that the node provides to tasks.

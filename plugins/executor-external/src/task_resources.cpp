@@ -28,7 +28,7 @@ supervisor::NodeRules RulesFor(const std::string& folder) {
   return rules;
 }
 
-// Links are resolved as the task would resolve them.
+// Opens a folder below the task's root. Symlinks are resolved as the task would resolve them.
 base::Fd OpenFolderIn(const std::string& root, const std::string& path) {
   const base::Fd top(open(root.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   open_how how{};

@@ -30,7 +30,8 @@ class TaskResources {
 
   // Mounts the task's root from the image's `layers`. `task` already has the image's defaults.
   void ProvideRoot(pb::Task task, std::vector<std::string> layers, Function<void(Status)> done);
-  // [blocking] Returns the container spec that was passed to ProvideRoot, even before a restart.
+  // [blocking] Returns the container spec that was passed to ProvideRoot, even if swarmd has
+  // restarted since.
   std::optional<pb::ContainerSpec> SpecWithImage(const std::string& id) const;
   void ProvideVolumes(pb::Task task, TaskPlan plan, Function<void(Status)> done);
   // `hostname` is the hostname that the task will see. `done` gets the published ports.

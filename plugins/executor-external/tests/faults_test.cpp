@@ -1,4 +1,4 @@
-// Programs that crash, hang and talk nonsense.
+// Tests the executor with programs that crash, hang or send invalid answers.
 #include <gmock/gmock.h>
 #include <unistd.h>
 

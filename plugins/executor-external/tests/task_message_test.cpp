@@ -30,7 +30,7 @@ class EchoDependencies final : public Dependencies {
   }
 };
 
-// The fields from this one on are provided by the node.
+// The node provides the fields with this number or a higher one.
 constexpr int kNetworkField = wire::Task::kNetworkFieldNumber;
 
 wire::Description ProgramThatAppliesAll(int below = 1000) {
@@ -165,7 +165,8 @@ TEST(TaskMessageTest, EachFieldIsPassedOnRefusedOrLeftOut) {
         container->ulimits(0).ShortDebugString() == R"(name: "nofile" soft: 1 hard: 5)") {
       container->clear_ulimits();
     }
-    // The check counts the login as part of the pull. HasWhatTheServiceSays covers it.
+    // ExecutorCoversEveryField counts the login as part of the pull, so leave it out.
+    // HasWhatTheServiceSays covers the login.
     container->clear_pull_options();
     return OutcomeOf(task, ProgramThatAppliesAll());
   };

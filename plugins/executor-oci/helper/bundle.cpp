@@ -68,8 +68,8 @@ void ReplaceLinksAtMountPoints() {
 }
 
 // Hides cgroup v2 on a hybrid machine, where the relevant controllers are in v1. crun refuses such
-// a machine if v2 has any controller. crun still creates folders at that path, which systemd has
-// made read-only, so a tmpfs is mounted there.
+// a machine if v2 has any controller. crun still creates folders at v2's mount point, which systemd
+// has made read-only, so a tmpfs is mounted there.
 void HideUnifiedHierarchy() {
   constexpr const char* kUnified = "/sys/fs/cgroup/unified";
   if (umount2(kUnified, MNT_DETACH) != 0) return;
@@ -80,8 +80,8 @@ void HideUnifiedHierarchy() {
 
 std::string MountBundle(const supervisor::Plan& plan, const std::string& folder) {
   if (unshare(CLONE_NEWNS) != 0) return WithErrno("cannot create a mount namespace");
-  // A source stays a propagation peer of the host's mount only if it is cloned before the MS_SLAVE
-  // remount below.
+  // A mount's source stays a propagation peer of the host's mount only if it is cloned before the
+  // MS_SLAVE remount below.
   std::vector<Place> places(plan.mounts.size());
   for (std::size_t i = 0; i < places.size(); ++i) {
     const PlanMount& mount = plan.mounts[i];

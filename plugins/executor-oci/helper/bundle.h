@@ -1,7 +1,7 @@
 // The OCI bundle of a container: a tmpfs in the supervisor's mount namespace. The host sees none of
 // the bundle's mounts, and they disappear however the supervisor exits.
 //
-//   FOLDER/bundle/rootfs     the image's layers below FOLDER/layer, which the container writes to
+//   FOLDER/bundle/rootfs     an overlay of the image's layers and the writable FOLDER/layer
 //   FOLDER/bundle/mounts/N   the source of the plan's mount N
 //   FOLDER/bundle/files/N    the plan's secret or config N
 //   FOLDER/bundle/shared/    volumes of type tmpfs, where other supervisors find them

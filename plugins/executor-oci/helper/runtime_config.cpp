@@ -82,7 +82,8 @@ std::string FindProgram(const supervisor::AccessRequest& command, const Containe
 
 }  // namespace
 
-// crun creates a missing mount point, but not the missing target of a link.
+// Appends the mounts to `json` with their symlinks resolved, because crun creates a missing mount
+// point, but not the missing target of a symlink. Returns an error message, or "".
 std::string RuntimeConfig::ResolveMounts(std::string* json) {
   for (supervisor::RuntimeMount mount : plan_.container.mounts) {
     const std::string failure = "mount at " + mount.target;

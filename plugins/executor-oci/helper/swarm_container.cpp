@@ -178,7 +178,8 @@ class ContainerWorkload final : public supervisor::Workload {
   }
 
  private:
-  // Runs a runtime command that leaves a process running. Its file names begin with `name`.
+  // Runs a runtime command that leaves a process running. The names of its PID file and its console
+  // socket begin with `name`.
   std::string CreateProcess(std::vector<std::string> words, const std::string& name, bool terminal,
                             const Request& request, Created* created) const {
     const std::string pid_file = name + ".pid";

@@ -130,8 +130,8 @@ std::string FileBeside(const PlanMount& volume, const char* ending) {
          volume.source.substr(volume.source.rfind('/') + 1) + ending;
 }
 
-// Containers that start together wait for the first. They poll, because the watchdog aborts a start
-// that sleeps for long.
+// Makes containers that start together set up the volume one at a time. It polls the lock, because
+// the watchdog aborts a start that stays blocked for long.
 std::string LockVolume(const PlanMount& volume, base::Fd* lock) {
   const std::string path = FileBeside(volume, ".lock");
   lock->Reset(open(path.c_str(), O_RDWR | O_CREAT | O_CLOEXEC, 0600));
@@ -143,8 +143,8 @@ std::string LockVolume(const PlanMount& volume, base::Fd* lock) {
   return WithErrno("cannot lock " + path);
 }
 
-// Removes the marker durably. If it came back after a crash, the next copy would overwrite user
-// data.
+// Durably removes the ".incomplete" file that marks an unfinished copy. If it came back after a
+// crash, the next copy would overwrite user data.
 bool RemoveMarker(const std::string& marker) {
   const base::Fd parent(
       open(supervisor::FolderOf(marker).c_str(), O_RDONLY | O_DIRECTORY | O_CLOEXEC));
@@ -161,7 +161,8 @@ std::string AbandonCopy(const PlanMount& volume) {
   return RemoveMarker(marker) ? "" : WithErrno("cannot remove " + marker);
 }
 
-// If `durable`, the volume outlives the task, so a copy interrupted by a crash must be detected.
+// Copies the image's files into the volume if it is empty or its last copy is incomplete. If
+// `durable`, the volume outlives the task, so a copy interrupted by a crash must be detected.
 std::string FillFromImage(const PlanMount& volume, const std::string& path, bool durable) {
   const base::Fd image = OpenInImage(volume.target);
   if (!image || !supervisor::IsFolder(image)) return {};
@@ -314,7 +315,8 @@ std::string PrepareVolume(const supervisor::Plan& plan, const std::string& task_
         of_slot ? FillSlotVolume(volume, ImageKeyOf(plan)) : FillFromImage(volume, path, named);
     if (!why.empty()) return why;
   } else if (of_slot) {
-    // This container holds no lock, so no later one may renew the files.
+    // This container holds no lock, so delete the record that would let a later container renew the
+    // files under it.
     unlink(FileBeside(volume, volumes::kImageFilesEnding).c_str());
   }
   if (!volume.read_only) {

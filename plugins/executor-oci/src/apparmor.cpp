@@ -89,7 +89,7 @@ std::string AppArmor::ProfileFor(const pb::ContainerSpec& spec, bool privileged)
       (!every_container_ && ReachesTheMachine(spec))) {
     return {};
   }
-  // aa-remove-unknown unloads every profile that has no file.
+  // Reload the profile if it is gone: aa-remove-unknown unloads every profile that has no file.
   if (loaded_ && !KernelHasProfile()) Load();
   return loaded_ ? kProfileName : "";
 }

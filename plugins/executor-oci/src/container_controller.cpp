@@ -129,7 +129,7 @@ Status ContainerController::Plan() {
   return Status::Ok();
 }
 
-// The networks write `hosts` and `resolv.conf` again when they have connected the container.
+// `hosts` and `resolv.conf` are written again once the container is connected to its networks.
 Status ContainerController::WriteTaskFiles(const pb::Task& task, const supervisor::Plan& plan) {
   using supervisor::WriteForAll;
   const pb::ContainerSpec& spec = task.spec().container();

@@ -27,7 +27,8 @@ class ContainerController final : public supervisor::ProcessController {
   void OnInterrupt() override;
   void OnEnded() override;
 
-  // Runs `then` once the container can be started, or if it has been started already.
+  // Acquires the image and plans the container, unless it has been started already. Then runs
+  // `then`.
   void WithPlan(Function<void()> then);
   Status Plan();
   Status WriteTaskFiles(const pb::Task& task, const supervisor::Plan& plan);

@@ -71,8 +71,8 @@ Status SetUpContainerNetwork(const pb::Task& task, const supervisor::NodeRules& 
   return Status::Ok();
 }
 
-// Mounts the name files that the controller writes. The service's own mounts and configs take
-// precedence.
+// Mounts the files hostname, hosts and resolv.conf, which the controller writes. The service's own
+// mounts and configs take precedence.
 void AddNameFiles(const pb::Task& task, const supervisor::NodeRules& rules,
                   supervisor::Plan* plan) {
   for (const char* name : {"hostname", "hosts", "resolv.conf"}) {

@@ -34,8 +34,8 @@ bool LacksFileSystem(const char* type) {
   return !context && errno == ENODEV;
 }
 
-// cgroup v2 guards devices with BPF. A kernel that supports this rejects only the invalid
-// descriptor in this probe.
+// cgroup v2 guards devices with BPF. The probe passes an invalid descriptor, so a kernel with that
+// support fails with another error than EINVAL or ENOSYS.
 bool LacksDeviceFilter() {
   bpf_attr request;
   std::memset(&request, 0, sizeof request);

@@ -46,7 +46,8 @@ std::vector<RuntimeMount> KernelMounts(bool privileged) {
 void AddRestrictions(const PlanMount& mount, Words* options) {
   struct statvfs source{};
   const std::string& path = mount.device.empty() ? mount.source : mount.device;
-  // Unless it is bound, a device is a file in /dev or a server's name, whose flags are irrelevant.
+  // Without the option `bind`, a volume's device is a file in /dev or a server's name, whose flags
+  // are irrelevant.
   const bool bound = mount.device.empty() || mount.options.find("bind") != std::string::npos;
   if (bound) (void)statvfs(path.c_str(), &source);
   for (const auto& [name, flag] : {std::pair{"ro", ST_RDONLY},

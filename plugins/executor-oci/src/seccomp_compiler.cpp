@@ -48,7 +48,7 @@ bool AddRule(scmp_filter_ctx context, const json& rule, std::uint32_t default_ac
   for (const json& condition : rule.value("args", json::array())) {
     const auto op = operators.find(condition.at("op"));
     const auto index = condition.at("index").get<unsigned>();
-    // Runtimes read two conditions on one argument as alternatives.
+    // Give up on two conditions for one argument: runtimes combine them with OR, unlike this code.
     if (op == operators.end() || !arguments.insert(index).second) return false;
     conditions.push_back(
         {index, op->second, condition.at("value"), condition.value("valueTwo", scmp_datum_t{0})});

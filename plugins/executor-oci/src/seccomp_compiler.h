@@ -1,5 +1,5 @@
-// Compiling a seccomp filter takes a runtime as long as the rest of a start. So the executor
-// compiles the default filter once, and passes the BPF program to crun.
+// An OCI runtime spends half of a container's start on compiling the seccomp filter. So the
+// executor compiles the default filter once, and passes the BPF program to crun.
 #pragma once
 
 #include <string>

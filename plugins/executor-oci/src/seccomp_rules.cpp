@@ -94,7 +94,8 @@ bool MayOverlap(const json& denial, const json& rule) {
   return true;
 }
 
-// Runtimes read the conditions of a rule as alternatives if two are on one argument.
+// Splits a rule into one rule per condition if two of its conditions test the same argument,
+// because runtimes then combine the conditions with OR.
 std::vector<json> SplitAlternatives(const std::vector<json>& rules) {
   std::vector<json> out;
   for (const json& rule : rules) {
@@ -110,7 +111,8 @@ std::vector<json> SplitAlternatives(const std::vector<json>& rules) {
   return out;
 }
 
-// A rule cannot exclude two values, so a rule that allows too much is split into one per family.
+// Denies AF_ALG and AF_VSOCK. A rule cannot exclude two values, so a rule that allows either is
+// split into one rule per socket family.
 void NarrowSockets(json* rules) {
   const std::vector<json> sockets = SplitAlternatives(ExtractAll({"socket"}, rules));
   for (const json& rule : sockets) {

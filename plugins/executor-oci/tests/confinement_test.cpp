@@ -28,8 +28,8 @@ class CompiledFilter {
                           const std::vector<std::string>& capabilities = {})
       : program_(*base::DecodeBase64(CompileSeccomp(*DefaultSeccomp(profile, capabilities)))) {}
 
-  // Returns the filter's errno, or kPasses. kPasses comes from an earlier filter, so the system
-  // call never runs.
+  // Returns the errno with which the filter denies the call, or kPasses if it allows the call. A
+  // second filter returns kPasses, so the system call never runs.
   int Verdict(unsigned call, long first = 0, long third = 0) {
     sock_filter stop[] = {BPF_STMT(BPF_LD | BPF_W | BPF_ABS, 0),
                           BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, call, 0, 1),

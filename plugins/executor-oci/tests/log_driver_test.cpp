@@ -257,5 +257,5 @@ TEST_F(LogDriverTest, AServerThatHangsDoesNotHoldUpTheTask) {
 }  // namespace
 }  // namespace swarm::executor_oci
 
-// The rig's library brings this suite along. executor_oci_test runs it.
+// ExecutorSuite is linked in with the rig's library, but only executor_oci_test runs it.
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ExecutorSuite);

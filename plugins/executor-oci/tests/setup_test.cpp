@@ -121,7 +121,7 @@ TEST(SeccompTest, DamagedProfilesAreRefusedOrRead) {
   std::mt19937 random(1);
   int refused = 0;
   for (int round = 0; round < 200; ++round) {
-    // Gives a key another value, and the old value another key.
+    // Replace a random key's value. The old value moves to the key "old", so the JSON stays valid.
     std::string text = good;
     const std::size_t colon = text.find("\":", random() % text.size());
     if (colon != std::string::npos)

@@ -54,8 +54,8 @@ void ImageUpdates::Begin(const ViewPtr& view) {
     return true;
   });
   if (switched_) {
-    // Label the services now, so that the next leader spares them even if no registry answers this
-    // leader.
+    // Label the services now, so that the next leader also skips their current digests, even if no
+    // registry answers this leader.
     for (const auto& [id, image] : followed_) {
       skipped_.insert(id);
       Spare(id, image, image.name);
@@ -195,8 +195,8 @@ void ImageUpdates::Take(const Image& image, Watched& watched,
   RollOut(image, watched);
 }
 
-// While a registry is unreachable, it gets one request per interval. Its images take turns, because
-// a single image may be at fault.
+// While a registry is unreachable, it gets one request per interval. Each request is for another of
+// its images, because a single image may be at fault.
 void ImageUpdates::OnUnreachable(const Watched& watched, const Status& why) {
   const SteadyTime due = watched.due;
   Postpone(watched.registry, due + options_.interval);

@@ -18,8 +18,9 @@ namespace swarm::image_updates {
 // Threading: [loop].
 class ImageUpdates final : public ComponentLogic {
  public:
-  // `switched` is true if the cluster has just switched its defaults, so that the labels were
-  // ignored until now. The digests that the tags have at that moment are not rolled out.
+  // `switched` is true if the cluster has just moved to a version of its defaults that enables this
+  // plugin, so the services' labels were ignored until now. The digests that the tags have at that
+  // moment are not rolled out.
   ImageUpdates(ComponentContext& context, const Clock& clock, Options options,
                std::unique_ptr<http::Transport> transport, automation::Author author = {},
                bool switched = false);

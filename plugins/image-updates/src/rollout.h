@@ -15,8 +15,9 @@ namespace pb = ::docker::swarmkit::v1;
 // A service follows its tag if this label is "true".
 inline constexpr const char* kLabel = "swarm.image-updates";
 // A rollout writes its digest into this label of the previous specification. If the service is
-// rolled back to that specification, the digest is not tried again. After a switch of the defaults,
-// the label holds the image's name until the registry has returned the current digest.
+// rolled back to that specification, the digest is not tried again. When a change of the cluster's
+// defaults has just enabled this plugin, the label holds the image's name until the registry has
+// returned the current digest.
 inline constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
 // One lookup in a registry, shared by all services with the same image name and login.

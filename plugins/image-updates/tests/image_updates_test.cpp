@@ -272,7 +272,7 @@ TEST_F(ImageUpdatesTest, ARegistryThatIsDownChangesNothingAndIsToldOnce) {
   const std::string told = lines_.str();
   EXPECT_THAT(told, HasSubstr("does not answer"));
   EXPECT_EQ(told.find("does not answer"), told.rfind("does not answer")) << told;
-  EXPECT_LE(tags_.asked.size(), 30U) << "one image finds out for all";
+  EXPECT_LE(tags_.asked.size(), 30U) << "only one image per interval probes the registry";
   tags_.down = false;
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('b')));
   EXPECT_THAT(lines_.str(), HasSubstr("answers again"));
@@ -288,7 +288,7 @@ TEST_F(ImageUpdatesTest, ImagesThatAlwaysFailHoldUpNoOther) {
   EXPECT_THAT(told, HasSubstr("HTTP status 412"));
   EXPECT_THAT(told, HasSubstr("HTTP status 502"));
   world_.sim().RunFor(2h);
-  EXPECT_EQ(lines_.str(), told) << "all is said once";
+  EXPECT_EQ(lines_.str(), told) << "each error is logged only once";
   for (const char version : {'1', '2', '3'}) {
     tags_.digests["c/manifests/v1"] = tags_.digests["e/manifests/v1"] = Digest(version);
     world_.sim().RunFor(6min);
@@ -328,7 +328,7 @@ TEST_F(ImageUpdatesTest, EqualImagesAreAskedForOnceAndSlowly) {
   for (int i = 0; i < 50; ++i) EXPECT_THAT(ImageOf("s" + std::to_string(i)), HasSubstr("@sha256:"));
 }
 
-// The login that a service brought along may have expired.
+// The login that is stored with a service may have expired.
 TEST_F(ImageUpdatesTest, TheFilesLoginHelpsWhereTheServicesFails) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   tags_.login = "Basic " + base::EncodeBase64("me:fresh");

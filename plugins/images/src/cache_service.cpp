@@ -162,7 +162,8 @@ class CacheService final : public ComponentLogic {
     for (const std::string& manager : directory_.managers()) OrderKeep(manager);
   }
 
-  // Returns the pinned images whose tags now mean a newly loaded image, as full names with digests.
+  // Returns the displaced images: services are pinned to them, but their tags now point to a newly
+  // loaded image. Each is a full name with a digest.
   std::set<std::string> FindDisplaced() const {
     std::set<std::string> out;
     if (catalog_.empty()) return out;
@@ -239,7 +240,8 @@ class CacheService final : public ComponentLogic {
       pulls_.erase(node);
       for (std::string& other : directory_.Nodes()) unchecked_.insert(std::move(other));
     }
-    // A name that was removed while the node was away would hide the registry's image there.
+    // Remove the loaded names that left the catalog while the node was away. They would hide the
+    // registry's images of the same names.
     const ViewPtr view = context_.Read();
     if (!recovering_.empty()) catalog_ = ReadCatalog(*view);
     api::ImageOrder order;
@@ -302,7 +304,8 @@ class CacheService final : public ComponentLogic {
     return Status(Code::kPermissionDenied, "a worker gets only the images of its own tasks");
   }
 
-  // Returns the image for the name, if a manager vouches for it or the name has a digest, or null.
+  // Returns the image of that name from the catalog or a manager, or from any node if the name has
+  // a digest. Returns null otherwise.
   const api::Image* Trusted(const std::string& name) const {
     if (const auto loaded = catalog_.find(name); loaded != catalog_.end()) return &loaded->second;
     const std::string_view pinned = PinnedDigest(name);
@@ -448,8 +451,8 @@ class CacheService final : public ComponentLogic {
          reply = std::move(reply)](const Status& status) mutable {
           if (!status.ok()) return reply(status);
           ReloadCatalog();
-          // Delay the reply until cached answers have expired, so that a later task gets the new
-          // image.
+          // Delay the reply until the nodes' cached resolutions have expired, so that a later task
+          // gets the new image.
           const SteadyTime earliest =
               last_resolved_ ? *last_resolved_ + kAnswerLifetime + kAnswerLifetime / 4 : started_;
           publications_.push_back({std::move(response), std::move(reply), earliest,

@@ -23,16 +23,16 @@ using Catalog = std::map<std::string, api::Image, std::less<>>;
 Catalog ReadCatalog(const Reader& reader);
 CheckFn UnreadableImages();
 Status AddToCatalog(Transaction& tx, api::Image image);
-// Records a forced start. Its Raft log may come from an old copy of the state folder, so for images
-// it counts as a restore.
+// Records a start with --force-new-cluster. Its Raft log may come from an old copy of the state
+// folder, so for images it counts as a restore.
 Status RecordForcedStart(Transaction& tx);
 std::optional<backup::RestoreRecord> LastRestoreOrForcedStart(const Reader& reader);
 // Removes names. A name from before the `restore` leaves a tombstone, so that no node brings it
 // back.
 Status RemoveFromCatalog(Transaction& tx, const std::vector<std::string>& names,
                          const std::optional<backup::RestoreRecord>& restore);
-// Returns whether the store may lack this image of a node only because it was loaded after the
-// backup.
+// Returns whether a node's image may be missing from the catalog only because it was loaded after
+// the restored backup was made.
 bool IsLostByRestore(const Reader& reader, const api::Image& image,
                      const std::optional<backup::RestoreRecord>& restore);
 

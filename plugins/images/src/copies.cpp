@@ -52,7 +52,8 @@ void Copies::RemoveWithdrawn(const api::ImageOrder::Keep& wanted) {
   for (const api::Image& image : wanted.images()) names.insert(image.name());
   const std::vector<std::string> leases = store_.Leases();
   for (const images::ImageInfo& info : store_.List()) {
-    // Only names with a lease were the cluster's. A name without one may be about to be published.
+    // Only a name with a lease was in the catalog. A name without a lease may be about to be
+    // published.
     const std::string lease = CopyLease(info.name, info.digest);
     if (names.contains(info.name) || std::ranges::find(leases, lease) == leases.end()) continue;
     store_.Release(lease);
@@ -78,7 +79,7 @@ void Copies::OnFetched(const std::string& lease, const Result<images::UnpackedIm
   copy.fetch.reset();
   if (image.ok() && copy.image.platforms_size() <= 1 && image->id == copy.image.id())
     return copy.fault.reset();
-  // Each platform has an ID of its own.
+  // Each platform has an ID of its own, so for a multi-platform image compare with the local ID.
   const auto own = store_.Find("image@" + copy.image.digest());
   if (image.ok() && own.ok() && own->id == image->id &&
       std::ranges::includes(own->platforms, copy.image.platforms()))

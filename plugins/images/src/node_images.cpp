@@ -52,7 +52,7 @@ struct NodeImages::Parts {
   Uplink uplink;
   std::unique_ptr<images::Store> store;
   std::unique_ptr<Users> users;
-  // On the loop. Null until `users` is complete.
+  // Used only on the loop. Null until `users` is complete.
   NodeSession* session = nullptr;
 };
 

@@ -67,7 +67,7 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
       return context_.disk->Post(
           [this, order, done = std::move(done)]() mutable { done(ReadChunk(order->read())); });
     case api::ImageOrder::kKeep:
-      // Later removals come with orders of their own.
+      // Only the session's first Keep order removes names. Later removals come as Remove orders.
       if (!std::exchange(had_keep_, true)) copies_.RemoveWithdrawn(order->keep());
       return copies_.Keep(order->keep());
     case api::ImageOrder::kPull:

@@ -137,7 +137,8 @@ void OperatorService::Load(ServerStreamPtr stream) {
 }
 
 void OperatorService::ReadUpload(const UploadPtr& upload) {
-  // Move-only, so that the last reference is dropped on the disk loop, where blocking is allowed.
+  // The callback is move-only, so that the last reference to `upload` is dropped on the disk loop,
+  // where blocking is allowed.
   Function<void(std::optional<Payload>)> next = [this, upload](std::optional<Payload> message) {
     const ServerStreamPtr& stream = upload->stream;
     if (message) {

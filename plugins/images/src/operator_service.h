@@ -32,7 +32,8 @@ class OperatorService {
   void ReadUpload(const UploadPtr& upload);
   Status WritePiece(Upload& upload, const Payload& message);
   void Publish(const ServerStreamPtr& stream, const std::vector<images::ImageInfo>& loaded);
-  // Replies with the leader's answer. If the leader cannot be asked, calls `alone` with the reason.
+  // Replies with the leader's answer. If the leader cannot be asked, calls `alone` with the reason,
+  // to answer from this node's images.
   template <class Response, class Request>
   void AskLeader(const char* method, Request request, Duration timeout, UnaryReply reply,
                  Function<void(std::string, UnaryReply)> alone);

@@ -14,14 +14,16 @@ using services::kImagePins;
 
 namespace {
 
-// Each additional node rewrites the whole record. Nodes beyond this limit run the image that they
-// find.
+// Limits a pin's node_digests, because each new entry rewrites the whole record. Nodes beyond this
+// limit run whichever image the tag gives them.
 constexpr std::size_t kMostNodeDigests = 256;
 
 }  // namespace
 
+// One node's PinImage request, with what the leader knows about the task's tag.
 struct PinKeeper::Question {
-  // Completes the task's pin as far as the facts allow, and returns the answer.
+  // Sets the pin's shared digest if a trusted digest is known, or else this node's own digest.
+  // Returns the response for the node.
   api::PinImageResponse Settle(api::ImagePin* pin) const;
   // Returns the digest that a manager or the registry vouches for, or "".
   std::string TrustedDigest(const api::ImagePin& pin) const;
@@ -96,9 +98,9 @@ void PinKeeper::OnService(const Event& event) {
   if (!has_same_scope) reconciler_.Enqueue(service.id());
 }
 
-// Stores the service's current pins. Tasks need not wait for this, because each Pin request applies
-// the same rules. But those rules depend on temporary facts, such as a rollback being the stack's
-// newest release.
+// Stores the service's current pins. Tasks need not wait for this, because each Pin request calls
+// CurrentPins too. The pins are stored anyway, because the result of CurrentPins depends on
+// temporary facts, such as a rollback being the stack's newest release.
 void PinKeeper::Reconcile(const std::string& service_id, kit::Reconciler::Done done) {
   const ViewPtr view = context_.Read();
   if (!kImagePins.Has(*view, service_id)) {

@@ -20,7 +20,7 @@ class PinKeeper {
   struct Parts {
     // Returns the image that a manager has loaded or pulled under this full name, or null.
     std::function<const api::Image*(const std::string& name)> known;
-    // Asks the registry what the task's tag means. The digest is empty if there is no answer.
+    // Resolves the task's tag at its registry. The digest is empty if there is no answer.
     std::function<void(const pb::ContainerSpec& task, Function<void(std::string digest)> done)>
         ask_registry;
   };
@@ -48,8 +48,8 @@ class PinKeeper {
 
 // Returns the digest to which the task's tag is pinned for all nodes, or "".
 std::string SharedDigestOf(const Reader& reader, const Task& task);
-// Call it when a loaded tag has gained a platform. Its services keep their images, and gain that
-// platform too.
+// Call it when a loaded tag has gained a platform. The services that are pinned to the tag keep
+// their images, and gain the new platform.
 Status FollowExtendedTag(Transaction& tx, const api::Image& before, const api::Image& after);
 
 }  // namespace swarm::image_sharing

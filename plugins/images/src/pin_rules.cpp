@@ -40,9 +40,9 @@ std::optional<api::Release> NewestRelease(const Reader& reader, const pb::Servic
   return services::kReleases.Get(reader, services::ReleaseKey(stack, newest));
 }
 
-// Guards against a deployer that announces a rollback and then only restarts the service. That must
-// not bring back the deployer's image after an admin has replaced it and given the service more
-// rights.
+// Returns whether both specs describe the same container. This guards against a deployer that
+// records a rollback release and then only restarts the service. That must not bring back the
+// deployer's image after an admin has replaced it and given the service more rights.
 bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   const auto container_of = [](const pb::ServiceSpec& spec) {
     pb::ServiceSpec out;
@@ -61,7 +61,7 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   if (!newest || newest->origin() != api::Release::ROLLBACK) return std::nullopt;
   const std::string& name = service.spec().annotations().name();
   const auto written = newest->services().find(name);
-  // A rollback announces its writes before it makes them, and records them afterwards.
+  // A rollback lists a service in `to_write` before it writes it, and in `services` afterwards.
   const bool is_its_write =
       std::ranges::count(newest->to_write(), name) > 0 ||
       (written != newest->services().end() && written->second.changed() &&
@@ -75,8 +75,9 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   return then.image_digest();
 }
 
-// Rerunning a migration job must not give it a newer image than the services with the same tag
-// have. A deployment that gives those services a new image also forces an update of the job.
+// Returns whether a deployment reruns this migration job, which then keeps its digest. It must not
+// get a newer image than the services with the same tag have. A deployment that gives those
+// services a new image also forces an update of the job.
 bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
                            const api::ImagePin& last) {
   const std::string& image = job.spec().task().container().image();
@@ -180,7 +181,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePin current = PinScopeOf(service);
   if (!stored.pins().empty() && SameScope(stored.pins(0), current)) return stored;
 
-  // Every replica asks before the first pin is stored, so that case must not read all tasks.
+  // Until the first pin is stored, every replica's request gets here, so do not read all tasks in
+  // that case.
   std::vector<api::ImagePin> needed;
   if (!stored.pins().empty()) needed = ScopesInUse(reader, service);
   const auto is_needed = [&needed](const api::ImagePin& pin) {

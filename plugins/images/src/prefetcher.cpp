@@ -12,7 +12,7 @@ namespace {
 
 bool MayNeedAnotherImage(const pb::TaskSpec& before, const pb::TaskSpec& now) {
   const std::string& image = now.container().image();
-  // A tag may have moved.
+  // A forced update resolves the tag again, and the tag may have moved.
   return image != before.container().image() ||
          (now.force_update() != before.force_update() && PinnedDigest(image).empty());
 }

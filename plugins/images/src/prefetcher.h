@@ -11,7 +11,8 @@
 
 namespace swarm::image_sharing {
 
-// Returns the task's service if the task's node may have the service's present image, or else null.
+// Returns the task's service if the task's node is allowed to fetch the service's current image, or
+// else null.
 std::shared_ptr<const pb::Service> ServiceToPrefetch(const Task& task, const Reader& store);
 
 // Threading: [loop].

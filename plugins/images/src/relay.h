@@ -1,5 +1,5 @@
 // Relays pieces of blobs from the nodes that have them to the nodes that ask for them. The leader
-// holds a bounded number of pieces at a time, and nodes take turns.
+// holds a bounded number of pieces at a time, and serves the asking nodes round-robin.
 #pragma once
 
 #include <cstddef>

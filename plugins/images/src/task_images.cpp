@@ -60,7 +60,8 @@ std::shared_ptr<void> TaskImages::Pin(api::PinImageRequest request,
           }};
 }
 
-// The task waits until the leader answers, because the tag may mean another image by now.
+// Retries until the leader answers. The task must wait, because the tag may mean another image by
+// now.
 void TaskImages::Ask(const std::shared_ptr<Question>& question) {
   if (question->cancelled) return;
   uplink_.Call<api::PinImageResponse>(
@@ -156,7 +157,8 @@ std::shared_ptr<void> TaskImages::Adopt(const images::ImageRequest& request,
   return Pin(std::move(found), [](const api::PinImageResponse&) {});
 }
 
-// Other platforms need the digest of the image's index, and not that of this node's manifest.
+// Builds the request that tells the leader which image this node has. Other platforms need the
+// digest of the image's index, and not that of this node's manifest.
 api::PinImageRequest TaskImages::Describe(const images::ImageRequest& request,
                                           const std::string& manifest) const {
   Result<images::ImageInfo> info = store_.Find(request.image);

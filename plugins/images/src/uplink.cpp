@@ -13,7 +13,7 @@ constexpr Duration kResolveTimeout = kSessionTimeout + std::chrono::seconds(5);
 constexpr Duration kReadTimeout = std::chrono::seconds(60);
 constexpr Duration kCallRetryDelay = std::chrono::milliseconds(250);
 
-// Internal is the answer of a leader that stops before it has replied.
+// A call fails with Internal if the leader stops before it has replied.
 bool IsTransient(Code code) {
   return code == Code::kUnavailable || code == Code::kCancelled || code == Code::kInternal;
 }

@@ -92,7 +92,7 @@ class PinsTest : public testing::Test {
     });
     return id;
   }
-  // Returns the content that the leader names, or an empty text.
+  // Sends a Pin request. Returns the content of the image that the leader names, or "".
   std::string Ask(const std::string& task, const std::string& found = "",
                   Origin origin = api::PinImageRequest::PULLED, bool runs = false) {
     api::PinImageRequest request;
@@ -270,7 +270,7 @@ TEST_F(PinsTest, ATaskFromBeforeAnUpgradeKeepsItsImageAlthoughTheTagHasMoved) {
   EXPECT_EQ(Ask(AddTask("w1"), "15", api::PinImageRequest::UNKNOWN, true), "");
   EXPECT_EQ(Start("w1", "17"), "15");
   EXPECT_EQ(Ask(AddTask("m1"), "15", api::PinImageRequest::UNKNOWN, true), "");
-  EXPECT_EQ(Start("w2", "17"), "15") << "a manager's word counts for all nodes";
+  EXPECT_EQ(Start("w2", "17"), "15") << "a manager's digest applies to all nodes";
 }
 
 TEST_F(PinsTest, TheRegistryChoosesAmongTheDigestsOfAnEnginesImage) {

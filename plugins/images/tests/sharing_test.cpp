@@ -237,7 +237,7 @@ TEST_F(SharingTest, InARollingUpdateNodesThatMayRunTheNextImageGetItAhead) {
   UpdateWeb("next");
   EXPECT_EQ(EndPrefetches({}), 0U) << "the image is the same";
   UpdateWeb("later", "node.id!=none", 3);
-  EXPECT_EQ(EndPrefetches({}), 0U) << "no task waits for its turn";
+  EXPECT_EQ(EndPrefetches({}), 0U) << "all tasks are updated at once";
 }
 
 TEST_F(SharingTest, FewNodesPrefetchAtOnceAndNoMoreAfterARefusedLogin) {
@@ -372,7 +372,7 @@ TEST_F(SharingTest, ALoadWaitsForASecondManagerAndWinsDespiteASlowClock) {
   TestNode& second = AddNode("m2");
   const auto alone = Load(first, "app", "old", WallTime(1000s));
   EXPECT_EQ(alone.value().warnings_size(), 1);
-  EXPECT_GT(second.store.requests.size(), 1U) << "it has not tried again";
+  EXPECT_GT(second.store.requests.size(), 1U) << "the second manager must retry its fetch";
   first.Add("app", "new", true);
   EXPECT_EQ(Load(second, "app", "new", WallTime(500s)).value().warnings_size(), 0);
   const auto image = Resolve(first, "", "app");

@@ -15,7 +15,7 @@ namespace {
 
 constexpr Duration kFirstMessagePatience = std::chrono::seconds(30);
 
-// An agent serves 256 streams. Those beyond this number are reserved for administrators.
+// An agent serves at most 256 streams. Users other than administrators may open only this many.
 constexpr std::size_t kLimitedStreamsOfNode = 224;
 
 // The number of streams by the name of their holder.

@@ -16,7 +16,8 @@ using task_link::Frame;
 // to another manager without notice.
 constexpr Duration kOwnListenerPatience = std::chrono::seconds(1);
 
-// Makes a node's call of Attach look like a call of Relay, so that a link can use both.
+// Wraps a node's incoming Attach call as a ClientStream, like an outgoing Relay call, so that
+// task_link::Link can use either.
 class AttachedStream final : public ClientStream {
  public:
   explicit AttachedStream(ServerStreamPtr stream) : stream_(std::move(stream)) {}

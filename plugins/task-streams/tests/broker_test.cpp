@@ -386,7 +386,8 @@ TEST_P(BrokerTest, ANodesLastPlacesAreForAdministrators) {
   Received<Frame> refused(relays.back(), true);
   relay({{kHolderKey, "socket"}});
   EXPECT_THAT(refused.end.value_or(Status()).message(), HasSubstr("grant:ci holds 224"));
-  EXPECT_EQ(orders->in.messages.size(), 226U) << "the greeting, and all but the refused one";
+  EXPECT_EQ(orders->in.messages.size(), 226U)
+      << "the initial empty order, and one per accepted relay";
 }
 
 TEST_P(BrokerTest, ALaterRequestCannotNameAnotherTask) {
