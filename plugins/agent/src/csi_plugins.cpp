@@ -46,12 +46,12 @@ void CsiPlugins::OnInfo(const std::string& name,
                         const Result<csi::wire::NodeGetInfoResponse>& response) {
   // Only plugins that attach volumes to nodes have to implement this call.
   if (!response.ok() && response.status().code() != Code::kUnimplemented) {
-    if (silent_.contains(name)) return;
-    silent_[name] = log_.Raise("A CSI plugin does not answer",
-                               {{"plugin", name}, {"error", response.status().ToString()}});
+    if (unreachable_.contains(name)) return;
+    unreachable_[name] = log_.Raise("A CSI plugin does not answer",
+                                    {{"plugin", name}, {"error", response.status().ToString()}});
     return;
   }
-  silent_.erase(name);
+  unreachable_.erase(name);
   pb::NodeCSIInfo info =
       csi::NodeInfoOf(name, response.ok() ? *response : csi::wire::NodeGetInfoResponse());
   pb::NodeCSIInfo& known = known_[name];

@@ -55,8 +55,8 @@ class CsiPlugins : public std::enable_shared_from_this<CsiPlugins> {
   const Logger log_;
   const ByName plugins_;
   Function<void()> changed_;
-  std::map<std::string, pb::NodeCSIInfo> known_;  // by the plugin's name
-  std::map<std::string, RaisedFault> silent_;     // the plugins whose last call failed
+  std::map<std::string, pb::NodeCSIInfo> known_;    // by the plugin's name
+  std::map<std::string, RaisedFault> unreachable_;  // the plugins whose last call failed
 };
 
 }  // namespace swarm::agent

@@ -24,13 +24,13 @@ constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
 // uploads.
 constexpr Duration kSlowCreation = std::chrono::seconds(30);
 
-Status WaitFor(const std::string& data, const std::string& rest) {
+Status DataWaitStatus(const std::string& data, const std::string& rest) {
   return {Code::kUnavailable, constraint::DataWaitText(data) + rest};
 }
 
 Status CheckAnswered(const NodeVolume& volume) {
   if (volume.probe().state() != FolderProbe::TIMED_OUT) return Status::Ok();
-  return WaitFor(volume.name(), ", whose disk or share does not answer");
+  return DataWaitStatus(volume.name(), ", whose disk or share does not answer");
 }
 
 std::string SlotKeyOf(const NodeVolume& volume) {
@@ -86,18 +86,18 @@ Status DataGuard::Check(const std::string& task_id, bool starts) {
       user.keeps_data && std::ranges::any_of(user.written, [](const auto& data) {
         return !data.second.target.empty();
       });
-  const bool joins = starts && (is_exposed || HasOtherWriters(task_id));
-  if (joins || !user.expected.empty()) {
+  const bool may_join_writers = starts && (is_exposed || HasOtherWriters(task_id));
+  if (may_join_writers || !user.expected.empty()) {
     if (resumed_.first != task_id) {
-      if (gathered_.insert(task_id).second) AskAfter(Duration::zero());
+      if (queued_tasks_.insert(task_id).second) ScheduleRound(Duration::zero());
       return user.status;
     }
     Status status = CheckExpected(user, *resumed_.second);
-    if (status.ok() && joins) status = CheckWriters(task_id, *resumed_.second);
-    if (status.ok() && joins) status = CheckForeignWriters(task_id, *resumed_.second);
+    if (status.ok() && may_join_writers) status = CheckWriters(task_id, *resumed_.second);
+    if (status.ok() && may_join_writers) status = CheckForeignWriters(task_id, *resumed_.second);
     if (!status.ok()) {
       SetWriting(task_id, false);
-      gathered_.insert(task_id);
+      queued_tasks_.insert(task_id);
       return user.status = status;
     }
   }
@@ -122,12 +122,13 @@ Status DataGuard::CheckExpected(const User& user, const Findings& findings) {
                                             : volumes::IsLoss(expectation, probe);
       if (!lost) continue;
     } else if (!findings.lists.ok()) {
-      return WaitFor(name, ": " + findings.lists.message());
+      return DataWaitStatus(name, ": " + findings.lists.message());
     }
-    return WaitFor(name,
-                   ", which this node no longer has: mount its disk or restore its files, or "
-                   "start without the data (`swarmctl volume forget " +
-                       name + "`)");
+    return DataWaitStatus(
+        name,
+        ", which this node no longer has: mount its disk or restore its files, or "
+        "start without the data (`swarmctl volume forget " +
+            name + "`)");
   }
   return Status::Ok();
 }
@@ -149,8 +150,8 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
   const User& other = tasks_.at(other_id);
   const volumes::WrittenData& data = user.written.at(key);
   const auto [first, end] = findings.volumes.equal_range(data.name);
-  const bool of_slot = data.target.empty();
-  if (first == end ? of_slot : first->second.probe().state() == FolderProbe::NO_FOLDER)
+  const bool is_slot_data = data.target.empty();
+  if (first == end ? is_slot_data : first->second.probe().state() == FolderProbe::NO_FOLDER)
     return Status::Ok();
   const auto wait = [&](const std::string& name, const char* why) {
     return Status(Code::kUnavailable,
@@ -158,20 +159,20 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
                       (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
   };
   if (user.writer.exclusive || other.writer.exclusive) {
-    return wait(of_slot ? first->second.name() : data.name,
+    return wait(is_slot_data ? first->second.name() : data.name,
                 ": the label swarm.volumes=exclusive allows one writer; run one replica, remove "
                 "the other service, or mount it read-only");
   }
   if (!user.keeps_data || user.writer.shares || other.writer.shares) return Status::Ok();
   const bool same_service = user.service_id == other.service_id;
   const bool same_program = same_service || user.writer.program == other.writer.program;
-  const bool succeeds =
+  const bool replaces_other =
       (other.desired == pb::REMOVE && other.written.at(key).target == data.target) ||
       (other.desired >= pb::SHUTDOWN && same_program);
-  if (succeeds && !same_service) return wait(data.name, "");
+  if (replaces_other && !same_service) return wait(data.name, "");
   if (volumes::MayShareDatabase(user.writer, other.writer)) return Status::Ok();
   if (first == end && !findings.lists.ok())
-    return WaitFor(data.name, ": " + findings.lists.message());
+    return DataWaitStatus(data.name, ": " + findings.lists.message());
   bool is_new = !other.expected.contains(data.name);
   bool is_empty = true;
   for (auto at = first; at != end; ++at) {
@@ -194,11 +195,11 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
     is_new = is_new || !probe.has_files() || probe.database();
     is_empty = is_empty && !probe.has_files();
   }
-  const bool is_stranger =
+  const bool is_of_other_stack =
       user.writer.stack != other.writer.stack && other.creates_until != SteadyTime();
-  if (is_empty && is_stranger && clock_.SteadyNow() < other.creates_until + kSlowCreation)
+  if (is_empty && is_of_other_stack && clock_.SteadyNow() < other.creates_until + kSlowCreation)
     return wait(data.name, ": it may be creating a database, so this task waits up to 30 s");
-  const bool undecided = is_new && !of_slot && clock_.SteadyNow() < other.creates_until;
+  const bool undecided = is_new && !is_slot_data && clock_.SteadyNow() < other.creates_until;
   return undecided ? User().status : Status::Ok();
 }
 
@@ -209,7 +210,7 @@ Status DataGuard::CheckForeignWriters(const std::string& task_id, const Findings
   for (const auto& [key, data] : user.written) {
     if (needs_answers && !data.target.empty() && !findings.lists.ok() &&
         !findings.volumes.contains(data.name))
-      return WaitFor(data.name, ": " + findings.lists.message());
+      return DataWaitStatus(data.name, ": " + findings.lists.message());
     const auto tasks = writers_.find(key);
     const bool has_tasks =
         tasks != writers_.end() && tasks->second.size() > tasks->second.count(task_id);
@@ -223,7 +224,7 @@ Status DataGuard::CheckForeignWriters(const std::string& task_id, const Findings
         if (!volumes::MustAwait(user.writer, foreign, volumes::DatabaseUseOf(probe),
                                 OwnDatabase(user, {}, findings)))
           continue;
-        return WaitFor(
+        return DataWaitStatus(
             at->second.name(),
             ", which is in use by " + volumes::Describe(foreign) + ": " +
                 volumes::HowToStop(foreign) +
@@ -275,8 +276,8 @@ void DataGuard::SetState(const std::string& task_id, pb::TaskState state) {
 }
 
 void DataGuard::FindInodesLater(const std::string& task_id) {
-  if (tasks_.at(task_id).writes_folder && gathered_.insert(task_id).second)
-    AskAfter(Duration::zero());
+  if (tasks_.at(task_id).writes_folder && queued_tasks_.insert(task_id).second)
+    ScheduleRound(Duration::zero());
 }
 
 void DataGuard::AddInodes(const std::string& task_id, const Findings& findings) {
@@ -302,22 +303,22 @@ std::vector<std::string> DataGuard::End(const std::string& task_id) {
   if (!tasks_.contains(task_id)) return {};
   SetWriting(task_id, false);
   tasks_.erase(task_id);
-  gathered_.erase(task_id);
-  if (!gathered_.empty()) AskAfter(Duration::zero());
+  queued_tasks_.erase(task_id);
+  if (!queued_tasks_.empty()) ScheduleRound(Duration::zero());
   return {};
 }
 
-void DataGuard::AskAfter(Duration delay) {
-  has_news_ = true;
-  if (!asking_) timer_ = loop_.After(delay, [this] { Ask(); });
+void DataGuard::ScheduleRound(Duration delay) {
+  needs_new_round_ = true;
+  if (!round_in_progress_) timer_ = loop_.After(delay, [this] { BeginRound(); });
 }
 
-void DataGuard::Ask() {
-  if (gathered_.empty()) return;
-  asking_ = true;
-  has_news_ = false;
+void DataGuard::BeginRound() {
+  if (queued_tasks_.empty()) return;
+  round_in_progress_ = true;
+  needs_new_round_ = false;
   ListStores(stores_, false, weak_loop_, weak_from_this(),
-             [this, ids = std::exchange(gathered_, {})](const VolumeLists& lists) {
+             [this, ids = std::exchange(queued_tasks_, {})](const VolumeLists& lists) {
                OnLists(ids, lists);
              });
 }
@@ -375,8 +376,8 @@ void DataGuard::Resume(const std::set<std::string>& task_ids, const Findings& fi
     resume_(id);
   }
   resumed_ = {};
-  asking_ = false;
-  AskAfter(has_news_ ? Duration::zero() : kDataPoll);
+  round_in_progress_ = false;
+  ScheduleRound(needs_new_round_ ? Duration::zero() : kDataPoll);
 }
 
 }  // namespace swarm::agent

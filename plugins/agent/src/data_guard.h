@@ -58,10 +58,10 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     std::multimap<std::string, NodeVolume> volumes;  // by name, and also by SlotVolumesKey
   };
 
-  // One round of listing and probing serves all tasks in `gathered_`.
+  // One round of listing and probing serves all tasks in `queued_tasks_`.
   // The round begins after `delay`, or when the current round has ended.
-  void AskAfter(Duration delay);
-  void Ask();
+  void ScheduleRound(Duration delay);
+  void BeginRound();
   void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
   void Resume(const std::set<std::string>& task_ids, const Findings& findings);
   // Adds a folder's inode as a second key, to recognize it after a rename or through a link.
@@ -86,9 +86,9 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   Function<void(const std::string&)> resume_;
   std::unordered_map<std::string, User> tasks_;           // by id
   std::map<std::string, std::set<std::string>> writers_;  // task IDs, by key of User::written
-  std::set<std::string> gathered_;
-  bool asking_ = false;
-  bool has_news_ = false;  // something changed since the current round began
+  std::set<std::string> queued_tasks_;
+  bool round_in_progress_ = false;
+  bool needs_new_round_ = false;  // something changed since the current round began
   std::unique_ptr<Timer> timer_;
   // The task that is being resumed and its findings, which are valid only during that call.
   std::pair<std::string, const Findings*> resumed_;

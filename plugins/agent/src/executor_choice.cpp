@@ -30,13 +30,14 @@ std::string ChooseExecutor(const Executors& executors, const pb::Task& task) {
 
 std::string InferExecutor(const Executors& executors, const pb::Task& task,
                           const pb::TaskStatus& status) {
-  std::string standard = ChooseExecutor(executors, task);
-  if (!NamedExecutor(task).empty()) return standard;
+  std::string default_executor = ChooseExecutor(executors, task);
+  if (!NamedExecutor(task).empty()) return default_executor;
   // If the default executor is none of these three, its container IDs have no known form. Assume
   // that it started the task.
-  if (standard != "process" && standard != "docker" && standard != "oci") return standard;
+  if (default_executor != "process" && default_executor != "docker" && default_executor != "oci")
+    return default_executor;
   const std::string starter = ExecutorByContainerId(task, status.container().container_id());
-  return starter.empty() ? standard : starter;
+  return starter.empty() ? default_executor : starter;
 }
 
 bool HasExecutor(const Executors& executors, std::string_view name) {

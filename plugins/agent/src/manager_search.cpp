@@ -14,7 +14,7 @@ namespace {
 constexpr Duration kLostAfter = std::chrono::seconds(15);
 // Limits the rate of attempts, because anybody can send notices and each attempt is a TLS
 // connection.
-constexpr Duration kBetweenTries = std::chrono::seconds(5);
+constexpr Duration kMinTimeBetweenTries = std::chrono::seconds(5);
 
 }  // namespace
 
@@ -51,17 +51,17 @@ void ManagerSearch::OnSessionEnd(const Status& why) {
 void ManagerSearch::OnNotice(const std::string& address) {
   const SteadyTime now = clock_.SteadyNow();
   if (!lost_since_ || now - *lost_since_ < kLostAfter || now < next_try_) return;
-  next_try_ = now + kBetweenTries;
-  if (!own_node_) own_node_ = gateway_.OpenChannel();
-  if (!own_node_) return;
+  next_try_ = now + kMinTimeBetweenTries;
+  if (!local_channel_) local_channel_ = gateway_.OpenChannel();
+  if (!local_channel_) return;
   ::swarmd::v1::JoinClusterRequest request;
   request.set_address(address);
-  own_node_->Call("/swarmd.v1.Membership/JoinCluster", {}, Payload::Of(std::move(request)),
-                  [log = log_](const Result<Payload>& reply) {
-                    if (reply.ok()) return;
-                    log.Debug("The address in a leader's notice is not used",
-                              {{"error", reply.status().message()}});
-                  });
+  local_channel_->Call("/swarmd.v1.Membership/JoinCluster", {}, Payload::Of(std::move(request)),
+                       [log = log_](const Result<Payload>& reply) {
+                         if (reply.ok()) return;
+                         log.Debug("The address in a leader's notice is not used",
+                                   {{"error", reply.status().message()}});
+                       });
 }
 
 }  // namespace swarm::agent

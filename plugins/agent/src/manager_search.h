@@ -30,7 +30,7 @@ class ManagerSearch : public std::enable_shared_from_this<ManagerSearch> {
   const std::shared_ptr<ManagerSource> managers_;
   TaskNetworks* const networks_;  // may be null
   Gateway& gateway_;
-  std::shared_ptr<Channel> own_node_;  // null until the first notice
+  std::shared_ptr<Channel> local_channel_;  // null until the first notice
   std::shared_ptr<attachment::ManagerNotices::NoticeWatcher> watcher_;
   std::optional<SteadyTime> lost_since_;
   SteadyTime next_try_;

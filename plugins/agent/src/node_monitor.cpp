@@ -39,7 +39,7 @@ NodeMonitor::NodeMonitor(InstanceContext& context, const AgentParameters& agent,
                          std::weak_ptr<Loop> loop)
     : context_(context),
       loop_(std::move(loop)),
-      raised_(dynamic_cast<NodeConditions*>(context.Find<conditions::Registry>())),
+      plugin_conditions_(dynamic_cast<NodeConditions*>(context.Find<conditions::Registry>())),
       networks_(agent.networks),
       low_(ReadDiskThreshold(context.settings(), "low")),
       full_(ReadDiskThreshold(context.settings(), "full")),
@@ -98,23 +98,23 @@ void NodeMonitor::OnSamples(std::vector<DiskSample> disks) {
 }
 
 void NodeMonitor::Publish() {
-  conditions::Messages found = JudgeDisks(disks_, low_, full_, own_);
+  conditions::Messages found = JudgeDisks(disks_, low_, full_, own_conditions_);
   if (std::string why = writer_->Stall(); !why.empty()) {
     found.emplace(conditions::kDiskStalled, std::move(why));
   }
   AddLowMemory(&found);
   for (auto& [name, message] : found) {
     // The first message stays, because each change of the description renews the session.
-    const auto held = own_.extract(name);
+    const auto held = own_conditions_.extract(name);
     message = held ? held.mapped() : base::StatusText(message, conditions::kLongestMessage);
     if (!held)
       context_.logger().Notice("A node fault was detected",
                                {{"condition", name}, {"reason", message}});
   }
-  for (const auto& [name, message] : std::exchange(own_, found)) {
+  for (const auto& [name, message] : std::exchange(own_conditions_, found)) {
     context_.logger().Info("A node fault has cleared", {{"condition", name}});
   }
-  if (raised_ != nullptr) found.merge(raised_->Read());
+  if (plugin_conditions_ != nullptr) found.merge(plugin_conditions_->Read());
   published_ = std::move(found);
   Labels own = OwnLabels();
   Labels of_networks = NetworkFaults();
@@ -123,28 +123,30 @@ void NodeMonitor::Publish() {
   network_faults_ = std::move(of_networks);
   SetGauges();
   if (!changed) return;
-  if (raised_ != nullptr) raised_->SetLabels(labels_);
+  if (plugin_conditions_ != nullptr) plugin_conditions_->SetLabels(labels_);
   changed_();
 }
 
 void NodeMonitor::AddLowMemory(conditions::Messages* found) {
   FileSystem& files = context_.runtime().files();
   const std::string name(conditions::kLowMemory);
-  std::string why = JudgeMemory(TightestMemory(files, SampleMachine(files)), own_.contains(name));
+  std::string why =
+      JudgeMemory(TightestMemory(files, SampleMachine(files)), own_conditions_.contains(name));
   if (why.empty()) return largest_service_.clear();
   const std::string former = largest_service_;
   largest_service_ = LargestService(memory_(), former);
   if (!largest_service_.empty())
     why += ". The service " + largest_service_ + " uses the most memory";
-  if (largest_service_ != former) own_.erase(name);  // so that the new message replaces the first
+  if (largest_service_ != former)
+    own_conditions_.erase(name);  // so that the new message replaces the first
   found->emplace(name, std::move(why));
 }
 
 NodeMonitor::Labels NodeMonitor::OwnLabels() const {
-  constexpr std::size_t kMostLogged = 8;
+  constexpr std::size_t kMaxLoggedFaults = 8;
   Labels out;
   for (const LoggedFault& fault : context_.logger().Faults()) {
-    if (out.size() == kMostLogged) break;
+    if (out.size() == kMaxLoggedFaults) break;
     out[std::string(conditions::kLoggedPrefix) + fault.module] =
         base::StatusText(fault.text, conditions::kLongestMessage);
   }

@@ -48,8 +48,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
 
   InstanceContext& context_;
   const std::weak_ptr<Loop> loop_;
-  NodeConditions* const raised_;  // the conditions that plugins raise; may be null
-  TaskNetworks* const networks_;  // may be null
+  NodeConditions* const plugin_conditions_;  // the conditions that plugins raise; may be null
+  TaskNetworks* const networks_;             // may be null
   const DiskThreshold low_;
   const DiskThreshold full_;
   const std::vector<std::string> folders_;
@@ -60,8 +60,8 @@ class NodeMonitor : public std::enable_shared_from_this<NodeMonitor> {
   std::unique_ptr<Timer> timer_;
   std::unique_ptr<Loop> sampler_;  // null if there are no folders
   bool sampling_ = false;
-  std::vector<DiskSample> disks_;  // the fullest first
-  conditions::Messages own_;       // the conditions that this monitor has found
+  std::vector<DiskSample> disks_;        // the fullest first
+  conditions::Messages own_conditions_;  // the conditions that this monitor has found
   conditions::Messages published_;
   Labels labels_;
   Labels network_faults_;

@@ -144,12 +144,12 @@ void OutputArchive::Finish(Job& job, const Status& status) {
 }
 
 void OutputArchive::TrimSoon() {
-  if (!std::exchange(trims_soon_, true))
+  if (!std::exchange(trim_scheduled_, true))
     trim_timer_ = disk_->After(std::chrono::seconds(1), [this] { Trim(); });
 }
 
 void OutputArchive::Trim() {
-  trims_soon_ = false;
+  trim_scheduled_ = false;
   if (kept_.all().empty()) return;
   auto max_bytes = static_cast<std::uint64_t>(context_.settings().GetInteger("output_max_size"));
   if (const auto disk = SampleDisk(kept_.folder()))

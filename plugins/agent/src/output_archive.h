@@ -51,7 +51,7 @@ class OutputArchive {
   // [disk]
   RetainedLogs kept_;
   std::unique_ptr<Timer> trim_timer_;
-  bool trims_soon_ = false;
+  bool trim_scheduled_ = false;
 };
 
 }  // namespace swarm::agent

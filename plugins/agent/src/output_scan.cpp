@@ -8,11 +8,11 @@ namespace swarm::agent {
 namespace {
 
 constexpr std::size_t kScanPiece = std::size_t{128} << 10;
-constexpr int kPiecesOfStep = 64;
+constexpr int kPiecesPerStep = 64;
 // A task that was removed while running may have logged for this long before it was killed.
 constexpr Duration kRemovalTime = std::chrono::minutes(1);
 // Limits the removed tasks in a tail, because a crash loop leaves thousands of them.
-constexpr int kKeptTasksOfTail = 5;
+constexpr int kMaxRemovedTasksInTail = 5;
 
 void AddScanError(const pb::LogContext& context, const Status& error, pb::PublishLogsMessage* out) {
   AddLogLine(context, {0, true, "swarmd: " + error.message() + "\n"}, out);
@@ -38,7 +38,7 @@ void OutputScan::AddKept(const pb::SubscriptionMessage& subscription, const std:
   std::ranges::sort(found, std::greater(), &KeptOutput::ended_at);
   std::map<std::string, int> counts;
   for (const KeptOutput* task : found) {
-    if (request_.tail < 0 && ++counts[task->service_name()] > kKeptTasksOfTail) continue;
+    if (request_.tail < 0 && ++counts[task->service_name()] > kMaxRemovedTasksInTail) continue;
     pb::LogContext& context = sources_.emplace_front().context;
     context.set_service_id(task->service_id());
     context.set_node_id(node_id);
@@ -77,7 +77,7 @@ bool OutputScan::OpenNextFile(pb::PublishLogsMessage* out) {
 
 pb::PublishLogsMessage OutputScan::Next() {
   pb::PublishLogsMessage out;
-  for (int i = 0; i < kPiecesOfStep && !ended() && out.ByteSizeLong() < kScanPiece; ++i) {
+  for (int i = 0; i < kPiecesPerStep && !ended() && out.ByteSizeLong() < kScanPiece; ++i) {
     if (!file_ && !OpenNextFile(&out)) {
       EndSource();
       continue;

@@ -73,9 +73,9 @@ void OwnTasksUnit::Set(const std::string& id, std::shared_ptr<const std::string>
   if (has_container) row.container_id = status.container().container_id();
   if (row.container_id.empty()) return;
 
-  const bool ran = row.running;
-  row.running =
-      state == pb::RUNNING || (state == pb::STARTING && (ran || status.container().pid() != 0));
+  const bool was_running = row.running;
+  row.running = state == pb::RUNNING ||
+                (state == pb::STARTING && (was_running || status.container().pid() != 0));
   if (row.running) SetTimestamp(row.started, status.mutable_timestamp());
   status.mutable_container()->set_container_id(row.container_id);
   row.task = std::move(task);
@@ -83,14 +83,15 @@ void OwnTasksUnit::Set(const std::string& id, std::shared_ptr<const std::string>
   if (is_new) row.inherited_hostname = constraint::InheritedHostname(row.Parse().annotations());
 
   // The task may have exited before the agent saw it run.
-  const bool brief = !ran && has_container && before == pb::STARTING && state == pb::FAILED;
+  const bool exited_unseen =
+      !was_running && has_container && before == pb::STARTING && state == pb::FAILED;
   if (is_new) AddEvent("create", row);
-  if (brief || (row.running && !ran)) AddEvent("start", row);
+  if (exited_unseen || (row.running && !was_running)) AddEvent("start", row);
   // Add this event for every task, to avoid parsing the task here. ReadEvents drops the event if
   // the task has no health check.
   if (state == pb::RUNNING && before != state && status.container().pid() != 0)
     AddEvent(kHealthy, row);
-  if (brief || (ran && !row.running)) AddEvent("die", row);
+  if (exited_unseen || (was_running && !row.running)) AddEvent("die", row);
   Notify(lock);
 }
 
@@ -158,7 +159,7 @@ own_tasks::Events OwnTasksUnit::ReadEvents(std::uint64_t first) noexcept {
   const std::uint64_t end = dropped_events_ + events_.size();
   own_tasks::Events out{{}, std::clamp(first, dropped_events_, end), first < dropped_events_};
   for (; out.next < end && out.events.size() < kEventsAtOnce; ++out.next) {
-    const Happened& one = events_[out.next - dropped_events_];
+    const RecordedEvent& one = events_[out.next - dropped_events_];
     pb::Task task = one.row.Parse();
     if (one.action == kHealthy && !constraint::HasHealthCheck(task.spec())) continue;
     out.events.push_back({one.action, one.time, std::move(task), one.signal});
@@ -174,7 +175,7 @@ std::shared_ptr<void> OwnTasksUnit::Watch(Function<void()> changed) noexcept {
   return watcher;
 }
 
-void OwnTasksUnit::OnAgent(Function<void(LocalCalls*)> work) {
+void OwnTasksUnit::RunOnAgentLoop(Function<void(LocalCalls*)> work) {
   std::unique_lock lock(mutex_);
   const std::shared_ptr<Loop> loop = loop_.lock();
   const std::weak_ptr<LocalCalls> calls = calls_;
@@ -185,7 +186,7 @@ void OwnTasksUnit::OnAgent(Function<void(LocalCalls*)> work) {
 
 std::shared_ptr<ClientStream> OwnTasksUnit::OpenStream() noexcept {
   const auto ends = LocalStream::MakePair();
-  OnAgent([client = ends.second](LocalCalls* calls) {
+  RunOnAgentLoop([client = ends.second](LocalCalls* calls) {
     if (calls != nullptr) calls->ServeStream(client);
   });
   return ends.first;
@@ -193,7 +194,7 @@ std::shared_ptr<ClientStream> OwnTasksUnit::OpenStream() noexcept {
 
 std::shared_ptr<ClientStream> OwnTasksUnit::OpenLogs(const pb::SubscriptionMessage& what) noexcept {
   const auto ends = LocalStream::MakePair();
-  OnAgent([client = ends.second, what](LocalCalls* calls) {
+  RunOnAgentLoop([client = ends.second, what](LocalCalls* calls) {
     if (calls != nullptr) calls->ServeLogs(client, what);
   });
   return ends.first;
@@ -201,7 +202,7 @@ std::shared_ptr<ClientStream> OwnTasksUnit::OpenLogs(const pb::SubscriptionMessa
 
 void OwnTasksUnit::Measure(const std::string& task_id,
                            Function<void(Result<TaskUsage>)> done) noexcept {
-  OnAgent([task_id, done = std::move(done)](const LocalCalls* calls) mutable {
+  RunOnAgentLoop([task_id, done = std::move(done)](const LocalCalls* calls) mutable {
     const auto source = FindInterface<UsageSource>(calls, task_id, "measure it");
     if (!source.ok()) return done(source.status());
     (*source)->Usage(std::move(done));
@@ -210,7 +211,7 @@ void OwnTasksUnit::Measure(const std::string& task_id,
 
 void OwnTasksUnit::Signal(const std::string& task_id, int number,
                           Function<void(Status)> done) noexcept {
-  OnAgent([this, task_id, number, done = std::move(done)](const LocalCalls* calls) mutable {
+  RunOnAgentLoop([this, task_id, number, done = std::move(done)](const LocalCalls* calls) mutable {
     const auto task = FindInterface<task_io::TaskProcesses>(calls, task_id, "send it signals");
     if (!task.ok()) return done(task.status());
     (*task)->Signal(number, std::move(done));
@@ -223,7 +224,7 @@ void OwnTasksUnit::Signal(const std::string& task_id, int number,
 
 void OwnTasksUnit::ListProcesses(const std::string& task_id,
                                  Function<void(Result<std::vector<int>>)> done) noexcept {
-  OnAgent([task_id, done = std::move(done)](const LocalCalls* calls) mutable {
+  RunOnAgentLoop([task_id, done = std::move(done)](const LocalCalls* calls) mutable {
     const auto task = FindInterface<task_io::TaskProcesses>(calls, task_id, "list its processes");
     if (!task.ok()) return done(task.status());
     (*task)->ListProcesses(std::move(done));

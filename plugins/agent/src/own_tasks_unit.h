@@ -64,7 +64,7 @@ class OwnTasksUnit final : public Provides<own_tasks::OwnTasks> {
 
     pb::Task Parse() const;
   };
-  struct Happened {
+  struct RecordedEvent {
     std::string_view action;
     WallTime time;
     Row row;
@@ -75,7 +75,7 @@ class OwnTasksUnit final : public Provides<own_tasks::OwnTasks> {
   void AddEvent(std::string_view action, const Row& row, int signal = 0);
   void Notify(std::unique_lock<std::mutex>& lock);
   // Runs `work` on the agent's loop. If the agent is not running, `work` gets null.
-  void OnAgent(Function<void(LocalCalls*)> work);
+  void RunOnAgentLoop(Function<void(LocalCalls*)> work);
 
   const Clock& clock_;
   std::mutex mutex_;  // guards all below
@@ -84,7 +84,7 @@ class OwnTasksUnit final : public Provides<own_tasks::OwnTasks> {
   std::weak_ptr<LocalCalls> calls_;
   std::shared_ptr<const pb::Node> node_;
   std::map<std::string, Row> rows_;  // by task ID
-  std::deque<Happened> events_;
+  std::deque<RecordedEvent> events_;
   std::uint64_t dropped_events_ = 0;
   std::vector<std::weak_ptr<Function<void()>>> watchers_;
 };

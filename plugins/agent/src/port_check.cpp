@@ -70,20 +70,20 @@ bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListe
 }
 
 std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& listeners,
-                           bool is_local) {
+                           bool is_loopback_only) {
   constexpr std::size_t kMostListeners = 4;
   std::string text = constraint::kClosedPortPrefix + std::to_string(port) + " of its domain";
   if (listeners.empty()) return text + ", and listens on no other";
   std::size_t count = 0;
   for (const TcpListener& listener : listeners) {
-    if (count == kMostListeners || (is_local && listener.port != port)) continue;
+    if (count == kMostListeners || (is_loopback_only && listener.port != port)) continue;
     text.append(count++ == 0 ? ", but listens at " : ", ")
         .append(listener.address)
         .append(":")
         .append(std::to_string(listener.port));
   }
-  return text +
-         (is_local ? "; make it listen on 0.0.0.0" : "; check the port in the label swarm.domain");
+  return text + (is_loopback_only ? "; make it listen on 0.0.0.0"
+                                  : "; check the port in the label swarm.domain");
 }
 
 }  // namespace
@@ -100,7 +100,7 @@ std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& file
 }
 
 PortCheck::PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started)
-    : files_(files), ports_(std::move(ports)), is_started_(is_started) {}
+    : files_(files), ports_(std::move(ports)), has_finished_starting_(is_started) {}
 
 Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
   const std::string table = "/proc/" + std::to_string(status->container().pid()) + "/net/tcp";
@@ -117,15 +117,17 @@ Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
     if (constraint::AwaitsPort(status->state(), status->message()))
       status->set_message(constraint::kStartedMessage);
     if (has_failed) status->clear_err();
-    is_started_ = true;
+    has_finished_starting_ = true;
     closed_since_.reset();
     return kLongestPortPause;
   }
   if (!closed_since_) closed_since_ = now;
   const Duration lasted = now - *closed_since_;
-  const bool is_local = std::ranges::count(listeners, *closed.begin(), &TcpListener::port) > 0;
-  status->set_message(ClosedPortText(*closed.begin(), listeners, is_local));
-  if (has_failed || lasted >= (is_started_ || is_local ? kClosedTimeout : kStartTimeout))
+  const bool is_loopback_only =
+      std::ranges::count(listeners, *closed.begin(), &TcpListener::port) > 0;
+  status->set_message(ClosedPortText(*closed.begin(), listeners, is_loopback_only));
+  if (has_failed ||
+      lasted >= (has_finished_starting_ || is_loopback_only ? kClosedTimeout : kStartTimeout))
     status->set_err(status->message());
   return std::clamp(lasted / 8, kShortestPortPause, kLongestPortPause);
 }

@@ -31,7 +31,7 @@ class PortCheck {
  private:
   FileSystem& files_;
   const std::set<std::uint16_t> ports_;
-  bool is_started_;
+  bool has_finished_starting_;
   std::optional<SteadyTime> closed_since_;
 };
 

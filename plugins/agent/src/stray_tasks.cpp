@@ -21,7 +21,7 @@
 namespace swarm::agent {
 namespace {
 
-std::string ReadOfProcess(FileSystem& files, int pid, const char* name) {
+std::string ReadProcessFile(FileSystem& files, int pid, const char* name) {
   constexpr std::size_t kLongest = 4096;
   const auto file = files.Open("/proc/" + std::to_string(pid) + "/" + name, {});
   if (!file.ok()) return "";
@@ -42,7 +42,7 @@ std::string SupervisedBy(FileSystem& files, int pid, const std::string& stat) {
   };
   const bool ours = named("swarm-task") || named("swarm-container");
   if (!ours && !named("containerd-shim") && !named("conmon")) return "";
-  const std::vector<std::string> words = base::Split(ReadOfProcess(files, pid, "cmdline"), '\0');
+  const std::vector<std::string> words = base::Split(ReadProcessFile(files, pid, "cmdline"), '\0');
   for (std::size_t i = 1; i < words.size(); ++i) {
     if (ours) return words[i].substr(words[i].rfind('/') + 1);
     if (words[i - 1] == "-id" || words[i - 1] == "-c") return words[i];
@@ -153,7 +153,7 @@ StrayTasks::StrayTasks(FileSystem& files) : files_(files) {
   for (const std::string& name : *names) {
     const int pid = std::atoi(name.c_str());
     if (pid <= 1) continue;
-    const std::string stat = ReadOfProcess(files, pid, "stat");
+    const std::string stat = ReadProcessFile(files, pid, "stat");
     children_.emplace(ParentIn(stat), pid);
     if (const std::string id = SupervisedBy(files, pid, stat); !id.empty())
       supervisors_.emplace(id, pid);
@@ -169,7 +169,7 @@ std::unique_ptr<Controller> StrayTasks::Control(const pb::Task& task, const std:
     for (auto [child, last] = children_.equal_range(at->second); child != last; ++child) {
       base::Fd process(static_cast<int>(syscall(SYS_pidfd_open, child->second, 0)));
       // The PID may have been reused since the process list was read.
-      if (process && ParentIn(ReadOfProcess(files_, child->second, "stat")) == at->second) {
+      if (process && ParentIn(ReadProcessFile(files_, child->second, "stat")) == at->second) {
         processes.push_back(std::move(process));
       }
     }

@@ -39,7 +39,8 @@ task_link::Response::PathInfo::Kind KindOf(PathInfo::Kind kind) {
 }
 
 template <class Interface>
-Result<Interface*> Offered(Controller* controller, const std::string& task_id, const char* action) {
+Result<Interface*> InterfaceOf(Controller* controller, const std::string& task_id,
+                               const char* action) {
   if (auto* offered = dynamic_cast<Interface*>(controller)) return offered;
   return Status(Code::kUnimplemented, "the executor of task " + task_id + " cannot " + action +
                                           "; the executors oci, docker and process can");
@@ -78,22 +79,23 @@ Status StreamServer::Open(const task_link::Request& first) {
            [this](Result<std::unique_ptr<TaskStream>> stream) { OnOpened(std::move(stream)); });
   if (first.exec().command_size() == 1 && first.exec().command(0) == constraint::kAttachProgram) {
     SWARM_ASSIGN_OR_RETURN(auto* task,
-                           Offered<task_io::Attachable>(controller, id, "attach to it"));
+                           InterfaceOf<task_io::Attachable>(controller, id, "attach to it"));
     task->Attach(TerminalSizeOf(first.exec().terminal()), std::move(opened));
     return Status::Ok();
   }
   if (first.has_exec()) {
-    SWARM_ASSIGN_OR_RETURN(auto* exec, Offered<TaskExec>(controller, id, "run commands in it"));
+    SWARM_ASSIGN_OR_RETURN(auto* exec, InterfaceOf<TaskExec>(controller, id, "run commands in it"));
     exec->Exec(OptionsOf(first.exec()), std::move(opened));
     return Status::Ok();
   }
   if (first.has_forward()) {
-    SWARM_ASSIGN_OR_RETURN(auto* ports, Offered<TaskPorts>(controller, id, "connect to its ports"));
+    SWARM_ASSIGN_OR_RETURN(auto* ports,
+                           InterfaceOf<TaskPorts>(controller, id, "connect to its ports"));
     is_connection_ = true;
     ports->ConnectPort(static_cast<std::uint16_t>(first.forward().port()), std::move(opened));
     return Status::Ok();
   }
-  SWARM_ASSIGN_OR_RETURN(auto* files, Offered<TaskFiles>(controller, id, "copy its files"));
+  SWARM_ASSIGN_OR_RETURN(auto* files, InterfaceOf<TaskFiles>(controller, id, "copy its files"));
   auto* const for_user = dynamic_cast<task_io::UserFiles*>(controller);
   if (first.copy_in().to_task_user() && for_user != nullptr) {
     for_user->WriteUserFiles(first.copy_in().path(), std::move(opened));
@@ -217,9 +219,9 @@ void StreamServer::FinishIfComplete() {
 // Clients take Unavailable to mean that the node is unreachable. A refused or reset connection says
 // nothing about the next connection, so it is reported as Aborted.
 void StreamServer::Fail(const Status& why) {
-  const bool only_this = is_connection_ && why.code() != Code::kFailedPrecondition &&
-                         why.code() != Code::kUnimplemented;
-  Finish(only_this ? Status(Code::kAborted, why.message()) : why);
+  const bool affects_one_connection = is_connection_ && why.code() != Code::kFailedPrecondition &&
+                                      why.code() != Code::kUnimplemented;
+  Finish(affects_one_connection ? Status(Code::kAborted, why.message()) : why);
 }
 
 // Sends the outcome, but leaves the link open. The manager closes it once its client has received

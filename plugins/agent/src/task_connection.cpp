@@ -29,7 +29,7 @@ void TaskConnection::Announce() {
 bool TaskConnection::Withdraw(Function<void()> then) {
   if (stage_ == Stage::kKnown) {
     stage_ = Stage::kWithdrawing;
-    networks_.Withdraw(task_id_, Reaching(Stage::kWithdrawn));
+    networks_.Withdraw(task_id_, CallbackToAdvance(Stage::kWithdrawn));
   }
   if (stage_ != Stage::kWithdrawing) return true;
   then_ = std::move(then);
@@ -41,26 +41,26 @@ bool TaskConnection::Disconnect(Function<void()> then) {
     // The task has exited by itself, so there is no reason to wait for the withdrawal.
     if (stage_ == Stage::kKnown) networks_.Withdraw(task_id_, [] {});
     stage_ = Stage::kDisconnecting;
-    networks_.Disconnect(task_id_, Reaching(Stage::kDisconnected));
+    networks_.Disconnect(task_id_, CallbackToAdvance(Stage::kDisconnected));
   }
   if (stage_ == Stage::kDisconnected) return true;
   then_ = std::move(then);
   return false;
 }
 
-Function<void()> TaskConnection::Reaching(Stage next) {
+Function<void()> TaskConnection::CallbackToAdvance(Stage next) {
   const Duration longest = next == Stage::kWithdrawn ? kLongestWithdrawal : kLongestDisconnection;
-  limit_ = loop_.After(longest, [this, next] {
-    auto fired = std::move(limit_);
-    Reach(next);
+  timeout_ = loop_.After(longest, [this, next] {
+    auto fired = std::move(timeout_);
+    AdvanceTo(next);
   });
-  return Bind(weak_loop_, weak_from_this(), [this, next] { Reach(next); });
+  return Bind(weak_loop_, weak_from_this(), [this, next] { AdvanceTo(next); });
 }
 
-void TaskConnection::Reach(Stage next) {
+void TaskConnection::AdvanceTo(Stage next) {
   if (stage_ >= next) return;
   stage_ = next;
-  limit_.reset();
+  timeout_.reset();
   if (then_) std::exchange(then_, nullptr)();
 }
 

@@ -38,8 +38,8 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
 
   // Returns a callback, for any thread, that advances to `next`. A timer does so if the callback is
   // not called in time.
-  Function<void()> Reaching(Stage next);
-  void Reach(Stage next);
+  Function<void()> CallbackToAdvance(Stage next);
+  void AdvanceTo(Stage next);
 
   Loop& loop_;
   const std::weak_ptr<Loop> weak_loop_;
@@ -47,7 +47,7 @@ class TaskConnection : public std::enable_shared_from_this<TaskConnection> {
   const std::string task_id_;
   Stage stage_;
   bool announced_ = false;
-  std::unique_ptr<Timer> limit_;
+  std::unique_ptr<Timer> timeout_;
   Function<void()> then_;
 };
 

@@ -52,7 +52,7 @@ std::string ParticipleOf(const NodeVolumeRequest& request) {
 
 // Describes two volumes of the same name, which exist because earlier releases kept the volumes of
 // a node's executors apart.
-std::string TwoVolumes(const NodeVolume& first, const NodeVolume& second) {
+std::string DuplicateVolumeText(const NodeVolume& first, const NodeVolume& second) {
   const auto place = [](const NodeVolume& volume) {
     return volume.executor() + (volume.path().empty() ? "" : " (" + volume.path() + ")");
   };
@@ -155,17 +155,17 @@ void VolumeCalls::Serve(const NodeVolumeRequest& request, Answered done) {
     return ReadSnapshot(*call);
   if (request.action() == NodeVolumeRequest::PROBE) return AnswerList(*call, {}, {});
   if (request.action() != NodeVolumeRequest::LIST) {
-    HoldTasks(*call, request.volume());
+    LockAgainstTasks(*call, request.volume());
     return Inspect(*call);
   }
   // Note the running imports first: one that finishes during the listing may be in no store's list.
   ListStores(stores_, request.fresh_sizes(), loop_, call,
-             [this, own = call.get(), incoming = Incoming()](VolumeLists lists) {
+             [this, own = call.get(), incoming = VolumesBeingImported()](VolumeLists lists) {
                AnswerList(*own, std::move(lists), incoming);
              });
 }
 
-std::vector<NodeVolume> VolumeCalls::Incoming() const {
+std::vector<NodeVolume> VolumeCalls::VolumesBeingImported() const {
   std::vector<NodeVolume> out;
   for (const auto& call : calls_) {
     if (call->request.action() != NodeVolumeRequest::IMPORT) continue;
@@ -184,12 +184,12 @@ void VolumeCalls::AnswerList(Call& call, VolumeLists lists,
       if (first.name().empty()) {
         first = std::move(volume);
       } else if (first.kind() != NodeVolume::FOLDER) {
-        first.set_warning(TwoVolumes(first, volume));
+        first.set_warning(DuplicateVolumeText(first, volume));
       }
     }
   }
   for (const NodeVolume& volume : incoming) by_name.emplace(volume.name(), volume);
-  for (const NodeVolume& volume : Incoming()) by_name.emplace(volume.name(), volume);
+  for (const NodeVolume& volume : VolumesBeingImported()) by_name.emplace(volume.name(), volume);
   for (const std::string& path : call.request.folders())
     by_name.emplace(path, PreexistingFolder(path));
   std::vector<NodeVolume> all;
@@ -222,7 +222,7 @@ Status VolumeCalls::CheckOtherCalls(const NodeVolumeRequest& request) const {
   return Status::Ok();
 }
 
-void VolumeCalls::HoldTasks(Call& call, const NodeVolume& volume) {
+void VolumeCalls::LockAgainstTasks(Call& call, const NodeVolume& volume) {
   if (!ChangesVolume(call.request) && !call.request.unused()) return;
   users_->Lock(
       &call, volume,
@@ -255,7 +255,7 @@ Status VolumeCalls::CheckUnused(const NodeVolume& volume) const {
 
 // An action that copies data fails if two executors have a volume of this name, because a copy of
 // the wrong volume would be mistaken for the real data.
-bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
+bool VolumeCalls::HasCheckedForDuplicates(Call& call, const NodeVolume& volume) {
   const bool copies = call.request.action() >= NodeVolumeRequest::SNAPSHOT ||
                       call.request.action() == NodeVolumeRequest::EXPORT ||
                       call.request.action() == NodeVolumeRequest::IMPORT;
@@ -265,7 +265,7 @@ bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
     if (!other.ok() || other->path() == volume.path()) return OnFound(call, volume);
     other->set_executor(stores_[next].executor);
     Finish(call, Status(Code::kFailedPrecondition,
-                        "volume " + volume.name() + ": " + TwoVolumes(volume, *other)));
+                        "volume " + volume.name() + ": " + DuplicateVolumeText(volume, *other)));
   };
   stores_[next].store->InspectVolume(volume.name(), false,
                                      Bind(loop_, call.weak_from_this(), compare));
@@ -274,7 +274,7 @@ bool VolumeCalls::HasAskedAll(Call& call, const NodeVolume& volume) {
 
 void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
   volume.set_executor(stores_[call.store].executor);
-  if (!HasAskedAll(call, volume)) return;
+  if (!HasCheckedForDuplicates(call, volume)) return;
   const NodeVolumeRequest& request = call.request;
   if (request.action() >= NodeVolumeRequest::SNAPSHOT) return AddFound(call, std::move(volume));
   const Status unused = CheckUnused(volume);
@@ -292,7 +292,7 @@ void VolumeCalls::OnFound(Call& call, NodeVolume volume) {
   }
   if (!unused.ok() && (ChangesVolume(request) || request.unused())) return Finish(call, unused);
   // Lock again with the volume as it was found, because the request may not have named its slot.
-  HoldTasks(call, volume);
+  LockAgainstTasks(call, volume);
   volumes::VolumeStore& store = *stores_[call.store].store;
   if (imports) return store.ImportVolume(request.volume(), Then(call, &VolumeCalls::OnOpened));
   if (request.action() == NodeVolumeRequest::EXPORT) {

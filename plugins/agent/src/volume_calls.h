@@ -45,14 +45,14 @@ class VolumeCalls {
   // Returns a callback for an executor, which runs `method` on the loop if the call still exists.
   template <class Method>
   auto Then(Call& call, Method method);
-  std::vector<NodeVolume> Incoming() const;
+  std::vector<NodeVolume> VolumesBeingImported() const;
   void AnswerList(Call& call, VolumeLists lists, const std::vector<NodeVolume>& incoming);
   Status CheckOtherCalls(const NodeVolumeRequest& request) const;
-  void HoldTasks(Call& call, const NodeVolume& volume);
+  void LockAgainstTasks(Call& call, const NodeVolume& volume);
   void Inspect(Call& call);
   void OnInspected(Call& call, Result<NodeVolume> volume);
   // Returns false while further executors are asked for a volume of the same name.
-  bool HasAskedAll(Call& call, const NodeVolume& volume);
+  bool HasCheckedForDuplicates(Call& call, const NodeVolume& volume);
   void OnFound(Call& call, NodeVolume volume);
   // Collects a volume for SNAPSHOT or an action after it in the enum. These actions begin once all
   // their volumes are found.

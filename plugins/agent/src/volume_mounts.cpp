@@ -62,14 +62,14 @@ VolumeMounts::JobPtr VolumeMounts::NewJob(const CsiPlugin& plugin,
   return job;
 }
 
-void VolumeMounts::OnFiles(const JobPtr& job, Function<Status(FileSystem&)> work,
-                           std::function<void()> then) {
-  if (!files_) files_ = runtime_.NewLoop("agent-volumes", LoopKind::kBlocking);
+void VolumeMounts::RunOnFileLoop(const JobPtr& job, Function<Status(FileSystem&)> work,
+                                 std::function<void()> then) {
+  if (!file_loop_) file_loop_ = runtime_.NewLoop("agent-volumes", LoopKind::kBlocking);
   auto ended = Then([job, then = std::move(then)](const Status& status) {
     status.ok() ? then() : job->done(status);
   });
-  files_->Post([files = &runtime_.files(), work = std::move(work),
-                ended = std::move(ended)]() mutable { ended(work(*files)); });
+  file_loop_->Post([files = &runtime_.files(), work = std::move(work),
+                    ended = std::move(ended)]() mutable { ended(work(*files)); });
 }
 
 void VolumeMounts::Mount(const CsiPlugin& plugin, const pb::VolumeAssignment& volume,
@@ -91,7 +91,7 @@ void VolumeMounts::MakeFolders(const JobPtr& job) {
     if (IsListed(files, folder + kStaged, id)) return {};
     return files.CreateDirectory(folder + kStaged + id, kOwnerOnly);
   };
-  OnFiles(job, make, [this, job] { job->stages ? Stage(job) : Publish(job); });
+  RunOnFileLoop(job, make, [this, job] { job->stages ? Stage(job) : Publish(job); });
 }
 
 void VolumeMounts::Stage(const JobPtr& job) {
@@ -142,7 +142,7 @@ void VolumeMounts::Link(const JobPtr& job) {
     if (!error) return {};
     return {Code::kFailedPrecondition, "cannot make the link " + own + id + ": " + error.message()};
   };
-  OnFiles(job, link, [job] { job->done({}); });
+  RunOnFileLoop(job, link, [job] { job->done({}); });
 }
 
 void VolumeMounts::Unmount(const CsiPlugin& plugin, const pb::VolumeAssignment& volume, Done done) {
@@ -158,7 +158,7 @@ void VolumeMounts::Unmount(const CsiPlugin& plugin, const pb::VolumeAssignment& 
       (void)files.Remove(link);
       return Status::Ok();
     };
-    OnFiles(job, unlink, [this, job] { Unstage(job); });
+    RunOnFileLoop(job, unlink, [this, job] { Unstage(job); });
   });
 }
 
@@ -179,8 +179,8 @@ void VolumeMounts::Unstage(const JobPtr& job) {
 
 void VolumeMounts::Close() {
   closed_ = true;
-  if (files_) files_->Stop();
-  files_.reset();
+  if (file_loop_) file_loop_->Stop();
+  file_loop_.reset();
 }
 
 }  // namespace swarm::agent

@@ -43,7 +43,8 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   JobPtr NewJob(const CsiPlugin& plugin, const pb::VolumeAssignment& volume, Done done) const;
   // Runs `work` on a loop that may block. On success `then` runs on the agent's loop; otherwise the
   // job fails.
-  void OnFiles(const JobPtr& job, Function<Status(FileSystem&)> work, std::function<void()> then);
+  void RunOnFileLoop(const JobPtr& job, Function<Status(FileSystem&)> work,
+                     std::function<void()> then);
   void MakeFolders(const JobPtr& job);
   void Stage(const JobPtr& job);
   void Publish(const JobPtr& job);
@@ -62,7 +63,7 @@ class VolumeMounts : public std::enable_shared_from_this<VolumeMounts> {
   const std::weak_ptr<Loop> weak_loop_;
   Runtime& runtime_;
   const std::string folder_;
-  std::unique_ptr<Loop> files_;  // made for the first volume
+  std::unique_ptr<Loop> file_loop_;  // made for the first volume
   bool closed_ = false;
 };
 

@@ -21,22 +21,26 @@ VolumeSharing::VolumeSharing(Loop& loop, std::weak_ptr<Loop> weak_loop, VolumeSt
 void VolumeSharing::Add(const pb::Task& task, const Circumstances& circumstances) {
   const auto own = std::ranges::find(stores_, circumstances.executor, &NamedStore::executor);
   if (own == stores_.end()) return;
-  TaskVolumes seeker;
-  seeker.store = static_cast<std::size_t>(own - stores_.begin());
-  seeker.strict = circumstances.keeps_data;
-  if (volumes::HasSlotVolumes(task)) seeker.slot = SlotVolumesKey(task.service_id(), task.slot());
+  TaskVolumes task_volumes;
+  task_volumes.store = static_cast<std::size_t>(own - stores_.begin());
+  task_volumes.strict = circumstances.keeps_data;
+  if (volumes::HasSlotVolumes(task))
+    task_volumes.slot = SlotVolumesKey(task.service_id(), task.slot());
   for (const pb::Mount& written : task.spec().container().mounts()) {
     const pb::Mount mount = volumes::WithSlotSource(task, written);
     const std::string target = volumes::CleanPath(mount.target());
-    seeker.targets.insert(target);
+    task_volumes.targets.insert(target);
     if (mount.type() != pb::Mount::VOLUME || mount.source().empty()) continue;
-    if (volumes::MayNameSlotVolume(written.source())) seeker.slot_like.push_back(written.source());
-    seeker.volumes.push_back({mount.source(), target, !mount.volume_options().subpath().empty(),
-                              volumes::IsPlainVolume(mount)});
+    if (volumes::MayNameSlotVolume(written.source()))
+      task_volumes.possible_slot_names.push_back(written.source());
+    task_volumes.volumes.push_back({mount.source(), target,
+                                    !mount.volume_options().subpath().empty(),
+                                    volumes::IsPlainVolume(mount)});
   }
-  seeker.needs_own_list = !seeker.slot_like.empty();
-  if (stores_.size() < 2 && !seeker.needs_own_list) return;
-  if (!seeker.slot.empty() || !seeker.volumes.empty()) tasks_.emplace(task.id(), std::move(seeker));
+  task_volumes.needs_own_list = !task_volumes.possible_slot_names.empty();
+  if (stores_.size() < 2 && !task_volumes.needs_own_list) return;
+  if (!task_volumes.slot.empty() || !task_volumes.volumes.empty())
+    tasks_.emplace(task.id(), std::move(task_volumes));
 }
 
 Status VolumeSharing::Check(const std::string& task_id, bool /*starts*/) {
@@ -45,27 +49,27 @@ Status VolumeSharing::Check(const std::string& task_id, bool /*starts*/) {
   const Result<bool> uses = UsesNodeVolumes(stores_[found->second.store]);
   if (uses.ok() && !*uses) return Status::Ok();
   if (!std::exchange(found->second.asked, true)) {
-    gathered_.insert(task_id);
+    queued_tasks_.insert(task_id);
     // The other tasks of the same assignment join the round.
-    retry_ = loop_.After(Duration::zero(), [this] { Ask(); });
+    retry_ = loop_.After(Duration::zero(), [this] { BeginRound(); });
   }
   return found->second.status;
 }
 
-void VolumeSharing::Ask() {
-  if (asking_ || gathered_.empty()) return;
-  asking_ = true;
+void VolumeSharing::BeginRound() {
+  if (round_in_progress_ || queued_tasks_.empty()) return;
+  round_in_progress_ = true;
   // Leave out the tasks' own executor if possible. The other executors usually have few volumes or
   // none, and their lists are then enough.
-  const std::size_t own = tasks_.at(*gathered_.begin()).store;
-  const bool omits_own = std::ranges::all_of(gathered_, [&](const std::string& id) {
+  const std::size_t own = tasks_.at(*queued_tasks_.begin()).store;
+  const bool omits_own = std::ranges::all_of(queued_tasks_, [&](const std::string& id) {
     return tasks_.at(id).store == own && !tasks_.at(id).needs_own_list;
   });
   VolumeStores asked = stores_;
   const auto place = static_cast<std::ptrdiff_t>(own);
   if (omits_own) asked.erase(asked.begin() + place);
   ListStores(asked, false, weak_loop_, weak_from_this(),
-             [this, omits_own, place, ids = std::exchange(gathered_, {})](VolumeLists lists) {
+             [this, omits_own, place, ids = std::exchange(queued_tasks_, {})](VolumeLists lists) {
                if (omits_own)
                  lists.emplace(lists.begin() + place, Status(Code::kUnknown, "not asked"));
                OnLists(ids, lists);
@@ -74,8 +78,8 @@ void VolumeSharing::Ask() {
 
 void VolumeSharing::OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists) {
   constexpr Duration kRetry = std::chrono::seconds(1);
-  asking_ = false;
-  bool at_once = !gathered_.empty();
+  round_in_progress_ = false;
+  bool at_once = !queued_tasks_.empty();
   Index index;
   for (const auto& list : lists) {
     if (!list.ok()) continue;
@@ -88,34 +92,34 @@ void VolumeSharing::OnLists(const std::set<std::string>& task_ids, const VolumeL
   for (const std::string& id : task_ids) {
     const auto found = tasks_.find(id);
     if (found == tasks_.end()) continue;
-    TaskVolumes& seeker = found->second;
-    seeker.status = Decide(id, lists, index);
-    if (!seeker.status.ok()) {
-      seeker.borrowed.clear();
-      gathered_.insert(id);
-      if (!std::exchange(seeker.needs_own_list, true)) {
-        seeker.status = TaskVolumes().status;
+    TaskVolumes& task_volumes = found->second;
+    task_volumes.status = Decide(id, lists, index);
+    if (!task_volumes.status.ok()) {
+      task_volumes.borrowed.clear();
+      queued_tasks_.insert(id);
+      if (!std::exchange(task_volumes.needs_own_list, true)) {
+        task_volumes.status = TaskVolumes().status;
         at_once = true;
       }
     }
-    resume_(id, !seeker.borrowed.empty());
+    resume_(id, !task_volumes.borrowed.empty());
   }
-  retry_ = loop_.After(at_once ? Duration::zero() : kRetry, [this] { Ask(); });
+  retry_ = loop_.After(at_once ? Duration::zero() : kRetry, [this] { BeginRound(); });
 }
 
 Status VolumeSharing::Decide(const std::string& task_id, const VolumeLists& lists,
                              const Index& index) {
-  const TaskVolumes& seeker = tasks_.at(task_id);
-  SWARM_ASSIGN_OR_RETURN(const bool uses, UsesNodeVolumes(stores_[seeker.store]));
+  const TaskVolumes& task_volumes = tasks_.at(task_id);
+  SWARM_ASSIGN_OR_RETURN(const bool uses, UsesNodeVolumes(stores_[task_volumes.store]));
   if (!uses) return Status::Ok();
-  SWARM_RETURN_IF_ERROR(CheckNoSlotIsNamed(seeker, lists, index));
-  std::vector<Wanted> all = seeker.volumes;
-  for (auto [at, end] = index.equal_range(seeker.slot); at != end; ++at) {
+  SWARM_RETURN_IF_ERROR(CheckNoSlotIsNamed(task_volumes, lists, index));
+  std::vector<Wanted> all = task_volumes.volumes;
+  for (auto [at, end] = index.equal_range(task_volumes.slot); at != end; ++at) {
     const std::string& target = at->second->slot().target();
-    if (!seeker.targets.contains(target)) all.push_back({at->second->name(), target});
+    if (!task_volumes.targets.contains(target)) all.push_back({at->second->name(), target});
   }
   for (const Wanted& wanted : all) {
-    if (wanted.plain) SWARM_RETURN_IF_ERROR(Seek(wanted, task_id, lists, index));
+    if (wanted.plain) SWARM_RETURN_IF_ERROR(FindOrBorrow(wanted, task_id, lists, index));
   }
   for (const Wanted& wanted : all) {
     if (!index.contains(wanted.name)) creators_.emplace(wanted.name, task_id);
@@ -125,10 +129,10 @@ Status VolumeSharing::Decide(const std::string& task_id, const VolumeLists& list
 
 // Refuses a mount that names a slot's volume. The node must check this, because the managers do not
 // see what a template in a volume's name expands to.
-Status VolumeSharing::CheckNoSlotIsNamed(const TaskVolumes& seeker, const VolumeLists& lists,
+Status VolumeSharing::CheckNoSlotIsNamed(const TaskVolumes& task_volumes, const VolumeLists& lists,
                                          const Index& index) {
-  for (const std::string& name : seeker.slot_like) {
-    if (!lists[seeker.store].ok()) return lists[seeker.store].status();
+  for (const std::string& name : task_volumes.possible_slot_names) {
+    if (!lists[task_volumes.store].ok()) return lists[task_volumes.store].status();
     for (auto [at, end] = index.equal_range(name); at != end; ++at) {
       if (at->second->kind() != NodeVolume::SLOT) continue;
       return {Code::kPermissionDenied,
@@ -140,23 +144,23 @@ Status VolumeSharing::CheckNoSlotIsNamed(const TaskVolumes& seeker, const Volume
   return Status::Ok();
 }
 
-Status VolumeSharing::Seek(const Wanted& wanted, const std::string& task_id,
-                           const VolumeLists& lists, const Index& index) {
-  TaskVolumes& seeker = tasks_.at(task_id);
+Status VolumeSharing::FindOrBorrow(const Wanted& wanted, const std::string& task_id,
+                                   const VolumeLists& lists, const Index& index) {
+  TaskVolumes& task_volumes = tasks_.at(task_id);
   const auto wait = [&wanted](const std::string& why) {
     return Status(Code::kUnavailable, constraint::DataWaitText(wanted.name) + ": " + why);
   };
   const auto [first, end] = index.equal_range(wanted.name);
   for (auto at = first; at != end; ++at) {
-    if (at->second->executor() == stores_[seeker.store].executor) return Status::Ok();
+    if (at->second->executor() == stores_[task_volumes.store].executor) return Status::Ok();
   }
   if (first != end) {
-    if (!lists[seeker.store].ok()) return wait(lists[seeker.store].status().message());
+    if (!lists[task_volumes.store].ok()) return wait(lists[task_volumes.store].status().message());
     const NodeVolume& other = *first->second;
     // A symbolic link in a subpath could lead a bind mount out of the volume.
     if (!other.path().empty() && !wanted.subpath) {
-      seeker.borrowed[wanted.target] = other;
-    } else if (seeker.strict) {
+      task_volumes.borrowed[wanted.target] = other;
+    } else if (task_volumes.strict) {
       return wait(
           "only the executor that has it can mount it in this way; give the service the "
           "label swarm.executor=" +
@@ -164,11 +168,11 @@ Status VolumeSharing::Seek(const Wanted& wanted, const std::string& task_id,
     }
     return Status::Ok();
   }
-  for (std::size_t i = 0; seeker.strict && i < lists.size(); ++i) {
-    if (i != seeker.store && !lists[i].ok()) return wait(lists[i].status().message());
+  for (std::size_t i = 0; task_volumes.strict && i < lists.size(); ++i) {
+    if (i != task_volumes.store && !lists[i].ok()) return wait(lists[i].status().message());
   }
   const auto creator = creators_.find(wanted.name);
-  if (creator == creators_.end() || tasks_.at(creator->second).store == seeker.store)
+  if (creator == creators_.end() || tasks_.at(creator->second).store == task_volumes.store)
     return Status::Ok();
   return wait("task " + creator->second + " is creating it");
 }
@@ -196,7 +200,7 @@ void VolumeSharing::Apply(pb::Task* task) const {
 std::vector<std::string> VolumeSharing::End(const std::string& task_id) {
   const auto task = tasks_.extract(task_id);
   if (task.empty()) return {};
-  gathered_.erase(task_id);
+  queued_tasks_.erase(task_id);
   for (const Wanted& wanted : task.mapped().volumes) {
     const auto creator = creators_.find(wanted.name);
     if (creator != creators_.end() && creator->second == task_id) creators_.erase(creator);

@@ -43,8 +43,8 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
     bool strict = false;
     std::string slot;  // a SlotVolumesKey, or ""
     std::vector<Wanted> volumes;
-    std::vector<std::string> slot_like;  // sources that may name a slot's volume
-    std::set<std::string> targets;       // of all its mounts
+    std::vector<std::string> possible_slot_names;  // sources that may name a slot's volume
+    std::set<std::string> targets;                 // of all its mounts
     bool asked = false;
     bool needs_own_list = false;
     Status status{Code::kUnavailable, ""};
@@ -53,14 +53,14 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
   // By name, and also by SlotVolumesKey.
   using Index = std::multimap<std::string, const NodeVolume*>;
 
-  // One round of listing serves all tasks in `gathered_`.
-  void Ask();
+  // One round of listing serves all tasks in `queued_tasks_`.
+  void BeginRound();
   void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
   Status Decide(const std::string& task_id, const VolumeLists& lists, const Index& index);
-  static Status CheckNoSlotIsNamed(const TaskVolumes& seeker, const VolumeLists& lists,
+  static Status CheckNoSlotIsNamed(const TaskVolumes& task_volumes, const VolumeLists& lists,
                                    const Index& index);
-  Status Seek(const Wanted& wanted, const std::string& task_id, const VolumeLists& lists,
-              const Index& index);
+  Status FindOrBorrow(const Wanted& wanted, const std::string& task_id, const VolumeLists& lists,
+                      const Index& index);
 
   Loop& loop_;
   const std::weak_ptr<Loop> weak_loop_;
@@ -68,8 +68,8 @@ class VolumeSharing final : public StartStep, public std::enable_shared_from_thi
   Function<void(const std::string&, bool)> resume_;
   std::unordered_map<std::string, TaskVolumes> tasks_;  // by id
   std::map<std::string, std::string> creators_;  // the ID of the creating task, by volume name
-  std::set<std::string> gathered_;
-  bool asking_ = false;
+  std::set<std::string> queued_tasks_;
+  bool round_in_progress_ = false;
   std::unique_ptr<Timer> retry_;
 };
 

@@ -37,11 +37,11 @@ void Volumes::Apply(const pb::AssignmentsMessage& message, bool complete) {
     entry.assignment.mutable_publish_context()->erase(csi::kNodeIdKey);
     entry.known = true;
     if (change.action() == pb::AssignmentChange::REMOVE) {
-      entry.awaited = true;
+      entry.unmount_awaited = true;
       Withdraw(volume.id(), &entry);
     } else if (!entry.wanted) {
       entry.wanted = true;
-      entry.awaited = false;
+      entry.unmount_awaited = false;
       parts_.returned(volume.id());
       Wake(volume.id());
     }
@@ -67,8 +67,8 @@ Status Volumes::Check(const std::string& task_id, bool /*starts*/) {
   Status missing;
   for (const std::string& id : volumes_of_.at(task_id)) {
     Entry& entry = entries_[id];
-    if (entry.here && entry.wanted) continue;
-    entry.awaiting.insert(task_id);
+    if (entry.mounted && entry.wanted) continue;
+    entry.waiting_tasks.insert(task_id);
     if (!missing.ok()) continue;
     missing = {Code::kUnavailable, "waiting for cluster volume " + id +
                                        (entry.failure.empty() ? "" : ": " + entry.failure)};
@@ -91,7 +91,7 @@ std::vector<std::string> Volumes::End(const std::string& task_id) {
   if (task.empty()) return {};
   for (const std::string& id : task.mapped()) {
     Entry& entry = entries_[id];
-    entry.awaiting.erase(task_id);
+    entry.waiting_tasks.erase(task_id);
     const bool was_last_user = entry.users.erase(task_id) > 0 && entry.users.empty();
     // A manager that has withdrawn the volume has been waiting for its last user to end.
     if (was_last_user && entry.known && !entry.wanted) Wake(id);
@@ -104,14 +104,14 @@ void Volumes::ForgetIfUnused(const std::string& id) {
   const auto found = entries_.find(id);
   if (found == entries_.end()) return;
   const Entry& entry = found->second;
-  if (!entry.known && entry.users.empty() && entry.awaiting.empty()) entries_.erase(found);
+  if (!entry.known && entry.users.empty() && entry.waiting_tasks.empty()) entries_.erase(found);
 }
 
 void Volumes::Work(const std::string& id, csi::Retrier::Done done) {
   const auto found = entries_.find(id);
   if (found == entries_.end() || !found->second.known) return done({});
   Entry& entry = found->second;
-  if (entry.wanted) return entry.here ? done({}) : Mount(id, &entry, std::move(done));
+  if (entry.wanted) return entry.mounted ? done({}) : Mount(id, &entry, std::move(done));
   if (!entry.users.empty()) return done({});  // End wakes the volume again
   Unmount(id, &entry, std::move(done));
 }
@@ -148,24 +148,25 @@ void Volumes::Mount(const std::string& id, Entry* entry, csi::Retrier::Done done
 
 void Volumes::OnMounted(const std::string& id, const Status& status) {
   Entry& entry = entries_.at(id);
-  entry.here = status.ok();
+  entry.mounted = status.ok();
   if (!status.ok()) {
     parts_.log.Warn("A cluster volume cannot be mounted",
                     {{"volume.id", id}, {"error", status.ToString()}});
   }
-  const bool news = status.ok() || entry.failure != status.message();
+  const bool has_changed = status.ok() || entry.failure != status.message();
   entry.failure = status.message();
-  if (news) Tell(&entry);
+  if (has_changed) NotifyWaitingTasks(&entry);
 }
 
-void Volumes::Tell(Entry* entry) {
+void Volumes::NotifyWaitingTasks(Entry* entry) {
   // Tasks that still have to wait call Check again.
-  for (const std::string& task_id : std::exchange(entry->awaiting, {})) parts_.changed(task_id);
+  for (const std::string& task_id : std::exchange(entry->waiting_tasks, {}))
+    parts_.changed(task_id);
 }
 
 void Volumes::Unmount(const std::string& id, Entry* entry, csi::Retrier::Done done) {
   // From now on, tasks wait until the volume is mounted again.
-  entry->here = false;
+  entry->mounted = false;
   const CsiPlugin* plugin = parts_.plugins->Find(entry->assignment.driver().name());
   if (!plugin) {  // without a plugin, it was never mounted
     OnUnmounted(id);
@@ -189,16 +190,16 @@ void Volumes::OnUnmounted(const std::string& id) {
   if (entry.wanted) return;  // wanted again during the unmount
   entry.known = false;
   // Never report a volume that no manager knows any more: that breaks SwarmKit's managers.
-  if (std::exchange(entry.awaited, false)) parts_.withdrawn(id);
+  if (std::exchange(entry.unmount_awaited, false)) parts_.withdrawn(id);
   ForgetIfUnused(id);
   const bool empty = std::none_of(entries_.begin(), entries_.end(),
                                   [](const auto& one) { return one.second.known; });
   if (!empty) return;
-  for (auto& done : std::exchange(left_, {})) done();
+  for (auto& done : std::exchange(leave_callbacks_, {})) done();
 }
 
 void Volumes::Leave(Function<void()> done) {
-  left_.push_back(std::move(done));
+  leave_callbacks_.push_back(std::move(done));
   bool any = false;
   for (auto& [id, entry] : entries_) {
     if (!entry.known) continue;
@@ -206,7 +207,7 @@ void Volumes::Leave(Function<void()> done) {
     Withdraw(id, &entry);
   }
   if (any) return;
-  for (auto& left : std::exchange(left_, {})) left();
+  for (auto& left : std::exchange(leave_callbacks_, {})) left();
 }
 
 void Volumes::Close() {

@@ -61,11 +61,11 @@ class Volumes final : public StartStep {
     pb::VolumeAssignment assignment;
     bool known = false;   // an assignment message has named the volume
     bool wanted = false;  // the managers want the volume on this node
-    bool here = false;
-    bool awaited = false;            // a manager waits for the report that it is unmounted
-    std::string failure;             // of the last attempt
-    std::set<std::string> users;     // tasks that keep the volume mounted
-    std::set<std::string> awaiting;  // tasks that wait for the mount
+    bool mounted = false;
+    bool unmount_awaited = false;         // a manager waits for the report that it is unmounted
+    std::string failure;                  // of the last attempt
+    std::set<std::string> users;          // tasks that keep the volume mounted
+    std::set<std::string> waiting_tasks;  // tasks that wait for the mount
   };
 
   void Wake(const std::string& id) {
@@ -80,13 +80,13 @@ class Volumes final : public StartStep {
   void OnUnmounted(const std::string& id);
   Result<VolumeMounts::Secrets> SecretsOf(const pb::VolumeAssignment& volume) const;
   void Withdraw(const std::string& id, Entry* entry);
-  void Tell(Entry* entry);
+  void NotifyWaitingTasks(Entry* entry);
   void ForgetIfUnused(const std::string& id);
 
   Parts parts_;
   std::map<std::string, Entry> entries_;
   std::map<std::string, std::vector<std::string>> volumes_of_;  // by task id
-  std::vector<Function<void()>> left_;
+  std::vector<Function<void()>> leave_callbacks_;
   std::unique_ptr<csi::Retrier> retrier_;  // null after Close
 };
 

@@ -15,7 +15,7 @@ namespace {
 
 // The node restarts tasks itself after this long without a session. That is longer than an election
 // or a manager's restart takes.
-constexpr Duration kAloneAfter = std::chrono::seconds(5);
+constexpr Duration kLocalRestartsAfter = std::chrono::seconds(5);
 // Whatever the policy says, a task that fails at once must not keep the machine busy.
 constexpr Duration kShortestRestartDelay = std::chrono::seconds(1);
 constexpr Duration kWritePoll = std::chrono::milliseconds(50);
@@ -24,7 +24,7 @@ task_io::Restartable* RestartableOf(const std::shared_ptr<TaskRunner>& runner) {
   return runner ? dynamic_cast<task_io::Restartable*>(runner->controller()) : nullptr;
 }
 
-Status CheckPayloads(const pb::Task& task, const Dependencies& dependencies) {
+Status CheckSecretsAndConfigs(const pb::Task& task, const Dependencies& dependencies) {
   const pb::ContainerSpec& spec = task.spec().container();
   bool all = true;
   for (const auto& secret : spec.secrets()) all &= dependencies.Secret(secret.secret_id()).ok();
@@ -40,7 +40,7 @@ void Worker::SetConnected(bool connected) {
     alone_ = false;
     alone_timer_.reset();
   } else if (!alone_timer_) {
-    alone_timer_ = parts_.loop.After(kAloneAfter, [this] {
+    alone_timer_ = parts_.loop.After(kLocalRestartsAfter, [this] {
       alone_ = true;
       for (const auto& [id, entry] : tasks_) PlanRestart(id);
     });
@@ -90,12 +90,14 @@ void Worker::PrepareRestart(const std::string& id, const VolumeLists& lists) {
     if (!lists[i].ok() && stores[i].executor == entry.executor) return PlanRestart(id);
   }
   pb::Task task = entry.Parse();
-  Status may = CheckPayloads(task, TaskDependencies(parts_.dependencies, task, entry.data, node_));
-  if (may.ok()) may = Expand(&task);
-  if (may.ok()) may = CheckStorageIsLocal(task, lists, ReadProc(parts_.files, "self/mounts"));
-  if (!may.ok()) {
+  Status allowed =
+      CheckSecretsAndConfigs(task, TaskDependencies(parts_.dependencies, task, entry.data, node_));
+  if (allowed.ok()) allowed = Expand(&task);
+  if (allowed.ok())
+    allowed = CheckStorageIsLocal(task, lists, ReadProc(parts_.files, "self/mounts"));
+  if (!allowed.ok()) {
     return parts_.log.Notice("A task has ended, and only a manager can restart it",
-                             {{"task.id", id}, {"reason", may.message()}});
+                             {{"task.id", id}, {"reason", allowed.message()}});
   }
   RestartableOf(entry.runner)
       ->ForgetRun(Bind(parts_.weak_loop, weak_from_this(), [this, id](const Status& forgotten) {

@@ -38,7 +38,7 @@ TEST(DiskSpaceTest, TheThresholdsSuitSmallAndLargeDisks) {
   EXPECT_TRUE(JudgeDisks({DiskInMiB(256, 0)}, {5, 0}, {0, kMiB}, {}).empty());
 }
 
-TEST(DiskSpaceTest, AShortageEndsWithTheRoomThatItsMessageNames) {
+TEST(DiskSpaceTest, AShortageEndsAtTheFreeSpaceInItsMessage) {
   const auto held = JudgeDisks({DiskInMiB(256, 12)}, {5, 2048 * kMiB}, {}, {});
   EXPECT_EQ(held.at("low-disk-space"),
             "the disk of /state is short of space: remove files until 16 MiB are free");

@@ -50,7 +50,7 @@ class KeptOutputTest : public testing::Test {
   RetainedLogs kept{files, "/output"};
 };
 
-TEST_F(KeptOutputTest, ACrashLoopLosesOnlyItsOwnOutputAndKeepsItsFirst) {
+TEST_F(KeptOutputTest, ACrashLoopEvictsOnlyItsOwnLogsAndKeepsItsFirstTask) {
   Add("db", 1, true);
   Add("web", 2, false);
   for (int end = 10; end < 100; ++end) {

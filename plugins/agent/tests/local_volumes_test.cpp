@@ -153,7 +153,7 @@ class LocalVolumesTest : public testing::Test {
     return probe;
   }
   // Adds the task, and returns what it waits for.
-  std::string WaitOf(const pb::Task& task) {
+  std::string AddAndGetWaitReason(const pb::Task& task) {
     rig.Change(task);
     const pb::TaskStatus status = StatusOf(task.id());
     return status.state() == pb::RUNNING ? "runs" : status.err();
@@ -162,7 +162,7 @@ class LocalVolumesTest : public testing::Test {
     rig.sim.RunFor(2s);
     return rig.manager.Newest(id);
   }
-  void SwitchDefaults() {
+  void UseDefaultsVersion3() {
     pb::SessionMessage message;
     message.set_session_id("session-1");
     constraint::SetDefaults(3, message.mutable_node());
@@ -222,7 +222,7 @@ TEST_F(LocalVolumesTest, ABindMountOfAVolumesFilesUsesIt) {
   EXPECT_FALSE(List()["d"].in_use());
 }
 
-TEST_F(LocalVolumesTest, AnAbortedImportLetsTasksGo) {
+TEST_F(LocalVolumesTest, AnAbortedImportUnblocksWaitingTasks) {
   const Attached& call = Ask(NodeVolumeRequest::IMPORT, "db");
   rig.Change(User("t", "db"));
   EXPECT_EQ(StatusOf("t").err(), "waiting for volume db, which is being imported");
@@ -231,7 +231,7 @@ TEST_F(LocalVolumesTest, AnAbortedImportLetsTasksGo) {
   EXPECT_FALSE(first.sides[0].open || first.sides[0].input_closed);
 }
 
-TEST_F(LocalVolumesTest, AnImportWithAllItsInputHoldsTasksWithoutTheLeader) {
+TEST_F(LocalVolumesTest, AFullyReceivedImportBlocksTasksAfterTheLeaderDisconnects) {
   Attached& call = Ask(NodeVolumeRequest::IMPORT, "db");
   Frame last;
   last.mutable_request()->set_end_of_input(true);
@@ -312,16 +312,16 @@ TEST_F(LocalVolumesTest, OnlyNewDefaultsWaitForAnExecutorThatMayHaveTheData) {
   second.down = true;
   rig.Change(User("before", "a"));
   EXPECT_EQ(StatusOf("before").state(), pb::RUNNING);
-  SwitchDefaults();
+  UseDefaultsVersion3();
   rig.Change(User("after", "b"));
   EXPECT_THAT(StatusOf("after").err(), HasSubstr("second cannot list"));
   second.down = false;
   EXPECT_EQ(StatusOf("after").state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, ATaskKeepsItsKindOfVolumesOverASwitchAndARestart) {
+TEST_F(LocalVolumesTest, ATaskKeepsItsKindOfVolumesAcrossNewDefaultsAndARestart) {
   rig.Change(User("before", ""));
-  SwitchDefaults();
+  UseDefaultsVersion3();
   pb::Task job = User("job", "");
   job.mutable_job_iteration();
   pb::Task cache = User("cache", "");
@@ -365,7 +365,7 @@ TEST_F(LocalVolumesTest, ATaskIsNotPreparedWithoutTheDataThatItExpects) {
 }
 
 TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAgent) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   FolderProbe& probe = first.AddProbed("db");
   rig.Change(Writer("one", "db", 1));
   rig.Change(Writer("two", "db", 2));
@@ -385,43 +385,45 @@ TEST_F(LocalVolumesTest, ANewDatabaseGetsNoSecondServerEvenAfterARestartOfTheAge
 }
 
 TEST_F(LocalVolumesTest, OnlyOneStackOrALabelSharesADatabase) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   AddDatabase("db", FolderProbe::NESTED);
-  EXPECT_EQ(WaitOf(StrictWriter("shop_db")), "runs");
-  EXPECT_EQ(WaitOf(StrictWriter("shop_backup")), "runs");
-  EXPECT_THAT(WaitOf(StrictWriter("shop_copy", "shop_db")), HasSubstr("a second server"));
-  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("not in one stack"));
-  EXPECT_THAT(WaitOf(StrictWriter("_alone")), HasSubstr("not in one stack"));
+  EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");
+  EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_backup")), "runs");
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("shop_copy", "shop_db")),
+              HasSubstr("a second server"));
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("store_db")), HasSubstr("not in one stack"));
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("_alone")), HasSubstr("not in one stack"));
   pb::Task labelled = StrictWriter("tools_vacuum");
   (*labelled.mutable_service_annotations()->mutable_labels())["swarm.volumes"] = "shared";
-  EXPECT_EQ(WaitOf(labelled), "runs");
+  EXPECT_EQ(AddAndGetWaitReason(labelled), "runs");
 }
 
 TEST_F(LocalVolumesTest, AnotherStackWaitsForADatabaseThatIsCreatedLate) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   FolderProbe& probe = first.AddProbed("db");
   probe.set_has_files(false);
-  EXPECT_EQ(WaitOf(StrictWriter("shop_db")), "runs");
+  EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_db")), "runs");
   rig.sim.RunFor(10s);
-  EXPECT_EQ(WaitOf(StrictWriter("shop_backup")), "runs");
-  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("may be creating a database"));
+  EXPECT_EQ(AddAndGetWaitReason(StrictWriter("shop_backup")), "runs");
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("store_db")),
+              HasSubstr("may be creating a database"));
   rig.sim.RunFor(30s);
   EXPECT_EQ(StatusOf("store_db").state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, WritersFromBeforeTheRuleKeepTheirPartners) {
-  SwitchDefaults();
+TEST_F(LocalVolumesTest, TasksWithoutTheStrictWriterLabelMayShareADatabase) {
+  UseDefaultsVersion3();
   AddDatabase("db", FolderProbe::SERVED).add_foreign_writers()->set_confirmed(true);
   for (const char* name : {"tools_backup", "shop_db"}) {
     pb::Task task = StrictWriter(name);
     task.clear_annotations();
-    EXPECT_EQ(WaitOf(task), "runs");
+    EXPECT_EQ(AddAndGetWaitReason(task), "runs");
   }
-  EXPECT_THAT(WaitOf(StrictWriter("store_db")), HasSubstr("a second server"));
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("store_db")), HasSubstr("a second server"));
 }
 
 TEST_F(LocalVolumesTest, ServersWithDatabasesOfTheirOwnShareBackups) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   const auto server = [this](const std::string& name) {
     pb::Task task = StrictWriter(name, "postgres");
     pb::Mount& own = *task.mutable_spec()->mutable_container()->add_mounts();
@@ -431,42 +433,44 @@ TEST_F(LocalVolumesTest, ServersWithDatabasesOfTheirOwnShareBackups) {
     return task;
   };
   FolderProbe& common = AddDatabase("db", FolderProbe::NESTED);
-  EXPECT_EQ(WaitOf(server("shop_db")), "runs");
+  EXPECT_EQ(AddAndGetWaitReason(server("shop_db")), "runs");
   rig.sim.RunFor(5s);
-  EXPECT_EQ(WaitOf(server("shop_stats")), "runs");
+  EXPECT_EQ(AddAndGetWaitReason(server("shop_stats")), "runs");
   // The tasks' own volumes hold backups, and the server runs on the shared volume.
   common.set_database_use(FolderProbe::SERVED);
-  EXPECT_THAT(WaitOf(server("shop_third")), HasSubstr("a second server"));
+  EXPECT_THAT(AddAndGetWaitReason(server("shop_third")), HasSubstr("a second server"));
 }
 
 TEST_F(LocalVolumesTest, ATaskWaitsForAForeignWriterAlsoAfterARestartOfTheAgent) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   FolderProbe& probe = AddDatabase("db", FolderProbe::SERVED);
   probe.add_foreign_writers()->set_name("process 7 (postgres)");
   const std::vector tasks = {StrictWriter("shop_db"), StrictWriter("shop_backup")};
   for (const pb::Task& task : tasks)
-    EXPECT_THAT(WaitOf(task), HasSubstr("in use by process 7 (postgres): stop that process"));
+    EXPECT_THAT(AddAndGetWaitReason(task),
+                HasSubstr("in use by process 7 (postgres): stop that process"));
   rig.Stop();
   rig.Start();
-  SwitchDefaults();
+  UseDefaultsVersion3();
   rig.Assign(tasks);
   for (const pb::Task& task : tasks) EXPECT_EQ(StatusOf(task.id()).state(), pb::STARTING);
   probe.clear_foreign_writers();
   for (const pb::Task& task : tasks) EXPECT_EQ(StatusOf(task.id()).state(), pb::RUNNING);
 }
 
-TEST_F(LocalVolumesTest, OtherDataIsOnlyGuardedAgainstTheSameProjectUnderCompose) {
-  SwitchDefaults();
+TEST_F(LocalVolumesTest, NonDatabaseDataWaitsOnlyForAComposeProjectOfTheSameName) {
+  UseDefaultsVersion3();
   first.AddProbed("db").set_has_files(true);
   FolderProbe::ForeignWriter& container = *first.AddProbed("db").add_foreign_writers();
   container.set_confirmed(true);
   container.set_compose_project("shop");
-  EXPECT_EQ(WaitOf(StrictWriter("blog_web")), "runs");
-  EXPECT_THAT(WaitOf(StrictWriter("shop_web")), HasSubstr("`docker compose -p shop down`"));
+  EXPECT_EQ(AddAndGetWaitReason(StrictWriter("blog_web")), "runs");
+  EXPECT_THAT(AddAndGetWaitReason(StrictWriter("shop_web")),
+              HasSubstr("`docker compose -p shop down`"));
 }
 
 TEST_F(LocalVolumesTest, ReplicasShareOtherDataUnlessTheLabelForbidsIt) {
-  SwitchDefaults();
+  UseDefaultsVersion3();
   first.AddProbed("db").set_has_files(true);
   rig.Assign({Writer("one", "web", 1), Writer("two", "web", 2)});
   rig.sim.RunFor(2s);

@@ -46,7 +46,7 @@ class AgentNetworksTest : public testing::Test {
   Rig rig_;
 };
 
-TEST_F(AgentNetworksTest, HearOfNodeAndKeysAndAreDescribed) {
+TEST_F(AgentNetworksTest, NetworksGetTheNodeAndKeysAndAppearInTheDescription) {
   rig_.executor.description->mutable_engine()->add_plugins()->set_name("local");
   rig_.manager.greeting.mutable_node()->set_id("n1");
   rig_.manager.greeting.mutable_node()->mutable_spec()->mutable_annotations()->set_name("here");
@@ -81,7 +81,7 @@ TEST_F(AgentNetworksTest, AnAttachmentGoesToTheObserverAndKeepsItsContainerConne
   EXPECT_THAT(observer_.calls, ElementsAre("stopped", "task a", "started", "ended a"));
 }
 
-TEST_F(AgentNetworksTest, ATaskIsFoundOnlyWhileItRuns) {
+TEST_F(AgentNetworksTest, ATaskIsAnnouncedOnlyWhileItRuns) {
   rig_.executor.automatic = false;
   rig_.Start();
   rig_.Assign({TaskOnNetwork("t")});
@@ -110,7 +110,7 @@ TEST_F(AgentNetworksTest, ANewVersionOfATaskChangesNothing) {
   EXPECT_THAT(networks_.calls(), IsEmpty());
 }
 
-TEST_F(AgentNetworksTest, StoppingWaitsUntilOthersLookElsewhere) {
+TEST_F(AgentNetworksTest, StoppingWaitsUntilTheTaskIsWithdrawn) {
   StartWithTask();
   networks_.Hold();
   rig_.Change(TaskOnNetwork("t", pb::SHUTDOWN));
@@ -123,7 +123,7 @@ TEST_F(AgentNetworksTest, StoppingWaitsUntilOthersLookElsewhere) {
   EXPECT_EQ(rig_.manager.Newest("t").state(), pb::SHUTDOWN);
 }
 
-TEST_F(AgentNetworksTest, ButNotForLong) {
+TEST_F(AgentNetworksTest, StoppingWaitsAtMost20SecondsForTheWithdrawal) {
   StartWithTask();
   networks_.Hold();
   rig_.Change(TaskOnNetwork("t", pb::SHUTDOWN));
@@ -182,7 +182,7 @@ TEST_F(AgentNetworksTest, ATaskThatWasToStopBeforeARestartIsWithdrawnAgain) {
   EXPECT_THAT(networks_.calls(), ElementsAre("withdraw t", "disconnect t"));
 }
 
-TEST_F(AgentNetworksTest, OtherTasksAreLeftAlone) {
+TEST_F(AgentNetworksTest, TasksWithoutNetworksAreNotAnnounced) {
   rig_.Start();
   rig_.Assign({MakeTask("t")});
   rig_.Change(MakeTask("t", pb::SHUTDOWN));

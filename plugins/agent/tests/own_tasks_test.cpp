@@ -77,7 +77,7 @@ TEST_F(OwnTasksTest, ASlowReaderHearsOfLostEvents) {
   EXPECT_FALSE(unit_.ReadEvents(1).lost);
 }
 
-TEST(LocalStreamTest, AWriterWaitsForItsReaderAndItsDeathIsAnError) {
+TEST(LocalStreamTest, ASendWaitsForTheReaderAndADestroyedWriterGivesUnavailable) {
   auto [client, agent] = LocalStream::MakePair();
   bool sent = false;
   agent->Send(Payload(), [&sent](bool taken) { sent = taken; });

@@ -31,7 +31,7 @@ class PortCheckTest : public testing::Test {
   pb::TaskStatus status_;
 };
 
-TEST_F(PortCheckTest, AStartHasMoreTimeThanAPortThatCloses) {
+TEST_F(PortCheckTest, AStartingTaskGetsMoreTimeThanOneWhosePortCloses) {
   Listen("tcp", "00000000:1F40");
   EXPECT_EQ(ErrorAt(0), "");
   EXPECT_EQ(ErrorAt(119), "");
@@ -53,7 +53,7 @@ TEST_F(PortCheckTest, LoopbackIsClosedAlsoAsAMappedAddress) {
   EXPECT_THAT(ErrorAt(10), testing::EndsWith("listens at 127.0.0.1:80; make it listen on 0.0.0.0"));
 }
 
-TEST_F(PortCheckTest, ATableThatCannotBeReadSaysNothing) {
+TEST_F(PortCheckTest, AnUnreadableTcpTableLeavesTheStatusUnchanged) {
   EXPECT_EQ(ErrorAt(0), "");
   EXPECT_EQ(status_.message(), "started");
 }

@@ -29,7 +29,8 @@ class RebootTest : public testing::Test {
     rig.executor.automatic = false;
   }
   void ShutDown() {
-    rig.unit->StopTasks([this](Duration longest) { limit = longest; }, [this] { over = true; });
+    rig.unit->StopTasks([this](Duration longest) { limit = longest; },
+                        [this] { tasks_stopped = true; });
     rig.sim.Settle();
   }
   void ExitWithZero(const std::string& id) {
@@ -47,7 +48,7 @@ class RebootTest : public testing::Test {
   Rig rig;
   pb::Task db = MakeTask("db");
   Duration limit{};
-  bool over = false;
+  bool tasks_stopped = false;
 };
 
 TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
@@ -59,11 +60,11 @@ TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
   EXPECT_GT(limit, 600s);
   rig.Assign({db, MakeTask("late")});
   rig.sim.RunFor(590s);
-  EXPECT_FALSE(over);
+  EXPECT_FALSE(tasks_stopped);
   EXPECT_THAT(rig.executor.tasks["late"].calls, testing::IsEmpty());
   rig.Assign({db, MakeTask("late")});
   ExitWithZero("db");
-  EXPECT_TRUE(over);
+  EXPECT_TRUE(tasks_stopped);
   ExpectEndedWithNode("db");
 }
 
@@ -73,29 +74,29 @@ TEST_F(RebootTest, TheShutdownNeedsNoManager) {
   ShutDown();
   ExitWithZero("db");
   rig.sim.RunFor(3s);
-  EXPECT_TRUE(over);
+  EXPECT_TRUE(tasks_stopped);
   rig.manager.mute = false;
   Boot("second");
   ExpectEndedWithNode("db");
   EXPECT_FALSE(constraint::IsShuttingDown(rig.manager.session_requests.back().description()));
 }
 
-TEST_F(RebootTest, AHungExecutorHoldsItUpOnlyUntilTheLimit) {
+TEST_F(RebootTest, AHungExecutorDelaysTheShutdownOnlyUntilTheLimit) {
   RunDatabase();
   ShutDown();
   rig.sim.RunFor(limit);
-  EXPECT_TRUE(over);
+  EXPECT_TRUE(tasks_stopped);
 }
 
-TEST_F(RebootTest, AnEngineThatIsAwayGetsNoGracePeriod) {
+TEST_F(RebootTest, TheShutdownSkipsTheGracePeriodIfTheEngineIsUnreachable) {
   RunDatabase();
   ShutDown();
   rig.executor.tasks["db"].End(StepResult::Retry({Code::kUnavailable, "no engine"}));
   rig.sim.RunFor(40s);
-  EXPECT_TRUE(over);
+  EXPECT_TRUE(tasks_stopped);
 }
 
-TEST_F(RebootTest, OnlyAJobCompletesInAnEarlierBoot) {
+TEST_F(RebootTest, OnlyAJobFromAnEarlierBootCountsAsComplete) {
   pb::Task job = MakeTask("job", pb::COMPLETE);
   job.mutable_job_iteration();
   rig.Assign({db, job});

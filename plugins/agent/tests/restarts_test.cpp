@@ -83,7 +83,7 @@ TEST_F(LocalRestartTest, AFullDiskDoesNotHideTheEndFromTheManager) {
   EXPECT_EQ(rig.manager.Newest("web").state(), pb::FAILED);
 }
 
-TEST_F(LocalRestartTest, AttemptsOutlastTheAgent) {
+TEST_F(LocalRestartTest, TheAttemptCountSurvivesAnAgentRestart) {
   policy.set_max_attempts(2);
   LoseManager({web});
   EXPECT_TRUE(RunsAfterCrash());
@@ -102,7 +102,7 @@ TEST_F(LocalRestartTest, AttemptsCountWithinTheWindow) {
   EXPECT_FALSE(RunsAfterCrash());
 }
 
-TEST_F(LocalRestartTest, TheConditionCounts) {
+TEST_F(LocalRestartTest, ObeysTheRestartCondition) {
   EXPECT_FALSE(RestartDelayOf(web, pb::COMPLETE, {}, {}));
   policy.set_condition(pb::RestartPolicy::NONE);
   EXPECT_FALSE(RestartDelayOf(web, pb::FAILED, {}, {}));
@@ -110,7 +110,7 @@ TEST_F(LocalRestartTest, TheConditionCounts) {
   EXPECT_FALSE(RestartDelayOf(MakeTask("any"), pb::SHUTDOWN, {}, {}));
 }
 
-TEST_F(LocalRestartTest, NotBesideItsSuccessor) {
+TEST_F(LocalRestartTest, DoesNotRestartATaskBesideItsSuccessor) {
   LoseManager({web, MakeTask("next")});
   EXPECT_FALSE(RunsAfterCrash());
 }
@@ -123,7 +123,7 @@ TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   EXPECT_EQ(rig.manager.session_requests.back().session_id(), constraint::kRefusedCloneSession);
 }
 
-TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItIsServed) {
+TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItGetsASession) {
   const auto first_request_after_restart = [this] {
     rig.Stop();
     const std::size_t before = rig.manager.session_requests.size();
@@ -139,19 +139,19 @@ TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItIsServed) {
   EXPECT_EQ(first_request_after_restart(), "");
 }
 
-TEST_F(LocalRestartTest, NotAJob) {
+TEST_F(LocalRestartTest, DoesNotRestartAJob) {
   web.set_desired_state(pb::COMPLETE);
   LoseManager({web});
   EXPECT_FALSE(RunsAfterCrash());
 }
 
-TEST_F(LocalRestartTest, NotWithoutItsSecrets) {
+TEST_F(LocalRestartTest, DoesNotRestartATaskWithoutItsSecrets) {
   web.mutable_spec()->mutable_container()->add_secrets()->set_secret_id("lost");
   LoseManager({web});
   EXPECT_FALSE(RunsAfterCrash());
 }
 
-TEST_F(LocalRestartTest, ItsReplacementWaitsForIt) {
+TEST_F(LocalRestartTest, AReplacementWaitsForTheRestartedTask) {
   LoseManager({web});
   EXPECT_TRUE(RunsAfterCrash());
   RegainManager();
@@ -162,7 +162,7 @@ TEST_F(LocalRestartTest, ItsReplacementWaitsForIt) {
   EXPECT_EQ(rig.manager.Newest("next").err(), "waiting for the slot's earlier task web to end");
 }
 
-TEST_F(LocalRestartTest, NotOnStorageThatOtherNodesReach) {
+TEST_F(LocalRestartTest, DoesNotRestartATaskOnSharedStorage) {
   NodeVolume share;
   share.set_name("share");
   (*share.mutable_options())["type"] = "nfs";

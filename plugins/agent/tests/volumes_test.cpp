@@ -210,7 +210,7 @@ TEST_F(AgentVolumesTest, ARestartChangesNothing) {
   EXPECT_THAT(rig_.manager.unpublished, ElementsAre("v1"));
 }
 
-TEST_F(AgentVolumesTest, WhatNoManagerNamesIsUnmounted) {
+TEST_F(AgentVolumesTest, AVolumeMissingFromACompleteAssignmentIsUnmounted) {
   rig_.Start();
   rig_.Assign({});
   SendVolume();
@@ -232,7 +232,7 @@ TEST_F(AgentVolumesTest, ANodeThatLeavesGivesItsVolumesBack) {
   EXPECT_FALSE(IsMounted());
 }
 
-TEST_F(AgentVolumesTest, ReportsUntilAManagerHasHeard) {
+TEST_F(AgentVolumesTest, RetriesTheUnmountReportUntilItIsAcknowledged) {
   rig_.Start();
   rig_.Assign({});
   SendVolume();
@@ -243,7 +243,7 @@ TEST_F(AgentVolumesTest, ReportsUntilAManagerHasHeard) {
   EXPECT_TRUE(rig_.sim.RunUntil([&] { return !rig_.manager.unpublished.empty(); }, 5s));
 }
 
-TEST_F(AgentVolumesTest, SaysWhatATaskCannotHave) {
+TEST_F(AgentVolumesTest, ReportsAnUnassignedVolumeAndAMissingCsiPlugin) {
   rig_.settings = {};
   rig_.network = nullptr;
   rig_.Start();
@@ -275,7 +275,7 @@ TEST_F(AgentVolumesTest, TheTimeoutIsASetting) {
   EXPECT_EQ(network_.last_timeout, 3min);
 }
 
-TEST_F(AgentVolumesTest, SaysThatThePluginMountsWhereTheNodeDoesNotLook) {
+TEST_F(AgentVolumesTest, ReportsAWrongPathInCsiFolders) {
   rig_.settings = {{"csi_plugins", "{folders: /csi/n1.sock}"},
                    {"csi_folders", "{folders: '/wrong:/data'}"}};
   rig_.Start();

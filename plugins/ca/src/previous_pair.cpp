@@ -12,7 +12,7 @@ namespace {
 
 // A certificate becomes the previous pair only if it is this much older than its successor.
 // Otherwise quick renewals under a wrong clock would replace the pair from before the clock jumped.
-constexpr Duration kLeastAge = std::chrono::hours(1);
+constexpr Duration kMinPreviousPairAge = std::chrono::hours(1);
 
 // Returns the path without ".crt" or ".key".
 std::string PreviousPath(const pki::NodeFiles& paths) { return paths.folder() + "/previous-node"; }
@@ -36,7 +36,7 @@ Status KeepPreviousPair(FileSystem& files, const pki::NodeFiles& paths, const He
     SWARM_RETURN_IF_ERROR(files.Remove(path + ".key"));
     return files.Remove(path + ".crt");
   }
-  if (after.not_before() - before.not_before() < kLeastAge) return {};
+  if (after.not_before() - before.not_before() < kMinPreviousPairAge) return {};
   SWARM_RETURN_IF_ERROR(WriteFileAtomically(files, path + ".key", held.key.Pkcs8Pem(), 0600));
   return WriteFileAtomically(files, path + ".crt", pki::EncodeCertificates(held.chain), 0644);
 }

@@ -19,7 +19,7 @@ namespace swarm::ca {
 namespace {
 
 // Returns the error for a missing key file, without which the log cannot be opened.
-Status NoKey(const std::string& problem, const std::string& state_dir) {
+Status MissingKeyError(const std::string& problem, const std::string& state_dir) {
   return {Code::kFailedPrecondition,
           problem + " in " + state_dir + "/raft\nhint: put " + state_dir +
               "/certificates back from a backup of the folder, or start a cluster's last manager "
@@ -29,28 +29,28 @@ Status NoKey(const std::string& problem, const std::string& state_dir) {
               "node; without them it creates a new cluster"};
 }
 
-void Keep(pb::Cluster cluster, std::optional<pb::Cluster>& found) {
+void KeepIfDefaultCluster(pb::Cluster cluster, std::optional<pb::Cluster>& found) {
   if (cluster.spec().annotations().name() == base::kClusterName) found = std::move(cluster);
 }
 
 // The store's other objects, which may be many, are skipped unread.
-void TakeSnapshot(std::string_view store, std::optional<pb::Cluster>& found) {
+void FindClusterInSnapshot(std::string_view store, std::optional<pb::Cluster>& found) {
   wal::FieldReader reader(store);
   while (reader.Next()) {
     if (!reader.IsBytes(pb::StoreSnapshot::kClustersFieldNumber)) continue;
     pb::Cluster cluster;
     const std::string_view bytes = reader.bytes();
     if (cluster.ParseFromArray(bytes.data(), static_cast<int>(bytes.size()))) {
-      Keep(std::move(cluster), found);
+      KeepIfDefaultCluster(std::move(cluster), found);
     }
   }
 }
 
-void TakeEntry(const CommittedEntry& entry, std::optional<pb::Cluster>& found) {
+void FindClusterInEntry(const CommittedEntry& entry, std::optional<pb::Cluster>& found) {
   pb::InternalRaftRequest request;
   if (!request.ParseFromString(entry.data)) return;
   for (const pb::StoreAction& action : request.action()) {
-    if (action.has_cluster()) Keep(action.cluster(), found);
+    if (action.has_cluster()) KeepIfDefaultCluster(action.cluster(), found);
   }
 }
 
@@ -58,10 +58,10 @@ void TakeEntry(const CommittedEntry& entry, std::optional<pb::Cluster>& found) {
 // the commit index, so later entries count too until a cluster object has been found.
 Result<pb::Cluster> ClusterIn(const SavedContent& content) {
   std::optional<pb::Cluster> found;
-  TakeSnapshot(content.image.data, found);
+  FindClusterInSnapshot(content.image.data, found);
   for (const CommittedEntry& entry : content.entries) {
     if (found && entry.index > content.commit) break;
-    TakeEntry(entry, found);
+    FindClusterInEntry(entry, found);
   }
   if (found) return std::move(*found);
   return Status(Code::kNotFound, "the log does not hold the cluster's root certificate yet");
@@ -77,8 +77,9 @@ Result<SavedContent> ReadSavedLog(Runtime& runtime, SavedLog& log, const std::st
     auto content = log.Read(node);
     if (content.status().code() != Code::kUnauthenticated) return content;
   }
-  return NoKey(pki::NodeFiles(runtime.files(), state_dir).KeyPath() + " does not decrypt the log",
-               state_dir);
+  return MissingKeyError(
+      pki::NodeFiles(runtime.files(), state_dir).KeyPath() + " does not decrypt the log",
+      state_dir);
 }
 
 }  // namespace
@@ -94,7 +95,8 @@ Status RecoverCertificate(Runtime& runtime, SavedLog& log, std::string_view stat
   pki::NodeFiles files(runtime.files(), folder);
   const auto key_pem = ReadFile(runtime.files(), files.KeyPath());
   if (key_pem.status().code() == Code::kNotFound) {
-    return NoKey(files.KeyPath() + " is missing; it is needed to decrypt the log", folder);
+    return MissingKeyError(files.KeyPath() + " is missing; it is needed to decrypt the log",
+                           folder);
   }
   SWARM_RETURN_IF_ERROR(key_pem.status());
   SWARM_ASSIGN_OR_RETURN(const pki::KeyFile file, pki::KeyFile::Parse(*key_pem, kek));

@@ -22,7 +22,7 @@ bool Mentions(const Status& status, std::string_view text) {
 }
 
 // Restores the code of a refusal, because etcd's proxy forwards only its text.
-Status WithItsCode(const Status& error) {
+Status WithOriginalCode(const Status& error) {
   static constexpr std::pair<std::string_view, Code> kRefusals[] = {
       {"etcdserver: mvcc: required revision", Code::kOutOfRange},
       {"etcdserver: mvcc: database space exceeded", Code::kResourceExhausted},
@@ -232,7 +232,7 @@ void Client::Send(const CallPtr& call) {
           last_renewal_ = std::move(call->stream);
           last_renewal_->CloseSend();
         }
-        if (reply.ok() && !IsFromStranger(*reply)) return call->done(reply);
+        if (reply.ok() && !IsFromForeignEtcd(*reply)) return call->done(reply);
         // A channel reconnects by itself, so it may have reached a different etcd cluster.
         if (reply.ok()) {
           return Fail(call, Diagnose(connection, {Code::kUnavailable, "another cluster answers"}));
@@ -304,7 +304,7 @@ void Client::Identify() {
   auto answered =
       callbacks_.Wrap(loop_, [this, connection = connection_](const Result<Payload>& reply) {
         if (!reply.ok()) return OnRefused(connection, reply.status());
-        if (IsFromStranger(*reply)) return StartSurvey();
+        if (IsFromForeignEtcd(*reply)) return StartSurvey();
         if (connection == connection_) identified_ = true;
         Prepare();
       });
@@ -323,7 +323,7 @@ void Client::OnRefused(std::uint64_t connection, const Status& error) {
   IsTransient(why) || identified_ ? FailWaiting(why) : StartSurvey();
 }
 
-bool Client::IsFromStranger(const Payload& response) const {
+bool Client::IsFromForeignEtcd(const Payload& response) const {
   if (wanted_.etcd_id == 0) return false;
   const auto any = response.As<api::AnyResponse>();
   const std::uint64_t id = any.ok() ? (*any)->header().cluster_id() : 0;
@@ -360,7 +360,7 @@ void Client::OnAuthenticated(std::uint64_t connection, const Result<Payload>& re
     needs_token_ = false;
     if (response.ok()) token_ = (*response)->token();
   }
-  if (!response.ok() && identified_ && !std::exchange(user_unused_, true)) {
+  if (!response.ok() && identified_ && !std::exchange(warned_of_unused_user_, true)) {
     log_.Warn("etcd has no authentication enabled, so the user is not used",
               {{"user", options_.user}});
   }
@@ -440,7 +440,7 @@ CallOptions Client::OptionsOfCall() const {
 }
 
 Status Client::Diagnose(std::uint64_t connection, const Status& answer) {
-  const Status error = WithItsCode(answer);
+  const Status error = WithOriginalCode(answer);
   const std::string said = error.code() == Code::kCancelled
                                ? "no answer"
                                : text::Repaired(error.message().substr(0, kLongestError));

@@ -40,7 +40,7 @@ struct Wanted {
   std::string cluster_id{};
   std::string log_id{};
   std::uint64_t etcd_id = 0;
-  bool founds_on_minority = false;
+  bool may_create_on_minority = false;
 };
 
 class Survey;
@@ -54,7 +54,7 @@ class Client {
 
   void ExpectLog(const std::string& log_id) { wanted_.log_id = log_id; }
   // Lets the first choice of an endpoint succeed without an existing log and without a majority.
-  void AllowFoundingOnMinority() { wanted_.founds_on_minority = true; }
+  void AllowCreationOnMinority() { wanted_.may_create_on_minority = true; }
   const std::string& endpoint() const { return EndpointOf(connection_); }
 
   // These calls try each endpoint before they fail. An empty `end` reads one key. A `limit` of 0
@@ -102,7 +102,7 @@ class Client {
   void StartSurvey();
   void Identify();
   void OnRefused(std::uint64_t connection, const Status& error);
-  bool IsFromStranger(const Payload& response) const;
+  bool IsFromForeignEtcd(const Payload& response) const;
   bool usable() const { return channel_ && identified_ && !needs_token_; }
   void Authenticate();
   void OnAuthenticated(std::uint64_t connection, const Result<Payload>& reply);
@@ -125,7 +125,7 @@ class Client {
   std::string token_;
   bool needs_token_;
   bool identified_;  // the connection leads to the wanted etcd
-  bool user_unused_ = false;
+  bool warned_of_unused_user_ = false;
   bool has_renewed_ = false;
   Wanted wanted_;
   std::unique_ptr<Survey> survey_;

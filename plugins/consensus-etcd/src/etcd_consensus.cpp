@@ -22,8 +22,8 @@ Status NotLeading() { return store_errors::Make(store_errors::kLostLeader); }
 
 Result<std::unique_ptr<EtcdConsensus>> EtcdConsensus::Create(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
-  options.founder_must_compact = ConfigVersionOf(context) >= 3;
-  options.founder_needs_majority = ConfigVersionOf(context) >= 3;
+  options.creator_must_compact = ConfigVersionOf(context) >= 3;
+  options.creator_needs_majority = ConfigVersionOf(context) >= 3;
   Host host{context.runtime(), context.network(),
             context.router(),  FindMetrics(context),
             context.logger(),  [&context](Status why) { ReportFatal(context, std::move(why)); }};
@@ -131,7 +131,7 @@ void EtcdConsensus::Halt(Function<void()> done) {
   EndLeadership();
   membership_.Close();
   replica_.Pause();
-  Publish();
+  UpdateMemberView();
   session_.Stop(std::move(done));
 }
 
@@ -147,8 +147,8 @@ void EtcdConsensus::Review() {
       context_.Now() >= abstain_until_) {
     Campaign();
   }
-  Publish();
-  Announce();
+  UpdateMemberView();
+  AnnounceAddressAndKey();
 }
 
 // Tries to write the leader key. The transaction's comparisons prove that this manager is a member,
@@ -185,11 +185,11 @@ void EtcdConsensus::Lead(const Stored<records::Position>& position) {
   context_.log.Info("This manager is now the leader", {{"term", std::to_string(last_term_)}});
   leadership_ = std::make_unique<Leadership>(
       Leadership::Parts{context_, replica_, *store_, proposals_, host_.metrics}, position,
-      [this] { Publish(); }, [this](const Status& why) { StepDown(why.message()); });
+      [this] { UpdateMemberView(); }, [this](const Status& why) { StepDown(why.message()); });
   replica_.SetLeading(true);
   replica_.Sync();
   proposals_.Lead(LeaderEpoch(last_term_));
-  Publish();
+  UpdateMemberView();
   store_->OnLeader(LeaderEpoch(last_term_), CommitIndex());
   leadership_->Pump();
 }
@@ -200,7 +200,7 @@ void EtcdConsensus::StepDown(const std::string& why) {
   EndLeadership();
   session_.Replace();
   replica_.Sync();
-  Publish();
+  UpdateMemberView();
 }
 
 void EtcdConsensus::HandOver(const std::string& why) {
@@ -228,9 +228,9 @@ Status EtcdConsensus::CurrentAvailability() const {
                             error.message() + ")"};
 }
 
-void EtcdConsensus::Publish() {
+void EtcdConsensus::UpdateMemberView() {
   const State& state = replica_.state();
-  const bool informed = running_ && replica_.error().ok();
+  const bool has_current_state = running_ && replica_.error().ok();
   const records::Group& group = leadership_ ? leadership_->group() : replica_.group();
   std::vector<Member> members;
   members.reserve(group.members_size());
@@ -240,9 +240,10 @@ void EtcdConsensus::Publish() {
     member.node_id = known.node_id();
     member.address = known.address();
     member.self = known.id() == self();
-    member.leader =
-        leadership_ ? member.self : informed && !member.self && known.id() == state.leader.value;
-    member.reachable = member.self || (informed && state.alive.contains(known.id()));
+    member.leader = leadership_
+                        ? member.self
+                        : has_current_state && !member.self && known.id() == state.leader.value;
+    member.reachable = member.self || (has_current_state && state.alive.contains(known.id()));
   }
   Status availability = CurrentAvailability();
   if (running_ && (unavailable_ == nullptr) != availability.ok()) {
@@ -258,7 +259,7 @@ void EtcdConsensus::Publish() {
 }
 
 // Tells the leader if the group's record has an outdated address or public key for this manager.
-void EtcdConsensus::Announce() {
+void EtcdConsensus::AnnounceAddressAndKey() {
   const records::Member* known = FindMember(replica_.group(), self());
   if (known == nullptr) return;
   const std::string& address = context_.node.advertise_address;

@@ -81,9 +81,9 @@ class EtcdConsensus final : public Provides<Consensus>,
   void HandOver(const std::string& why);
   void EndLeadership();
   void Halt(Function<void()> done);
-  void Publish();
+  void UpdateMemberView();
   Status CurrentAvailability() const;
-  void Announce();
+  void AnnounceAddressAndKey();
   void Tick();
   void SaveProgress();
   std::uint64_t self() const { return replica_.local().member_id(); }

@@ -100,9 +100,9 @@ void FencedWriter::WritePiece(records::Blob blob, std::shared_ptr<const std::str
 }
 
 void FencedWriter::Confirm(Function<void(Status)> done) {
-  asking_next_.push_back(std::move(done));
-  if (!asking_.empty()) return;
-  asking_.swap(asking_next_);
+  confirming_next_.push_back(std::move(done));
+  if (!confirming_.empty()) return;
+  confirming_.swap(confirming_next_);
   ReadLeader();
 }
 
@@ -115,8 +115,9 @@ void FencedWriter::ReadLeader() {
                           if (found.empty() || found[0].mod_revision() != leader_revision_) {
                             return lost_(KeyChanged());
                           }
-                          auto answered = std::exchange(asking_, std::exchange(asking_next_, {}));
-                          if (!asking_.empty()) ReadLeader();
+                          auto answered =
+                              std::exchange(confirming_, std::exchange(confirming_next_, {}));
+                          if (!confirming_.empty()) ReadLeader();
                           for (auto& done : answered) done(Status::Ok());
                         }));
 }
@@ -125,7 +126,7 @@ void FencedWriter::Close() {
   callbacks_.Cancel();
   retry_timer_.reset();
   retries_.clear();
-  for (auto* questions : {&asking_, &asking_next_}) {
+  for (auto* questions : {&confirming_, &confirming_next_}) {
     for (auto& done : std::exchange(*questions, {})) {
       done(store_errors::Make(store_errors::kLostLeader));
     }

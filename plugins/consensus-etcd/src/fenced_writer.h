@@ -54,8 +54,8 @@ class FencedWriter {
   Context& context_;
   const std::int64_t leader_revision_;
   Function<void(Status)> lost_;
-  std::vector<Function<void(Status)>> asking_;
-  std::vector<Function<void(Status)>> asking_next_;
+  std::vector<Function<void(Status)>> confirming_;
+  std::vector<Function<void(Status)>> confirming_next_;
   std::vector<Function<void()>> retries_;
   std::unique_ptr<Timer> retry_timer_;
   Callbacks callbacks_;

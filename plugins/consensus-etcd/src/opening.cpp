@@ -12,10 +12,10 @@
 namespace swarm::etcd {
 namespace {
 
-constexpr Duration kPatience = std::chrono::seconds(45);
+constexpr Duration kOpeningTimeout = std::chrono::seconds(45);
 constexpr Duration kJoinPause = std::chrono::seconds(1);
 
-bool JoinMayPass(const Status& why) {
+bool IsTemporaryJoinError(const Status& why) {
   return why.code() == Code::kUnavailable || why.cause() == Cause::kNoLeader;
 }
 
@@ -31,7 +31,7 @@ records::LocalState LocalStateOf(const records::Group& group, const records::Mem
 }  // namespace
 
 Opening::Opening(Context& context)
-    : context_(context), reader_(context), give_up_at_(context.Now() + kPatience) {}
+    : context_(context), reader_(context), give_up_at_(context.Now() + kOpeningTimeout) {}
 
 void Opening::Open(Done done) {
   done_ = std::move(done);
@@ -45,11 +45,11 @@ void Opening::Open(Done done) {
     context_.client.ExpectLog(local->log_id());
   } else if (code != Code::kNotFound && !replaces_folder_) {
     return Finish(local.status());
-  } else if (node.join_address.empty() && !context_.options.founder_needs_majority) {
-    context_.client.AllowFoundingOnMinority();
+  } else if (node.join_address.empty() && !context_.options.creator_needs_majority) {
+    context_.client.AllowCreationOnMinority();
   }
   reader_.ReadState([this](const Result<State>& state) {
-    if (state.ok()) return local_ ? Continue(*state) : Enter(*state);
+    if (state.ok()) return local_ ? Continue(*state) : CreateOrJoin(*state);
     if (!IsTransient(state.status())) return Finish(state.status());
     if (local_ && !context_.node.force_new_cluster) return Finish(*local_);
     const char* tls = context_.options.ca_file.empty() ? "" : ", and that etcd accepts cert_file";
@@ -63,21 +63,21 @@ void Opening::Open(Done done) {
 
 void Opening::Restore(const StoreImage& image, Done done) {
   done_ = std::move(done);
-  if (!context_.options.founder_needs_majority) context_.client.AllowFoundingOnMinority();
+  if (!context_.options.creator_needs_majority) context_.client.AllowCreationOnMinority();
   reader_.ReadState([this, &image](const Result<State>& state) {
     if (!state.ok()) return Finish(state.status());
-    state->group.exists() ? Finish(PrefixInUse(context_, *state)) : Found(&image);
+    state->group.exists() ? Finish(PrefixInUse(context_, *state)) : CreateNewLog(&image);
   });
 }
 
 // Continues with an existing log. The log is not validated here: Replica does that at every read.
 void Opening::Continue(const State& state) {
   const NodeInfo& node = context_.node;
-  if (node.force_new_cluster) return Force(state);
+  if (node.force_new_cluster) return ForceNewCluster(state);
   const records::SealedGroup& sealed = state.group.value;
   replaces_folder_ = sealed.cluster_id() == node.cluster_id &&
                      sealed.log_id() != local_->log_id() && !node.join_address.empty();
-  if (replaces_folder_) return Enter(state);
+  if (replaces_folder_) return CreateOrJoin(state);
   if (!node.force_join) return Finish(*local_);
   CompareLogs(state.alive.size() > state.alive.count(local_->member_id()));
 }
@@ -107,7 +107,7 @@ void Opening::CompareLogs(bool others_run) {
   CallProbe(*manager_, callbacks_.Wrap(context_.loop, compare));
 }
 
-void Opening::Enter(const State& state) {
+void Opening::CreateOrJoin(const State& state) {
   const NodeInfo& node = context_.node;
   if (!state.group.exists() && node.join_address.empty()) return CheckAndCreateLog();
   if (!state.group.exists()) {
@@ -124,21 +124,22 @@ void Opening::Enter(const State& state) {
   if (const records::Member* self = group.ok() ? FindNode(*group, node.node_id) : nullptr) {
     if (!node.force_new_cluster) return Save(*group, 0);
     local_ = LocalStateOf(*group, *self);
-    return Force(state);
+    return ForceNewCluster(state);
   }
   if (node.join_address.empty()) return Finish(PrefixInUse(context_, state));
   Join(sealed.log_id());
 }
 
 void Opening::CheckAndCreateLog() {
-  if (!context_.options.compact || !context_.options.founder_must_compact) return Found(nullptr);
+  if (!context_.options.compact || !context_.options.creator_must_compact)
+    return CreateNewLog(nullptr);
   context_.client.CheckRightToCompact(callbacks_.Wrap([this](const Status& right) {
-    if (right.code() != Code::kPermissionDenied) return Found(nullptr);
+    if (right.code() != Code::kPermissionDenied) return CreateNewLog(nullptr);
     Finish(Status(Code::kFailedPrecondition, right.message()));
   }));
 }
 
-void Opening::Found(const StoreImage* image) {
+void Opening::CreateNewLog(const StoreImage* image) {
   records::Group group = NewGroup(*context_.random);
   records::Member& self = AddMember(group, context_.node.node_id, *context_.random);
   self.set_address(context_.node.advertise_address);
@@ -187,11 +188,12 @@ void Opening::Create(const records::Group& group, const records::Snapshot* snaps
 // Implements --force-new-cluster: removes all other members. The log may be older than the log that
 // this manager has seen. The group's version jumps ahead, so that the other managers notice their
 // removal, whichever version they had seen.
-void Opening::Force(const State& state) {
-  records::LocalState anew = *local_;
-  anew.clear_index();
-  anew.clear_group_version();
-  Result<records::Group> group = CheckState(context_, state, anew, LogKeysOf(context_.node));
+void Opening::ForceNewCluster(const State& state) {
+  records::LocalState without_progress = *local_;
+  without_progress.clear_index();
+  without_progress.clear_group_version();
+  Result<records::Group> group =
+      CheckState(context_, state, without_progress, LogKeysOf(context_.node));
   if (group.status().code() == Code::kNotFound) {
     return Finish(Status(Code::kFailedPrecondition,
                          "this node is not among the managers of the log in etcd\n"
@@ -240,7 +242,7 @@ void Opening::Join(const std::string& log_id) {
 
 void Opening::OnJoined(const std::string& log_id, const Result<Payload>& reply) {
   const NodeInfo& node = context_.node;
-  if (!reply.ok() && JoinMayPass(reply.status()) && context_.Now() < give_up_at_) {
+  if (!reply.ok() && IsTemporaryJoinError(reply.status()) && context_.Now() < give_up_at_) {
     timer_ = context_.loop->After(kJoinPause, [this, log_id] { Join(log_id); });
     return;
   }

@@ -30,11 +30,11 @@ class Opening {
  private:
   void Continue(const State& state);
   void CompareLogs(bool others_run);
-  void Enter(const State& state);
+  void CreateOrJoin(const State& state);
   void CheckAndCreateLog();
-  void Found(const StoreImage* image);
+  void CreateNewLog(const StoreImage* image);
   void Create(const records::Group& group, const records::Snapshot* snapshot);
-  void Force(const State& state);
+  void ForceNewCluster(const State& state);
   void Join(const std::string& log_id);
   void OnJoined(const std::string& log_id, const Result<Payload>& reply);
   FencedWriter& NewWriter();

@@ -65,10 +65,10 @@ struct Options {
   bool compact = true;
   // False below configuration version 3. Earlier releases created a cluster even if the etcd user
   // could not compact.
-  bool founder_must_compact = false;
+  bool creator_must_compact = false;
   // False below configuration version 3. Earlier releases created a cluster at any endpoint that
   // answered.
-  bool founder_needs_majority = false;
+  bool creator_needs_majority = false;
 };
 
 // InvalidArgument names the setting that is wrong.

@@ -60,7 +60,7 @@ Result<SavedContent> ReadContent(Context& context, Reader& reader,
 
 Result<std::unique_ptr<EtcdSavedLog>> EtcdSavedLog::Make(InstanceContext& context) {
   SWARM_ASSIGN_OR_RETURN(Options options, ReadOptions(context.settings()));
-  options.founder_needs_majority = ConfigVersionOf(context) >= 3;
+  options.creator_needs_majority = ConfigVersionOf(context) >= 3;
   return std::make_unique<EtcdSavedLog>(context.runtime(), context.network(), std::move(options),
                                         context.logger());
 }

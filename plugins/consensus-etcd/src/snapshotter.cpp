@@ -23,18 +23,18 @@ bool Snapshotter::IsDue(const records::Position& position, const records::Group&
   const std::uint64_t interval = context_.options.snapshot_interval;
   const std::uint64_t entries = position.index() - last_.value.position().index();
   const std::uint64_t bytes = position.bytes() - last_.value.position().bytes();
-  return interval != 0 && (entries >= interval || HasOutgrown(position)) &&
+  return interval != 0 && (entries >= interval || IsLogTooLarge(position)) &&
          consensus::IsWorthASnapshot(bytes, last_.value.size());
 }
 
-bool Snapshotter::HasOutgrown(const records::Position& position) const {
+bool Snapshotter::IsLogTooLarge(const records::Position& position) const {
   return position.bytes() - last_.value.position().bytes() >=
          std::max(kMaxLogBytes, 2 * last_.value.size());
 }
 
 std::uint64_t Snapshotter::TrimPoint(const records::Position& position,
                                      const records::Group& group) const {
-  const std::uint64_t kept = HasOutgrown(position) ? 0 : context_.options.entries_kept;
+  const std::uint64_t kept = IsLogTooLarge(position) ? 0 : context_.options.entries_kept;
   std::uint64_t index =
       std::max(last_.value.trimmed(), position.index() - std::min(kept, position.index()));
   for (const records::RetiredKey& key : group.retired()) {

@@ -29,7 +29,7 @@ class Snapshotter {
   void Close() { callbacks_.Cancel(); }
 
  private:
-  bool HasOutgrown(const records::Position& position) const;
+  bool IsLogTooLarge(const records::Position& position) const;
   std::uint64_t TrimPoint(const records::Position& position, const records::Group& group) const;
   void Upload(std::string sealed);
   void Publish();

@@ -24,9 +24,9 @@ Survey::Survey(Runtime& runtime, Network& network, const Options& options,
   }
 }
 
-void Survey::Start(Function<void(Result<Choice>)> done, OnForeignEndpoint pass_over) {
+void Survey::Start(Function<void(Result<Choice>)> done, OnForeignEndpoint on_foreign) {
   done_ = std::move(done);
-  pass_over_ = std::move(pass_over);
+  on_foreign_ = std::move(on_foreign);
   const Layout layout(options_.prefix);
   for (Endpoint& endpoint : endpoints_) {
     endpoint.client->Range(
@@ -68,11 +68,11 @@ void Survey::Decide() {
   if (!MayChoose(*best)) return std::exchange(done_, nullptr)(Failure());
   Choice choice{static_cast<std::size_t>(best - endpoints_.begin()), best->etcd_id};
   if (wanted_.etcd_id == 0 && !IsConfirmed(*best)) {
-    std::vector<std::string> silent;
+    std::vector<std::string> unanswered;
     for (const Endpoint& endpoint : endpoints_) {
-      if (!endpoint.answered()) silent.push_back(endpoint.options.endpoints[0]);
+      if (!endpoint.answered()) unanswered.push_back(endpoint.options.endpoints[0]);
     }
-    choice.unconfirmed_by = base::Join(silent, ",");
+    choice.unconfirmed_by = base::Join(unanswered, ",");
   }
   choice_ = choice;
   for (const Endpoint& endpoint : endpoints_) ReportIfForeign(endpoint);
@@ -81,13 +81,13 @@ void Survey::Decide() {
 
 void Survey::ReportIfForeign(const Endpoint& endpoint) {
   if (!choice_ || !endpoint.outcome || IsTransient(*endpoint.outcome)) return;
-  if (!endpoint.answered()) return pass_over_(endpoint.outcome->message());
+  if (!endpoint.answered()) return on_foreign_(endpoint.outcome->message());
   if (endpoint.etcd_id == choice_->etcd_id) return;
-  pass_over_("etcd at " + endpoint.options.endpoints[0] + " is a member of the etcd cluster " +
-             base::FormatHex(endpoint.etcd_id, 16) + ", and this manager uses " +
-             base::FormatHex(choice_->etcd_id, 16) +
-             "\nhint: remove it from plugins.consensus.endpoints, or give it an empty data folder "
-             "and add it again with `etcdctl member remove` and `etcdctl member add`");
+  on_foreign_("etcd at " + endpoint.options.endpoints[0] + " is a member of the etcd cluster " +
+              base::FormatHex(endpoint.etcd_id, 16) + ", and this manager uses " +
+              base::FormatHex(choice_->etcd_id, 16) +
+              "\nhint: remove it from plugins.consensus.endpoints, or give it an empty data folder "
+              "and add it again with `etcdctl member remove` and `etcdctl member add`");
 }
 
 // A log that was restored from a backup counts too, so that the manager can report what to do.
@@ -107,7 +107,7 @@ bool Survey::IsConfirmed(const Endpoint& endpoint) const {
 bool Survey::MayChoose(const Endpoint& endpoint) const {
   if (!endpoint.answered()) return false;
   if (IsConfirmed(endpoint)) return true;
-  if (wanted_.etcd_id == 0) return HasLog(endpoint) || wanted_.founds_on_minority;
+  if (wanted_.etcd_id == 0) return HasLog(endpoint) || wanted_.may_create_on_minority;
   return endpoint.etcd_id == wanted_.etcd_id && (HasLog(endpoint) || wanted_.log_id.empty());
 }
 

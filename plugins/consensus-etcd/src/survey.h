@@ -33,9 +33,9 @@ class Survey {
   Survey(Runtime& runtime, Network& network, const Options& options, std::shared_ptr<Loop> loop,
          Wanted wanted);
 
-  // Calls `done` once. Calls `pass_over` for each foreign endpoint, even if it answers after the
+  // Calls `done` once. Calls `on_foreign` for each foreign endpoint, even if it answers after the
   // choice.
-  void Start(Function<void(Result<Choice>)> done, OnForeignEndpoint pass_over);
+  void Start(Function<void(Result<Choice>)> done, OnForeignEndpoint on_foreign);
 
  private:
   struct Endpoint {
@@ -65,7 +65,7 @@ class Survey {
   std::optional<Choice> choice_;
   std::unique_ptr<Timer> decision_timer_;
   Function<void(Result<Choice>)> done_;
-  OnForeignEndpoint pass_over_;
+  OnForeignEndpoint on_foreign_;
 };
 
 }  // namespace swarm::etcd

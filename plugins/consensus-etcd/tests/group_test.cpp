@@ -134,7 +134,7 @@ TEST_F(EtcdGroupTest, AReadWaitsForAWriteThatAFollowerHasSeen) {
 }
 
 // The control API answers without a confirmation while the leader is the only member.
-TEST_F(EtcdGroupTest, ALeaderIsNotAloneOnceAnAdmissionMayBeWritten) {
+TEST_F(EtcdGroupTest, AJoiningMemberIsListedWhileItsAdmissionIsBeingWritten) {
   rig_.Form(1);
   rig_.Add();
   std::size_t members_at_write = 0;
@@ -212,7 +212,7 @@ TEST_F(EtcdGroupTest, SpaceIsBoundedAndALateFollowerLoadsTheSnapshot) {
   }
 }
 
-TEST_F(EtcdGroupTest, ANewLogKeyShutsTheOldOneOutWhileAManagerIsAway) {
+TEST_F(EtcdGroupTest, ANewLogKeyRevokesTheOldKeyEvenWhileAManagerIsDown) {
   rig_.Form(3);
   rig_.Commit(5);
   rig_.Stop(2);
@@ -372,8 +372,8 @@ TEST_F(EtcdGroupTest, DamagedValuesAreRefusedOrHarmless) {
   EXPECT_GT(refused, 50);
 }
 
-TEST_F(EtcdGroupTest, OnlyAFounderIsRefusedIfItMayNotCompact) {
-  rig_.options.founder_must_compact = true;
+TEST_F(EtcdGroupTest, OnlyCreatingAClusterNeedsTheRightToCompact) {
+  rig_.options.creator_must_compact = true;
   rig_.Add().bridge.may_compact = false;
   EXPECT_THAT(rig_.Start(0).message(), HasSubstr("set plugins.consensus.compact to false"));
   EXPECT_THAT(rig_.Dump(), IsEmpty());

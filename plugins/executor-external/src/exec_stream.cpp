@@ -36,9 +36,10 @@ class ExecCall : public std::enable_shared_from_this<ExecCall> {
   }
 
   void Read(Function<void(Result<StreamChunk>)> done) {
-    if (const std::string& data = answer_.data(); given_ < data.size()) {
-      StreamChunk chunk{data.substr(given_, StreamChunk::kMaxBytes), answer_.standard_error()};
-      given_ += chunk.data.size();
+    if (const std::string& data = answer_.data(); delivered_bytes_ < data.size()) {
+      StreamChunk chunk{data.substr(delivered_bytes_, StreamChunk::kMaxBytes),
+                        answer_.standard_error()};
+      delivered_bytes_ += chunk.data.size();
       return done(std::move(chunk));
     }
     if (answer_.has_exit_code()) return done(StreamChunk{"", false, true, answer_.exit_code()});
@@ -87,7 +88,7 @@ class ExecCall : public std::enable_shared_from_this<ExecCall> {
     if (!*next)
       return {Code::kInternal, "the external executor finished Exec without an exit code"};
     SWARM_ASSIGN_OR_RETURN(answer_, Program::Parse<wire::ExecOutput>("Exec", **next));
-    given_ = 0;
+    delivered_bytes_ = 0;
     return Status::Ok();
   }
 
@@ -96,7 +97,7 @@ class ExecCall : public std::enable_shared_from_this<ExecCall> {
   std::deque<Unsent> unsent_;  // the first entry is being sent
   bool closed_ = false;
   wire::ExecOutput answer_;
-  std::size_t given_ = 0;  // how much of the answer's data has been delivered
+  std::size_t delivered_bytes_ = 0;  // how much of the answer's data has been delivered
   Function<void(Result<StreamChunk>)> reader_;
 };
 

@@ -14,10 +14,10 @@
 namespace swarm::executor_external {
 namespace {
 
-constexpr Duration kAskAgain = std::chrono::milliseconds(200);
+constexpr Duration kWaitRetryDelay = std::chrono::milliseconds(200);
 // A task fails once the program has crashed or hung this often during its Prepare or Start. One
 // crash is not enough, because the cause may be another task, or no task at all.
-constexpr int kMostFailedPrograms = 3;
+constexpr int kMaxProgramFailures = 3;
 
 wire::TaskRequest RequestFor(const std::string& id) {
   wire::TaskRequest request;
@@ -62,9 +62,9 @@ Status ExternalController::Update(const pb::Task& task) noexcept {
 
 Result<wire::Task> ExternalController::MessageToSend() const {
   SWARM_RETURN_IF_ERROR(program_->readiness());
-  if (failed_programs_ >= kMostFailedPrograms) {
+  if (program_failures_ >= kMaxProgramFailures) {
     return Status(Code::kAborted,
-                  "the executor has failed " + std::to_string(failed_programs_) +
+                  "the executor has failed " + std::to_string(program_failures_) +
                       " times while it prepared or started this task: " + program_->reason());
   }
   return MessageFor(program_->description(), plan_, dependencies_.get());
@@ -79,7 +79,7 @@ void ExternalController::Finish(StepResult result) {
 }
 
 void ExternalController::CountFailure(std::uint64_t run) {
-  if (program_->HasFailed(run)) ++failed_programs_;
+  if (program_->HasFailed(run)) ++program_failures_;
 }
 
 void ExternalController::EndWithError(const std::string& method, const Status& error) {
@@ -126,14 +126,14 @@ void ExternalController::OnStart() {
 void ExternalController::CallStart() {
   const auto task = MessageToSend();
   if (!task.ok()) {
-    ShowStatus();
+    UpdateContainerStatus();
     // A task that has already started is kept, even if its secrets are gone or the program has
     // changed.
     if (tasks_->Find(request_.id()) != nullptr) return OnStarted();
     return EndWithError("Start", task.status());
   }
   auto resume = Resume([this, run = program_->run()](const Status& started) {
-    ShowStatus();
+    UpdateContainerStatus();
     if (started.ok()) return OnStarted();
     CountFailure(run);
     if (started.code() != Code::kUnavailable) {
@@ -198,7 +198,7 @@ void ExternalController::OnWait() {
 }
 
 void ExternalController::AwaitEnd() {
-  ShowStatus();
+  UpdateContainerStatus();
   call_ = program_->Call<wire::TaskStatus>(
       "Wait", request_, std::nullopt,
       Resume([this](const Result<wire::TaskStatus>& status) { OnWaited(status); }));
@@ -208,7 +208,7 @@ void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
   const Code code = status.status().code();
   if (code == Code::kNotFound) {
     tasks_->Forget(request_.id());
-    ShowStatus();
+    UpdateContainerStatus();
     return Finish(StepResult::Failed({code, "the external executor does not know this task"}));
   }
   if (!status.ok() && code != Code::kUnavailable && !std::exchange(warned_, true)) {
@@ -216,9 +216,10 @@ void ExternalController::OnWaited(const Result<wire::TaskStatus>& status) {
               {{"error", status.status().ToString()}});
   }
   // Retry after an error, because the task may well still be running.
-  if (!status.ok() || !status->has_exit_code()) return SetTimer(kAskAgain, [this] { AwaitEnd(); });
+  if (!status.ok() || !status->has_exit_code())
+    return SetTimer(kWaitRetryDelay, [this] { AwaitEnd(); });
   tasks_->Set(request_.id(), *status);
-  ShowStatus();
+  UpdateContainerStatus();
   StepResult result;
   result.exit_code = status->exit_code();
   result.container = ContainerStatus();
@@ -264,7 +265,7 @@ void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
           return EndStop(Status::Ok());
         }
         // The grace period continues across a restart of the program.
-        SetTimer(std::min(kAskAgain, deadline - program_->now()),
+        SetTimer(std::min(kWaitRetryDelay, deadline - program_->now()),
                  [this, signal, deadline] { AwaitStop(signal, deadline); });
       }));
 }
@@ -272,7 +273,7 @@ void ExternalController::AwaitStop(int signal, SteadyTime deadline) {
 // The task may still run after an error, so the agent has to try again.
 void ExternalController::EndStop(const Status& error) {
   if (error.code() == Code::kNotFound) tasks_->Forget(request_.id());
-  ShowStatus();
+  UpdateContainerStatus();
   if (!error.ok() && error.code() != Code::kNotFound) return Finish(StepResult::Retry(error));
   // Wait for the release. An interrupted start may still be about to connect the task, and that
   // must happen before the agent disconnects the task.
@@ -289,7 +290,7 @@ void ExternalController::OnRemove() {
           if (!removed.ok() && removed.status().code() != Code::kNotFound)
             return EndStop(removed.status());
           tasks_->Forget(request_.id());
-          ShowStatus();
+          UpdateContainerStatus();
           resources_->Remove(request_.id(), Resume([this](const Status& freed) {
                                End(freed.ok() ? StepResult::Ok() : StepResult::Retry(freed));
                              }));
@@ -305,7 +306,7 @@ void ExternalController::OnInterrupt() {
   if (call_) std::exchange(call_, nullptr)->Cancel();
 }
 
-void ExternalController::ShowStatus() {
+void ExternalController::UpdateContainerStatus() {
   const wire::TaskStatus* known = tasks_->Find(request_.id());
   if (known == nullptr) return SetStatus(std::nullopt);
   pb::ContainerStatus container;

@@ -79,7 +79,7 @@ class ExternalController final : public ControllerBase,
   void StopWith(int signal, Duration patience);
   void AwaitStop(int signal, SteadyTime deadline);
   void EndStop(const Status& error);
-  void ShowStatus();
+  void UpdateContainerStatus();
 
   const std::shared_ptr<Program> program_;
   const std::shared_ptr<KnownTasks> tasks_;
@@ -101,7 +101,7 @@ class ExternalController final : public ControllerBase,
   std::shared_ptr<HealthChecks> health_;
   std::unique_ptr<Timer> reconnect_;
   std::unique_ptr<Timer> kill_;
-  int failed_programs_ = 0;  // program failures during this task's Prepare and Start calls
+  int program_failures_ = 0;  // program failures during this task's Prepare and Start calls
   bool warned_ = false;
 };
 

@@ -37,10 +37,11 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
 
   void ReadNext() {
     if (!request_.follow()) {
-      limit_ = loop_->After(timeout_, Bind(weak_from_this(), [this] {
-                              Finish({Code::kDeadlineExceeded,
-                                      "the executor's program has stopped in the middle of Logs"});
-                            }));
+      timeout_timer_ =
+          loop_->After(timeout_, Bind(weak_from_this(), [this] {
+                         Finish({Code::kDeadlineExceeded,
+                                 "the executor's program has stopped in the middle of Logs"});
+                       }));
     }
     stream_->Read(
         Bind(std::weak_ptr(loop_), weak_from_this(), [this](const Next& next) { OnRead(next); }));
@@ -61,7 +62,7 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
   }
 
   void Finish(const Status& status) {
-    limit_.reset();
+    timeout_timer_.reset();
     stream_.reset();
     if (done_) std::exchange(done_, nullptr)(status);
   }
@@ -72,7 +73,7 @@ class LogStream : public std::enable_shared_from_this<LogStream> {
   Function<void(LogLine)> line_;
   Function<void(Status)> done_;
   std::shared_ptr<ClientStream> stream_;
-  std::unique_ptr<Timer> limit_;
+  std::unique_ptr<Timer> timeout_timer_;
   std::int64_t time_ = 0;
 };
 

@@ -18,7 +18,7 @@ constexpr std::size_t kLargestAnswer = std::size_t{4} << 20;
 constexpr std::size_t kLongestError = 1000;
 constexpr std::size_t kLongestQuote = 200;
 constexpr Duration kProbeInterval = std::chrono::seconds(2);
-constexpr Duration kTimeToEnd = std::chrono::seconds(2);
+constexpr Duration kTimeToExit = std::chrono::seconds(2);
 // After this long without a failure, the restart backoff is reset.
 constexpr Duration kStableAfter = std::chrono::seconds(10);
 
@@ -36,7 +36,7 @@ std::string NoAnswer(const std::string& method, const Status& error, Duration ti
          base::StatusText(error.ToString(), kLongestQuote);
 }
 
-wire::DescribeRequest Greeting() {
+wire::DescribeRequest MakeDescribeRequest() {
   wire::DescribeRequest request;
   request.set_protocol(kProtocol);
   return request;
@@ -136,10 +136,10 @@ void Program::Tick() {
   } else if (phase_ == Phase::kReady) {
     if (age > kStableAfter) backoff_.Reset();
     if (present - probed_at_ >= kProbeInterval) Probe();
-  } else if (phase_ == Phase::kEnding && age > kTimeToEnd) {
+  } else if (phase_ == Phase::kEnding && age > kTimeToExit) {
     child_->SignalGroup(SIGKILL);
     // A process that is stuck in the kernel cannot be killed, and must not block the node's stop.
-    if (stopping_ && age > 2 * kTimeToEnd) return OnGone();
+    if (stopping_ && age > 2 * kTimeToExit) return OnGone();
   }
   timer_ = loop_->After(std::chrono::milliseconds(phase_ == Phase::kReady ? 100 : 20),
                         Bind(weak_from_this(), [this] { Tick(); }));
@@ -171,7 +171,7 @@ void Program::Connect() {
   auto channel = network_.Dial("unix://" + options_.socket(), std::move(dial));
   if (!channel.ok()) return End(channel.status().message());
   channel_ = *std::move(channel);
-  Ask<wire::Description>("Describe", Greeting(),
+  Ask<wire::Description>("Describe", MakeDescribeRequest(),
                          [this](const wire::Description& answer) { OnDescribed(answer); });
 }
 
@@ -202,7 +202,7 @@ void Program::OnListed(const wire::TaskList& tasks) {
 void Program::Probe() {
   if (std::exchange(probing_, true)) return;
   for_this_probe_ = std::exchange(for_next_probe_, {});
-  Ask<wire::Description>("Describe", Greeting(), [this](const wire::Description&) {
+  Ask<wire::Description>("Describe", MakeDescribeRequest(), [this](const wire::Description&) {
     probing_ = false;
     probed_at_ = now();
     Notify(&for_this_probe_, Status::Ok());
@@ -225,11 +225,11 @@ void Program::End(std::string reason) {
 void Program::OnExit(int status) {
   const int signal = WIFSIGNALED(status) ? WTERMSIG(status) : 0;
   const int code = WIFEXITED(status) ? WEXITSTATUS(status) : 0;
-  const bool overdue = now() - phase_began_ > kTimeToEnd;
+  const bool overdue = now() - phase_began_ > kTimeToExit;
   // A failed call may be the first sign of a crash. The exit status is then the better reason.
-  const bool as_told = phase_ == Phase::kEnding &&
-                       (signal == SIGTERM || status == 0 || code == 128 + SIGTERM || overdue);
-  if (!as_told) {
+  const bool exited_on_request = phase_ == Phase::kEnding && (signal == SIGTERM || status == 0 ||
+                                                              code == 128 + SIGTERM || overdue);
+  if (!exited_on_request) {
     std::string reason = signal != 0 ? "its program was killed by signal " + std::to_string(signal)
                                      : "its program exited with code " + std::to_string(code);
     if (!child_->last_line().empty()) {

@@ -109,7 +109,7 @@ void ExternalController::Reconnect() {
   resources_->Reconnect(task_, known->pid(), Resume([this](const Result<pb::PortStatus>& ports) {
                           if (ports.ok()) {
                             published_ = *ports;
-                            return ShowStatus();
+                            return UpdateContainerStatus();
                           }
                           log_.Warn("A running task cannot be connected to its networks again",
                                     {{"error", ports.status().ToString()}});

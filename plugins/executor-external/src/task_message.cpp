@@ -209,7 +209,7 @@ Status AddMachineNetwork(const pb::Task& task, const TaskNetworks* networks, Tas
   return Status::Ok();
 }
 
-Status RefuseTheRest(pb::TaskSpec rest) {
+Status RefuseRemainingFields(pb::TaskSpec rest) {
   // Managers and the agent act on these.
   rest.clear_restart();
   rest.clear_placement();
@@ -257,8 +257,8 @@ Result<TaskPlan> PlanOf(const pb::Task& task, const TaskPaths& paths,
   if (!task.spec().has_container()) {
     return Status(Code::kUnimplemented, "an external executor runs only container tasks");
   }
-  const bool carried = networks != nullptr && networks->Carries(task);
-  SWARM_RETURN_IF_ERROR(privileges::CheckAsksForNothing(task, carried));
+  const bool has_plugin_network = networks != nullptr && networks->Carries(task);
+  SWARM_RETURN_IF_ERROR(privileges::CheckAsksForNothing(task, has_plugin_network));
   TaskPlan plan;
   plan.message.set_id(task.id());
   plan.message.set_name(TaskName(TaskFromProto(task)));
@@ -273,14 +273,14 @@ Result<TaskPlan> PlanOf(const pb::Task& task, const TaskPaths& paths,
   SWARM_RETURN_IF_ERROR(TakeMounts(task, paths, rest.mutable_container(), &plan));
   SWARM_RETURN_IF_ERROR(TakeStop(rest.mutable_container(), &plan));
   SWARM_RETURN_IF_ERROR(TakeHealthCheck(rest.mutable_container(), &plan));
-  if (carried) SWARM_RETURN_IF_ERROR(supervisor::CheckAllCarried(*networks, task));
-  if (carried || privileges::HasNoNetwork(task.spec())) {
+  if (has_plugin_network) SWARM_RETURN_IF_ERROR(supervisor::CheckAllCarried(*networks, task));
+  if (has_plugin_network || privileges::HasNoNetwork(task.spec())) {
     plan.hostname = supervisor::HostnameOf(task);
     TakeOwnNetwork(paths, rest.mutable_container(), &plan.message);
   } else {
     SWARM_RETURN_IF_ERROR(AddMachineNetwork(task, networks, &plan));
   }
-  SWARM_RETURN_IF_ERROR(RefuseTheRest(std::move(rest)));
+  SWARM_RETURN_IF_ERROR(RefuseRemainingFields(std::move(rest)));
   return plan;
 }
 

@@ -76,7 +76,7 @@ ProgramSetup WithImages() {
   return setup;
 }
 
-TEST(DescriptionTest, TheFilesOfImagesAloneMakeNoNodeForContainers) {
+TEST(DescriptionTest, OnlyTheFieldImageMarksANodeAsRunningContainers) {
   const auto rooted = ProgramRig(WithImages()).Describe();
   ASSERT_EQ(rooted.status(), Status::Ok());
   EXPECT_EQ(rooted->engine().labels().count("swarm.images"), 1U);
@@ -85,7 +85,7 @@ TEST(DescriptionTest, TheFilesOfImagesAloneMakeNoNodeForContainers) {
   EXPECT_EQ(with_image->engine().labels().count("swarm.images"), 0U);
 }
 
-TEST(DescriptionTest, ItIsUnknownWhoKeepsTheVolumesUntilAProgramAnswers) {
+TEST(DescriptionTest, UsesNodeVolumesIsUnavailableUntilTheProgramAnswers) {
   ProgramRig rig(Faulty("exit"));
   const auto& store = dynamic_cast<const volumes::DelegatingStore&>(rig.executor());
   EXPECT_EQ(store.UsesNodeVolumes().status().code(), Code::kUnavailable);
@@ -202,7 +202,7 @@ TEST_P(FaultsTest, AReplacementThatFailsSaysWhyAndFailsNoTask) {
   ExpectEndByTermination(task, wait);
 }
 
-TEST_P(FaultsTest, NonsenseFromWaitDoesNotEndATask) {
+TEST_P(FaultsTest, InvalidAnswersToWaitDoNotEndATask) {
   Controller& task = Launched();
   // The program goes through three wrong answers, and then empties the file.
   SetFault("unreadable");

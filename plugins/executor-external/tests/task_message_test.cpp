@@ -74,7 +74,7 @@ std::string OutcomeOf(const std::string& text, const wire::Description& program 
   return OutcomeOf(task, program);
 }
 
-TEST(TaskMessageTest, HasWhatTheServiceSays) {
+TEST(TaskMessageTest, ContainsTheSettingsOfTheService) {
   EXPECT_EQ(
       OutcomeOf(R"(slot: 2 service_annotations {name: 'web' labels {key: 'a' value: 'service'}}
         endpoint {ports {target_port: 53 protocol: UDP publish_mode: HOST}}
@@ -134,7 +134,7 @@ TEST(TaskMessageTest, RefusesWhatTheProgramDoesNotApply) {
               testing::Not(testing::AnyOf(HasSubstr("refused"), HasSubstr("login"))));
 }
 
-TEST(TaskMessageTest, RefusesWhatTheProtocolCannotSay) {
+TEST(TaskMessageTest, RefusesSettingsThatTheProtocolLacks) {
   const std::string runs = " spec {container {command: 'x'}}";
   EXPECT_THAT(OutcomeOf("networks {network {spec {annotations {name: 'back'}}}}" + runs),
               HasSubstr("cannot give a task the network \"back\""));
@@ -166,7 +166,7 @@ TEST(TaskMessageTest, EachFieldIsPassedOnRefusedOrLeftOut) {
       container->clear_ulimits();
     }
     // ExecutorCoversEveryField counts the login as part of the pull, so leave it out.
-    // HasWhatTheServiceSays covers the login.
+    // ContainsTheSettingsOfTheService covers the login.
     container->clear_pull_options();
     return OutcomeOf(task, ProgramThatAppliesAll());
   };

@@ -114,7 +114,7 @@ class ContainerWorkload final : public supervisor::Workload {
                                           container_.terminal, request, created);
     if (!why.empty()) return kStartFailed + WithProgram(why, plan_.command.front());
     const std::string mounts = "/proc/" + std::to_string(created->pid) + "/ns/mnt";
-    mounts_.Reset(open(mounts.c_str(), O_RDONLY | O_CLOEXEC));
+    mount_namespace_.Reset(open(mounts.c_str(), O_RDONLY | O_CLOEXEC));
     return {};
   }
 
@@ -144,8 +144,9 @@ class ContainerWorkload final : public supervisor::Workload {
   }
 
   std::string EnterForCopy(const Streams& streams, int* mounts) override {
-    if (!mounts_) return "the container's mount namespace could not be opened at its start";
-    *mounts = mounts_.get();
+    if (!mount_namespace_)
+      return "the container's mount namespace could not be opened at its start";
+    *mounts = mount_namespace_.get();
     const std::string why = supervisor::EnterSession(streams);
     return why.empty() ? supervisor::EnterGroups(plan_.control_groups) : why;
   }
@@ -171,7 +172,7 @@ class ContainerWorkload final : public supervisor::Workload {
   }
 
   void Destroy() override {
-    mounts_.Reset();
+    mount_namespace_.Reset();
     if (created_) (void)Call({"delete", "--force"});
     RemoveWritableLayer(folder_);
     ReleaseVolumes(plan_);
@@ -255,7 +256,7 @@ class ContainerWorkload final : public supervisor::Workload {
   bool created_ = false;  // the runtime may have state
   RuntimeConfig config_;
   ImageUser user_;
-  base::Fd mounts_;  // the container's mount namespace
+  base::Fd mount_namespace_;  // the container's mount namespace
 };
 
 std::unique_ptr<supervisor::Workload> MakeContainer(const supervisor::Plan& plan,

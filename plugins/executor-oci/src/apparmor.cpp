@@ -60,7 +60,7 @@ std::string RunParser(const std::string& parser) {
 }
 
 // Whether the profile may deny something that the service has asked for, such as writing to /sys.
-bool ReachesTheMachine(const pb::ContainerSpec& spec) {
+bool MayNeedHostAccess(const pb::ContainerSpec& spec) {
   return spec.capability_add_size() > 0 ||
          std::ranges::any_of(spec.mounts(),
                              [](const pb::Mount& one) { return one.type() == pb::Mount::BIND; });
@@ -86,7 +86,7 @@ void AppArmor::Load() {
 
 std::string AppArmor::ProfileFor(const pb::ContainerSpec& spec, bool privileged) {
   if (privileged || spec.privileges().apparmor().mode() == pb::Privileges::AppArmorOpts::DISABLED ||
-      (!every_container_ && ReachesTheMachine(spec))) {
+      (!every_container_ && MayNeedHostAccess(spec))) {
     return {};
   }
   // Reload the profile if it is gone: aa-remove-unknown unloads every profile that has no file.

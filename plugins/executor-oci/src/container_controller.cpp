@@ -38,7 +38,7 @@ Status ContainerController::Update(const pb::Task& task) noexcept {
   SWARM_RETURN_IF_ERROR(CheckContainerTask(task, core().rules(), *host_));
   Post([this, task = task]() mutable {
     const bool same = task.spec().SerializeAsString() == task_.spec().SerializeAsString();
-    current_ = current_ && same;
+    setup_is_current_ = setup_is_current_ && same;
     task_ = std::move(task);
   });
   return Status::Ok();
@@ -87,13 +87,13 @@ void ContainerController::WithPlan(Function<void()> then) {
     return Finish(StepResult::Failed(host_->usable.WithContext("this node cannot run containers")));
   }
   if (image_) {
-    const Status planned = current_ ? Status::Ok() : Plan();
+    const Status planned = setup_is_current_ ? Status::Ok() : Plan();
     if (planned.ok()) return then();
     OnEnded();
     return Finish(StepResult::Failed(planned));
   }
   const pb::ContainerSpec& spec = task_.spec().container();
-  current_ = false;
+  setup_is_current_ = false;
   acquiring_ = host_->images->Acquire(
       {task_id(), ImageToAcquire(spec.image(), core().files(), folder()),
        spec.pull_options().registry_auth()},
@@ -125,7 +125,7 @@ Status ContainerController::Plan() {
   setup.plan.container.layers = image_->layers;
   SWARM_RETURN_IF_ERROR(WriteTaskFiles(task, setup.plan));
   Take(std::move(setup));
-  current_ = true;
+  setup_is_current_ = true;
   return Status::Ok();
 }
 
@@ -149,7 +149,7 @@ Status ContainerController::WriteTaskFiles(const pb::Task& task, const superviso
 }
 
 void ContainerController::Adopt() {
-  if (std::exchange(current_, true)) return;
+  if (std::exchange(setup_is_current_, true)) return;
   images::ImageConfig image;
   pb::ContainerSpec defaults;
   if (defaults.ParseFromString(supervisor::ReadWhole(folder().file(kImageDefaults)))) {

@@ -26,7 +26,7 @@ using Words = std::vector<std::string>;
 // A Docker Engine puts the init program at this path, so scripts look for it there.
 constexpr const char* kInitPath = "/sbin/docker-init";
 
-constexpr std::size_t kMostFilters = 64;
+constexpr std::size_t kMaxCachedFilters = 64;
 
 std::vector<RuntimeMount> KernelMounts(bool privileged) {
   const char* access = privileged ? "rw" : "ro";
@@ -192,7 +192,7 @@ Result<SeccompFilter> Seccomp(const pb::Task& task, const Words& capabilities, b
   if (const auto found = known.find(capabilities); found != known.end()) return found->second;
   SWARM_ASSIGN_OR_RETURN(out.json, DefaultSeccomp(host.seccomp_profile, capabilities));
   out.program = CompileSeccomp(out.json);
-  if (known.size() >= kMostFilters) known.clear();
+  if (known.size() >= kMaxCachedFilters) known.clear();
   return known[capabilities] = std::move(out);
 }
 

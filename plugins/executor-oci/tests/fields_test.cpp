@@ -16,7 +16,7 @@ SWARM_WITH_EACH_RUNTIME(FieldsTest);
 // The machine with Debian's kernel has only cgroup v2, whatever the host has.
 INSTANTIATE_TEST_SUITE_P(DebiansKernel, FieldsTest, testing::Values("crun"));
 
-TEST_P(FieldsTest, TheImageGivesWhatTheServiceLeavesOut) {
+TEST_P(FieldsTest, TheImageSuppliesDefaultsForUnsetFields) {
   config().entrypoint = {"sh", "-c", "echo $0 $A $B $HOME; pwd; id; hostname; cat /etc/hostname"};
   config().cmd = {"argument"};
   config().env = {"A=image", "B=image"};
@@ -116,7 +116,7 @@ TEST_P(FieldsTest, UsageComesFromTheControlGroups) {
   EXPECT_GT(usage->cpu_nanos, 1'000'000U);
 }
 
-TEST_P(FieldsTest, RunningOutOfMemoryIsSaid) {
+TEST_P(FieldsTest, RunningOutOfMemoryIsReported) {
   task_.mutable_spec()->mutable_resources()->mutable_limits()->set_memory_bytes(32 << 20);
   EXPECT_EQ(FailureOf("exec busybox dd if=/dev/zero of=/dev/null bs=200M count=1"),
             "task: non-zero exit (137): out of memory, its limit is 32 MiB");
@@ -175,7 +175,7 @@ TEST_P(FieldsTest, AContainerWithoutNetworksIsConnectedBeforeItsCommandBegins) {
   EXPECT_THAT(rig_.networks.calls(), testing::IsSupersetOf({"connect task", "disconnect task"}));
 }
 
-TEST_P(FieldsTest, TheNetworkHostIsTheMachines) {
+TEST_P(FieldsTest, TheHostNetworkUsesTheMachinesNamespace) {
   task_.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("host");
   EXPECT_EQ(OutputOf("readlink /proc/self/ns/net"),
             std::filesystem::read_symlink("/proc/self/ns/net").string() + "\n");

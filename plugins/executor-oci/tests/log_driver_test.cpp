@@ -36,7 +36,7 @@ std::string Remarks(const std::string& driver, const LogOptions& options) {
   return status.ok() ? base::Join(plan.notes, "\n") : status.message();
 }
 
-TEST(LogOptionsTest, WrongOnesAreRefusedAndIdleOnesAreNoted) {
+TEST(LogOptionsTest, InvalidOptionsAreRefusedAndIgnoredOptionsAreNoted) {
   EXPECT_THAT(Remarks("gelf", {}), HasSubstr("cannot give a container log driver \"gelf\""));
   for (const char* address : {"host:514", "http://host", "tcp://host:70000", "unix://relative"})
     EXPECT_THAT(Remarks("syslog", {{"syslog-address", address}}), HasSubstr("must be udp://"));
@@ -102,7 +102,7 @@ class LogDriverTest : protected OwnNamespaces, public OciFixture {
     return testing::AssertionFailure()
            << Received().substr(0, 2000) << Output(true) << test::ReadText("/run/server.log");
   }
-  bool Notes(const std::string& text) {
+  bool TaskLogsShow(const std::string& text) {
     return test::Eventually([&] { return Output(true).find(text) != std::string::npos; });
   }
   // The task keeps running, so that a slow server has all the time that it needs.
@@ -172,7 +172,7 @@ TEST_F(LogDriverTest, SyslogGetsEachFormat) {
   EXPECT_TRUE(Arrives("last words"));
 }
 
-TEST_F(LogDriverTest, OutputCannotBeginASyslogMessage) {
+TEST_F(LogDriverTest, ATaskCannotForgeASyslogHeader) {
   ServeSyslog();
   UseDriver("syslog", {{"syslog-address", "tcp://127.0.0.1"}}, &task_);
   Print(R"(printf '%12000s\na\0b\rc\n' long)");
@@ -203,7 +203,7 @@ TEST_F(LogDriverTest, BothSidesOfTlsAreVerified) {
   options["syslog-address"] = "tcp+tls://127.0.0.2";
   UseDriver("syslog", options, &task_);
   Print("echo secret");
-  EXPECT_TRUE(Notes("its certificate is not trusted (IP address mismatch)")) << Output(true);
+  EXPECT_TRUE(TaskLogsShow("its certificate is not trusted (IP address mismatch)")) << Output(true);
   Forget();
   options["syslog-tls-skip-verify"] = "true";
   UseDriver("syslog", options, &task_);
@@ -215,7 +215,7 @@ TEST_F(LogDriverTest, BothSidesOfTlsAreVerified) {
 TEST_F(LogDriverTest, OutputWaitsForALateServerAndOutlastsRestarts) {
   UseDriver("syslog", {{"syslog-address", "tcp://127.0.0.1"}}, &task_);
   Print("trap 'echo signal $((n += 1))' USR1; echo early");
-  EXPECT_TRUE(Notes("cannot deliver logs: tcp://127.0.0.1: Connection refused"));
+  EXPECT_TRUE(TaskLogsShow("cannot deliver logs: tcp://127.0.0.1: Connection refused"));
   Close();
   rig_.Restart();
   ServeSyslog();
@@ -249,7 +249,7 @@ TEST_F(LogDriverTest, AServerThatHangsDoesNotHoldUpTheTask) {
   ASSERT_TRUE(Arrives("ready"));
   server_->Signal(SIGSTOP);
   kill(View().record.process, SIGUSR1);
-  EXPECT_TRUE(Notes("end\n"));
+  EXPECT_TRUE(TaskLogsShow("end\n"));
   server_->Signal(SIGCONT);
   EXPECT_TRUE(test::Eventually([] { return std::ranges::count(Received(), '\n') >= 2002; }));
 }

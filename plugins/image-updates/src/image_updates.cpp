@@ -8,12 +8,14 @@
 namespace swarm::image_updates {
 namespace {
 
-// Checks are jittered by 1/kSpread of the interval, so that they spread over time.
-constexpr int kSpread = 10;
+// Checks are jittered by 1/kJitterDivisor of the interval, so that they spread over time.
+constexpr int kJitterDivisor = 10;
 // After a registry reports a rate limit, the wait is this many times longer.
-constexpr int kPatience = 6;
+constexpr int kRateLimitWaitFactor = 6;
 
-bool IsSilence(Code code) { return code == Code::kUnavailable || code == Code::kDeadlineExceeded; }
+bool IsUnreachable(Code code) {
+  return code == Code::kUnavailable || code == Code::kDeadlineExceeded;
+}
 
 bool IsRefusal(Code code) {
   // Some registries answer NotFound for an image that the login may not see.
@@ -58,10 +60,10 @@ void ImageUpdates::Begin(const ViewPtr& view) {
     // registry answers this leader.
     for (const auto& [id, image] : followed_) {
       skipped_.insert(id);
-      Spare(id, image, image.name);
+      WriteTriedLabel(id, image, image.name);
     }
   }
-  Plan();
+  ScheduleNextRequest();
 }
 
 void ImageUpdates::OnCommit(const Commit& commit) {
@@ -74,7 +76,7 @@ void ImageUpdates::OnCommit(const Commit& commit) {
       Follow(service);
     }
   }
-  Plan();
+  ScheduleNextRequest();
 }
 
 void ImageUpdates::Follow(const pb::Service& service) {
@@ -95,27 +97,27 @@ void ImageUpdates::Follow(const pb::Service& service) {
 void ImageUpdates::Forget(const std::string& service_id) {
   const auto followed = followed_.extract(service_id);
   if (followed.empty()) return;
-  unwritten_.erase(service_id);
+  rollout_errors_.erase(service_id);
   skipped_.erase(service_id);
   const auto watched = images_.find(followed.mapped());
   watched->second.services.erase(service_id);
   if (!watched->second.services.empty()) return;
   const std::string registry = images_.extract(watched).mapped().registry;
-  const auto is_there = [&registry](const auto& other) {
+  const auto uses_registry = [&registry](const auto& other) {
     return other.second.registry == registry;
   };
-  if (silent_.contains(registry) && std::ranges::none_of(images_, is_there))
-    silent_.erase(registry);
+  if (unreachable_registries_.contains(registry) && std::ranges::none_of(images_, uses_registry))
+    unreachable_registries_.erase(registry);
 }
 
-void ImageUpdates::Plan() {
+void ImageUpdates::ScheduleNextRequest() {
   timer_.reset();
   std::optional<SteadyTime> first;
   for (const auto& [image, watched] : images_) {
     if (!watched.asked && (!first || watched.due < *first)) first = watched.due;
   }
   if (!first) return;
-  timer_ = context_.loop().After(std::max(*first, next_question_) - context_.SteadyNow(),
+  timer_ = context_.loop().After(std::max(*first, next_request_at_) - context_.SteadyNow(),
                                  [this] { AskNext(); });
 }
 
@@ -129,12 +131,12 @@ void ImageUpdates::AskNext() {
   if (next != images_.end() && next->second.due <= now) {
     next->second.asked = true;
     next->second.asked_at = now;
-    next_question_ = now + options_.pause;
+    next_request_at_ = now + options_.pause;
     // Copy the key, because the entry may be erased before the answer comes.
     const Image image = next->first;
     Ask(image, LoginsFor(image, next->second.registry));
   }
-  Plan();
+  ScheduleNextRequest();
 }
 
 void ImageUpdates::Ask(const Image& image, std::vector<registry::Login> logins) {
@@ -156,19 +158,21 @@ void ImageUpdates::OnAnswer(const Image& image, std::vector<registry::Login> oth
     return Ask(image, std::move(others));
   }
   if (const auto found = images_.find(image); found != images_.end()) {
-    Take(image, found->second, answer);
+    ApplyAnswer(image, found->second, answer);
   }
-  Plan();
+  ScheduleNextRequest();
 }
 
-void ImageUpdates::Take(const Image& image, Watched& watched,
-                        const Result<registry::Pinned>& answer) {
+void ImageUpdates::ApplyAnswer(const Image& image, Watched& watched,
+                               const Result<registry::Pinned>& answer) {
   const Code code = answer.status().code();
-  const Duration wait = options_.interval * (code == Code::kResourceExhausted ? kPatience : 1);
+  const Duration wait =
+      options_.interval * (code == Code::kResourceExhausted ? kRateLimitWaitFactor : 1);
   const SteadyTime now = context_.SteadyNow();
   watched.asked = false;
-  watched.due = now + context_.random().Between(wait - wait / kSpread, wait + wait / kSpread);
-  if (!IsSilence(code) && silent_.erase(watched.registry) > 0) {
+  watched.due =
+      now + context_.random().Between(wait - wait / kJitterDivisor, wait + wait / kJitterDivisor);
+  if (!IsUnreachable(code) && unreachable_registries_.erase(watched.registry) > 0) {
     context_.logger().Info("an image registry answers again", {{"registry", watched.registry}});
     const SteadyTime own = watched.due;
     Postpone(watched.registry, now);
@@ -176,21 +180,22 @@ void ImageUpdates::Take(const Image& image, Watched& watched,
   }
   // If the same image fails again although its registry has answered meanwhile, the image is at
   // fault.
-  const bool failed_before = std::exchange(watched.unanswered, IsSilence(code));
-  if (IsSilence(code) && (!failed_before || silent_.contains(watched.registry))) {
+  const bool failed_before = std::exchange(watched.unanswered, IsUnreachable(code));
+  if (IsUnreachable(code) &&
+      (!failed_before || unreachable_registries_.contains(watched.registry))) {
     return OnUnreachable(watched, answer.status());
   }
   if (!answer.ok()) {
     // Timeout messages differ each time, so compare a fixed text to log the error only once.
     const std::string& why = answer.status().message();
-    const std::string reason = IsSilence(code) ? "no answer" : why;
-    if (std::exchange(watched.complaint, reason) == reason) return;
+    const std::string reason = IsUnreachable(code) ? "no answer" : why;
+    if (std::exchange(watched.logged_error, reason) == reason) return;
     watched.fault = context_.logger().Raise("cannot tell whether there is a new image",
                                             {{"image", image.name}, {"error", why}});
     return;
   }
   watched.known = *answer;
-  watched.complaint.clear();
+  watched.logged_error.clear();
   watched.fault.reset();
   RollOut(image, watched);
 }
@@ -206,8 +211,8 @@ void ImageUpdates::OnUnreachable(const Watched& watched, const Status& why) {
     if (!probe || other.asked_at < probe->asked_at) probe = &other;
   }
   if (probe) probe->due = due;
-  if (silent_.contains(watched.registry)) return;
-  silent_[watched.registry] = context_.logger().Raise(
+  if (unreachable_registries_.contains(watched.registry)) return;
+  unreachable_registries_[watched.registry] = context_.logger().Raise(
       "an image registry does not answer; services keep their images until it does",
       {{"registry", watched.registry}, {"error", why.message()}});
 }
@@ -225,14 +230,14 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
   for (const std::string& id : watched.services) {
     const auto service = view->Get<pb::Service>(id);
     if (!service) continue;
-    if (skipped_.contains(id) || IsSpared(*service, image)) {
-      Spare(id, image, digest);
+    if (skipped_.contains(id) || SkipsNextDigest(*service, image)) {
+      WriteTriedLabel(id, image, digest);
     } else if (IsDue(*service, image, digest)) {
       due.push_back(id);
     }
   }
   const auto fresh =
-      std::ranges::count_if(due, [this](const auto& id) { return !unwritten_.contains(id); });
+      std::ranges::count_if(due, [this](const auto& id) { return !rollout_errors_.contains(id); });
   if (fresh > 0) {
     context_.logger().Info(
         "a tag has moved; its services are updated",
@@ -256,8 +261,8 @@ void ImageUpdates::RollOut(const Image& image, const Watched& watched) {
 
 // Writes `tried` into kTriedLabel. The label outlasts this leader, and changing a label replaces no
 // task.
-void ImageUpdates::Spare(const std::string& service_id, const Image& image,
-                         const std::string& tried) {
+void ImageUpdates::WriteTriedLabel(const std::string& service_id, const Image& image,
+                                   const std::string& tried) {
   author_.Update(
       context_, {service_id, "SkipImage", "the cluster has switched its defaults"},
       [service_id, image, tried](Transaction& tx) {
@@ -275,8 +280,8 @@ void ImageUpdates::Spare(const std::string& service_id, const Image& image,
 // A failed write is retried after the registry's next answer.
 void ImageUpdates::OnWritten(const std::string& service_id, const Status& status) {
   if (status.ok() || !followed_.contains(service_id)) {
-    unwritten_.erase(service_id);
-  } else if (std::exchange(unwritten_[service_id], status) != status) {
+    rollout_errors_.erase(service_id);
+  } else if (std::exchange(rollout_errors_[service_id], status) != status) {
     context_.logger().Warn("service keeps its image because its update cannot be stored",
                            {{"service.id", service_id}, {"error", status.message()}});
   }

@@ -37,25 +37,25 @@ class ImageUpdates final : public ComponentLogic {
     SteadyTime asked_at = SteadyTime::min();
     bool unanswered = false;  // the last request got no answer
     registry::Pinned known;
-    std::string complaint;  // the last error that was logged
+    std::string logged_error;  // the last error that was logged
     RaisedFault fault = nullptr;
   };
 
   void Follow(const pb::Service& service);
   void Forget(const std::string& service_id);
   // Sets the timer for the next request to a registry.
-  void Plan();
+  void ScheduleNextRequest();
   void AskNext();
   // Resolves the tag with the first login, and tries the next login if the registry refuses.
   void Ask(const Image& image, std::vector<registry::Login> logins);
   void OnAnswer(const Image& image, std::vector<registry::Login> others,
                 const Result<registry::Pinned>& answer);
-  void Take(const Image& image, Watched& watched, const Result<registry::Pinned>& answer);
+  void ApplyAnswer(const Image& image, Watched& watched, const Result<registry::Pinned>& answer);
   void OnUnreachable(const Watched& watched, const Status& why);
   // Sets the time of the next check for all images of a registry.
   void Postpone(const std::string& registry, SteadyTime due);
   void RollOut(const Image& image, const Watched& watched);
-  void Spare(const std::string& service_id, const Image& image, const std::string& tried);
+  void WriteTriedLabel(const std::string& service_id, const Image& image, const std::string& tried);
   void OnWritten(const std::string& service_id, const Status& status);
   std::vector<registry::Login> LoginsFor(const Image& image, const std::string& registry) const;
 
@@ -65,12 +65,13 @@ class ImageUpdates final : public ComponentLogic {
   const bool switched_;
   registry::Client client_;
   std::map<Image, Watched> images_;
-  std::map<std::string, Image> followed_;      // by service
-  std::map<std::string, RaisedFault> silent_;  // registries whose last request got no answer
-  std::map<std::string, Status> unwritten_;    // by service: why its last rollout failed
+  std::map<std::string, Image> followed_;  // by service
+  std::map<std::string, RaisedFault>
+      unreachable_registries_;                    // registries whose last request got no answer
+  std::map<std::string, Status> rollout_errors_;  // by service: why its last rollout failed
   // Services that skip the current digest, but whose kTriedLabel is not written yet.
   std::set<std::string> skipped_;
-  SteadyTime next_question_{};
+  SteadyTime next_request_at_{};
   std::unique_ptr<Timer> timer_;
 };
 

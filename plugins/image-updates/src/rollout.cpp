@@ -12,8 +12,8 @@ std::optional<Image> FollowedBy(const pb::Service& service) {
   const auto label = spec.annotations().labels().find(kLabel);
   if (label == spec.annotations().labels().end() || label->second != "true") return std::nullopt;
   // Jobs follow no tag, because they run only once.
-  const bool runs_on = spec.has_replicated() || spec.has_global();
-  if (!runs_on || !spec.task().has_container()) return std::nullopt;
+  const bool is_long_running = spec.has_replicated() || spec.has_global();
+  if (!is_long_running || !spec.task().has_container()) return std::nullopt;
   const pb::ContainerSpec& container = spec.task().container();
   const auto reference = registry::ParseReference(container.image());
   // A name with a digest and no tag always means the same image.
@@ -38,7 +38,7 @@ bool IsDue(const pb::Service& service, const Image& image, std::string_view dige
   return spec.task().container().image() != registry::WithDigest(image.name, digest);
 }
 
-bool IsSpared(const pb::Service& service, const Image& image) {
+bool SkipsNextDigest(const pb::Service& service, const Image& image) {
   const auto& labels = service.spec().annotations().labels();
   const auto tried = labels.find(kTriedLabel);
   return tried != labels.end() && tried->second == image.name;

@@ -35,7 +35,7 @@ std::optional<Image> FollowedBy(const pb::Service& service);
 bool IsDue(const pb::Service& service, const Image& image, std::string_view digest);
 
 // Returns whether the registry's next answer is only recorded in kTriedLabel, and not rolled out.
-bool IsSpared(const pb::Service& service, const Image& image);
+bool SkipsNextDigest(const pb::Service& service, const Image& image);
 
 // Pins the service to the digest, as an update by a client does.
 void Pin(std::string_view digest, pb::Service* service);

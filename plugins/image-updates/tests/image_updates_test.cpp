@@ -46,11 +46,11 @@ class TagTable final : public http::Transport {
   void Send(http::Request request, Function<void(Result<http::Reply>)> done) override {
     tags_.asked.push_back(request.url);
     if (tags_.down) return done(Status(Code::kUnavailable, "connection refused"));
-    std::string shown;
+    std::string authorization;
     for (const auto& [name, value] : request.headers) {
-      if (name == "Authorization") shown = value;
+      if (name == "Authorization") authorization = value;
     }
-    if (!tags_.login.empty() && shown != tags_.login) {
+    if (!tags_.login.empty() && authorization != tags_.login) {
       return done(http::Reply{401, {{"www-authenticate", "Basic realm=x"}}, ""});
     }
     const std::string path = request.url.substr(request.url.find("/v2/") + 4);
@@ -127,7 +127,7 @@ TEST_F(ImageUpdatesTest, ANewDigestReachesTheTasks) {
       10min));
 }
 
-TEST_F(ImageUpdatesTest, AfterASwitchOnlyTheNextMoveIsRolledOut) {
+TEST_F(ImageUpdatesTest, AfterNewDefaultsOnlyTheNextDigestIsRolledOut) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   AddService("plain", "h.example/app:v1");
   AddService("behind", "h.example/app:v1@" + Digest('a'));
@@ -143,7 +143,7 @@ TEST_F(ImageUpdatesTest, AfterASwitchOnlyTheNextMoveIsRolledOut) {
   EXPECT_TRUE(UntilImage("behind", "h.example/app:v1@" + Digest('c')));
 }
 
-TEST_F(ImageUpdatesTest, ASwitchOutlastsALeaderThatNoRegistryHasAnswered) {
+TEST_F(ImageUpdatesTest, TheNextLeaderSkipsTheDigestIfTheRegistryWasDownAtNewDefaults) {
   tags_.digests["app/manifests/v1"] = tags_.digests["app/manifests/v2"] = Digest('b');
   tags_.down = true;
   AddService("web", "h.example/app:v1");
@@ -163,7 +163,7 @@ TEST_F(ImageUpdatesTest, ASwitchOutlastsALeaderThatNoRegistryHasAnswered) {
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('c')));
 }
 
-TEST_F(ImageUpdatesTest, ASwitchSparesAServiceThatIsBeingUpdated) {
+TEST_F(ImageUpdatesTest, NewDefaultsAlsoSkipTheDigestOfAnUpdatingService) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   AddService("web", "h.example/app:v1", [](pb::Service& service) {
     service.mutable_update_status()->set_state(pb::UpdateStatus::UPDATING);
@@ -261,7 +261,7 @@ TEST_F(ImageUpdatesTest, AnImageThatFailsIsRolledOutOnce) {
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('c')));
 }
 
-TEST_F(ImageUpdatesTest, ARegistryThatIsDownChangesNothingAndIsToldOnce) {
+TEST_F(ImageUpdatesTest, ARegistryThatIsDownChangesNothingAndIsLoggedOnce) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   tags_.down = true;
   AddService("web", "h.example/app:v1@" + Digest('a'));
@@ -269,9 +269,9 @@ TEST_F(ImageUpdatesTest, ARegistryThatIsDownChangesNothingAndIsToldOnce) {
   Start();
   world_.sim().RunFor(2h);
   EXPECT_EQ(ImageOf("web"), "h.example/app:v1@" + Digest('a'));
-  const std::string told = lines_.str();
-  EXPECT_THAT(told, HasSubstr("does not answer"));
-  EXPECT_EQ(told.find("does not answer"), told.rfind("does not answer")) << told;
+  const std::string logged = lines_.str();
+  EXPECT_THAT(logged, HasSubstr("does not answer"));
+  EXPECT_EQ(logged.find("does not answer"), logged.rfind("does not answer")) << logged;
   EXPECT_LE(tags_.asked.size(), 30U) << "only one image per interval probes the registry";
   tags_.down = false;
   EXPECT_TRUE(UntilImage("web", "h.example/app:v1@" + Digest('b')));
@@ -284,11 +284,11 @@ TEST_F(ImageUpdatesTest, ImagesThatAlwaysFailHoldUpNoOther) {
     AddService(name, "h.example/" + name + ":v1");
   Start();
   world_.sim().RunFor(30min);
-  const std::string told = lines_.str();
-  EXPECT_THAT(told, HasSubstr("HTTP status 412"));
-  EXPECT_THAT(told, HasSubstr("HTTP status 502"));
+  const std::string logged = lines_.str();
+  EXPECT_THAT(logged, HasSubstr("HTTP status 412"));
+  EXPECT_THAT(logged, HasSubstr("HTTP status 502"));
   world_.sim().RunFor(2h);
-  EXPECT_EQ(lines_.str(), told) << "each error is logged only once";
+  EXPECT_EQ(lines_.str(), logged) << "each error is logged only once";
   for (const char version : {'1', '2', '3'}) {
     tags_.digests["c/manifests/v1"] = tags_.digests["e/manifests/v1"] = Digest(version);
     world_.sim().RunFor(6min);
@@ -307,12 +307,12 @@ TEST_F(ImageUpdatesTest, AServiceThatIsTooLargeHoldsUpNoOther) {
   EXPECT_TRUE(UntilImage("small", "h.example/app:v1@" + Digest('b')));
   world_.sim().RunFor(1h);
   EXPECT_EQ(ImageOf("large"), "h.example/app:v1");
-  const std::string told = lines_.str();
-  EXPECT_THAT(told, HasSubstr("too large"));
-  EXPECT_EQ(told.find("too large"), told.rfind("too large")) << told;
+  const std::string logged = lines_.str();
+  EXPECT_THAT(logged, HasSubstr("too large"));
+  EXPECT_EQ(logged.find("too large"), logged.rfind("too large")) << logged;
 }
 
-TEST_F(ImageUpdatesTest, EqualImagesAreAskedForOnceAndSlowly) {
+TEST_F(ImageUpdatesTest, EqualImagesShareOneRequestAndRequestsAreRateLimited) {
   for (int i = 0; i < 50; ++i) {
     const std::string name = "app" + std::to_string(i % 25);
     tags_.digests[name + "/manifests/v1"] = Digest('b');
@@ -329,7 +329,7 @@ TEST_F(ImageUpdatesTest, EqualImagesAreAskedForOnceAndSlowly) {
 }
 
 // The login that is stored with a service may have expired.
-TEST_F(ImageUpdatesTest, TheFilesLoginHelpsWhereTheServicesFails) {
+TEST_F(ImageUpdatesTest, TheConfiguredLoginIsUsedIfTheServicesLoginIsRefused) {
   tags_.digests["app/manifests/v1"] = Digest('b');
   tags_.login = "Basic " + base::EncodeBase64("me:fresh");
   AddService("web", "h.example/app:v1@" + Digest('a'), [](pb::Service& service) {

@@ -53,7 +53,7 @@ TEST(Rollout, PinsAsAClientDoes) {
 }
 
 // Otherwise a bad image would be rolled out and back forever.
-TEST(Rollout, DoesNotRepeatWhatWasTakenBack) {
+TEST(Rollout, DoesNotRetryADigestThatWasRolledBack) {
   pb::Service service = Following("app:v1@" + kOld);
   const Image image = *FollowedBy(service);
   Pin(kNew, &service);

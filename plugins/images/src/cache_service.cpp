@@ -36,7 +36,7 @@ constexpr Duration kPullInterval = std::chrono::seconds(10);
 constexpr Duration kPublishPoll = std::chrono::milliseconds(20);
 constexpr std::size_t kWorkersToTry = 4;
 // This many records fit into one transaction.
-constexpr std::size_t kRecoveredAtOnce = 100;
+constexpr std::size_t kMaxRecoveredPerTransaction = 100;
 
 class CacheService final : public ComponentLogic {
  public:
@@ -50,7 +50,7 @@ class CacheService final : public ComponentLogic {
         relay_(context, directory_),
         prefetcher_(context, directory_),
         lookup_(context, host),
-        pins_(context, {[this](const std::string& name) { return Trusted(name); },
+        pins_(context, {[this](const std::string& name) { return FindTrustedImage(name); },
                         std::bind_front(&TagLookup::Ask, &lookup_)}),
         handlers_(host.router()) {}
 
@@ -130,7 +130,7 @@ class CacheService final : public ComponentLogic {
     if (std::exchange(forced_, false)) {
       context_.Update(&RecordForcedStart, [this](const Status& status) { forced_ = !status.ok(); });
     }
-    for (const std::string& node : std::exchange(unchecked_, {})) OrderPulls(node);
+    for (const std::string& node : std::exchange(nodes_needing_pulls_, {})) OrderPulls(node);
     for (const std::string& manager : std::exchange(not_recovered_, {})) OrderKeep(manager);
     if (std::exchange(pins_changed_, false) && FindDisplaced() != displaced_) ReloadCatalog();
     FreeDiskSpace();
@@ -151,7 +151,7 @@ class CacheService final : public ComponentLogic {
     if (removal.withdrawn.empty()) return;
     context_.logger().Warn("removing an old loaded image, because a manager is short of disk space",
                            {{"image", removal.withdrawn.front()}});
-    CarryOut(std::move(removal), [](const Result<Payload>&) {});
+    ExecuteRemoval(std::move(removal), [](const Result<Payload>&) {});
   }
 
   // --- copies on managers ---
@@ -185,7 +185,7 @@ class CacheService final : public ComponentLogic {
     const ViewPtr view = context_.Read();
     std::vector<api::Image> lost;
     for (const api::Image& image : directory_.ImagesOf(manager)) {
-      if (lost.size() < kRecoveredAtOnce && IsLostByRestore(*view, image, restore_))
+      if (lost.size() < kMaxRecoveredPerTransaction && IsLostByRestore(*view, image, restore_))
         lost.push_back(image);
     }
     if (lost.empty()) return false;
@@ -215,12 +215,12 @@ class CacheService final : public ComponentLogic {
   void OrderKeep(const std::string& manager) {
     // On its first Keep order, a manager deletes the copies that the order does not name.
     if (!directory_.HasReported(manager)) return;
-    if (restore_ && newcomers_.contains(manager)) {
+    if (restore_ && managers_awaiting_keep_.contains(manager)) {
       if (RecoverImages(manager)) return;
       // Another manager's images may have been added to the store a moment ago.
       catalog_ = ReadCatalog(*context_.Read());
     }
-    newcomers_.erase(manager);
+    managers_awaiting_keep_.erase(manager);
     api::ImageOrder order;
     auto* keep = order.mutable_keep();
     for (const auto& [name, image] : catalog_) *keep->add_images() = image;
@@ -235,10 +235,10 @@ class CacheService final : public ComponentLogic {
 
   void OnInventory(const std::string& node, bool first) {
     if (first && directory_.managers().contains(node)) {
-      newcomers_.insert(node);
+      managers_awaiting_keep_.insert(node);
       OrderKeep(node);
       pulls_.erase(node);
-      for (std::string& other : directory_.Nodes()) unchecked_.insert(std::move(other));
+      for (std::string& other : directory_.Nodes()) nodes_needing_pulls_.insert(std::move(other));
     }
     // Remove the loaded names that left the catalog while the node was away. They would hide the
     // registry's images of the same names.
@@ -269,7 +269,7 @@ class CacheService final : public ComponentLogic {
         const auto [last, fresh] = pulls_[manager].try_emplace(name);
         if (last->second.digest == image->digest()) continue;
         if (!fresh && now - last->second.time < kPullInterval) {
-          unchecked_.insert(node);
+          nodes_needing_pulls_.insert(node);
           continue;
         }
         last->second = {image->digest(), now};
@@ -306,7 +306,7 @@ class CacheService final : public ComponentLogic {
 
   // Returns the image of that name from the catalog or a manager, or from any node if the name has
   // a digest. Returns null otherwise.
-  const api::Image* Trusted(const std::string& name) const {
+  const api::Image* FindTrustedImage(const std::string& name) const {
     if (const auto loaded = catalog_.find(name); loaded != catalog_.end()) return &loaded->second;
     const std::string_view pinned = PinnedDigest(name);
     const api::Image* newest = nullptr;
@@ -328,7 +328,7 @@ class CacheService final : public ComponentLogic {
     const auto name = Authorize(call, request.wanted());
     if (!name.ok()) return reply(name.status());
     last_resolved_ = context_.SteadyNow();
-    const api::Image* image = Trusted(*name);
+    const api::Image* image = FindTrustedImage(*name);
     if (image == nullptr) {
       return reply(Status(Code::kNotFound, "the cluster has no image " + images::ShortName(*name)));
     }
@@ -385,7 +385,7 @@ class CacheService final : public ComponentLogic {
     if (const std::string_view pinned = PinnedDigest(*name); !pinned.empty()) {
       AddSources(pinned, *name, caller, task_id, &transfer.sources);
     } else {
-      if (const api::Image* image = Trusted(*name)) {
+      if (const api::Image* image = FindTrustedImage(*name)) {
         AddSources(image->digest(), *name, caller, task_id, &transfer.sources);
       }
       // The caller verifies the blob, so it may come from any node that has an image of that name.
@@ -522,11 +522,11 @@ class CacheService final : public ComponentLogic {
   void Remove(const CallContext&, const api::RemoveImageRequest& request, UnaryReply reply) {
     auto removal = PlanRemove(request, catalog_, directory_, *context_.Read());
     if (!removal.ok()) return reply(removal.status());
-    CarryOut(*std::move(removal), std::move(reply));
+    ExecuteRemoval(*std::move(removal), std::move(reply));
   }
 
   void Prune(const CallContext&, const api::PruneImagesRequest& request, UnaryReply reply) {
-    CarryOut(PlanPrune(request, catalog_, directory_, *context_.Read()), std::move(reply));
+    ExecuteRemoval(PlanPrune(request, catalog_, directory_, *context_.Read()), std::move(reply));
   }
 
   // Collects the nodes' answers to a removal.
@@ -545,7 +545,7 @@ class CacheService final : public ComponentLogic {
     }
   };
 
-  void CarryOut(Removal removal, UnaryReply reply) {
+  void ExecuteRemoval(Removal removal, UnaryReply reply) {
     TransactionFn withdraw = [names = removal.withdrawn, restore = restore_](Transaction& tx) {
       return RemoveFromCatalog(tx, names, restore);
     };
@@ -586,9 +586,9 @@ class CacheService final : public ComponentLogic {
   bool forced_;  // whether this manager had a forced start that is not yet recorded in the store
   const SteadyTime started_;
   std::optional<backup::RestoreRecord> restore_;
-  NodeIds newcomers_;      // managers whose session has had no Keep order yet
-  NodeIds recovering_;     // newcomers whose images are being added to the catalog
-  NodeIds not_recovered_;  // newcomers whose recovery has failed
+  NodeIds managers_awaiting_keep_;  // managers whose session has had no Keep order yet
+  NodeIds recovering_;              // newcomers whose images are being added to the catalog
+  NodeIds not_recovered_;           // newcomers whose recovery has failed
   Catalog catalog_;
   Directory directory_;
   Relay relay_;
@@ -598,7 +598,7 @@ class CacheService final : public ComponentLogic {
   bool pins_changed_ = false;
   std::set<std::string> displaced_;  // from FindDisplaced; managers keep these images too
   std::map<std::string, std::map<std::string, OrderedPull>> pulls_;  // by manager and name
-  std::set<std::string> unchecked_;  // nodes whose images managers may still have to pull
+  std::set<std::string> nodes_needing_pulls_;  // nodes whose images managers may still have to pull
   std::optional<SteadyTime> last_resolved_;
   std::vector<Publication> publications_;
   std::unique_ptr<Timer> publish_poll_;

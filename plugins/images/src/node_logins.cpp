@@ -19,7 +19,7 @@ constexpr std::chrono::seconds kHelperTimeout(20);
 // Helpers do not say when their tokens expire. This is long enough to avoid one run per layer.
 constexpr std::chrono::seconds kHelperAnswerLifetime(30);
 constexpr std::size_t kLongestHelperAnswer = 64 << 10;
-constexpr std::size_t kLongestComplaint = 300;
+constexpr std::size_t kLongestHelperError = 300;
 
 Result<std::string> RunCredentialHelper(const std::string& program, const std::string& host,
                                         const std::stop_token& stop) {
@@ -51,11 +51,11 @@ Result<std::string> RunCredentialHelper(const std::string& program, const std::s
   }
   const std::string answer = base::ReadMemoryFile(out, kLongestHelperAnswer);
   if (*status == 0) return services::LoginFromHelper(answer, address);
-  auto said = services::ComplaintOfHelper(answer, base::ReadMemoryFile(err, kLongestComplaint));
+  auto said = services::ComplaintOfHelper(answer, base::ReadMemoryFile(err, kLongestHelperError));
   if (!said) return std::string();
   std::ranges::replace_if(*said, [](unsigned char c) { return c < ' ' || c > '~'; }, ' ');
   return Status(Code::kFailedPrecondition,
-                said->empty() ? "it failed" : said->substr(0, kLongestComplaint));
+                said->empty() ? "it failed" : said->substr(0, kLongestHelperError));
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ void NodeSession::Restart() {
 }
 
 void NodeSession::OnOpen() {
-  had_keep_ = reporting_ = report_again_ = false;
+  has_received_keep_order_ = reporting_ = report_again_ = false;
   uplink_.Use(stream_.channel());
   OnImagesChanged();
 }
@@ -68,7 +68,7 @@ void NodeSession::OnOrder(const std::shared_ptr<const api::ImageOrder>& order) {
           [this, order, done = std::move(done)]() mutable { done(ReadChunk(order->read())); });
     case api::ImageOrder::kKeep:
       // Only the session's first Keep order removes names. Later removals come as Remove orders.
-      if (!std::exchange(had_keep_, true)) copies_.RemoveWithdrawn(order->keep());
+      if (!std::exchange(has_received_keep_order_, true)) copies_.RemoveWithdrawn(order->keep());
       return copies_.Keep(order->keep());
     case api::ImageOrder::kPull:
       return copies_.Pull(order->pull());

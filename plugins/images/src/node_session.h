@@ -40,7 +40,7 @@ class NodeSession {
   Uplink& uplink_;
   Copies& copies_;
   kit::ManagerStream<api::ImageReport, api::ImageOrder> stream_;
-  bool had_keep_ = false;
+  bool has_received_keep_order_ = false;
   bool reporting_ = false;
   bool report_again_ = false;
 };

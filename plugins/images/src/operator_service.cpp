@@ -176,21 +176,22 @@ Status OperatorService::WritePiece(Upload& upload, const Payload& message) {
 void OperatorService::Publish(const ServerStreamPtr& stream,
                               const std::vector<images::ImageInfo>& loaded) {
   api::PublishImagesRequest request;
-  api::LoadImagesResponse said;
+  api::LoadImagesResponse load_response;
   for (const images::ImageInfo& info : loaded) {
     *request.add_images() = ToImage(info);
     if (info.kept_platforms.empty()) continue;
     request.add_extended(info.name);
-    said.add_warnings("image " + images::ShortName(info.name) + " keeps " +
-                      base::Join(info.kept_platforms, ", ") +
-                      " from an earlier load; if that is an older version, load its new archive, "
-                      "and then this one again");
+    load_response.add_warnings(
+        "image " + images::ShortName(info.name) + " keeps " +
+        base::Join(info.kept_platforms, ", ") +
+        " from an earlier load; if that is an older version, load its new archive, "
+        "and then this one again");
   }
-  UnaryReply reply = [stream, said](const Result<Payload>& answer) mutable {
+  UnaryReply reply = [stream, load_response](const Result<Payload>& answer) mutable {
     if (answer.ok()) {
       if (const auto rest = answer->As<api::LoadImagesResponse>(); rest.ok())
-        said.MergeFrom(**rest);
-      stream->Send(Payload::Of(std::move(said)), [](bool) {});
+        load_response.MergeFrom(**rest);
+      stream->Send(Payload::Of(std::move(load_response)), [](bool) {});
     }
     stream->Finish(answer.status().WithContext(
         "the archive was loaded on this node, but the cluster was not told; load it again"));

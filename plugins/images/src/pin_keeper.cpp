@@ -16,7 +16,7 @@ namespace {
 
 // Limits a pin's node_digests, because each new entry rewrites the whole record. Nodes beyond this
 // limit run whichever image the tag gives them.
-constexpr std::size_t kMostNodeDigests = 256;
+constexpr std::size_t kMaxNodeDigests = 256;
 
 }  // namespace
 
@@ -27,7 +27,7 @@ struct PinKeeper::Question {
   api::PinImageResponse Settle(api::ImagePin* pin) const;
   // Returns the digest that a manager or the registry vouches for, or "".
   std::string TrustedDigest(const api::ImagePin& pin) const;
-  bool IsFound(const std::string& digest) const {
+  bool NodeHasImage(const std::string& digest) const {
     return digest == request.digest() || (known && known->digest() == digest && HasKnownId());
   }
   bool HasKnownId() const { return known && !request.id().empty() && known->id() == request.id(); }
@@ -41,23 +41,23 @@ struct PinKeeper::Question {
   api::PinImageRequest request;
   TaskPtr task;
   std::optional<api::Image> known = {};
-  std::optional<std::string> of_registry = {};  // absent until the registry has been asked
+  std::optional<std::string> registry_digest = {};  // absent until the registry has been asked
   UnaryReply reply;
 };
 
 std::string PinKeeper::Question::TrustedDigest(const api::ImagePin& pin) const {
   if (known) {
     const auto is_known = [this](const auto& entry) { return entry.second == known->digest(); };
-    if (IsFound(known->digest()) || std::ranges::any_of(pin.node_digests(), is_known) ||
+    if (NodeHasImage(known->digest()) || std::ranges::any_of(pin.node_digests(), is_known) ||
         (known->loaded() && !request.runs()))
       return known->digest();
   }
   const bool is_pulled = request.origin() == api::PinImageRequest::PULLED;
-  const std::string confirmed = of_registry.value_or("");
+  const std::string confirmed = registry_digest.value_or("");
   if (is_manager && request.runs() && request.origin() != api::PinImageRequest::NODE)
     return request.digest();
   if (is_manager && is_pulled && confirmed.empty())
-    return of_registry || !request.has_other_digests() ? request.digest() : "";
+    return registry_digest || !request.has_other_digests() ? request.digest() : "";
   // If the digests differ, the tag has moved during the worker's pull, or the worker lies.
   return is_pulled || confirmed == request.digest() ? confirmed : "";
 }
@@ -66,13 +66,13 @@ api::PinImageResponse PinKeeper::Question::Settle(api::ImagePin* pin) const {
   auto& own = *pin->mutable_node_digests();
   if (pin->digest().empty()) pin->set_digest(TrustedDigest(*pin));
   // A digest that only this node vouches for is pinned for this node alone.
-  if (!request.digest().empty() && !own.contains(node) && !IsFound(pin->digest()) &&
-      (pin->digest().empty() || request.runs()) && own.size() < kMostNodeDigests) {
+  if (!request.digest().empty() && !own.contains(node) && !NodeHasImage(pin->digest()) &&
+      (pin->digest().empty() || request.runs()) && own.size() < kMaxNodeDigests) {
     own[node] = request.digest();
   }
   const std::string& digest = own.contains(node) ? own.at(node) : pin->digest();
   api::PinImageResponse response;
-  if (digest.empty() || (!request.digest().empty() && IsFound(digest))) return response;
+  if (digest.empty() || (!request.digest().empty() && NodeHasImage(digest))) return response;
   response.set_digest(digest);
   response.set_is_loaded_tag(known && known->loaded() && known->digest() == digest);
   response.set_service(task->service_annotations->name());
@@ -140,11 +140,11 @@ void PinKeeper::Pin(const std::string& node, bool is_manager, const api::PinImag
   std::optional<api::ImagePins> pins = question->PinsIn(*view);
   if (!pins) return question->reply(Payload::Of(api::PinImageResponse()));
   const api::ImagePin& pin = PinOf(*task, &*pins);
-  const bool is_open = pin.digest().empty() && !pin.node_digests().contains(node) &&
-                       question->TrustedDigest(pin).empty();
+  const bool is_undecided = pin.digest().empty() && !pin.node_digests().contains(node) &&
+                            question->TrustedDigest(pin).empty();
   const bool may_be_in_registry =
       !request.digest().empty() && request.origin() != api::PinImageRequest::NODE;
-  if (is_open && may_be_in_registry) return AskRegistry(question);
+  if (is_undecided && may_be_in_registry) return AskRegistry(question);
   Decide(question);
 }
 
@@ -157,7 +157,7 @@ void PinKeeper::AskRegistry(const QuestionPtr& question) {
   parts_.ask_registry(container, [this, key](const std::string& digest) {
     const auto answered = verifying_.extract(key);
     for (const QuestionPtr& one : answered.mapped()) {
-      one->of_registry = digest;
+      one->registry_digest = digest;
       Decide(one);
     }
   });

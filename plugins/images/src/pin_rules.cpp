@@ -62,14 +62,14 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   const std::string& name = service.spec().annotations().name();
   const auto written = newest->services().find(name);
   // A rollback lists a service in `to_write` before it writes it, and in `services` afterwards.
-  const bool is_its_write =
+  const bool is_written_by_release =
       std::ranges::count(newest->to_write(), name) > 0 ||
       (written != newest->services().end() && written->second.changed() &&
        written->second.spec().task().force_update() == service.spec().task().force_update());
   const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
   const auto target =
       services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
-  if (!is_its_write || !target || !target->services().contains(name)) return std::nullopt;
+  if (!is_written_by_release || !target || !target->services().contains(name)) return std::nullopt;
   const api::ReleasedService& then = target->services().at(name);
   if (!HaveSameContainer(then.spec(), service.spec())) return std::nullopt;
   return then.image_digest();
@@ -88,10 +88,11 @@ bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
   if (!newest || newest->origin() != api::Release::DEPLOY) return false;
   const std::string& name = job.spec().annotations().name();
   const auto written = newest->services().find(name);
-  const bool is_its_write = std::ranges::count(newest->to_write(), name) > 0 ||
-                            (written != newest->services().end() &&
-                             written->second.version() == job.spec_version().index());
-  return is_its_write && std::ranges::any_of(newest->services(), [&image](const auto& entry) {
+  const bool is_written_by_release = std::ranges::count(newest->to_write(), name) > 0 ||
+                                     (written != newest->services().end() &&
+                                      written->second.version() == job.spec_version().index());
+  return is_written_by_release &&
+         std::ranges::any_of(newest->services(), [&image](const auto& entry) {
            const pb::ServiceSpec& spec = entry.second.spec();
            return (spec.has_replicated() || spec.has_global()) &&
                   spec.task().container().image() == image;
@@ -190,13 +191,13 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   };
   const api::ImagePin previous = ScopeOfVersion(service, service.previous_spec());
   const std::optional<pb::ServiceSpec> ran = LastVersionThatRan(reader, service);
-  const std::optional<std::string> of_rollback = DigestOfRollback(reader, service);
+  const std::optional<std::string> rollback_digest = DigestOfRollback(reader, service);
   const api::ImagePin* inherited = nullptr;
-  api::ImagePins of_original;
-  if (of_rollback || IsRollingBack(service) || is_needed(current)) {
+  api::ImagePins original_pins;
+  if (rollback_digest || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
   } else if (constraint::IsOneOff(service.spec())) {
-    inherited = FindOriginalsPin(reader, service.spec(), &of_original);
+    inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
     inherited = &stored.pins(0);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
@@ -210,8 +211,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     current.set_digest(inherited->digest());
     *current.mutable_node_digests() = inherited->node_digests();
   }
-  if (of_rollback && !of_rollback->empty() && *of_rollback != current.digest()) {
-    current.set_digest(*of_rollback);
+  if (rollback_digest && !rollback_digest->empty() && *rollback_digest != current.digest()) {
+    current.set_digest(*rollback_digest);
     current.clear_node_digests();
   }
 

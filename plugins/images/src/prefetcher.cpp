@@ -64,7 +64,7 @@ void Prefetcher::Forget(const std::string& service_id) {
 
 void Prefetcher::SendOrders() {
   const ViewPtr view = context_.Read();
-  while (under_way_ < kMostAtOnce && !waiting_.empty()) {
+  while (under_way_ < kMaxConcurrent && !waiting_.empty()) {
     const TaskPtr task = view->GetTask(waiting_.front().task_id);
     waiting_.pop_front();
     const auto service = task ? ServiceToPrefetch(*task, *view) : nullptr;

@@ -19,7 +19,7 @@ std::shared_ptr<const pb::Service> ServiceToPrefetch(const Task& task, const Rea
 class Prefetcher {
  public:
   // The limit on concurrent prefetches, so that not all nodes hit a registry at once.
-  static constexpr std::size_t kMostAtOnce = 8;
+  static constexpr std::size_t kMaxConcurrent = 8;
 
   Prefetcher(ComponentContext& context, Directory& directory)
       : context_(context), directory_(directory) {}

@@ -7,14 +7,14 @@
 namespace swarm::image_sharing {
 namespace {
 
-constexpr std::size_t kMaxQueueOfNode = 64;
+constexpr std::size_t kMaxQueuePerNode = 64;
 constexpr Duration kTransferTimeout = std::chrono::seconds(60);
 
 }  // namespace
 
 void Relay::Add(Transfer transfer) {
   Caller& caller = callers_[transfer.stream->context()->caller()->node_id];
-  if (caller.queue.size() >= kMaxQueueOfNode) {
+  if (caller.queue.size() >= kMaxQueuePerNode) {
     return transfer.stream->Finish({Code::kUnavailable, "this node asks for too many blobs"});
   }
   caller.queue.push_back(std::move(transfer));
@@ -23,7 +23,7 @@ void Relay::Add(Transfer transfer) {
 
 void Relay::StartWaiting() {
   const auto ready = [](const auto& entry) {
-    return !entry.second.queue.empty() && entry.second.active < kMaxTransfersOfNode;
+    return !entry.second.queue.empty() && entry.second.active < kMaxTransfersPerNode;
   };
   while (active_.size() < kMaxTransfers) {
     auto next = std::find_if(callers_.upper_bound(last_served_), callers_.end(), ready);

@@ -16,7 +16,7 @@
 namespace swarm::image_sharing {
 
 inline constexpr std::size_t kMaxTransfers = 32;
-inline constexpr std::size_t kMaxTransfersOfNode = 4;
+inline constexpr std::size_t kMaxTransfersPerNode = 4;
 
 // Threading: [loop].
 class Relay {

@@ -68,11 +68,11 @@ void Uplink::Attempt(std::uint64_t id) {
   call.stream = to->Open(call.method, std::move(options));
   call.stream->Send(call.request, [](bool) {});
   call.stream->CloseSend();
-  ReadOnlyMessage(id);
+  ReadSingleMessage(id);
 }
 
 // The end of the stream is awaited too, because dropping it earlier would cancel the call.
-void Uplink::ReadOnlyMessage(std::uint64_t id) {
+void Uplink::ReadSingleMessage(std::uint64_t id) {
   using Message = Result<std::optional<Payload>>;
   pending_.at(id).stream->Read(context_.OnLoop([this, id](const Message& first) {
     if (!first.ok()) return OnReply(id, first.status());

@@ -65,7 +65,7 @@ class Uplink final : public images::Peers {
   void Begin(const char* method, Payload request, Duration timeout,
              Function<void(Result<Payload>)> done);
   void Attempt(std::uint64_t id);
-  void ReadOnlyMessage(std::uint64_t id);
+  void ReadSingleMessage(std::uint64_t id);
   void OnReply(std::uint64_t id, Result<Payload> reply);
 
   const NodeContext& context_;

@@ -231,7 +231,7 @@ TEST_F(PinsTest, TheRollbackOfAStackGivesTheDigestOfItsTargetOnce) {
   EXPECT_EQ(Start("m1", "v4"), "v4") << "the old image must not get rights that it never had";
 }
 
-TEST_F(PinsTest, AWorkerAloneDecidesOnlyWhatItRunsItself) {
+TEST_F(PinsTest, AnUnconfirmedDigestIsPinnedOnlyForItsWorker) {
   EXPECT_EQ(Start("w1", "forged"), "forged");
   EXPECT_EQ(Start("w1", "v2"), "forged");
   in_registry_ = "v1";

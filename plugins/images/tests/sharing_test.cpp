@@ -242,13 +242,13 @@ TEST_F(SharingTest, InARollingUpdateNodesThatMayRunTheNextImageGetItAhead) {
 
 TEST_F(SharingTest, FewNodesPrefetchAtOnceAndNoMoreAfterARefusedLogin) {
   Lead();
-  RunOnWorkers(Prefetcher::kMostAtOnce + 2);
+  RunOnWorkers(Prefetcher::kMaxConcurrent + 2);
   UpdateWeb("next");
   world_.sim().RunFor(1min);
-  EXPECT_EQ(EndPrefetches({Code::kResourceExhausted, "no space"}), Prefetcher::kMostAtOnce);
+  EXPECT_EQ(EndPrefetches({Code::kResourceExhausted, "no space"}), Prefetcher::kMaxConcurrent);
   EXPECT_EQ(EndPrefetches({}), 2U);
   UpdateWeb("private");
-  EXPECT_EQ(EndPrefetches({Code::kUnauthenticated, "who?"}), Prefetcher::kMostAtOnce);
+  EXPECT_EQ(EndPrefetches({Code::kUnauthenticated, "who?"}), Prefetcher::kMaxConcurrent);
   EXPECT_EQ(EndPrefetches({}), 0U);
 }
 
@@ -272,7 +272,7 @@ TEST_F(SharingTest, OnlyManagersSayWhatATagMeans) {
   EXPECT_EQ(Resolve(second, "t2").value().digest, DigestOf("real"));
 }
 
-TEST_F(SharingTest, ChangingReportsMakeManagersAskARegistryOnlyNowAndThen) {
+TEST_F(SharingTest, PullsCausedByChangingReportsAreRateLimited) {
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");
@@ -345,13 +345,13 @@ TEST_F(SharingTest, TheLeaderHoldsFewPiecesAtATime) {
     AddTask(id, id, "app");
     for (int k = 0; k < 10; ++k) BeginRead(worker, id, "content");
     Settle();
-    EXPECT_EQ(reads, std::min(i * kMaxTransfersOfNode, kMaxTransfers));
+    EXPECT_EQ(reads, std::min(i * kMaxTransfersPerNode, kMaxTransfers));
   }
   session->Cancel();
   Settle();
 }
 
-TEST_F(SharingTest, NamesAndReadsOutlastTheLeader) {
+TEST_F(SharingTest, LoadedNamesAndPendingReadsSurviveALeaderChange) {
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");
@@ -467,7 +467,7 @@ TEST_F(SharingTest, TheLeadersAfterAForcedStartKeepLaterImagesToo) {
   }
 }
 
-TEST_F(SharingTest, PruneLeavesManagersWhatServicesName) {
+TEST_F(SharingTest, PruneKeepsTheImagesOfServicesOnManagers) {
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");
@@ -487,7 +487,7 @@ TEST_F(SharingTest, PruneLeavesManagersWhatServicesName) {
   EXPECT_EQ(Resolve(manager, "", "loaded").status().code(), Code::kNotFound);
 }
 
-TEST_F(SharingTest, PruneLeavesAWorkerTheOnlyCopyOfWhatAServiceNames) {
+TEST_F(SharingTest, PruneKeepsAWorkersOnlyCopyOfAServicesImage) {
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");

@@ -7,7 +7,7 @@
 namespace swarm::task_streams {
 namespace {
 
-constexpr Duration kBetweenLooks = std::chrono::seconds(5);
+constexpr Duration kIdleCheckInterval = std::chrono::seconds(5);
 // A finished job is kept this long, so that a connected client can read why its task failed.
 constexpr Duration kKeepEnded = std::chrono::seconds(10);
 // The time for a task to get a node, and for its client to attach.
@@ -36,29 +36,29 @@ Duration IdleLimitOf(const Reader& store, const std::string& service_id) {
 
 void AbandonedRuns::Begin(const ViewPtr& view) {
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& service) {
-    Note(service);
+    TrackService(service);
     return true;
   });
 }
 
 void AbandonedRuns::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
-    if (event.table == Table::kService) Note(event.object);
+    if (event.table == Table::kService) TrackService(event.object);
   }
 }
 
-void AbandonedRuns::Note(const MessagePtr& message) {
+void AbandonedRuns::TrackService(const MessagePtr& message) {
   const auto& service = static_cast<const pb::Service&>(*message);
   if (!constraint::IsOneOff(service.spec())) return;
-  if (idle_.empty()) ScheduleLook();
+  if (idle_.empty()) ScheduleCheck();
   idle_.try_emplace(service.id());
 }
 
-void AbandonedRuns::ScheduleLook() {
-  timer_ = context_.loop().After(kBetweenLooks, [this] { Look(); });
+void AbandonedRuns::ScheduleCheck() {
+  timer_ = context_.loop().After(kIdleCheckInterval, [this] { CheckIdleJobs(); });
 }
 
-void AbandonedRuns::Look() {
+void AbandonedRuns::CheckIdleJobs() {
   const ViewPtr view = context_.Read();
   std::erase_if(idle_, [&view](const auto& entry) {
     const auto service = view->Get<pb::Service>(entry.first);
@@ -67,7 +67,7 @@ void AbandonedRuns::Look() {
   for (auto& [id, idle] : idle_) {
     const Duration limit = IdleLimitOf(*view, id);
     if (limit != idle.limit) idle = {.limit = limit};
-    if (limit != Duration::zero()) idle.time += kBetweenLooks;
+    if (limit != Duration::zero()) idle.time += kIdleCheckInterval;
     if (idle.time <= limit) continue;
     context_.logger().Info("Removing a one-off task whose client has disconnected",
                            {{"service.id", id}});
@@ -76,7 +76,7 @@ void AbandonedRuns::Look() {
         [service_id = id](Transaction& tx) { return tx.Remove<pb::Service>(service_id); },
         [](const Status&) {});
   }
-  if (!idle_.empty()) ScheduleLook();
+  if (!idle_.empty()) ScheduleCheck();
 }
 
 }  // namespace swarm::task_streams

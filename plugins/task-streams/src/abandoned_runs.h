@@ -24,9 +24,9 @@ class AbandonedRuns final : public ComponentLogic {
     Duration limit{};
   };
 
-  void Note(const MessagePtr& service);
-  void ScheduleLook();
-  void Look();
+  void TrackService(const MessagePtr& service);
+  void ScheduleCheck();
+  void CheckIdleJobs();
 
   ComponentContext& context_;
   std::map<std::string, Idle> idle_;  // by the job's id

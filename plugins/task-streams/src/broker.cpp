@@ -13,10 +13,10 @@
 namespace swarm::task_streams {
 namespace {
 
-constexpr Duration kFirstMessagePatience = std::chrono::seconds(30);
+constexpr Duration kFirstMessageTimeout = std::chrono::seconds(30);
 
 // An agent serves at most 256 streams. Users other than administrators may open only this many.
-constexpr std::size_t kLimitedStreamsOfNode = 224;
+constexpr std::size_t kMaxNonAdminStreamsPerNode = 224;
 
 // The number of streams by the name of their holder.
 using Counts = std::map<std::string, std::size_t>;
@@ -48,7 +48,7 @@ void Broker::ReadFirst(ServerStreamPtr stream,
                  first ? then(open, *first) : Status(Code::kInvalidArgument, "no request was sent");
              if (!status.ok()) open->Finish(status);
            }));
-  auto timeout = parts_.loop.After(kFirstMessagePatience, [this, key] {
+  auto timeout = parts_.loop.After(kFirstMessageTimeout, [this, key] {
     const auto opening = opening_.extract(key);
     opening.mapped().stream->Finish({Code::kDeadlineExceeded, "no request was sent in time"});
   });
@@ -120,7 +120,7 @@ Status Broker::CheckNodeLimit(const Holder& holder) const {
       ++all;
     }
   }
-  if (all < kLimitedStreamsOfNode) return Status::Ok();
+  if (all < kMaxNonAdminStreamsPerNode) return Status::Ok();
   return {Code::kResourceExhausted, "the task's node has " + std::to_string(all) +
                                         " streams open, which is its limit for deployers" +
                                         LargestHolder(counts) + "\nclose some and try again"};

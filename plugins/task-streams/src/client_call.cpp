@@ -14,7 +14,7 @@ using task_link::Frame;
 
 // Other managers are asked after this time, because a node that seems to listen here may have moved
 // to another manager without notice.
-constexpr Duration kOwnListenerPatience = std::chrono::seconds(1);
+constexpr Duration kDelayBeforeAskingOthers = std::chrono::seconds(1);
 
 // Wraps a node's incoming Attach call as a ClientStream, like an outgoing Relay call, so that
 // task_link::Link can use either.
@@ -58,7 +58,7 @@ void ClientCall::Start(const Request& first, Target target, Duration timeout) {
                             OnAttached(std::make_shared<AttachedStream>(std::move(node)), "");
                           }));
   const bool here = parts_.orders.IsListening(target_.node_id);
-  ask_others_ = parts_.loop.After(here ? kOwnListenerPatience : Duration::zero(),
+  ask_others_ = parts_.loop.After(here ? kDelayBeforeAskingOthers : Duration::zero(),
                                   Bind(weak_from_this(), [this] { AskOtherManagers(); }));
   give_up_ = parts_.loop.After(
       timeout, Bind(weak_from_this(), [this] {

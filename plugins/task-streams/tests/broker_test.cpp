@@ -300,7 +300,7 @@ TEST_P(BrokerTest, ASlowTaskHoldsTheClientBack) {
   EXPECT_EQ(*client->taken, 1 + 16);
 }
 
-TEST_P(BrokerTest, AClientThatGoesAbortsWithoutAnEndOfInput) {
+TEST_P(BrokerTest, ADisconnectedClientAbortsWithoutAnEndOfInput) {
   ASSERT_NO_FATAL_FAILURE(Connect());
   client->in.Cancel();
   rig.sim.Settle();
@@ -339,7 +339,7 @@ TEST_P(BrokerTest, AManagerThatStopsEndsAllCalls) {
   EXPECT_TRUE(orders->in.end);
 }
 
-TEST_P(BrokerTest, CallsAreLimitedAndTheirPlacesComeBack) {
+TEST_P(BrokerTest, CallsAreLimitedAndEndedCallsStopCounting) {
   ASSERT_NO_FATAL_FAILURE(Connect());
   const auto unanswered = Call(ExecRequest());
   EXPECT_THAT(Call(ExecRequest())->Error(), HasSubstr("raise max_streams"));
@@ -348,7 +348,7 @@ TEST_P(BrokerTest, CallsAreLimitedAndTheirPlacesComeBack) {
   EXPECT_FALSE(Call(ExecRequest())->in.end);
 }
 
-TEST_P(BrokerTest, TheLastPlaceIsForAnAdministrator) {
+TEST_P(BrokerTest, AManagersLastStreamIsReservedForAdministrators) {
   access::Caller deployer{access::Caller::Kind::kGrant, "ci", "", "1", access::Role::kDeployer};
   CallOptions options;
   access::NameCaller(deployer, &options.metadata);
@@ -370,7 +370,7 @@ TEST_P(BrokerTest, TheLastPlaceIsForAnAdministrator) {
   EXPECT_FALSE(admin.in.end) << admin.Error();
 }
 
-TEST_P(BrokerTest, ANodesLastPlacesAreForAdministrators) {
+TEST_P(BrokerTest, ANodesLastStreamsAreReservedForAdministrators) {
   orders = Listen(true);
   std::vector<std::shared_ptr<ClientStream>> relays;
   const auto relay = [&](const Metadata& metadata) {
