@@ -43,7 +43,7 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     bool keeps_data = false;  // if false, only swarm.volumes=exclusive makes a writer wait
     bool writes_folder = false;
     bool writes = false;                          // the task may be running
-    std::map<std::string, std::string> expected;  // expected probes, by volume or folder name
+    std::map<std::string, std::string> expected;  // identities, by volume or folder name
     // The result of WrittenDataOf. The volumes of a slot appear as one entry, whose key and name
     // are their SlotVolumesKey.
     std::map<std::string, volumes::WrittenData> written;

@@ -21,7 +21,7 @@ constexpr Duration kTimeToReport = std::chrono::seconds(8);
 void Core::StopTasks(Function<void(Duration)> begun, Function<void()> done) {
   if (stopped_ || !started_ || std::exchange(shutting_down_, true)) return done();
   tasks_stopped_ = std::move(done);
-  // Announce the shutdown first, so that the managers do not send the replacements here.
+  // Tell the managers about the shutdown first, so that they do not send the replacements here.
   auto description = std::make_shared<pb::NodeDescription>(*description_);
   DescribeShutdown(description.get());
   description_ = std::move(description);

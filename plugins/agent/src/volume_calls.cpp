@@ -359,8 +359,8 @@ void VolumeCalls::AnswerWithWriters(Call& call, Function<void(Result<std::string
 
 void VolumeCalls::AfterPause(Call& call, const Status& status) {
   users_->Unlock(&call);
-  // After a failure, run the operation "sweep" of swarm-volume. All processes of the snapshot may
-  // have been killed before they could clean up.
+  // After a failure, run the operation "sweep" of swarm-volume, which ends abandoned pauses. All
+  // processes of the snapshot may have been killed while the writers were paused.
   if (!status.ok())
     stores_[call.store].store->OpenFileOperation({"sweep"}, [](const auto& /*stream*/) {});
 }

@@ -71,7 +71,7 @@ void AbandonedRuns::CheckIdleJobs() {
     if (idle.time <= limit) continue;
     context_.logger().Info("Removing a one-off task whose client has disconnected",
                            {{"service.id", id}});
-    // If the removal fails, the next Look retries it.
+    // If the removal fails, the next check retries it.
     context_.Update(
         [service_id = id](Transaction& tx) { return tx.Remove<pb::Service>(service_id); },
         [](const Status&) {});
