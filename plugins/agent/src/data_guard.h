@@ -35,14 +35,15 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   std::vector<std::string> End(const std::string& task_id) override;
 
  private:
+  // A task that expects or writes data.
   struct User {
     std::string name;  // "shop_db.1"
     std::string service_id;
     volumes::Writer writer;
-    bool keeps_data = false;  // if false, only the label `exclusive` makes a writer wait
+    bool keeps_data = false;  // if false, only swarm.volumes=exclusive makes a writer wait
     bool writes_folder = false;
     bool writes = false;                          // the task may be running
-    std::map<std::string, std::string> expected;  // by the names of volumes and folders
+    std::map<std::string, std::string> expected;  // identities, by volume or folder name
     // The result of WrittenDataOf. The volumes of a slot appear as one entry, whose key and name
     // are their SlotVolumesKey.
     std::map<std::string, volumes::WrittenData> written;
@@ -57,9 +58,10 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
     std::multimap<std::string, NodeVolume> volumes;  // by name, and also by SlotVolumesKey
   };
 
-  // One round of listing and probing serves all tasks in `gathered_`.
-  void AskAfter(Duration delay);
-  void Ask();
+  // One round of listing and probing serves all tasks in `queued_tasks_`.
+  // The round begins after `delay`, or when the current round has ended.
+  void ScheduleRound(Duration delay);
+  void BeginRound();
   void OnLists(const std::set<std::string>& task_ids, const VolumeLists& lists);
   void Resume(const std::set<std::string>& task_ids, const Findings& findings);
   // Adds a folder's inode as a second key, to recognize it after a rename or through a link.
@@ -83,10 +85,10 @@ class DataGuard final : public StartStep, public std::enable_shared_from_this<Da
   const VolumeStores stores_;
   Function<void(const std::string&)> resume_;
   std::unordered_map<std::string, User> tasks_;           // by id
-  std::map<std::string, std::set<std::string>> writers_;  // the tasks that may run, by key
-  std::set<std::string> gathered_;
-  bool asking_ = false;
-  bool has_news_ = false;  // something changed since the current round began
+  std::map<std::string, std::set<std::string>> writers_;  // task IDs, by key of User::written
+  std::set<std::string> queued_tasks_;
+  bool round_in_progress_ = false;
+  bool needs_new_round_ = false;  // something changed since the current round began
   std::unique_ptr<Timer> timer_;
   // The task that is being resumed and its findings, which are valid only during that call.
   std::pair<std::string, const Findings*> resumed_;

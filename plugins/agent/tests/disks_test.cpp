@@ -32,13 +32,13 @@ TEST(DiskSpaceTest, TheThresholdsSuitSmallAndLargeDisks) {
   EXPECT_EQ(ConditionsOfDisk(DiskInMiB(4'000'000, 40)), "low-disk-space");
   EXPECT_EQ(ConditionsOfDisk(DiskInMiB(4'000'000, 30)), "disk-full");
   EXPECT_EQ(ConditionsOfDisk({"/state", 9000 * kMiB, 0, 400 * kMiB, 0, 0}), "low-disk-space")
-      << "root has its reserve";
+      << "root can still write to its reserved blocks";
   EXPECT_EQ(ConditionsOfDisk({"/state", kMiB, kMiB, kMiB, 65536, 3000}), "low-inodes");
   EXPECT_EQ(ConditionsOfDisk({"/state", kMiB, kMiB, kMiB, 65536, 600}), "disk-full");
   EXPECT_TRUE(JudgeDisks({DiskInMiB(256, 0)}, {5, 0}, {0, kMiB}, {}).empty());
 }
 
-TEST(DiskSpaceTest, AShortageEndsWithTheRoomThatItsMessageNames) {
+TEST(DiskSpaceTest, AShortageEndsAtTheFreeSpaceInItsMessage) {
   const auto held = JudgeDisks({DiskInMiB(256, 12)}, {5, 2048 * kMiB}, {}, {});
   EXPECT_EQ(held.at("low-disk-space"),
             "the disk of /state is short of space: remove files until 16 MiB are free");

@@ -46,7 +46,7 @@ class AgentNetworksTest : public testing::Test {
   Rig rig_;
 };
 
-TEST_F(AgentNetworksTest, HearOfNodeAndKeysAndAreDescribed) {
+TEST_F(AgentNetworksTest, NetworksGetTheNodeAndKeysAndAppearInTheDescription) {
   rig_.executor.description->mutable_engine()->add_plugins()->set_name("local");
   rig_.manager.greeting.mutable_node()->set_id("n1");
   rig_.manager.greeting.mutable_node()->mutable_spec()->mutable_annotations()->set_name("here");
@@ -55,7 +55,7 @@ TEST_F(AgentNetworksTest, HearOfNodeAndKeysAndAreDescribed) {
   rig_.Start();
   const auto& plugins = rig_.manager.session_requests.at(0).description().engine().plugins();
   ASSERT_EQ(plugins.size(), 2);
-  EXPECT_EQ(plugins[1].name(), "fake") << "after those of the executor";
+  EXPECT_EQ(plugins[1].name(), "fake") << "it comes after the executor's plugins";
   ASSERT_EQ(networks_.nodes().size(), 2u);
   EXPECT_EQ(networks_.nodes()[0].id(), "n1") << "before any manager has answered";
   EXPECT_EQ(networks_.nodes()[1].spec().annotations().name(), "here");
@@ -81,7 +81,7 @@ TEST_F(AgentNetworksTest, AnAttachmentGoesToTheObserverAndKeepsItsContainerConne
   EXPECT_THAT(observer_.calls, ElementsAre("stopped", "task a", "started", "ended a"));
 }
 
-TEST_F(AgentNetworksTest, ATaskIsFoundOnlyWhileItRuns) {
+TEST_F(AgentNetworksTest, ATaskIsAnnouncedOnlyWhileItRuns) {
   rig_.executor.automatic = false;
   rig_.Start();
   rig_.Assign({TaskOnNetwork("t")});
@@ -98,7 +98,7 @@ TEST_F(AgentNetworksTest, ATaskIsFoundOnlyWhileItRuns) {
   EXPECT_THAT(networks_.calls(), ElementsAre("withdraw t", "disconnect t"));
   rig_.executor.automatic = true;
   rig_.Assign({});
-  EXPECT_EQ(networks_.calls().size(), 2u) << "what has ended is disconnected already";
+  EXPECT_EQ(networks_.calls().size(), 2u) << "an ended task is not disconnected again";
 }
 
 TEST_F(AgentNetworksTest, ANewVersionOfATaskChangesNothing) {
@@ -110,7 +110,7 @@ TEST_F(AgentNetworksTest, ANewVersionOfATaskChangesNothing) {
   EXPECT_THAT(networks_.calls(), IsEmpty());
 }
 
-TEST_F(AgentNetworksTest, StoppingWaitsUntilOthersLookElsewhere) {
+TEST_F(AgentNetworksTest, StoppingWaitsUntilTheTaskIsWithdrawn) {
   StartWithTask();
   networks_.Hold();
   rig_.Change(TaskOnNetwork("t", pb::SHUTDOWN));
@@ -123,7 +123,7 @@ TEST_F(AgentNetworksTest, StoppingWaitsUntilOthersLookElsewhere) {
   EXPECT_EQ(rig_.manager.Newest("t").state(), pb::SHUTDOWN);
 }
 
-TEST_F(AgentNetworksTest, ButNotForLong) {
+TEST_F(AgentNetworksTest, StoppingWaitsAtMost20SecondsForTheWithdrawal) {
   StartWithTask();
   networks_.Hold();
   rig_.Change(TaskOnNetwork("t", pb::SHUTDOWN));
@@ -160,7 +160,7 @@ TEST_F(AgentNetworksTest, AfterARestartRunningTasksAreAnnouncedAgain) {
   rig_.sim.Settle();
   networks_.Forget();
   rig_.Stop();
-  EXPECT_THAT(networks_.calls(), IsEmpty()) << "the tasks stay, and their networks with them";
+  EXPECT_THAT(networks_.calls(), IsEmpty()) << "the tasks keep running and stay connected";
   rig_.Start();
   EXPECT_THAT(networks_.calls(), ElementsAre("announce t"));
   rig_.Assign({TaskOnNetwork("t"), TaskOnNetwork("ended")});
@@ -182,7 +182,7 @@ TEST_F(AgentNetworksTest, ATaskThatWasToStopBeforeARestartIsWithdrawnAgain) {
   EXPECT_THAT(networks_.calls(), ElementsAre("withdraw t", "disconnect t"));
 }
 
-TEST_F(AgentNetworksTest, OtherTasksAreLeftAlone) {
+TEST_F(AgentNetworksTest, TasksWithoutNetworksAreNotAnnounced) {
   rig_.Start();
   rig_.Assign({MakeTask("t")});
   rig_.Change(MakeTask("t", pb::SHUTDOWN));

@@ -79,7 +79,7 @@ class ExternalController final : public ControllerBase,
   void StopWith(int signal, Duration patience);
   void AwaitStop(int signal, SteadyTime deadline);
   void EndStop(const Status& error);
-  void ShowStatus();
+  void UpdateContainerStatus();
 
   const std::shared_ptr<Program> program_;
   const std::shared_ptr<KnownTasks> tasks_;
@@ -91,7 +91,7 @@ class ExternalController final : public ControllerBase,
   const std::shared_ptr<Starting> starting_ = std::make_shared<Starting>();
   pb::Task task_;
   TaskPlan plan_;
-  bool has_image_defaults_ = false;          // whether `plan_` includes them
+  bool has_image_defaults_ = false;          // `plan_` includes the image's defaults
   std::optional<pb::PortStatus> published_;  // set once this controller has connected the task
   Status unhealthy_;
   Function<void(std::string)> report_;
@@ -101,7 +101,7 @@ class ExternalController final : public ControllerBase,
   std::shared_ptr<HealthChecks> health_;
   std::unique_ptr<Timer> reconnect_;
   std::unique_ptr<Timer> kill_;
-  int failed_programs_ = 0;  // program failures during this task's Prepare and Start calls
+  int program_failures_ = 0;  // program failures during this task's Prepare and Start calls
   bool warned_ = false;
 };
 

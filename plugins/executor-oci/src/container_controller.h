@@ -27,7 +27,8 @@ class ContainerController final : public supervisor::ProcessController {
   void OnInterrupt() override;
   void OnEnded() override;
 
-  // Runs `then` once the container can be started, or if it has been started already.
+  // Acquires the image and plans the container, unless it has been started already. Then runs
+  // `then`.
   void WithPlan(Function<void()> then);
   Status Plan();
   Status WriteTaskFiles(const pb::Task& task, const supervisor::Plan& plan);
@@ -40,7 +41,8 @@ class ContainerController final : public supervisor::ProcessController {
   std::shared_ptr<void> acquiring_;
   std::shared_ptr<void> adoption_;  // tells the leader which image an adopted container runs
   std::optional<images::UnpackedImage> image_;  // until the container has been started
-  bool current_ = false;  // whether the base class has the setup for this version of the task
+  bool setup_is_current_ =
+      false;  // whether the base class has the setup for this version of the task
 };
 
 }  // namespace swarm::executor_oci

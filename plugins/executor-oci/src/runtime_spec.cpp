@@ -26,7 +26,7 @@ using Words = std::vector<std::string>;
 // A Docker Engine puts the init program at this path, so scripts look for it there.
 constexpr const char* kInitPath = "/sbin/docker-init";
 
-constexpr std::size_t kMostFilters = 64;
+constexpr std::size_t kMaxCachedFilters = 64;
 
 std::vector<RuntimeMount> KernelMounts(bool privileged) {
   const char* access = privileged ? "rw" : "ro";
@@ -46,7 +46,8 @@ std::vector<RuntimeMount> KernelMounts(bool privileged) {
 void AddRestrictions(const PlanMount& mount, Words* options) {
   struct statvfs source{};
   const std::string& path = mount.device.empty() ? mount.source : mount.device;
-  // Unless it is bound, a device is a file in /dev or a server's name, whose flags are irrelevant.
+  // Without the option `bind`, a volume's device is a file in /dev or a server's name, whose flags
+  // are irrelevant.
   const bool bound = mount.device.empty() || mount.options.find("bind") != std::string::npos;
   if (bound) (void)statvfs(path.c_str(), &source);
   for (const auto& [name, flag] : {std::pair{"ro", ST_RDONLY},
@@ -191,7 +192,7 @@ Result<SeccompFilter> Seccomp(const pb::Task& task, const Words& capabilities, b
   if (const auto found = known.find(capabilities); found != known.end()) return found->second;
   SWARM_ASSIGN_OR_RETURN(out.json, DefaultSeccomp(host.seccomp_profile, capabilities));
   out.program = CompileSeccomp(out.json);
-  if (known.size() >= kMostFilters) known.clear();
+  if (known.size() >= kMaxCachedFilters) known.clear();
   return known[capabilities] = std::move(out);
 }
 

@@ -15,8 +15,9 @@ namespace pb = ::docker::swarmkit::v1;
 // A service follows its tag if this label is "true".
 inline constexpr const char* kLabel = "swarm.image-updates";
 // A rollout writes its digest into this label of the previous specification. If the service is
-// rolled back to that specification, the digest is not tried again. After a switch of the defaults,
-// the label holds the image's name until the registry has returned the current digest.
+// rolled back to that specification, the digest is not tried again. When a change of the cluster's
+// defaults has just enabled this plugin, the label holds the image's name until the registry has
+// returned the current digest.
 inline constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
 // One lookup in a registry, shared by all services with the same image name and login.
@@ -34,7 +35,7 @@ std::optional<Image> FollowedBy(const pb::Service& service);
 bool IsDue(const pb::Service& service, const Image& image, std::string_view digest);
 
 // Returns whether the registry's next answer is only recorded in kTriedLabel, and not rolled out.
-bool IsSpared(const pb::Service& service, const Image& image);
+bool SkipsNextDigest(const pb::Service& service, const Image& image);
 
 // Pins the service to the digest, as an update by a client does.
 void Pin(std::string_view digest, pb::Service* service);

@@ -40,9 +40,9 @@ std::optional<api::Release> NewestRelease(const Reader& reader, const pb::Servic
   return services::kReleases.Get(reader, services::ReleaseKey(stack, newest));
 }
 
-// Guards against a deployer that announces a rollback and then only restarts the service. That must
-// not bring back the deployer's image after an admin has replaced it and given the service more
-// rights.
+// Returns whether both specs describe the same container. This guards against a deployer that
+// records a rollback release and then only restarts the service. That must not bring back the
+// deployer's image after an admin has replaced it and given the service more rights.
 bool HaveSameContainer(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   const auto container_of = [](const pb::ServiceSpec& spec) {
     pb::ServiceSpec out;
@@ -61,22 +61,23 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
   if (!newest || newest->origin() != api::Release::ROLLBACK) return std::nullopt;
   const std::string& name = service.spec().annotations().name();
   const auto written = newest->services().find(name);
-  // A rollback announces its writes before it makes them, and records them afterwards.
-  const bool is_its_write =
+  // A rollback lists a service in `to_write` before it writes it, and in `services` afterwards.
+  const bool is_written_by_release =
       std::ranges::count(newest->to_write(), name) > 0 ||
       (written != newest->services().end() && written->second.changed() &&
        written->second.spec().task().force_update() == service.spec().task().force_update());
   const std::string stack = rollout::ServiceLabel(service.spec(), access::kStackLabel);
   const auto target =
       services::kReleases.Get(reader, services::ReleaseKey(stack, newest->target()));
-  if (!is_its_write || !target || !target->services().contains(name)) return std::nullopt;
+  if (!is_written_by_release || !target || !target->services().contains(name)) return std::nullopt;
   const api::ReleasedService& then = target->services().at(name);
   if (!HaveSameContainer(then.spec(), service.spec())) return std::nullopt;
   return then.image_digest();
 }
 
-// Rerunning a migration job must not give it a newer image than the services with the same tag
-// have. A deployment that gives those services a new image also forces an update of the job.
+// Returns whether a deployment reruns this migration job, which then keeps its digest. It must not
+// get a newer image than the services with the same tag have. A deployment that gives those
+// services a new image also forces an update of the job.
 bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
                            const api::ImagePin& last) {
   const std::string& image = job.spec().task().container().image();
@@ -87,10 +88,11 @@ bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
   if (!newest || newest->origin() != api::Release::DEPLOY) return false;
   const std::string& name = job.spec().annotations().name();
   const auto written = newest->services().find(name);
-  const bool is_its_write = std::ranges::count(newest->to_write(), name) > 0 ||
-                            (written != newest->services().end() &&
-                             written->second.version() == job.spec_version().index());
-  return is_its_write && std::ranges::any_of(newest->services(), [&image](const auto& entry) {
+  const bool is_written_by_release = std::ranges::count(newest->to_write(), name) > 0 ||
+                                     (written != newest->services().end() &&
+                                      written->second.version() == job.spec_version().index());
+  return is_written_by_release &&
+         std::ranges::any_of(newest->services(), [&image](const auto& entry) {
            const pb::ServiceSpec& spec = entry.second.spec();
            return (spec.has_replicated() || spec.has_global()) &&
                   spec.task().container().image() == image;
@@ -180,7 +182,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePin current = PinScopeOf(service);
   if (!stored.pins().empty() && SameScope(stored.pins(0), current)) return stored;
 
-  // Every replica asks before the first pin is stored, so that case must not read all tasks.
+  // Until the first pin is stored, every replica's request gets here, so do not read all tasks in
+  // that case.
   std::vector<api::ImagePin> needed;
   if (!stored.pins().empty()) needed = ScopesInUse(reader, service);
   const auto is_needed = [&needed](const api::ImagePin& pin) {
@@ -188,13 +191,13 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   };
   const api::ImagePin previous = ScopeOfVersion(service, service.previous_spec());
   const std::optional<pb::ServiceSpec> ran = LastVersionThatRan(reader, service);
-  const std::optional<std::string> of_rollback = DigestOfRollback(reader, service);
+  const std::optional<std::string> rollback_digest = DigestOfRollback(reader, service);
   const api::ImagePin* inherited = nullptr;
-  api::ImagePins of_original;
-  if (of_rollback || IsRollingBack(service) || is_needed(current)) {
+  api::ImagePins original_pins;
+  if (rollback_digest || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
   } else if (constraint::IsOneOff(service.spec())) {
-    inherited = FindOriginalsPin(reader, service.spec(), &of_original);
+    inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
     inherited = &stored.pins(0);
   } else if (ran && !service.has_job_status() && ReturnsTo(*ran, service)) {
@@ -208,8 +211,8 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
     current.set_digest(inherited->digest());
     *current.mutable_node_digests() = inherited->node_digests();
   }
-  if (of_rollback && !of_rollback->empty() && *of_rollback != current.digest()) {
-    current.set_digest(*of_rollback);
+  if (rollback_digest && !rollback_digest->empty() && *rollback_digest != current.digest()) {
+    current.set_digest(*rollback_digest);
     current.clear_node_digests();
   }
 

@@ -12,7 +12,7 @@ namespace {
 
 bool MayNeedAnotherImage(const pb::TaskSpec& before, const pb::TaskSpec& now) {
   const std::string& image = now.container().image();
-  // A tag may have moved.
+  // A forced update resolves the tag again, and the tag may have moved.
   return image != before.container().image() ||
          (now.force_update() != before.force_update() && PinnedDigest(image).empty());
 }
@@ -64,7 +64,7 @@ void Prefetcher::Forget(const std::string& service_id) {
 
 void Prefetcher::SendOrders() {
   const ViewPtr view = context_.Read();
-  while (under_way_ < kMostAtOnce && !waiting_.empty()) {
+  while (under_way_ < kMaxConcurrent && !waiting_.empty()) {
     const TaskPtr task = view->GetTask(waiting_.front().task_id);
     waiting_.pop_front();
     const auto service = task ? ServiceToPrefetch(*task, *view) : nullptr;

@@ -11,14 +11,15 @@
 
 namespace swarm::image_sharing {
 
-// Returns the task's service if the task's node may have the service's present image, or else null.
+// Returns the task's service if the task's node is allowed to fetch the service's current image, or
+// else null.
 std::shared_ptr<const pb::Service> ServiceToPrefetch(const Task& task, const Reader& store);
 
 // Threading: [loop].
 class Prefetcher {
  public:
   // The limit on concurrent prefetches, so that not all nodes hit a registry at once.
-  static constexpr std::size_t kMostAtOnce = 8;
+  static constexpr std::size_t kMaxConcurrent = 8;
 
   Prefetcher(ComponentContext& context, Directory& directory)
       : context_(context), directory_(directory) {}

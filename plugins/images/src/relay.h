@@ -1,5 +1,5 @@
 // Relays pieces of blobs from the nodes that have them to the nodes that ask for them. The leader
-// holds a bounded number of pieces at a time, and nodes take turns.
+// holds a bounded number of pieces at a time, and serves the asking nodes round-robin.
 #pragma once
 
 #include <cstddef>
@@ -16,7 +16,7 @@
 namespace swarm::image_sharing {
 
 inline constexpr std::size_t kMaxTransfers = 32;
-inline constexpr std::size_t kMaxTransfersOfNode = 4;
+inline constexpr std::size_t kMaxTransfersPerNode = 4;
 
 // Threading: [loop].
 class Relay {

@@ -13,7 +13,7 @@ constexpr Duration kResolveTimeout = kSessionTimeout + std::chrono::seconds(5);
 constexpr Duration kReadTimeout = std::chrono::seconds(60);
 constexpr Duration kCallRetryDelay = std::chrono::milliseconds(250);
 
-// Internal is the answer of a leader that stops before it has replied.
+// A call fails with Internal if the leader stops before it has replied.
 bool IsTransient(Code code) {
   return code == Code::kUnavailable || code == Code::kCancelled || code == Code::kInternal;
 }
@@ -68,11 +68,11 @@ void Uplink::Attempt(std::uint64_t id) {
   call.stream = to->Open(call.method, std::move(options));
   call.stream->Send(call.request, [](bool) {});
   call.stream->CloseSend();
-  ReadOnlyMessage(id);
+  ReadSingleMessage(id);
 }
 
 // The end of the stream is awaited too, because dropping it earlier would cancel the call.
-void Uplink::ReadOnlyMessage(std::uint64_t id) {
+void Uplink::ReadSingleMessage(std::uint64_t id) {
   using Message = Result<std::optional<Payload>>;
   pending_.at(id).stream->Read(context_.OnLoop([this, id](const Message& first) {
     if (!first.ok()) return OnReply(id, first.status());
