@@ -35,7 +35,7 @@ class Dump {
     restic_ = StartRestic(restic, "", its_output.get());
   }
 
-  // Goes to the next file that is not empty, and returns its size, or 0 at the end.
+  // Advances to the next file that is not empty, and returns its size, or 0 at the end.
   std::int64_t NextFile() {
     if (!tar_) {
       tar_.reset(archive_read_new(), archive_read_free);
@@ -97,7 +97,7 @@ class TarWriter {
     Check(archive_write_open_fd(tar_.get(), 1));
   }
 
-  // Returns whether the content must follow.
+  // Writes the file's header. Returns false for a further hard link, which has no content.
   bool Begin(const std::string& path, const ListedFile& file) {
     const std::shared_ptr<archive_entry> owner(archive_entry_new(), archive_entry_free);
     archive_entry* const entry = owner.get();
@@ -172,8 +172,9 @@ int WriteArchive(const std::string& snapshot, const std::string& part, bool unwr
   const std::string suffix = part.empty() ? "" : "/" + part;
   const std::string data_path = std::string("/") + kDataFolder + suffix;
   Dump pieces(restic, snapshot, std::string("/") + kListFolder);
-  // Start both dumps now, so that they derive the key concurrently. The dump of a part waits,
-  // because the part may not exist and restic would complain.
+  // Start the dump of the contents beside that of the list, so that both restic processes derive
+  // the key concurrently. For a `part`, wait for the list, because restic would complain if the
+  // part does not exist.
   std::optional<Dump> contents;
   if (part.empty()) contents.emplace(restic, snapshot, data_path);
   std::string list;

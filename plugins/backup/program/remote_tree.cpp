@@ -19,14 +19,15 @@ using volumes::kBlockBytes;
 using volumes::ListedFile;
 
 constexpr std::int64_t kBatchBytes = std::int64_t{16} << 20;
-// A message to a node may have 256 KiB.
+// A message to a cluster node may have 256 KiB.
 constexpr std::size_t kRequestBytes = std::size_t{128} * 1024;
 // restic reads two files at a time. Blocks that are still unread after this many batches are
 // dropped.
 constexpr std::uint64_t kKeptBatches = 4;
+// Two reads of unchanged files count as consecutive if at most this many entries lie between them.
 constexpr std::size_t kMostFoldersBetween = 16;
-// The average size of a piece of the stored list. File names decide where a piece ends, so a change
-// affects only its own piece.
+// The list of files is stored in pieces, with this many files each on average. File names decide
+// where a piece ends, so a change affects only its own piece.
 constexpr std::uint32_t kFilesInPiece = 512;
 
 std::string ReadInput(std::int64_t size) {
@@ -48,7 +49,8 @@ RemoteTree::RemoteTree(const std::string& name) : nodes_{{Folder("")}} {
     ListedFile file;
     std::string_view after = rest;
     if (!Decode(&after, &file)) {
-      // Read without stdio, which could block: nothing follows the list until the first request.
+      // Use read(), because fread() would wait for a full buffer: nothing follows the list until
+      // the first request.
       input = std::string(rest) + std::string(kBlockBytes, '\0');
       const ssize_t got = read(0, input.data() + rest.size(), kBlockBytes);
       if (got <= 0 || std::ssize(rest) > kBatchBytes)
@@ -137,7 +139,7 @@ std::optional<std::string> RemoteTree::Read(std::size_t node, std::int64_t at, s
   return out;
 }
 
-// Fetches the block, and those that restic will probably read next.
+// Fetches the block `first`, and the blocks that restic will probably read next.
 void RemoteTree::Fetch(BlockKey first) {
   ++batches_;
   std::erase_if(blocks_,

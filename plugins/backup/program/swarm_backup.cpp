@@ -26,7 +26,7 @@ namespace {
 // The PIDs of the restic children, for the signal handler. A restore runs two.
 std::array<volatile pid_t, 2> restics{};
 
-// restic removes its lock after SIGINT. Its reads are not answered meanwhile, not even with an
+// restic removes its lock after SIGINT. Its FUSE reads are not answered meanwhile, not even with an
 // error, because it would skip each unreadable file and store the rest as a snapshot.
 [[noreturn]] void EndRestics(int /*signal*/) {
   constexpr timespec kTick = {.tv_sec = 0, .tv_nsec = 20'000'000};

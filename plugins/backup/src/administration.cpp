@@ -21,8 +21,8 @@ std::int64_t NowMs(const Job& job) {
   return job.Now().time_since_epoch() / std::chrono::milliseconds(1);
 }
 
-// Returns whether the repository was newly created. If `keep` is empty in `settings`, it is taken
-// from the existing backups.
+// Tests the repository, and creates it if it is absent and `may_create` is set. Returns whether it
+// was newly created. If `keep` is empty in `settings`, it is taken from the existing backups.
 Result<bool> TryRepository(Job& job, bool may_create, bool moves, api::BackupSettings* settings) {
   const Repository repository = job.Open(*settings);
   job.Begin("trying the repository");

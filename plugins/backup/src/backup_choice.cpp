@@ -27,12 +27,13 @@ Item ItemOf(const Backup& backup) {
   return item;
 }
 
-// Returns the volume copies that the request refers to. For a name without a copy, returns the
-// former copies that the backups record.
+// Returns the volume copies that the request refers to. For a volume that no longer exists, builds
+// the items from its backups.
 Items MeantItems(Items items, const History& good, const api::BackupRequest& request) {
   std::erase_if(items, [](const Item& item) { return item.copy.node_id().empty(); });
   std::set<std::string> present;
-  // A name that has passed to another stack is not this stack's any more.
+  // If another stack now has a volume of the same name, the requested stack's volume counts as
+  // gone.
   for (const Item& item : items) {
     if (request.name().empty() || IsMeant(item, request)) present.insert(item.name());
   }

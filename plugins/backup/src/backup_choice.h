@@ -6,6 +6,7 @@
 
 namespace swarm::backup {
 
+// A backup, and the volume that it is to be restored to.
 struct Restoration {
   Backup backup;
   api::LocalVolume target;  // only its name, node and stack are used
@@ -16,7 +17,8 @@ std::string StackWithRights(const Reader& store, const Backup& backup);
 // Returns the complete backups that the job's client may see, including those of other clusters.
 Result<History> VisibleBackups(Job& job, const Repository& repository);
 
-// Returns whether the backup was made of the volume from which `copy` was copied.
+// Returns whether the backup is of an origin of `copy`: a volume from which `swarmctl volume copy`
+// filled it. Backups made after that copying do not count.
 bool IsOfOrigin(const Backup& backup, const api::LocalVolume& copy);
 // Pairs the item with its newest backup, or else with the newest backup of its origins.
 Result<Restoration> RestorationOf(const History& good, const Item& item);
@@ -25,8 +27,9 @@ Status CheckHasFiles(const Restoration& restoration);
 // Returns a warning if the backup is empty although an earlier backup has data, and otherwise "".
 std::string EmptinessWarning(const History& good, const Restoration& restoration);
 
-// `leaves_volume` means that the files are not written back to the volume, so the volume's own
-// access checks will not run. Only an admin may then read the backup of a slot's volume.
+// Returns the backups that the request selects, each with its target. `leaves_volume` means that
+// the files are not written back to the volume, so the volume's own access checks will not run.
+// Only an admin may then read the backup of a slot's volume.
 Result<std::vector<Restoration>> ChooseBackups(Job& job, const api::BackupSettings& settings,
                                                const api::BackupRequest& request,
                                                bool leaves_volume);

@@ -1,4 +1,4 @@
-// Serves swarmd.v1.Backups on every manager.
+// Serves swarmd.v1.Backups on every manager: streams a snapshot of the store to the client.
 #pragma once
 
 #include <cstdint>
@@ -14,7 +14,8 @@
 
 namespace swarm::backup {
 
-// Threading: the private functions run on a loop of its own, because a large store takes long.
+// Threading: the private functions run on a separate loop, because serialising a large store is
+// slow.
 class Backups final : public Provides<void> {
  public:
   static Result<std::unique_ptr<Backups>> Create(InstanceContext& context);

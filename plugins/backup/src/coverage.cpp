@@ -18,7 +18,8 @@ using api::LocalVolume;
 using ItemsByName = std::map<std::string, std::map<std::string, Item>>;  // by name, then by node
 
 constexpr Duration kFirstRetry = std::chrono::minutes(5);
-// A backup is overdue once it is late by its schedule's period, or at most by this time.
+// A backup is overdue once it is late by its schedule's period or by this time, whichever is
+// shorter.
 constexpr Duration kLongestDelay = std::chrono::hours(3);
 
 constexpr const char* kOnlyRead =
@@ -32,12 +33,14 @@ bool HasBind(const pb::Service& service, const std::string& path) {
       });
 }
 
-// A read-only folder or a single file of the machine. No slot claims such a path.
+// Returns whether the copy is a read-only folder or a single file of the machine. No slot claims
+// such a path.
 bool IsOnlyRead(const LocalVolume& copy) {
   return copy.volume().preexisting() && copy.claims().empty();
 }
 
-// Adds the project paths that tasks only read, because no stored record has them.
+// Adds the paths in a Compose project's folder that tasks only read. They have no record in the
+// store, so they are taken from the service's labels.
 void AddProjectPaths(const Reader& store, const ServicePtr& service, ItemsByName* items) {
   for (const auto& [key, value] : service->spec().annotations().labels()) {
     const std::size_t colon = value.find(":/");
@@ -153,7 +156,8 @@ std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for
   if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
     return kOnlyTasksSee;
-  // A restore must not replace such a folder as /etc/ssl/certs.
+  // Leave out folders that are only read: a restore must not replace a folder such as
+  // /etc/ssl/certs.
   if (IsOnlyRead(item.copy)) return kOnlyRead;
   if (volume.preexisting() && !asked_for)
     return "it is a folder of the machine; add the label swarm.backup=true";
@@ -201,8 +205,9 @@ bool MayBeDumped(const Item& item) {
          service.spec().replicated().replicas() <= 1 && StackOf(service) == item.copy.stack();
 }
 
-// A dump replaces the volume that its label names, the service's only volume, or the volumes with a
-// database. Otherwise its content is unknown, so it is saved in addition to the files.
+// Decides which volumes are saved as a dump instead of as files: the volume that the label
+// swarm.backup.dump-path names, or else the service's only volume, or else its volumes with a
+// database. If no volume qualifies, the dump is saved in addition to the files.
 void ChooseDumps(Items* all) {
   std::map<std::pair<ServicePtr, std::string>, std::vector<Item*>> written;
   std::map<std::pair<ServicePtr, std::string>, int>
@@ -236,8 +241,9 @@ void ChooseDumps(Items* all) {
   all->insert(all->end(), extra.begin(), extra.end());
 }
 
-// Returns the specs whose labels decide the item's policy: its writers, or else its readers. The
-// volume's own stack is always included, so that another stack can only ask for more backups.
+// Returns the specs whose labels decide the item's policy: those of its writers, or else those of
+// its readers. The volume's own stack is always included, so that another stack can only ask for
+// more backups.
 std::vector<pb::ServiceSpec> DecidersOf(const Reader& store, const Item& item) {
   const auto is_own = [&item](const auto& user) {
     return StackOf(*user.second) == item.copy.stack();
@@ -283,7 +289,7 @@ void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, Wal
   SetTimes(settings, now, item);
 }
 
-// Items with an equal key are in one group.
+// Items that share any key are in the same group.
 std::vector<std::string> GroupKeysOf(const Item& item) {
   if (item.dumper) return {item.copy.node_id() + " dump " + item.dumper->id()};
   std::vector<std::string> keys;

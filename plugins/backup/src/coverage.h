@@ -1,5 +1,5 @@
-// Derives from the store what is backed up, in which groups, and when. So a backup is overdue
-// whether or not it was ever attempted. Threading: [any]; pure functions.
+// Derives from the store what is backed up, in which groups, and when. Nothing else is consulted,
+// so a backup becomes overdue even if it was never attempted. Threading: [any]; pure functions.
 #pragma once
 
 #include <map>
@@ -19,11 +19,12 @@ inline constexpr const char* kStateName = "(cluster)";
 inline constexpr std::string_view kScratchPrefix = "swarm-verify-";
 bool IsScratch(const std::string& name);
 
-// One thing to back up: a copy of a volume, a folder, a dump that replaces no volume, or the
-// cluster's state. A mount that no node has reported is an item without a node.
+// One thing to back up: a copy of a volume, a folder, a dump that is saved in addition to the
+// volumes, or the cluster's state. A mount that no node has reported is an item without a node.
 struct Item {
   const std::string& name() const { return copy.volume().name(); }
   bool is_state() const { return name() == kStateName; }
+  // Returns whether this is a folder, or a volume with driver options, which may point to any path.
   bool is_of_machine() const { return name().starts_with('/') || !copy.volume().options().empty(); }
   // Returns a text such as "volume shop_db on node n1".
   std::string Describe() const;
@@ -50,6 +51,7 @@ using Items = std::vector<Item>;
 Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallTime now);
 // Returns the covered items, in groups that are saved at one instant.
 std::vector<Items> GroupsOf(const Items& items);
+// Returns whether `mount` refers to the item.
 bool Mounts(const pb::Mount& mount, const Item& item);
 bool IsMeant(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);

@@ -48,8 +48,8 @@ History NamedBy(const History& all, const api::BackupRequest& request) {
   return named;
 }
 
-// Updates the backups that were made in one set with the removed backups. Otherwise their set would
-// count as incomplete.
+// Removes the tag `parts` from the remaining backups of each set that loses a backup. Otherwise
+// their set would count as incomplete.
 Status DetachCompanions(const Repository& repository, const History& all, const History& gone) {
   std::map<std::uint32_t, std::vector<std::string>> by_parts;
   for (const Backup& backup : CompleteBackups(all)) {
@@ -86,7 +86,7 @@ History BeyondPolicy(History named, const Items& items, const std::string& keep,
   return named;
 }
 
-// `backup ls` must not show a backup that is gone.
+// Updates the stored statuses, so that `swarmctl backup ls` shows no backup that was removed.
 Status CorrectStatuses(Job& job, const Items& items, const History& gone, const History& left) {
   for (const Item& item : items) {
     if (std::ranges::count(gone, item.name(), &Backup::name) == 0) continue;

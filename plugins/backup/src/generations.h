@@ -1,11 +1,13 @@
-// A repository has one writer: the cluster with the newest generation. Threading: [blocking].
+// Ensures that only one cluster writes to a repository. A cluster that takes the repository over
+// begins a "generation" with a higher number, and only the cluster with the newest generation may
+// write. Threading: [blocking].
 #pragma once
 
 #include "job.h"
 
 namespace swarm::backup {
 
-// If a later cluster has begun a generation, records that in the store and fails.
+// If another cluster has begun a newer generation, records that in the store and fails.
 Status CheckIsWriter(Job& job, const api::BackupSettings& settings, const History& all);
 // Runs CheckIsWriter for a new leader, whose cluster may have been replaced while it was down.
 Status CheckGeneration(Job& job);

@@ -32,8 +32,9 @@ std::array<std::int64_t, 6> PeriodsOf(std::int64_t instant_ms, const cron::Zone&
 
 using Series = std::vector<const Backup*>;
 
-// `later` has the instants of backups that count as newer than the series. Periods without a backup
-// do not count, so no backup expires unless a newer one is made.
+// Adds the sets that the series' retention keeps to `kept`. `later` has the instants of further
+// backups, which use up the retention's counts first. Periods without a backup do not count, so no
+// backup expires unless a newer one is made.
 void AddKept(const Series& series, const std::vector<std::int64_t>& later, const cron::Zone& zone,
              std::set<SetKey>* kept) {
   auto left = Retention::Parse(series.back()->keep());
@@ -52,8 +53,8 @@ void AddKept(const Series& series, const std::vector<std::int64_t>& later, const
   }
 }
 
-// Returns the instants at which the schedules of `last` would have made backups while `successors`
-// were made instead. Omitting instants is safe: it only keeps more backups.
+// Returns the instants at which the schedules of `last` would have made backups during the time
+// that `successors` covers. Omitting instants is safe: it only keeps more backups.
 std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& successors,
                                          const cron::Zone& zone) {
   if (successors.empty()) return {};
@@ -75,8 +76,9 @@ std::vector<std::int64_t> ContinuationOf(const Backup& last, const Series& succe
   return {instants.begin(), instants.end()};
 }
 
-// Backups with different retentions or schedules do not push each other out, and those requested by
-// a deployer push out no others. A longer retention also applies to existing backups.
+// Applies each retention and schedule separately, so that backups of one policy do not make those
+// of another policy expire. Backups that a deployer requested are separate too. If the newest
+// retention is longer, it also applies to the older backups.
 void AddKeptOfVolume(const Series& all, const cron::Zone& zone, std::set<SetKey>* kept) {
   std::map<std::tuple<std::string, std::string, bool>, Series> by_policy;
   std::map<std::string, std::string> schedules_by_keep;
@@ -97,8 +99,8 @@ void AddKeptOfVolume(const Series& all, const cron::Zone& zone, std::set<SetKey>
   AddKept(all, {}, zone, kept);
 }
 
-// Release 0.4.0 did not record the volume's creation time, so it is taken from a later dump of the
-// same volume.
+// Returns when the dump's volume was created, or 0. Release 0.4.0 did not record that time, so it
+// is then taken from a later dump of the same volume.
 std::int64_t VolumeCreationOf(const Backup& dump, const History& good) {
   if (dump.changed_since() != 0) return dump.changed_since();
   const auto later = std::ranges::find_if(good, [&dump](const Backup& other) {
@@ -210,13 +212,13 @@ const Backup* NewestOf(const History& good, const std::string& name, const std::
 
 std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
   const History good = GoodBackups(all);
-  // Backups without data are a series of their own, so they push out no others.
+  // Backups without data are a series of their own, so that they make no backup with data expire.
   std::map<std::tuple<int, std::string, std::string, std::string, bool, std::int64_t>, Series>
       series;
   for (const Backup& backup : good) {
     if (backup.kind() == Backup::IMAGE) continue;
-    // The dump of an empty database is not empty, so the dumps of a lost node or volume also form
-    // their own series.
+    // The dumps of each node and of each re-created volume also form their own series. The size
+    // does not reveal lost data here, because even an empty database has a dump.
     const bool of_any_node = backup.only_copy() && backup.kind() != Backup::DUMP;
     series[{backup.kind(), backup.name(), backup.stack(), of_any_node ? "" : backup.node_id(),
             backup.file_bytes() == 0,
@@ -242,7 +244,7 @@ std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
     if (backup.kind() == Backup::GENERATION || (backup.of_other_cluster() && !is_draft) ||
         kept.contains(SetOf(backup)))
       return true;
-    // The rest of an incomplete set may be the only backup of a volume.
+    // Keep a draft or a part of an incomplete set until the volume has a newer good backup.
     const Backup* newest = NewestOf(good, is_draft ? backup.draft_of() : backup.name(),
                                     backup.node_id(), backup.only_copy());
     return newest == nullptr || newest->instant_ms() <= backup.instant_ms();
@@ -254,8 +256,8 @@ std::vector<std::string> Expired(const History& all, const cron::Zone& zone) {
     expired.push_back(backup.id());
     has_backup = has_backup || backup.kind() != Backup::DRAFT;
   }
-  // Do not delete for drafts alone: they take almost no space, and the storage may refuse
-  // deletions.
+  // Delete nothing if only drafts have expired: they take almost no space, and the storage may
+  // refuse deletions.
   if (!has_backup) expired.clear();
   return expired;
 }

@@ -1,4 +1,6 @@
-// Decides which backups are good, which backup a restore takes, and which have expired.
+// Decides which backups are good, which backup a restore takes, and which have expired. A "set"
+// consists of the backups that were made on one node at one instant. A backup is "good" if its set
+// is complete and it belongs to this cluster.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -32,14 +34,16 @@ struct Retention {
   std::array<int, 6> counts{};
 };
 
-// Also matches the original ID, because restic gives a snapshot a new ID when it copies or tags it.
+// Returns the backup with this ID, or null. Also matches the original ID, because restic gives a
+// snapshot a new ID when it copies or tags it.
 const Backup* FindById(const History& all, const std::string& id);
 inline const std::string& LastingIdOf(const Backup& backup) {
   return backup.original_id().empty() ? backup.id() : backup.original_id();
 }
 
 std::uint32_t NewestGeneration(const History& all);
-// Marks the backups whose data the cluster of that generation never had.
+// Sets `of_other_cluster` in the backups that are not in the history of the cluster with this
+// generation.
 void MarkOtherClusters(std::uint32_t generation, History* all);
 
 // Returns the backups whose sets are complete, including those of other clusters.
@@ -47,7 +51,8 @@ History CompleteBackups(History all);
 // Returns this cluster's complete backups, up to the second `until` unless that is zero.
 History GoodBackups(History all, const google::protobuf::Timestamp& until = {});
 bool HasDataOf(const Backup& backup, const std::string& name);
-// Returns the newest backup of a volume's copy, or null.
+// Returns the newest backup of a volume's copy, or null. With `only_copy`, a backup from another
+// node qualifies if the volume had only one copy then too.
 const Backup* NewestOf(const History& good, const std::string& name, const std::string& node_id,
                        bool only_copy);
 // Returns the IDs of the backups to remove. Each backup stays for as long as its own `keep` and

@@ -1,4 +1,5 @@
-// Saves and restores the loaded images. Threading: [blocking].
+// Saves and restores the images that were loaded into the cluster rather than pulled from a
+// registry. Threading: [blocking].
 #pragma once
 
 #include "job.h"

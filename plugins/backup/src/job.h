@@ -1,6 +1,6 @@
 // The context of one job on the repository. A job runs on its own thread, so its steps are plain
 // sequential code. Every wait ends when the job is cancelled or the node loses leadership.
-// Threading: [blocking] unless tagged.
+// Threading: [blocking] unless a function says otherwise.
 #pragma once
 
 #include <atomic>
@@ -20,8 +20,8 @@ namespace swarm::backup {
 // What the jobs of one leader share.
 struct JobContext {
   ComponentContext& component;
-  std::shared_ptr<Channel> own;
-  images::LocalImages* images;  // may be null
+  std::shared_ptr<Channel> own;  // to this manager
+  images::LocalImages* images;   // may be null
   std::string cluster_id;
   std::string cache_folder;
   std::string program;  // the path of swarm-backup, or empty
@@ -55,11 +55,13 @@ class Job {
   Backup NewBackup(Backup::Kind kind, const std::string& name) const;
   Backup NewBackup(Backup::Kind kind, const Item& item) const;
 
+  // Fails if the job must stop: it was cancelled, its client has gone, or the leader has changed.
   Status CheckWanted() const;
   Status Sleep(Duration time) const;
   Status Write(TransactionFn transaction) const;
-  // Record stores the outcome of an attempt for these items, unless the attempt was abandoned.
+  // Selects the field of BackupStatus in which Record stores an outcome, such as `mutable_saved`.
   using AttemptsOf = api::BackupStatus::Attempts* (api::BackupStatus::*)();
+  // Stores the outcome of an attempt for these items, unless the job must stop.
   Status Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const;
   Status ChangeStatus(const Item& item, std::function<void(api::BackupStatus&)> change) const;
 
@@ -83,7 +85,7 @@ class Job {
     if (!message) return std::shared_ptr<const Response>();
     return message->template As<Response>();
   }
-  // Reads and drops the rest.
+  // Reads and drops the stream's remaining messages, and returns its final status.
   Status Finish(ClientStream& stream) const;
 
   // These functions report to the client, except about stacks that the client cannot see.
@@ -97,7 +99,7 @@ class Job {
   api::BackupProgress progress() const;
 
  private:
-  // A share that hangs must not hold up all later backups.
+  // The timeout of each wait, so that a hanging network share does not hold up all later backups.
   static constexpr Duration kLongestStep = std::chrono::hours(2);
 
   template <class T, class Start>

@@ -1,4 +1,4 @@
-// What jobs ask of nodes and tasks. Threading: [blocking].
+// The calls from backup jobs to nodes and tasks. Threading: [blocking].
 #pragma once
 
 #include "job.h"
@@ -12,7 +12,8 @@ NodeRequest RequestAbout(const api::LocalVolume& copy, NodeRequest::Action actio
                          const std::string& snapshot_id = "");
 std::shared_ptr<ClientStream> OpenAtNode(Job& job, const NodeRequest& request);
 // Passes the output of a node or of a command to `sink`. Fails unless the output is complete and
-// the command has succeeded. Error texts mask the values of the command's `task`.
+// the command has succeeded. Error texts hide the secret values of `task`, in which the command
+// runs.
 Status ReadOutput(Job& job, ClientStream& stream, const Sink& sink,
                   Duration timeout = std::chrono::hours(2), const Task* task = nullptr);
 // Returns nullopt if the node does not answer soon.

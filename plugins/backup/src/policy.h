@@ -1,4 +1,4 @@
-// What the labels of a service ask of backups. Threading: [any]; pure functions.
+// Parses the `swarm.backup` labels of a service. Threading: [any]; pure functions.
 #pragma once
 
 #include <optional>

@@ -47,7 +47,8 @@ Status RecoverImages(Job& job, const Repository& repository, const History& all,
   return Status::Ok();
 }
 
-// Unlike other tasks, those of a global service do not wait for the volume of another node.
+// Returns whether a global service uses the item. Its tasks would start with an empty volume,
+// because they do not wait for the volume of another node.
 bool HasGlobalUser(const Item& item) {
   return std::ranges::any_of(item.users,
                              [](const auto& user) { return user.second->spec().has_global(); });
@@ -76,7 +77,8 @@ bool HasOwnContent(Job& job, const Item& item) {
          });
 }
 
-// Returns whether tasks may start.
+// Restores the volumes in `lost`, and adds each failure to `missing`. Returns whether tasks may
+// start.
 bool RecoverVolumes(Job& job, const Repository& repository, const History& good, const Items& lost,
                     api::Recovery* recovery, std::vector<std::string>* missing) {
   for (const Item& item : lost) {

@@ -6,13 +6,14 @@
 
 namespace swarm::backup {
 
+// Reads a backup of the cluster's state.
 Result<Contents> ReadState(const Repository& repository, const Backup& state);
 
 struct FetchedState {
   Contents contents;
   api::RepositoryAccess access;
   api::Recovery recovery;
-  std::uint32_t generation = 0;  // the repository's newest
+  std::uint32_t generation = 0;  // the newest generation in the repository
 };
 
 // The first step, which runs on the empty node.
@@ -21,6 +22,7 @@ Result<FetchedState> FetchState(const Repository& repository, const api::Recover
 // nodes. It can be repeated.
 Status ContinueRecovery(Job& job);
 
+// Activates the node `id`, which the recovery paused so that no task starts without its data.
 Status ActivatePausedNode(Transaction& tx, const std::string& id);
 
 }  // namespace swarm::backup

@@ -36,7 +36,8 @@ std::string StemOf(const Backup& backup) {
   return base::Join(base::SplitNonEmpty(backup.name(), "/"), "-").substr(0, 230);
 }
 
-// restic before release 0.17 cannot read back a name with folders.
+// Returns a name without slashes, because restic before release 0.17 cannot read back a file whose
+// name has folders.
 std::string FileNameOf(const Backup& backup) {
   if (backup.kind() == Backup::CLUSTER) return "cluster.state";
   if (backup.kind() == Backup::GENERATION) return "generation";
@@ -109,7 +110,8 @@ Result<History> Repository::List() const {
                                      AppendTo(&json),
                                      std::chrono::minutes(5)}));
   SWARM_ASSIGN_OR_RETURN(History all, ParseSnapshots(json));
-  // Backups made while the clock was ahead must not count as the newest.
+  // Move backups from the future to the front. They were made while the clock was ahead, and must
+  // not count as the newest.
   std::ranges::stable_partition(
       all, [late = clock_.Now() + std::chrono::hours(1)](const Backup& backup) {
         return InstantOf(backup) > late;

@@ -1,4 +1,4 @@
-// The backups in a restic repository. Threading: [blocking].
+// Lists, saves, reads and removes the backups in a restic repository. Threading: [blocking].
 #pragma once
 
 #include <optional>
@@ -23,7 +23,8 @@ struct Part {
 
 class Repository {
  public:
-  // Without a generation, the reader counts as the repository's present writer.
+  // `generation` is this cluster's (see generations.h). The default is the repository's newest
+  // generation.
   Repository(Restic restic, const Clock& clock, std::optional<std::uint32_t> generation = {})
       : restic_(std::move(restic)), clock_(clock), generation_(generation) {}
 
@@ -34,7 +35,8 @@ class Repository {
   // Lists all backups, including drafts and those of incomplete sets or other generations. Leaves
   // out the snapshots that other programs have made.
   Result<History> List() const;
-  // `content` may be called twice. Returns the backup with its ID.
+  // Saves `content` as a single file. `content` may be called twice. Returns the backup with its
+  // ID.
   Result<Backup> Save(Backup backup, const Source& content) const;
   // restic reads only the files that differ from those of `parent`, which may be null.
   Result<Backup> SaveFiles(Backup backup, const Backup* parent, const RemoteFiles& files) const;
@@ -42,7 +44,7 @@ class Repository {
   // repository that is full, locked or read-only.
   Status Read(const Backup& backup, const Sink& sink, const Part& part = {}) const;
   Status Forget(const std::vector<std::string>& ids) const;
-  // The backups get new IDs.
+  // Removes a tag from the backups, which gives them new IDs.
   Status RemoveTag(const std::string& tag, const std::vector<std::string>& ids) const;
   Status Prune() const;
   // Checks that all data which the backups refer to exists.

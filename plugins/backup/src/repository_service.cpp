@@ -20,11 +20,12 @@ namespace {
 constexpr Duration kSchedulePoll = std::chrono::seconds(10);
 constexpr Duration kRestAfterCancel = std::chrono::minutes(5);
 constexpr Duration kRecoveryRetry = std::chrono::minutes(5);
-// Each job has a thread and a restic process. Admins may run this many jobs in addition.
+// Each job has a thread and a restic process. The limit applies separately to admins and to all
+// other callers.
 constexpr std::ptrdiff_t kMaxJobs = 4;
 
-// Replaces the codes that a client would take to be about the managers, its own rights or its own
-// cancellation.
+// Replaces the status codes that a client would misread as an unreachable manager, a failed login
+// or its own cancellation.
 Status ForClient(const Status& status) {
   const Code code = status.code();
   const bool misleads = code == Code::kUnavailable || code == Code::kUnimplemented ||
@@ -222,7 +223,8 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
                                                                     : kSchedulePoll);
 }
 
-// A new node, or a new node label, may be what a volume has waited for.
+// Returns whether to attempt the recovery now. A new node or node label causes an attempt at once,
+// because it may allow a missing volume to be restored.
 bool RepositoryService::IsRecoveryDue(const Reader& store, const api::Recovery& recovery) {
   std::string ready;
   const auto nodes = store.Find<pb::Node>(By::All());

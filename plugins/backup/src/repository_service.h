@@ -42,8 +42,8 @@ class RepositoryService final : public ComponentLogic {
   JobContext shared_;
   std::list<Running> running_;
   bool has_own_job_ = false;
-  bool knows_generation_ = false;  // this leader has looked for a later cluster in the repository
-  SteadyTime rests_until_;         // a pause, because a cancelled job is still due
+  bool knows_generation_ = false;  // this leader has run CheckGeneration, or need not
+  SteadyTime rests_until_;         // keeps a cancelled job from restarting at once
   std::string recovery_nodes_;     // the ready nodes at the last recovery attempt
   SteadyTime next_recovery_;
   const SteadyTime settled_at_ = context_.SteadyNow() + std::chrono::seconds(5);

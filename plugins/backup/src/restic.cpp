@@ -23,9 +23,10 @@ namespace {
 
 using swarmd::v1::RepositoryAccess;
 
-// A second process keeps restic's input (descriptor 4) open until swarmd writes a line to
-// descriptor 3. If swarmd closes descriptor 3 or dies, that process stops restic: first with
-// SIGINT, so that restic unlocks.
+// This script runs restic, with a background shell that guards restic against incomplete input. The
+// shell keeps the input pipe (descriptor 4) open until swarmd writes a line to descriptor 3. If
+// swarmd closes descriptor 3 or dies, the shell stops restic: first with SIGINT, so that restic
+// removes its lock.
 constexpr const char* kResticScript = R"(
 { read -r _ && exec 4>&- && read -r _; kill -INT $$; sleep 5; kill -KILL 0; } <&3 >/dev/null 2>&1 &
 exec "$0" "$@" 3<&- 4>&-)";
@@ -49,8 +50,9 @@ void ReplaceAll(std::string& text, const std::string& old, const std::string& by
     text.replace(at, old.size(), by);
 }
 
-// restic 0.17 and later retry for 15 minutes, also after a wrong credential or host name. Its first
-// request is for the repository's configuration.
+// Returns whether restic has retried its first request, for the repository's configuration, three
+// times. restic 0.17 and later would go on for 15 minutes, even with a wrong credential or host
+// name.
 bool CannotOpenRepository(const std::string& said) {
   return std::ranges::count_if(base::Split(said, '\n'), [](const std::string& line) {
            return line.find("<config/") != std::string::npos &&
@@ -335,7 +337,7 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
     if (wrapped.is_object() && wrapped["message"].is_string())
       line = wrapped["message"].get<std::string>();
   }
-  // Keep the lines with the cause, which comes first, and with the outcome.
+  // Keep only the first line, which has the cause, and the line with the outcome.
   std::erase_if(lines, [](const std::string& line) {
     return line.starts_with('\t') || line.find(' ') == std::string::npos;
   });

@@ -39,12 +39,13 @@ struct Restic {
   std::string program{};  // the path of swarm-backup
 
   // Returns NotFound if there is no repository, Unauthenticated if it has another key, Aborted if
-  // it is locked or a file of the view is gone, and Unimplemented if this machine cannot mount a
-  // view.
+  // it is locked or a listed file has changed, and Unimplemented if swarm-backup cannot use FUSE on
+  // this machine.
   Status Run(const ResticCommand& command) const;
 };
 
-// Refuses what is not known to work without a terminal or further programs.
+// Validates a repository's address and credentials. Only the kinds of storage that need no terminal
+// and no further programs are accepted.
 Status CheckAccess(const swarmd::v1::RepositoryAccess& access);
 std::string WithoutPassword(const std::string& address);
 // Builds an error, without credentials, from restic's standard error.

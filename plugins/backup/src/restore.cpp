@@ -159,7 +159,8 @@ std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
   return ids;
 }
 
-// Reviews the labels of a machine that has a manager's ID, but not the rest of its state folder.
+// Handles the node labels of a machine that has a manager's ID, but not that manager's volumes.
+// Drops the labels if the cluster keeps tasks with their data, and warns in either case.
 void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
   const auto& labels = node->spec().annotations().labels();
   if (labels.empty()) return;
@@ -193,7 +194,8 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   if (cluster == objects.clusters().end()) return {Code::kDataLoss, "the backup holds no cluster"};
   pb::Node* namesake = FindManagerNamed(&objects, context_.node().hostname);
   const bool empty_disk = fetched != nullptr || !files_.Exists(request.state_dir + "/worker");
-  // Labels and volumes belong to the lost disk, which may come back with its node ID.
+  // A machine with an empty disk becomes a new node: the former node's labels and volumes belong to
+  // the lost disk, which may come back.
   const bool is_new = empty_disk && constraint::KeepsData(constraint::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
       Candidates(objects, is_new ? nullptr : namesake, request.state_dir);

@@ -53,7 +53,8 @@ Result<SavedStack> FindSavedStack(Job& job, const Repository& repository, const 
                     "volumes");
 }
 
-// Returns false when in doubt, because existing data may be newer than its backup.
+// Returns whether the volume no longer exists. Returns false when in doubt, because existing data
+// may be newer than its backup.
 bool IsAbsent(Job& job, const api::LocalVolume& wanted) {
   const std::string& name = wanted.volume().name();
   if (!IsReady(*job.Read(), wanted.node_id()) && job.Read()->Get<pb::Node>(wanted.node_id()))
@@ -80,7 +81,8 @@ Status RestoreAbsentVolumes(Job& job, const api::BackupSettings& settings,
   return chosen->empty() ? Status() : RestoreAndReport(job, job.Open(settings), *chosen, "");
 }
 
-// Creates the objects that services name, under new IDs.
+// Deploys a saved stack again. Missing networks, secrets and configs are created first, and get new
+// IDs.
 class StackBuilder {
  public:
   StackBuilder(Job& job, const Repository& repository, const History& good, const SavedStack& saved)

@@ -32,7 +32,8 @@ std::string DescribeRestored(const Backup& backup, const std::string& name,
          " was at " + kit::DateText(InstantOf(backup));
 }
 
-// Ignores the record without a volume that a failed restore leaves behind for a moment.
+// Returns whether a volume of this name exists. A failed restore briefly leaves a record without a
+// volume, which does not count.
 bool Exists(const Reader& store, const std::string& name) {
   return std::ranges::any_of(volumes::StoredCopies(store, name), [](const api::LocalVolume& copy) {
     return copy.state() != api::LocalVolume::SET_ASIDE || copy.volume().has_created_at();

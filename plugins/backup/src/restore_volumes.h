@@ -6,7 +6,7 @@
 namespace swarm::backup {
 
 // Restores all volumes or none. With `as_caller`, the rights of the job's client apply. If `part`
-// is not empty, only that file or folder is read, and it is replaced unless the volume is new.
+// is not empty, only that file or folder is read, and the other files of an existing volume stay.
 Status RestoreVolumes(Job& job, const Repository& repository, const std::vector<Restoration>& all,
                       bool as_caller, const std::string& part = "");
 // Runs RestoreVolumes for the job's client. If the client has disconnected, a failure is reported

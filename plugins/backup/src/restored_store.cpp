@@ -79,7 +79,8 @@ void AddManager(const std::string& id, pb::Node* namesake, const swarmd::v1::Bac
   // Keep the availability, so that a drained manager stays drained.
   node.mutable_spec()->set_availability(former->spec().availability());
   if (namesake == nullptr && header.members_size() > 1) return;
-  // That manager is evidently lost, so its tasks need not wait for its return.
+  // `former` had this host name or was the only manager, so it is lost. Mark it as down, so that
+  // its tasks do not wait for its return.
   former->mutable_status()->set_state(pb::NodeStatus::DOWN);
   former->mutable_status()->set_message("its backup was restored on another machine");
   // Rename the lost node, because commands refuse a name that two nodes have.

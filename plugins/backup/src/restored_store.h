@@ -1,4 +1,4 @@
-// What a restore reads in the backup's store, and what it changes there.
+// Reads and edits the store snapshot of a backup, before a restore installs it.
 #pragma once
 
 #include <string>
@@ -17,7 +17,7 @@ namespace swarm::backup {
 Result<pb::StoreSnapshot> TakeEditable(std::string* store);
 
 bool IsManager(const pb::Node& node);
-// Returns null if there is none.
+// Both return null if there is no such node.
 pb::Node* FindNode(pb::StoreSnapshot* objects, std::string_view id);
 pb::Node* FindManagerNamed(pb::StoreSnapshot* objects, std::string_view hostname);
 
@@ -29,8 +29,8 @@ void AddManager(const std::string& id, pb::Node* namesake, const swarmd::v1::Bac
 void RecordRestore(const swarmd::v1::BackupHeader& header, WallTime now,
                    pb::StoreSnapshot* objects);
 
-// Marks all nodes but `own` as lost, puts the cluster on standby, and stores the repository access
-// of `fetched`.
+// Marks all nodes but the node with the ID `own` as lost, suspends backups and scheduled jobs until
+// `swarmctl backup resume`, and stores the repository access of `fetched`.
 void RecordRecovery(const FetchedState& fetched, const std::string& own,
                     const swarmd::v1::BackupHeader& header, WallTime now,
                     pb::StoreSnapshot* objects);

@@ -57,7 +57,8 @@ Status WriteState(Job& job, const Sink& sink) {
   }
 }
 
-// A state that lacks an image is still saved, but does not count as a good backup.
+// If an image cannot be saved, the cluster's state is still saved, but the attempt counts as
+// failed.
 Result<WallTime> SaveState(Job& job, const Repository& repository, const History& history,
                            const Item& item) {
   std::vector<Status> failures;
@@ -81,8 +82,8 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
   if (history.ok()) SWARM_RETURN_IF_ERROR(CheckIsWriter(job, settings, *history));
   const auto save = [&](Items group) -> Result<WallTime> {
     SWARM_RETURN_IF_ERROR(history.status());
-    // Record all schedules of the group, so that frequent backups caused by another volume do not
-    // push out those of a slower schedule.
+    // Record all schedules of the group in each backup. Otherwise the frequent backups that one
+    // volume's schedule causes would make another volume's older backups expire early.
     std::set<std::string> schedules;
     for (const Item& item : group) schedules.insert(item.schedules.begin(), item.schedules.end());
     for (Item& item : group) item.schedules = schedules;
@@ -102,7 +103,7 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
   return history.ok() ? Combined(failures) : history.status().WithContext("nothing was saved");
 }
 
-// Makes the nodes list their volumes, and finds out which project paths are files.
+// Makes the nodes list their volumes, and finds out which mounted paths are single files.
 Status Refresh(Job& job, const api::BackupSettings& settings) {
   api::ListLocalVolumesRequest list;
   list.set_refresh(true);
@@ -155,7 +156,8 @@ Status RunBackup(Job& job, const api::BackupRequest& request) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   SWARM_RETURN_IF_ERROR(Refresh(job, settings));
   SWARM_ASSIGN_OR_RETURN(const auto groups, RequestedGroups(job, settings, request));
-  // The user has seen what is wrong with this volume, and accepts its present files.
+  // A user who names a volume accepts its present files, so clear the problems about an emptied
+  // volume or a failed restore.
   for (const Items& group : request.name().empty() ? std::vector<Items>() : groups) {
     for (const Item& item : group) {
       if (item.name() != request.name()) continue;

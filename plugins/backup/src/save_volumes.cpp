@@ -1,7 +1,7 @@
 // The node lists the files while the writers are paused, and copies the files that have changed
-// since the last backup. restic reads only these, through the program swarm-backup. If there is no
-// last backup, or the node lacks the space for the changes, a draft of the live files is saved
-// first and serves as the last backup.
+// since the last backup. restic reads only those copies, through the helper swarm-backup. If there
+// is no last backup, or the node lacks the space for the changes, a "draft" is saved first. That is
+// a backup without a pause, which may be inconsistent but serves as the last backup.
 #include "save_volumes.h"
 
 #include <algorithm>
@@ -107,8 +107,8 @@ class VolumeSaver {
   }
 
  private:
-  // Only a backup from the same node can be a parent, because inodes and clocks differ between
-  // nodes.
+  // Returns the backup with which restic compares the files, or null. It must be from the same
+  // node, because inodes and clocks differ between nodes.
   const Backup* ParentOf(const Item& item) const {
     const auto found = std::find_if(history_.rbegin(), history_.rend(), [&item](const Backup& one) {
       return one.by_file() && one.node_id() == item.copy.node_id() &&
@@ -200,7 +200,8 @@ class VolumeSaver {
   std::map<std::string, std::uint64_t> added_bytes_;
 };
 
-// A volume that has become empty stays a problem until it has files again, or the user accepts it.
+// Sets or clears `last_full` in the item's status. A volume that has become empty stays a problem
+// until it has files again, or the user accepts it.
 Status NoteEmptiness(Job& job, const Item& item, const Backup& saved, const Backup* before) {
   const bool was_full = before != nullptr && before->file_bytes() > 0;
   if (saved.file_bytes() > 0 ? !item.status.has_last_full() : !was_full) return Status::Ok();

@@ -1,4 +1,4 @@
-// One version of the store as a serialised StoreSnapshot, piece by piece.
+// Serialises one version of the store as a StoreSnapshot, piece by piece.
 #pragma once
 
 #include <cstddef>
@@ -22,13 +22,13 @@ class StorePieces {
 
  private:
   struct Message {
-    int field;  // of StoreSnapshot
+    int field;  // the field number in StoreSnapshot
     MessagePtr object;
   };
 
   std::vector<Message> messages_;
   std::vector<TaskPtr> tasks_;
-  std::size_t next_ = 0;  // counts the messages, then the tasks
+  std::size_t next_ = 0;  // an index into `messages_`, followed by `tasks_`
   task_wire::TaskWriter writer_;
 };
 

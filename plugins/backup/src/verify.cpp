@@ -66,7 +66,7 @@ Status RunCheck(Job& job, pb::ServiceSpec spec, const std::string& node_id, cons
   }
 }
 
-// Returns what was found, as the end of a sentence.
+// Returns the result in words, such as "its checksum is correct".
 Result<std::string> VerifyVolumes(Job& job, const Repository& repository, const Items& group,
                                   std::vector<Restoration> all) {
   // Use the volume's own node. Another node may not be allowed to have the data or the check's
@@ -226,7 +226,8 @@ Status VerifyGroups(Job& job, const api::BackupSettings& settings,
       std::vector<Restoration> all;
       for (const Item& item : group) {
         SWARM_ASSIGN_OR_RETURN(all.emplace_back(), RestorationOf(good, item));
-        // Refuse the backup of another volume, whose data the check could read.
+        // Refuse a backup that was made of another volume, because the service's check command
+        // could read its data.
         const Backup& backup = all.back().backup;
         if (backup.name() != item.name() && backup.kind() != Backup::DUMP)
           return Status(Code::kNotFound, "it has no backup");

@@ -11,7 +11,7 @@ Status VerifyBackup(Job& job, const api::BackupRequest& request);
 Status VerifyGroups(Job& job, const api::BackupSettings& settings,
                     const std::vector<Items>& groups);
 Status RemoveScratch(Job& job);
-// Returns whether a verification has left something that can be removed now.
+// Returns whether a verification has left a scratch service or volume that can be removed now.
 bool HasScratch(const Reader& store);
 
 // Returns the spec with which the service is started for its check. `scratch` names the volumes

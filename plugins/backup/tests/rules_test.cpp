@@ -123,7 +123,7 @@ TEST(BackupHistory, ARecoveredClusterContinuesOnlyWhatItHasRestored) {
   EXPECT_EQ(NewestOf(GoodBackups(all), "a", "", true)->id(), "a4");
 }
 
-// Backups contain this encoding.
+// Existing backups contain this encoding, so it must not change.
 TEST(BackupFileList, KeepsItsEncodingAndSurvivesDamage) {
   std::string bytes;
   Encode(volumes::ListedFile{.depth = 2, .name = "a", .mode = 0100644, .size = 300, .links = 1},

@@ -26,6 +26,7 @@ Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
   return Status::Ok();
 }
 
+// Locks the lease file. Returns false if swarmd has deleted that file to stop this program.
 bool TakeLease() {
   struct stat lease{};
   return flock(kLeaseDescriptor, LOCK_EX) == 0 && fstat(kLeaseDescriptor, &lease) == 0 &&

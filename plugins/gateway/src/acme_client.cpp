@@ -179,7 +179,7 @@ Result<std::string> ReadTerms(AcmeSession& session) {
   return base::StatusText(TextIn(meta, "termsOfService"), 400);
 }
 
-// A session on a thread of its own.
+// Runs `work` with a new session, on a thread of its own. The destructor cancels the work.
 class SessionRun final : public Subscription {
  public:
   SessionRun(Runtime& runtime, const api::StoredGatewaySettings& account,

@@ -34,7 +34,8 @@ Result<pki::PrivateKey> KeyAmong(const std::vector<pki::PemBlock>& blocks) {
   return key;
 }
 
-// Returns the key's certificate and its issuers in order, without the root, which clients have.
+// Returns the key's certificate and its issuers in order, without the root, which clients already
+// have.
 Result<std::vector<pki::Certificate>> ChainAmong(const std::vector<pki::PemBlock>& blocks,
                                                  const pki::PrivateKey& key) {
   std::string text;

@@ -19,11 +19,11 @@ struct Bundle {
   std::vector<std::string> names;  // in lower case, wildcards too
   Millis begins_at = 0;
   Millis ends_at = 0;
-  bool lacks_issuer = false;
+  bool lacks_issuer = false;  // the text had no certificate that signed the first certificate
 };
 
-// Parses PEM blocks in any order, without checking dates. An error message, such as "has no private
-// key", is worded to follow the name of the text's source.
+// Parses PEM blocks in any order, without checking dates. An error message has no subject, as in
+// "has no private key", so that the caller can put the secret's name in front.
 Result<Bundle> ReadBundle(std::string text);
 
 // Generates a key, and signs a certificate for `host` that is valid for kLocalLifetime.

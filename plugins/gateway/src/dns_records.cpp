@@ -12,8 +12,9 @@
 namespace swarm::gateway {
 namespace {
 
-// Providers change their APIs, and the distributions' lexicon is too old for some. pipx's default
-// folders are private to root, and lexicon does not run as root.
+// The hint recommends pipx, because the distributions' lexicon is too old for some providers' APIs.
+// It names folders, because pipx's default folders are private to root and lexicon does not run as
+// root.
 constexpr const char* kInstallLexicon =
     "`apt install pipx` and `PIPX_HOME=/opt/pipx PIPX_BIN_DIR=/usr/local/bin pipx install "
     "'dns-lexicon[full]'` on every manager";
@@ -37,8 +38,8 @@ base::SpawnOptions LexiconWith(const api::StoredGatewaySettings& account) {
                              .environment = {"PATH=" + SearchPath(), "HOME=/nonexistent"},
                              .search_path = true,
                              .own_process_group = true};
-  // Debian assigns this ID to no account. If lexicon ran as `nobody`, other processes of that user
-  // could read the credentials.
+  // Run as user 65533, which Debian assigns to no account. If lexicon ran as `nobody`, other
+  // processes of that user could read the credentials.
   if (geteuid() == 0)
     options.command.insert(options.command.end(),
                            {"--reuid=65533", "--regid=65533", "--clear-groups"});

@@ -52,8 +52,8 @@ Status CheckAlone(const pb::ServiceSpec& spec, const Reader* objects) {
   return Status::Ok();
 }
 
-// Refuses a published port that bypasses the protection. A port bound to specific addresses, such
-// as 127.0.0.1, is allowed, because it is published on purpose.
+// Refuses a published port that bypasses the proxy's check of passwords and addresses. A port bound
+// to specific addresses, such as 127.0.0.1, is allowed, because it is published on purpose.
 Status CheckNotPublished(const pb::ServiceSpec& spec) {
   SWARM_ASSIGN_OR_RETURN(const privileges::Labelled labelled, privileges::ReadLabels(spec));
   SWARM_ASSIGN_OR_RETURN(const auto ports, privileges::ResolveAddresses(labelled.publish_address,
@@ -73,8 +73,9 @@ Status CheckNotPublished(const pb::ServiceSpec& spec) {
   return Status::Ok();
 }
 
-// Limits the number of distinct header names, because each name adds rules to every proxy. A team
-// is a grant with all its stacks, or else a single stack.
+// Limits the number of distinct header names, because each name adds rules to every proxy. Even
+// beyond that limit, each "team" may use a few names. A team consists of the stacks of the caller's
+// grant, or else of the service's own stack.
 Status CheckHeaderNames(const ServiceRequest& request) {
   constexpr std::size_t kMostNames = 200;
   constexpr std::size_t kReservedForTeam = 20;
@@ -116,7 +117,7 @@ Status CheckRules(const pb::ServiceSpec& spec, const Reader* objects) {
   if (!labels.protects()) return Status::Ok();
   SWARM_RETURN_IF_ERROR(CheckNotPublished(spec));
   if (objects == nullptr) return Status::Ok();
-  // A secret that is only planned has no data, or a dash as a placeholder.
+  // A secret that a deployment has yet to create has no data, or a dash as a placeholder.
   const auto secret = objects->Get<pb::Secret>(labels.password_secret_id);
   if (secret && secret->spec().data().size() > 1)
     SWARM_RETURN_IF_ERROR(ReadLogins(*secret).status());

@@ -33,8 +33,8 @@ std::string OwnerOf(const std::vector<Claim>& claims) {
 }
 
 std::vector<std::string> DomainTable::Put(const ServicePtr& service) {
-  // Remember the mesh ports: after a change of port, the old tasks serve until the allocator has
-  // updated the service.
+  // Remember the earlier mesh ports. If the label names a new port, the old tasks keep serving at
+  // the earlier mesh port until the allocator has updated the service.
   std::map<std::string, std::uint16_t> earlier;
   for (const std::string& host : hosts_of_services_[service->id()]) {
     for (const Claim& claim : hosts_.at(host)) {

@@ -27,8 +27,8 @@ std::string StackOf(const pb::Annotations& annotations);
 const Claim& HolderOf(const std::vector<Claim>& claims, const std::string& path);
 
 // Returns the stack whose secrets may provide the host's certificate: the stack of the service that
-// claims all paths, or else of the oldest service. Thus a team that adds a path does not displace
-// the certificate.
+// claims all paths, or else of the oldest service. Thus another stack that adds a path does not
+// displace the certificate.
 std::string OwnerOf(const std::vector<Claim>& claims);
 
 class DomainTable {

@@ -19,7 +19,7 @@ class GatewayService {
   void Open();
 
  private:
-  // These answer through `reply`, unless they return an error.
+  // These handlers answer through `reply`, unless they return an error.
   Status List(const CallContext& call, const api::ListDomainsRequest& request, UnaryReply& reply);
   Status Root(const CallContext& call, const api::GetLocalRootRequest& request, UnaryReply& reply);
   Status Enable(const CallContext& call, const api::EnableAuthorityRequest& request,

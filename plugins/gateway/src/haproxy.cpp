@@ -85,7 +85,7 @@ std::string Alerts(const base::Fd& output) {
 }  // namespace
 
 base::Fd Haproxy::Connect() const {
-  // The folder's own path may be too long for the address of a socket.
+  // Connect through /proc/self/fd, because the folder's path may be too long for a socket address.
   const base::Fd folder(open(options_.folder.c_str(), O_PATH | O_DIRECTORY | O_CLOEXEC));
   if (!folder) return {};
   sockaddr_un at{};
@@ -122,7 +122,8 @@ Status Haproxy::Start(const WantedSites& wanted) {
   }
   pid_t earlier = Runs() ? pid_ : 0;
   Listeners listeners = OpenListeners(options_.addresses, earlier);
-  // No socket was taken over: the addresses have changed, or Linux is older than 5.6.
+  // No socket was taken over, because the addresses have changed or Linux is older than 5.6. So the
+  // earlier process must free the ports first.
   if (earlier != 0 && !listeners.shared) {
     Drain();
     earlier = 0;
@@ -200,7 +201,7 @@ Result<std::string> Haproxy::Ask(const std::string& command) const {
                 "the proxy does not answer");
 }
 
-// Returns whether the socket is closed afterwards, and the ports with it.
+// Sends the signal, and returns whether the process then closes its admin socket and its ports.
 bool Haproxy::Signal(int signal) {
   if (Runs() && pid_ > 0) kill(pid_, signal);
   return Await(kSignalTimeout, [this] { return !Runs(); });

@@ -131,7 +131,8 @@ constexpr const char* kBeyondLastHop = R"(
   http-request set-var(txn.client) ipv4(0.0.0.0) if trusted { req.hdr_cnt(x-forwarded-for) gt @HOP }
 )";
 
-// Routes without rules have a backend without these lines. site_map.cpp sets the flags.
+// The lines that apply a route's rules, such as passwords and rate limits. Routes without rules use
+// a backend that lacks these lines. site_map.cpp sets the flags that select the rules.
 constexpr const char* kRules = R"cfg(
   http-request set-var-fmt(txn.service) :%[var(txn.route),field(3,:)]
   http-request set-var(txn.flags) var(txn.route),field(5,:)
@@ -172,6 +173,7 @@ constexpr const char* kRules = R"cfg(
   http-request add-header X-Forwarded-Prefix %[var(txn.route),field(8,:),bytes(1)] if strips
 )cfg";
 
+// Refuses a request whose path is another spelling of a protected path, such as //admin.
 constexpr const char* kSpelling = R"cfg(
   http-request set-var(req.plain) 'var(req.decoded),concat(/),regsub("[\x5c?#]",/,g),regsub(";[^/]*",,g)' if spelling
   http-request deny status 400 if spelling !{ var(req.plain) -m found } || spelling { var(req.plain) -m reg '/ *[.][.]( [. ]*)?/' }
@@ -193,7 +195,7 @@ constexpr const char* kAnyTask = R"(
 )";
 
 // For sticky sessions. Connections are not reused: a task's address never changes, so a reused
-// connection would outlast the task's withdrawal.
+// connection would still reach a task that was taken out of the routing mesh.
 constexpr const char* kSameTask = R"(
   # Of several cookies, that of the longest path comes first.
   http-request set-var(req.cookie) 'req.fhdr(cookie),regsub("^.*?swarm-task=",),field(1,;)'

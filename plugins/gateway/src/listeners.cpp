@@ -27,7 +27,8 @@ Result<base::Fd> Listen(const std::string& address, const std::string& port) {
   if (!out && errno == EAFNOSUPPORT && address == "::") return out;
   const int on = 1;
   setsockopt(out.get(), SOL_SOCKET, SO_REUSEADDR, &on, sizeof on);
-  // A floating address may currently be assigned to another machine.
+  // Allow an address that this machine lacks: a floating address may currently be assigned to
+  // another machine.
   setsockopt(out.get(), IPPROTO_IP, IP_FREEBIND, &on, sizeof on);
   // Otherwise IPv4 clients would have addresses such as ::ffff:192.0.2.1.
   if (at->ai_family == AF_INET6) setsockopt(out.get(), IPPROTO_IPV6, IPV6_V6ONLY, &on, sizeof on);

@@ -50,12 +50,14 @@ bool NodeProxy::IsHealthy(const SiteLoader& loader) const {
 void NodeProxy::TellHealthWithoutSites() {
   timer_ = loop_.After(kCountEvery, [this] { TellHealthWithoutSites(); });
   const bool can_serve = paths_ == nullptr || paths_->LastReport()->can_serve;
-  // Repeat a bad verdict: the watchdog may have started a new process, which assumes it is healthy.
+  // Write an unhealthy status again each time: the watchdog may have started a new process, which
+  // assumes that it is healthy.
   if ((can_serve && told_health_ == true) || !haproxy_.Runs()) return;
   SiteLoader loader([this](const std::string& command) { return haproxy_.Ask(command); });
   if (!loader.Read().ok() || loader.Get(kFingerprintKey).empty()) return;
   if (loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok()) told_health_ = can_serve;
-  // A tunnel that restarts meanwhile must be trusted at its new address.
+  // Pass on the trusted services too, so that a task of such a service, such as a tunnel, is still
+  // trusted if it restarts with a new address.
   TrustServices(base::SplitNonEmpty(
       base::DecodeAnyBase64(loader.Get(kTrustedServicesKey)).value_or(""), ","));
 }
@@ -212,8 +214,8 @@ void NodeProxy::ReplaceIfNeeded() {
   // The earlier process still answers on its open connections, so it needs new passwords too.
   for (Result<bool> done = loader_->Get(kFingerprintKey).empty(); done.ok() && !*done;)
     done = loader_->Step(*wanted_);
-  // Keep the old process's request log: any team can cause a replacement, and must not thereby
-  // erase the other teams' logs.
+  // Keep the old process's request log: any deployer can cause a replacement, and must not thereby
+  // erase the logs of other stacks.
   std::map<bool, std::string> logs;
   for (const bool failed : {false, true}) {
     const auto lines = ReadLog(failed);

@@ -68,7 +68,7 @@ class NodeProxy {
   std::optional<bool> told_health_;  // the last value set by TellHealthWithoutSites
   bool changed_ = false;             // the process may not match `wanted_`
   std::string error_;
-  Status defect_;  // a fault in spite of which the process keeps serving
+  Status defect_;  // an error that does not stop the process from serving
   SteadyTime next_inspection_;
   FailingHosts failures_;
   std::set<std::string> failing_hosts_;

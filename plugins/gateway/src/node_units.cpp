@@ -45,8 +45,9 @@ NodeGateway::~NodeGateway() {
 void NodeGateway::Start(Function<void(Status)> done) noexcept {
   loop_ = context_.runtime().NewLoop("gateway", LoopKind::kBlocking);
   follower_ = std::make_unique<SiteFollower>(context_, loop_, options_);
-  // A method that was once registered answers Unavailable, not Unimplemented. Thus a new leader
-  // whose component has not begun yet is not mistaken for a leader without this plugin.
+  // Register the method and drop the registration at once: a method that was ever registered
+  // answers Unavailable, not Unimplemented. Thus a new leader whose component has not begun yet is
+  // not mistaken for a leader without this plugin.
   done(context_.router()
            .Register(kFollowSites, kit::MakeStreamHandler([](const ServerStreamPtr&) {}))
            .status());

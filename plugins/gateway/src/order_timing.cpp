@@ -68,7 +68,8 @@ Millis NextOrderAt(const Authority& authority, const api::StoredGatewayState& ac
 void BeginOrder(const Authority& authority, Millis now, api::StoredHost* host,
                 api::StoredGatewayState* account) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
-  // The leader that enabled the CA may have had a clock that was ahead.
+  // `enabled_at` may be in the future, if the leader that enabled the CA had a clock that was
+  // ahead.
   orders.set_begun_at(std::max(now, authority.enabled_at));
   orders.set_open(true);
   orders.set_failures_refilled_at(kFailures.Take(orders.failures_refilled_at(), now));
@@ -94,8 +95,8 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
                  Millis now, api::StoredHost* host) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
   Millis pause = ToMillis(WallTime(kRetries.At(orders.failures())));
-  // Save the allowance for the moment when a probe succeeds. Orders continue at a slow rate,
-  // because a leader behind NAT may never reach its own address.
+  // If the host is unreachable, keep the tokens of kFailures for the moment when a probe succeeds.
+  // Orders continue at a slow rate, because a leader behind NAT may never reach its own address.
   if (orders.unreachable()) pause = std::max(pause, kFailures.refill);
   // A short-lived certificate gets several attempts at renewal before it expires.
   if (const auto& ordered = host->ordered(); now < ordered.ends_at()) {

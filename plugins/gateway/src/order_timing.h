@@ -26,7 +26,8 @@ struct Authority {
 // without DNS challenges, and for names such as shop.test if the CA is Let's Encrypt.
 bool CanCertify(const Authority& authority, const std::string& host);
 
-// The next order of a host may begin at the later of these two times.
+// These return the earliest times that the host's and the account's rate limits allow. A host's
+// next order may begin at the later of the two.
 Millis NextOrderAt(const Authority& authority, const api::StoredHost& host);
 Millis NextOrderAt(const Authority& authority, const api::StoredGatewayState& account);
 

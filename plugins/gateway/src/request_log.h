@@ -25,7 +25,7 @@ struct BrokenPaths {
 api::ListRequestsResponse AnswerQuery(const api::RequestQuery& query, std::string_view lines,
                                       const std::deque<BrokenPaths>& broken = {});
 
-// Finds the hosts at which most requests have failed for a minute.
+// Finds the hosts for which most requests have failed for a minute.
 class FailingHosts {
  public:
   // `counts` covers the time since the last call.

@@ -1,4 +1,5 @@
-// Parses the `swarm.domain.*` labels of a service or of its containers.
+// Parses the `swarm.domain.*` labels of a service or of its containers. They set the "rules" of the
+// service's routes: passwords, allowed addresses, redirects and so on.
 // Threading: [any]; pure functions.
 #pragma once
 

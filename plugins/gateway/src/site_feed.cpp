@@ -17,12 +17,13 @@ constexpr Duration kKeepaliveEvery = std::chrono::seconds(15);
 
 }  // namespace
 
-// At most one message per follower is unacknowledged, so a slow node costs only a set of hosts.
+// A node with an open stream. At most one message to it is unacknowledged, so only the set
+// `changed` grows if the node is slow.
 struct SiteFeed::Follower {
   std::string node_id;
   ServerStreamPtr stream;
-  bool allowed = false;
-  bool due = true;  // a message is needed even if no host has changed
+  bool allowed = false;  // the node meets the constraints
+  bool due = true;       // a message is needed even if no host has changed
   std::set<std::string> changed;
   std::uint64_t sent = 0;
   std::uint64_t handled = 0;
@@ -90,7 +91,7 @@ std::vector<ProxyState> SiteFeed::Proxies() const {
   std::vector<ProxyState> out;
   const ViewPtr view = context_.Read();
   for (const auto& [id, follower] : followers_) {
-    // The stream of a dead machine stays open for a while.
+    // Check the node's state too, because the stream of a dead machine stays open for a while.
     const auto node = view->Get<pb::Node>(id);
     if (!follower->allowed || !node || node->status().state() == pb::NodeStatus::DOWN) continue;
     const bool current =

@@ -1,4 +1,5 @@
-// The leader's side of swarmd.v1.GatewayNodes: it sends the sites to the nodes that serve them.
+// The leader's side of swarmd.v1.GatewayNodes: it sends the sites to the nodes that serve them. A
+// "site" is one host with its routes and its certificate.
 // Threading: [loop], the component's.
 #pragma once
 
@@ -18,7 +19,7 @@ namespace swarm::gateway {
 
 namespace api = ::swarmd::v1;
 
-// A node that follows the feed, and that the constraints allow.
+// The state of a node that receives the sites and meets the gateway's constraints.
 struct ProxyState {
   std::string node_id;
   bool current = false;  // the node has handled every change

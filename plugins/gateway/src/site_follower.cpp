@@ -8,7 +8,7 @@
 namespace swarm::gateway {
 namespace {
 
-// The leader sends something every 15 seconds.
+// The leader sends a keepalive every 15 seconds.
 constexpr Duration kSilenceTimeout = std::chrono::seconds(40);
 constexpr Duration kRareRetry = std::chrono::seconds(30);
 
@@ -37,7 +37,8 @@ void SiteFollower::Attach(std::shared_ptr<ManagerSource> managers, std::shared_p
 void SiteFollower::Depart() {
   proxy_.End();
   wanted_ = {};
-  // Keep retrying rarely, because a restore of the cluster may make the node a member again.
+  // Keep reconnecting at long intervals, because a restore of the cluster may make the node a
+  // member again.
   stream_.ReopenAfter(kRareRetry);
 }
 
@@ -51,7 +52,8 @@ void SiteFollower::Answer(const api::RequestQuery& query) {
 void SiteFollower::Apply(const api::SiteChanges& changes) {
   for (const api::Site& site : changes.sites()) {
     if (session_.listed) session_.listed->insert(site.host());
-    // A leader of an older release knows no rules, and must not remove a site's protection.
+    // A leader of an older release knows no passwords or allowed addresses, and must not remove a
+    // site's protection.
     const auto known = wanted_.by_host.find(site.host());
     if (!changes.has_trusted() && known != wanted_.by_host.end() &&
         std::ranges::any_of(known->second.routes(), IsProtected))

@@ -10,7 +10,8 @@
 namespace swarm::gateway {
 namespace {
 
-// The loop is shared, and a certificate takes a few milliseconds to read or to make.
+// These limits keep a step short: other components share the loop, and a certificate takes a few
+// milliseconds to read or to make.
 constexpr int kCertificatesPerStep = 5;
 constexpr int kReviewsPerStep = 200;
 // This many host records fit into one transaction.
@@ -85,7 +86,8 @@ void SiteKeeper::OnCommit(const Commit& commit) {
         reviews_.Set(host, 0);
       }
     } else if (event.table == Table::kTask) {
-      // The proxies have to change their port before the last task at the old port is withdrawn.
+      // Review at once, because the proxies must switch to a new mesh port before the last task at
+      // the old port stops serving.
       for (const std::string& host : table_.HostsOf(event.task->service_id)) {
         if (hosts_.contains(host) && hosts_.at(host).follows_tasks) reviews_.Set(host, 0);
       }

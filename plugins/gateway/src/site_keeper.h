@@ -1,6 +1,6 @@
-// The leader's component: it turns services into sites, and keeps a certificate for each host. Its
-// state in memory is authoritative and is written to the store afterwards. The exception is an
-// order, which begins only once it is stored.
+// The leader's component: it turns the services' domains into sites (see site_feed.h), and keeps a
+// certificate for each host. Its state in memory is authoritative and is written to the store
+// afterwards. The exception is a certificate order, which begins only once it is stored.
 // Threading: [loop], the component's.
 #pragma once
 
@@ -115,7 +115,7 @@ class SiteKeeper final : public ComponentLogic {
   std::string obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 
-  std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for the obstacle
+  std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for `obstacle_`
   std::set<std::string> unsaved_hosts_;
   bool unsaved_alerts_ = false;
   std::string save_error_;

@@ -64,7 +64,8 @@ std::string ProtectionText(const Claim& claim) {
   return protection.IsOpen() || protection.paths.empty() ? "none" : protection.Text();
 }
 
-// A proxy that has lost the leader cannot reach newly protected tasks, but it keeps its rules.
+// Warns of nodes that are down. Their proxies may still run with outdated passwords and allowed
+// addresses.
 void WarnOfStaleProxies(const Reader& store, const api::GatewaySettings& settings,
                         api::ListDomainsResponse* out) {
   const auto constraints = constraint::Parse(settings.constraints());

@@ -12,7 +12,8 @@
 namespace swarm::gateway {
 namespace {
 
-// These markers replace the digest during a change, so that the next swarmd can finish the change.
+// While a certificate is being changed, one of these markers replaces its digest in the map, so
+// that the next swarmd can finish the change.
 constexpr char kUnused[] = "unused";    // the process may lack the certificate, or not use it
 constexpr char kUnknown[] = "unknown";  // the process uses some certificate for the host
 
@@ -70,8 +71,9 @@ Status SiteLoader::Erase(const std::string& key) {
 Result<bool> SiteLoader::Step(const WantedSites& wanted) {
   // Routes come first, so that a client whose handshake succeeds also finds its route.
   const MapEntries routes = EntriesOf(wanted);
-  // No request may slip through between two commands. So rules are added before their routes, and a
-  // longer path before the shorter path that would otherwise get its requests.
+  // No request may bypass a password or an address check between two commands. So rules are added
+  // before their routes, and a longer path before the shorter path that would otherwise get its
+  // requests.
   for (const bool rules : {true, false}) {
     for (auto at = routes.rbegin(); at != routes.rend(); ++at) {
       if (at->first.starts_with(':') == rules) SWARM_RETURN_IF_ERROR(Put(at->first, at->second));

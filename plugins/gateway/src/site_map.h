@@ -3,16 +3,16 @@
 // match them.
 //
 //   shop.test/api/                PORT:HOST:SERVICE:BACKEND:FLAGS:RATE:_PATH:_STRIPPED:REDIRECT
-//   :account                      the thumbprint
+//   :account                      the thumbprint of the ACME account's key
 //   :trusted                      the names of the trusted services, with commas, in base64
 //   :passes/HOST/                 the application answers challenges
 //   :spelling/HOST/path/          _PATH if that route is protected, or else "open"
 //   :SERVICE/login/DIGEST
 //   :SERVICE/allow/8/C000         the length and the beginning of an address in hexadecimal digits
 //   :SERVICE/header/NAME/         its value in base64, or "-"
-//   :SERVICE/tasks/               their number
-//   :SERVICE/pick/N/              the end of a task's address, such as 0.7
-//   :SERVICE/task/0.7/            the same
+//   :SERVICE/tasks/               the number of tasks, for sticky sessions
+//   :SERVICE/pick/N/              the end of task N's address, such as 0.7
+//   :SERVICE/task/0.7/            0.7, if a task's address ends like that
 //
 // Threading: [any]; pure functions.
 #pragma once

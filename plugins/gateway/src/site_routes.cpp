@@ -16,6 +16,7 @@ namespace {
 
 constexpr std::size_t kMostStickyTasks = 1000;
 
+// Returns the last 16 bits of the ingress address of each serving task.
 std::set<std::uint32_t> ServingTasks(const Reader& store, const pb::Service& service) {
   std::set<std::uint32_t> ends;
   (void)store.FindTasks(By::Service(service.id()), [&ends](const TaskPtr& task) {

@@ -11,8 +11,8 @@
 
 namespace swarm::gateway {
 
-// The descriptors that swarm-gateway inherits. The sites file contains a SiteChanges message. The
-// program locks the lease file while it works, and exits when that file is deleted.
+// The descriptors that swarm-gateway inherits. The sites file contains a SiteChanges message.
+// swarm-gateway locks the lease file while it works, and exits when that file is deleted.
 inline constexpr int kSitesDescriptor = 3;
 inline constexpr int kLeaseDescriptor = 4;
 

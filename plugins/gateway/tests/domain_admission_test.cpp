@@ -26,7 +26,7 @@ class DomainAdmissionTest : public testing::Test {
     world_.AddService(spec.annotations().name(), 1,
                       [&spec](pb::Service& service) { *service.mutable_spec() = spec; });
   }
-  // Returns the refusal.
+  // Returns why the service is refused, or "".
   std::string Check(const pb::ServiceSpec& spec) {
     const auto stored = world_.Service(spec.annotations().name());
     return DomainAdmission()
@@ -113,7 +113,7 @@ TEST_F(DomainAdmissionTest, DomainsAndTheProxysPortsExcludeEachOther) {
     EXPECT_EQ(Check(Spec("traefik", "", "endpoint { ports { published_port: 443 " + other + "}}")),
               "");
   }
-  EXPECT_EQ(Check(Spec("web", "", kHttps)), "") << "it gives up its domain";
+  EXPECT_EQ(Check(Spec("web", "", kHttps)), "") << "the same update removes the service's domain";
   Store(Spec("traefik", "", kHttps));
   EXPECT_THAT(Check(Spec("new", "b.example:80")), HasSubstr("service traefik publishes port 443"));
 }

@@ -1,4 +1,4 @@
-// The timing of orders, against a model of Let's Encrypt's limits.
+// Tests the timing of orders against a model of Let's Encrypt's limits.
 #include "order_timing.h"
 
 #include <gtest/gtest.h>
@@ -81,7 +81,7 @@ TEST(OrderTimingTest, NoOrderOfEventsExceedsALimit) {
 
 class OneHostTest : public testing::Test {
  protected:
-  // Both return the wait before the order.
+  // Begin and Fail return how long the order had to wait.
   Millis Begin() {
     const Millis wait = std::max<Millis>(0, NextOrderAt(authority_, host_) - now_);
     now_ += wait;

@@ -1,4 +1,4 @@
-// The loader with the real HAProxy, in the suite's own network namespace.
+// Tests SiteLoader with the real HAProxy, in the suite's own network namespace.
 #include "site_loader.h"
 
 #include <gmock/gmock.h>

@@ -64,8 +64,8 @@ Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, C
   claim.set_per_node(IsPerNode(service) || IsConstrainedAway(tx, task, copy));
   claim.set_job(IsJob(service));
   claim.set_global(IsGlobal(service));
-  // The new slot replaces the claims of slots that are gone, which might not fit on the node beside
-  // it later.
+  // The new slot takes over from the slots that no longer exist. If those slots came back, the node
+  // might have no room for them beside the new slot.
   for (const std::uint64_t slot : claim.per_node() ? claim.slots() : Slots()) {
     if (!SlotExists(tx, service.id(), slot)) EraseSlot(slot, claim.mutable_slots());
   }
@@ -116,9 +116,9 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   return DepartFromOtherNodes(tx, task, *service);
 }
 
-// Returns whether the slot's wanted task or last run task uses the copy. While the stored version
-// cannot start, the slot's data is that of the version that ran last. That task need not be
-// running: it often fails because its data is gone.
+// Returns whether the copy is used by the slot's current task, or by its last task that ran. While
+// the stored version cannot start, the slot's data is that of the version that ran last. That task
+// need not be running: it often fails because its data is gone.
 bool IsUsedByEarlierVersion(const Reader& store, const std::string& service_id, std::uint64_t slot,
                             const Copy& copy) {
   const auto uses_copy = [&](const TaskPtr& task) {
@@ -295,8 +295,8 @@ void ExpectData(const Reader& store, Task* task) {
   for (const Copy& copy : copies) {
     const std::string expectation = volumes::ExpectationOf(copy.volume());
     if (!HasExisted(copy) || (IsFolder(copy) && expectation.empty())) continue;
-    // The task must fit into a Raft log entry. Only a service from before the limit kMaxMounts has
-    // this many mounts.
+    // The task must fit into a Raft log entry. Only a service that was created before kMaxMounts
+    // was enforced has this many mounts.
     if (std::ssize(labels) / 2 >= kMaxMounts) break;
     labels[std::string(volumes::kExpectedPrefix) + NameOf(copy)] = expectation;
   }
@@ -315,7 +315,8 @@ Status ClaimMounts(Transaction& tx, const Task& task) { return ClaimAll(tx, task
 Status AdoptTask(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
   if (!task || !IsOnNode(*task)) return Status::Ok();
-  // The claims belong to the slot's last task that got a node.
+  // Do nothing if another current task of the slot has a node, because the claims may belong to
+  // that task.
   if (task->slot != 0) {
     for (const TaskPtr& other : TasksOf(tx, By::Slot(task->service_id, task->slot))) {
       if (other->id != task_id && IsWanted(*other) && IsOnNode(*other)) return Status::Ok();

@@ -1,4 +1,5 @@
-// Claims, which record the copy in which each slot of a service has its data.
+// Reads and writes claims. A "claim" records that some slots of a service have their data in a copy
+// (see copies.h). If a slot moves on without that data, the claim lists it as a "departed" slot.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -17,7 +18,7 @@ inline bool IsActive(const Copy::Claim& claim) { return claim.global() || !claim
 const Copy::Claim* FindClaim(const Copy& copy, const std::string& service_name);
 bool IsClaimedBy(const Copy& copy, const std::string& service_name);
 bool IsClaimedBy(const Copy& copy, const Task& task);
-// Returns whether the claim is active, and the service that last used it still exists.
+// Returns whether the claim is active, and its service still exists with the same ID.
 bool IsLive(const Reader& store, const Copy::Claim& claim);
 bool HasLiveClaim(const Reader& store, const Copy& copy);
 // Returns whether a service with a live claim would use the copy, and must not start without it.
@@ -28,7 +29,8 @@ std::uint64_t CountOtherSlots(const Reader& store, const Task& task, const Copy&
 Copy::Claim& ClaimOf(const pb::Service& service, Copy* copy);
 // Returns the copies that the task's slot has claimed and that the task uses.
 Copies OwnCopies(const Reader& store, const Task& task);
-// Adds the copies on the slot's last node whose records were too full for the slot's claim.
+// Adds to `own` the copies that the slot used on its last node, but could not claim because of
+// kMaxClaimedSlots.
 void AddFullCopies(const Reader& store, const Task& task, Copies* own);
 // Returns the copies that are claimed under the service's name, or whose name the service mounts.
 Copies CopiesAround(const Reader& store, const ServicePtr& service);
@@ -39,11 +41,11 @@ Copies RankedCopies(const Reader& store, const std::string& name);
 // The kind of service that has data in a copy, from the strongest claim to the weakest.
 enum class Rank : std::uint8_t { kService, kPerNodeService, kJob, kNobody };
 Rank RankOf(const Copy& copy);
-// Returns whether `job` mounts a volume of a service, as a backup does. Such a job follows that
-// service's data.
+// Returns whether `job` is a job that mounts a long-running service's volume, as a backup job does.
+// Such a job runs where that service's data is. `ranked` comes from RankedCopies.
 bool FollowsService(const pb::Service& job, const Copies& ranked);
 
-// Labels a newly assigned task with the data that it must find on its node.
+// Gives a newly assigned task labels that name the data that it must find on its node.
 void ExpectData(const Reader& store, Task* task);
 // Records that the task's slot has its data in `copy`, and stores the copy.
 Status ClaimCopy(Transaction& tx, const Task& task, Copy copy);

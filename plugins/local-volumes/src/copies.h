@@ -1,6 +1,6 @@
 // The store's records of local volumes. A "copy" is the volume or folder of one name on one node,
-// and has one record. A copy "counts" unless it is retained (state SET_ASIDE): a retained copy
-// keeps its files, but does not attract tasks.
+// and has one record. A copy is "current" unless it is "retained" (state SET_ASIDE): a retained
+// copy keeps its files, but no task is placed on its node because of it.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -52,9 +52,10 @@ Copy NewCopy(const std::string& name, const pb::Node& node, Copy::State state);
 // Writes nothing if the stored copy is equal.
 Status PutCopy(Transaction& tx, const Copy& copy);
 Status DeleteCopy(Transaction& tx, const Copy& copy);
-// Deletes the record of a retained copy whose node is gone. If the machine joins again,
-// TakeRetirement returns true for that copy, once.
+// Deletes the record of a retained copy whose node is gone. A marker remains, so that the copy is
+// retained again if the machine rejoins.
 Status RetireCopy(Transaction& tx, const Copy& copy);
+// Removes the marker that RetireCopy left for this copy. Returns whether there was such a marker.
 Result<bool> TakeRetirement(Transaction& tx, const Copy& found);
 using kit::DerivedId;
 CheckFn UnreadableCopies();
@@ -64,6 +65,8 @@ void SetReported(const NodeVolume& reported, Copy* copy);
 
 inline const std::string& NameOf(const Copy& copy) { return copy.volume().name(); }
 inline bool Counts(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
+// Returns whether tasks must wait, because an operation has locked the copy or a restore is
+// incomplete.
 inline bool HoldsTasks(const Copy& copy) {
   return !copy.operation().empty() || (copy.partly_restored() && Counts(copy));
 }
@@ -92,7 +95,7 @@ inline bool IsScratch(const NodeVolume& volume) {
 inline bool IsUnwritten(const NodeVolume& volume) {
   return volume.has_slot() && IsEmptyFolder(volume.probe());
 }
-// A copy that was not probed may have files.
+// Returns whether the copy may hold data. A copy that was not probed counts as having files.
 inline bool HasFiles(const Copy& copy) {
   return copy.state() != Copy::MISSING && !IsEmptyFolder(ProbeOf(copy)) &&
          !IsScratch(copy.volume());
@@ -116,7 +119,7 @@ bool KeepsData(const Reader& store);
 std::string HostnameOf(const pb::Node& node);
 // Returns the copy's node. For a removed node, returns a stub with only the ID and the hostname.
 NodePtr NodeOf(const Reader& store, const Copy& copy);
-// A node that has yet to find a new leader counts as up.
+// A node that has not reconnected to a new leader yet does not count as DOWN.
 Copy::NodeState StateOfNode(const Reader& store, const std::string& node_id);
 // Returns a text such as "is down".
 std::string StateText(Copy::NodeState state);

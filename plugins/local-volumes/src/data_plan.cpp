@@ -219,7 +219,8 @@ class DataPlanner {
     }
   }
 
-  // Returns a task for the last replica, which is the new replica if there is any.
+  // Returns an example task for the highest slot. If the deployment adds replicas, that slot is
+  // new.
   static Task LastReplicaOf(const ServicePtr& service) {
     return ExampleTask(service,
                        std::max<std::uint64_t>(service->spec().replicated().replicas(), 1));

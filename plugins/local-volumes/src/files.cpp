@@ -50,7 +50,7 @@ std::optional<ReadContent> ContentToRead(const Reader& store, const Task& task,
     if (!IsContentFor(mount, copy)) continue;
     const std::string last_node = last && Reads(store, *last, copy) ? last->node_id : "";
     if (copy.node_id() == last_node) return ReadContent{copy, last_node};
-    // The labels of a removed node are not known, so the task might have been meant for it.
+    // A removed node counts as allowed: its labels are unknown, so it may have met the constraints.
     const NodePtr node = store.Get<pb::Node>(copy.node_id());
     if (!out && !IsPerNode(service) && (!node || Allows(*task.spec, *node)))
       out = ReadContent{copy, last_node};
@@ -68,8 +68,8 @@ bool WouldLack(const Reader& store, const Ties& ties, const VolumeMount& mount,
     return probe == probes.end() ||
            volumes::IsLoss(volumes::ExpectationOf(files.copy->volume()), probe->second);
   }
-  // A node without a probe may be tried if it would reject the task rather than create an empty
-  // folder.
+  // Without a probe, the node is still a candidate if the mount must exist, because the node then
+  // rejects the task rather than create an empty folder.
   return node_id != content.last_node && !(probe == probes.end() && mount.must_exist);
 }
 

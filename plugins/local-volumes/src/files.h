@@ -1,5 +1,5 @@
-// Determines which files a mount leads to on a node. The data plan, the scheduler, and the
-// expectations that a node checks before a start all use these functions.
+// Determines which files a task would find at a mount on a given node. The data plan, the
+// scheduler, and the expectations that a node checks before a start all use these functions.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -15,7 +15,8 @@ struct Files {
   std::optional<Copy> copy;
   // The device that is mounted in place of the volume's own folder. It may contain a password.
   std::string device{};
-  // Based on the node's current probe, or else on the record. Subpaths are ignored.
+  // Whether there are files, according to the node's current probe or else to the record. Subpaths
+  // are ignored.
   bool has_content = false;
 };
 Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,

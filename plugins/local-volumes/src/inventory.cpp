@@ -39,8 +39,8 @@ Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
   return only_global ? DeleteCopy(tx, *copy) : Status::Ok();
 }
 
-// Recorded folders are looked up by hostname, so that a machine that has joined again is asked for
-// its former folders.
+// Returns the folders that the node must include in its list. Recorded folders are looked up by
+// hostname, so that a machine that has joined again is asked for its former folders.
 std::set<std::string> FoldersToAskFor(const Reader& store, const pb::Node& node) {
   if (!KeepsData(store)) return {};
   const NodeUsers users(store, node.id());

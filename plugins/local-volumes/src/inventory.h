@@ -60,8 +60,8 @@ class Inventory {
     bool again = false;          // something has changed since the last request
     bool sizes = false;
     bool was_away = true;  // the node may have rebooted since its last answer
-    Waiters next;          // for the next answer
-    Waiters current;       // for the request in progress
+    Waiters next;          // wait for the answer to the next request
+    Waiters current;       // wait for the request in progress
   };
 
   void OnTask(const Event& event);

@@ -1,5 +1,5 @@
 // Warnings about a service's mounts. Data plans show them before the service is written, and
-// notices show them afterwards.
+// ListNotices shows them afterwards.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -25,8 +25,8 @@ std::vector<MountedCopy> DataOf(const Reader& store, const ServicePtr& service);
 // started.
 std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& service);
 
-// Describes what happens to the data if `next` replaces the service that uses it. Returns "" if
-// nothing changes.
+// Describes what happens to the data in `former` if `next` replaces the service that uses it.
+// Returns "" if nothing changes.
 std::string ChangeWarning(const Reader& store, const MountedCopy& former, const ServicePtr& next);
 // Warns of mounts that keep their volume's name, but get different files through a subpath or
 // driver options. `before` is null for a new service.

@@ -152,8 +152,8 @@ class ServiceNotices {
             ": run `swarmctl service update " + name_ + " --label-add swarm.machine=NODE`");
   }
 
-  // Warns of the retained volumes of removed services. Docker's client requests no data plan, and
-  // may have renamed a service.
+  // Warns of the retained volumes of removed services. A deployment with Docker's client may have
+  // renamed a service, and that client requests no data plan, which would have warned of this.
   void AddSetAside() {
     const std::string stack = StackOf(*service_);
     for (const Copy& copy : stack.empty() ? copies_ : FindCopies(store_, OfStack(stack))) {

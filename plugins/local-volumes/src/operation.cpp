@@ -334,8 +334,9 @@ NodeRequest Operation::ExchangeRequest(const std::string& node_id) const {
   return request;
 }
 
-// For whole volumes, only a lack of free space is an error here. The check also fails for a target
-// that does not exist yet, and on a node of release 0.4.0, which can still exchange whole volumes.
+// Asks the node whether the exchange can succeed, before any task is stopped. For whole volumes,
+// only a lack of free space counts as an error. The check also fails for a target that does not
+// exist yet and on a node of release 0.4.0, although the exchange works in both cases.
 void Operation::CheckExchange(const std::string& node_id) {
   NodeRequest request = ExchangeRequest(node_id);
   request.set_action(NodeRequest::EXCHANGE_CHECK);
@@ -430,7 +431,8 @@ void Operation::Measure(Copy& copy) {
 }
 
 void Operation::SwitchToTargets() {
-  // A write that fails may still take effect, so the targets must stay from here on.
+  // Even a transaction that reports an error may take effect, so the targets must not be deleted
+  // from here on.
   cancellable_ = false;
   unfinished_.clear();
   context_.Update(

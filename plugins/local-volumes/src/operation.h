@@ -1,7 +1,7 @@
 // Runs a client's request that changes a volume or reads its data, as a list of steps. The first
 // error, or the client's cancellation, skips to the end, where the copies are unlocked. If this
-// manager stops leading, the next leader unlocks them. "The switch" is the transaction that makes
-// the target copies current (see Switch in plans.h).
+// manager stops leading, the next leader unlocks them. SwitchToTargets is the point of no return:
+// it makes the target copies current.
 // Threading: [loop].
 #pragma once
 
@@ -29,7 +29,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
         done_(std::move(done)) {}
   ~Operation();
 
-  // Call one of these.
+  // Each of these functions starts the operation. Call exactly one.
   void Create(const api::CreateLocalVolumeRequest& request);
   void Remove(const api::LocalVolumeRequest& request);
   void Forget(const api::LocalVolumeRequest& request);
@@ -49,7 +49,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
       if (step == step_) fn(std::forward<decltype(arguments)>(arguments)...);
     });
   }
-  // Runs the first transaction, then calls `add_steps`, which finds the result in `plan_`.
+  // Runs the transaction `begin`, stores its result in `plan_`, and then calls `add_steps`.
   void Begin(Function<Result<Plan>(Transaction&)> begin, Function<void()> add_steps);
   void Add(Function<void()> step) { steps_.push_back(std::move(step)); }
   void Next(const Status& status = {});
@@ -66,6 +66,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void Provide(const Copy& target);
   void MarkTargets();
   void CheckExchange(const std::string& node_id);
+  // Swaps the files of the node's staging copies and targets. A second exchange undoes the first.
   void Exchange(const std::string& node_id, bool undoes);
   void KeepReplaced(const Copy& staged, const Copy& target);
   void Stream(const Copy* source, const Copy* target, bool replace,
@@ -90,8 +91,8 @@ class Operation : public std::enable_shared_from_this<Operation> {
   std::deque<Function<void()>> steps_;
   std::uint64_t step_ = 0;
   Status outcome_;
-  bool cancellable_ = false;  // from the first transaction until the switch
-  Copies unfinished_;         // copies to delete if a failure precedes the switch
+  bool cancellable_ = false;  // from Begin until SwitchToTargets or Exchange
+  Copies unfinished_;         // copies to delete if the operation fails now
   Copies deleted_;
   // The copies that this restore has marked as partly restored. Emptied if the outcome on a node is
   // unknown, so that the marks stay.

@@ -136,7 +136,8 @@ class NodeChoice {
     return true;
   }
 
-  // A program may write its first file when it is stopped, so only a later probe counts.
+  // Makes the task wait until the folder was probed after the slot's earlier tasks have ended,
+  // because an application may write its first file while it stops.
   void AwaitLastWrites(const Copy& folder) {
     for (const TaskPtr& last : TasksOf(store_, By::Slot(service_.id(), task_.slot))) {
       if (last->node_id != folder.node_id()) continue;
@@ -186,8 +187,8 @@ class NodeChoice {
     return out.empty() ? Copies{folder} : out;
   }
 
-  // Handles a folder in which the slot has no data yet. The folders of other replicas bind the slot
-  // only if they hold a database, which must not exist twice.
+  // Handles a folder in which the slot has no data yet. The slot must follow the folder of another
+  // replica only if it holds a database, which must not exist twice.
   void AddSharedFolder(const VolumeMount& mount) {
     const bool has_several = !ties_.ProbesOf(mount.name).empty() && !ties_.IsOnOneNode(mount.name);
     Copies places;
@@ -199,7 +200,7 @@ class NodeChoice {
       const bool is_database = ProbeOf(copy).database() && RankOf(copy) == Rank::kService;
       if (!(of_others || is_database) || (node && !Allows(*task_.spec, *node))) continue;
       if (!CanStay(copy) && HoldsNothing(copy)) continue;
-      // A folder that exists on every machine, such as /var/log, binds nothing.
+      // A folder that exists on every machine, such as /var/log, does not restrict the choice.
       const bool is_everywhere = copy.volume().preexisting() && !is_database && has_several;
       if (is_everywhere && HasLiveClaim(store_, copy)) continue;
       if (std::ranges::count(places, copy.node_id(), &Copy::node_id) > 0) continue;
@@ -212,14 +213,15 @@ class NodeChoice {
   // Handles a volume in which the slot has no data yet.
   void AddShared(const VolumeMount& mount) {
     Copies copies = RankedCopies(store_, mount.name);
-    // Only the nodes on which a share was created know what its name means.
+    // A volume on a network share exists only on the nodes where it was created. Elsewhere its name
+    // would give an empty local volume.
     if (!copies.empty() && std::ranges::all_of(copies, &IsShare)) {
       if (keeps_data_) required_.push_back(std::move(copies));
       return;
     }
     const bool follows = FollowsService(service_, copies);
     const auto is_mine = [&](const Copy& copy) { return !follows && IsClaimedBy(copy, name_); };
-    // The labels of a removed node are not known, so the task might have been meant for it.
+    // A removed node counts as allowed: its labels are unknown, so it may have met the constraints.
     const auto is_allowed = [this](const Copy& copy) {
       const NodePtr node = store_.Get<pb::Node>(copy.node_id());
       return !node || Allows(*task_.spec, *node);
@@ -274,7 +276,8 @@ class NodeChoice {
     }
   }
 
-  // Keeps the nodes that also have one of the options. Returns false instead of keeping none.
+  // Keeps the nodes that also have one of the options. If no node would remain, changes nothing and
+  // returns false.
   bool Narrow(const Copies& options) {
     Copies common = chosen_.empty() ? options : chosen_;
     std::erase_if(common, [&options](const Copy& copy) {
@@ -328,7 +331,8 @@ std::optional<Affinity> LeaveUnwritten(const Task& task, const ServicePtr& servi
     if (StateOfNode(store, copy.node_id()) >= Copy::DOWN) {
       if (!is_current || !seen->has_settled) return std::nullopt;
     } else if (writer) {
-      // A program may write its first file when it is stopped, so only a later list counts.
+      // An application may write its first file while it stops, so wait for a list that the node
+      // makes after `writer` has ended.
       delay = Nowhere(WrittenByText(NameOf(copy), *writer));
       delay->expires = true;
     } else if (!delay && !(is_current && seen->has_ended)) {
@@ -363,8 +367,8 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
   return std::nullopt;
 }
 
-// Returns whether the task just returns to data that its service holds, so that no node has to be
-// asked.
+// Returns whether the task only goes back to data that is already claimed, in which case no node
+// has to be probed.
 bool OnlyReturns(const Task& task, const pb::Service& service, const Reader& store,
                  const Copies& own, const std::vector<VolumeMount>& mounts) {
   const auto is_held = [&](const Copy& copy) {
@@ -384,7 +388,8 @@ bool OnlyReturns(const Task& task, const pb::Service& service, const Reader& sto
   return has_all && (!task.node_id.empty() || (!own.empty() && std::ranges::all_of(own, is_held)));
 }
 
-// Rules out the nodes on which the task would find an empty folder in place of what it reads.
+// Rules out the nodes on which the task would find an empty folder in place of the files that it
+// reads.
 void KeepToContent(const Task& task, const pb::Service& service, const Reader& store,
                    const Ties& ties, const std::vector<VolumeMount>& mounts, Affinity* affinity) {
   for (const VolumeMount& mount : mounts) {
@@ -489,7 +494,7 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
     return WithProjectNode(std::move(by_data), task, service, store, ties, cache);
   };
   if (own.empty() && !HasVolumeMounts(*task.spec)) {
-    // This spares most tasks of a large cluster all further work.
+    // Return early, because most tasks of a large cluster have neither data nor a preferred node.
     const bool has_node = IsInProject(*service) || HasLoopbackPort(*service) ||
                           !LabelOf(service->spec().annotations(), volumes::kMachineLabel).empty();
     return has_node ? with_project({}, {}) : Affinity();

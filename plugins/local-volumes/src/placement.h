@@ -1,5 +1,5 @@
-// The rules by which a task stays with its data. docs/reference/volumes.md states them for
-// operators.
+// Chooses the nodes for a task so that it stays with its data. docs/reference/volumes.md states the
+// rules for operators.
 #pragma once
 
 #include "constraint/affinity.h"

@@ -17,7 +17,7 @@
 namespace swarm::local_volumes {
 namespace {
 
-// A single transaction must switch all volumes of a move.
+// The number is limited, because all volumes of a move become current in a single transaction.
 constexpr std::size_t kMaxMovedTogether = 64;
 constexpr std::size_t kMaxNameBytes = 200;
 constexpr std::size_t kMaxCreateBytes = 4096;
@@ -35,7 +35,8 @@ Status Ambiguous(const Copies& copies, const std::string& flag) {
                  ": " + base::Join(nodes, ", ") + "\nhint: choose one with " + flag + " NODE");
 }
 
-// With `only_counting`, retained copies do not make a name ambiguous.
+// Returns the copy that a request names. `node` is an ID, a hostname or empty. With
+// `only_counting`, retained copies do not make a name ambiguous.
 Result<Copy> ChooseCopy(const Reader& store, const std::string& name, const std::string& node,
                         bool only_counting, const std::string& flag = "--node") {
   Copies copies = FindCopies(store, Named(name));
@@ -353,7 +354,7 @@ Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, Wal
   }
   copy.set_state(Copy::SET_ASIDE);
   copy.clear_claims();
-  // Keep the record, so that the node does not attract tasks if it lists the volume again.
+  // Keep the record. Otherwise the node's next list would make the copy current again.
   SWARM_RETURN_IF_ERROR(ServesVolumes(*NodeOf(tx, copy)) ? PutCopy(tx, copy)
                                                          : RetireCopy(tx, copy));
   return Plan{.sources = {copy}, .locked = false};

@@ -38,12 +38,14 @@ Result<Plan> BeginExport(Transaction& tx, const api::ExportLocalVolumeRequest& r
                          WallTime now);
 Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                          WallTime now);
-// Stops no task. If the request names no target, the nodes in `full` are not chosen.
+// Does not stop the volume's tasks yet. If the request names no target, the nodes in `full` are not
+// chosen.
 Result<Plan> BeginMove(Transaction& tx, const api::MoveLocalVolumeRequest& request,
                        const std::set<std::string>& full = {});
 // The plan has no target if the request only makes a retained copy current again.
 Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& request, WallTime now);
-// Performs the whole operation in this one transaction.
+// Marks the copy as retained and drops its claims, so that its tasks no longer wait for it. No
+// further step follows this transaction.
 Result<Plan> Forget(Transaction& tx, const api::LocalVolumeRequest& request, WallTime now);
 
 // Makes the targets current, gives them the sources' claims, and marks the sources as retained.
@@ -63,7 +65,7 @@ Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& 
 std::string WhyImmovable(const Reader& store, const Copy& copy);
 std::string FolderToVolumeHint(const Copy& folder);
 // Returns the only other copy of a lost volume, if no service has claimed it. Such a copy results
-// from a move that the store has no record of.
+// from a move of which the store has no record.
 std::optional<Copy> SpareCopy(const Reader& store, const Copy& lost);
 
 }  // namespace swarm::local_volumes

@@ -113,8 +113,8 @@ class Project {
     return {store, stack, std::move(all)};
   }
 
-  // Returns the node that follows from the store alone, even if it is down or drained. Returns null
-  // for a new project, and for a project whose node was removed.
+  // Returns the project's node if the store alone determines it, even if it is down or drained.
+  // Returns null for a new project, and for a project whose node was removed.
   NodePtr KnownNode() const {
     const auto record = kProjectNodes.Get(store_, stack_);
     const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
@@ -143,8 +143,8 @@ class Project {
       KeepIfAny([&wish](const pb::Node& node) { return wish && wish->id() == node.id(); }, &nodes);
     KeepIfAny([this](const pb::Node& node) { return Lack(node).empty(); }, &nodes);
     KeepNodesWithTasks(store_, services_, "", &nodes);
-    // The stack's own tasks are not counted, so that the choice stays the node that the data plan
-    // named.
+    // The stack's own tasks are not counted, so that the result is still the node that the data
+    // plan named before they existed.
     NodePtr best;
     std::size_t least = std::numeric_limits<std::size_t>::max();
     for (const NodePtr& node : nodes) {
@@ -155,7 +155,8 @@ class Project {
     return best;
   }
 
-  // Sets `*pending` while the nodes are being asked.
+  // Returns the known node, or else chooses a node. Sets `*pending` while the probes for that
+  // choice are outstanding.
   NodePtr Node(const pb::Service& service, TieCache& cache, bool* pending) const {
     if (NodePtr known = KnownNode()) return known;
     const auto ties = cache.Find(service);
@@ -213,7 +214,8 @@ class Project {
     return nullptr;
   }
 
-  // Returns the node on which all services last ran, for a stack that predates its record.
+  // Returns the node on which all services last ran, for a stack that has no record in
+  // kProjectNodes yet.
   NodePtr CommonNode() const {
     std::set<std::string> ids;
     for (const ServicePtr& service : services_) {
@@ -222,7 +224,8 @@ class Project {
     return ids.size() == 1 ? store_.Get<pb::Node>(*ids.begin()) : nullptr;
   }
 
-  // The project stays on `former` as long as any of its data does.
+  // Returns a node that has data of the project, or null. Prefers `former` as long as any of the
+  // data is there.
   NodePtr NodeWithData(const NodePtr& former) const {
     NodePtr first;
     for (const ServicePtr& service : services_) {
@@ -315,7 +318,8 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
                                 std::ranges::any_of(*group->second, [](const ServicePtr& other) {
                                   return IsInProject(*other);
                                 }));
-  // Without the label of a project, a service waits only for its port at 127.0.0.1.
+  // Without the label swarm.project-node, a service waits for a node only if it publishes a port at
+  // 127.0.0.1.
   const bool by_rule = project::HasNodeLabel(service->spec());
   const bool has_port = HasLoopbackPort(*service);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
@@ -337,8 +341,8 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
     if (allowed && is_ready && fits) by_data.nodes = {node->id()};
     return by_data;
   }
-  // Ignore volumes if the node is lost: a claimed volume holds the task anyway, and a forgotten
-  // volume must not hold it.
+  // Ignore volumes if the node is lost: a claimed volume makes the task wait anyway, and after
+  // `swarmctl volume forget` the task must not wait.
   const bool counts_volumes = is_named || !last || StateOfNode(store, node->id()) < Copy::DOWN;
   const bool uses_machine =
       by_rule ? (is_named || IsInProject(*service)) && UsesMachine(store, service, counts_volumes)

@@ -1,5 +1,5 @@
-// The rule for Compose projects: a service that says nothing about placement runs on its project's
-// node. docs/reference/stacks.md states it for operators.
+// Keeps a Compose project together: a service that says nothing about placement runs on its
+// project's node. docs/reference/stacks.md states this rule for operators.
 // Threading: [any].
 #pragma once
 
@@ -14,8 +14,8 @@ namespace swarm::local_volumes {
 // Returns whether the service belongs on its project's node. A scaled-up service does not.
 bool IsInProject(const pb::Service& service);
 
-// Adds the rule to `by_data`, which says where the task's data lets it run. Data comes first.
-// `ties` is empty if the task has no mounts.
+// Narrows `by_data`, the nodes that the task's data allows, to the project's node. If the two
+// conflict, the data decides. `ties` is empty if the task has no mounts.
 constraint::Affinity WithProjectNode(constraint::Affinity by_data, const Task& task,
                                      const ServicePtr& service, const Reader& store,
                                      const Ties& ties, TieCache& cache);

@@ -61,11 +61,13 @@ TaskPtr LastUserOf(const Reader& store, const Copy& copy) {
 }
 
 // Updates the record of a slot's anonymous volume. Managers do not know the VOLUMEs of images, so
-// only the node's list shows which a slot uses. Returns whether the slot has yet to claim the copy.
+// only the node's list shows which volumes a slot uses. Returns whether the slot has yet to claim
+// the copy.
 bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime now, Copy* copy) {
   const ServicePtr service = store.Get<pb::Service>(copy->volume().slot().service_id());
   if (!service) {
-    // A service that is merely unknown, as after the restore of an older backup, loses no volume.
+    // Without a claim, the service may merely be unknown, as after the restore of an older backup.
+    // Its volume must then not expire.
     if (copy->claims().empty() || copy->has_expires_at()) return false;
     copy->set_state(Copy::SET_ASIDE);
     SetTimestamp(now + kSetAsideTtl, copy->mutable_expires_at());
@@ -143,7 +145,8 @@ bool IsWorthARecord(const Reader& store, const pb::Node& node, const NodeVolume&
   if (volume.kind() == NodeVolume::FOLDER && volume.probe().state() == FolderProbe::MISSING)
     return false;
   if (!volume.preexisting()) return true;
-  // A single file is at risk only if a node would create a folder in its place.
+  // A path that tasks read gets a record if it has content. A single file needs a record only if a
+  // node would create a folder in its place.
   const auto read = users.read_paths().find(volume.name());
   if (read != users.read_paths().end() &&
       (read->second ? HasContent(volume.probe()) : volume.probe().has_files()))
@@ -237,7 +240,7 @@ TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::s
       found.has_settled &=
           task->status.state == pb::RUNNING && ToWallTime(task->updated_at) + kFirstWrites <= now;
     }
-    // The leader marks a task that breaks a constraint as ended at once, while its program is still
+    // The leader marks a task that breaks a constraint as ended at once, while its process is still
     // stopping.
     if (volume.in_use() && !has_task) found.has_settled = false;
     found.has_ended = !has_task && !volume.in_use();

@@ -1,4 +1,4 @@
-// Brings the stored copies of a node into line with what the node has listed.
+// Updates the stored copies of a node to match the list of volumes that the node has sent.
 #pragma once
 
 #include <map>
@@ -25,7 +25,8 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
 bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolume& listed,
                 WallTime now);
 
-// `before` is the store at the time of the request.
+// Describes the listed slot volumes that are still empty. `before` is the store at the time of the
+// request.
 TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::string& node_id,
                                               const VolumesByName& listed, WallTime now);
 

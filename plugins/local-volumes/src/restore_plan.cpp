@@ -17,7 +17,7 @@
 namespace swarm::local_volumes {
 namespace {
 
-// A single transaction must switch all volumes of a restore.
+// The number is limited, because all volumes of a restore become current in a single transaction.
 constexpr int kMaxRestoredTogether = 50;
 
 // Returns the stored copy, or else a new copy that takes only its name, node and stack from the
@@ -76,8 +76,8 @@ Result<NodePtr> NewHomeOf(const Reader& store, const Copies& lost, const Copies&
 Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallTime now) {
   const Copies& planned = plan.staged;
   std::string stem = NameOf(target);
-  // Access control demands more for these than for a plain volume, so their staging copy must not
-  // belong to a deployer's stack.
+  // Folders, slot volumes and volumes with options need more rights than a plain volume, so their
+  // staging copy must not belong to a deployer's stack.
   const bool is_for_admins =
       target.volume().kind() != NodeVolume::NAMED || !target.volume().options().empty();
   if (is_for_admins) {

@@ -5,7 +5,8 @@
 
 namespace swarm::local_volumes {
 
-// Stops no task. The plan's targets are in the order of the request, and it has no sources.
+// Does not stop the volumes' tasks yet. The plan has no sources, and its targets are in the order
+// of the request.
 Result<Plan> BeginRestore(Transaction& tx, const api::ImportLocalVolumeRequest& request,
                           WallTime now);
 Status SetPartlyRestored(Transaction& tx, const Copies& copies, bool partly);

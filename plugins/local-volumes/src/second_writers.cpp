@@ -146,7 +146,7 @@ bool MayStillWrite(const Reader& store, const TaskPtr& task) {
 }
 
 // Returns whether the task is kept on an unreachable node, whose machine may still write to the
-// share. An operator who knows better drains the node.
+// share. An operator who knows that the machine is off drains the node.
 bool IsOnSilentNode(const Reader& store, const Task& task) {
   const NodePtr node = store.Get<pb::Node>(task.node_id);
   return IsOnNode(task) && task.status.state >= pb::STARTING && node &&
@@ -358,13 +358,15 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
                             cache.Announced(StackOf(*service), true)};
   for (const Overlap& overlap :
        NewOverlaps(store, service, before, PossibleWriters(store, service))) {
-    // The plan was checked with the version that the other service is about to get.
+    // Skip the check if a data plan had both services. That plan was checked with the version that
+    // the other service is about to get.
     const bool planned = std::ranges::any_of(plans, [&](const TieCache::Announcement& plan) {
       const ServicePtr own = plan.Find(ServiceName(*service));
       return own && plan.Find(ServiceName(*overlap.other)) &&
              CommonDataOf(*own) == CommonDataOf(*service);
     });
-    // A path without a record may be a file, such as /etc/timezone. Only a plan asks the nodes.
+    // A path without a record may be a file, such as /etc/timezone. Only a data plan probes the
+    // nodes to find out.
     const bool is_data =
         !overlap.data.name.starts_with('/') || !RankedCopies(store, overlap.data.name).empty();
     if (planned || !is_data) continue;

@@ -1,5 +1,5 @@
-// The leader's part of the rule "no second writer by accident". Nodes cannot enforce it alone: a
-// node sees only its own tasks, and cannot refuse a service.
+// Keeps two services from writing to the same data by accident. Nodes cannot do this alone: a node
+// sees only its own tasks, and cannot refuse a service.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -27,7 +27,7 @@ std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
                                  const std::vector<ServicePtr>& others);
 // Returns the services of its stack, and the services that have claimed its data.
 std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& service);
-// Ignores the images' versions.
+// Compares the services' images, without their versions.
 bool HaveSameImage(const pb::Service& a, const pb::Service& b);
 bool HasDatabase(const Reader& store, const std::string& name);
 // Returns whether nodes would keep the two services from running together, because the data is a
@@ -50,8 +50,8 @@ bool MustStopOtherFirst(const Reader& store, const Overlap& overlap);
 Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb::ServiceSpec& spec,
                            const pb::ServiceSpec* before);
 
-// Makes a task wait while a task on another node writes to the same network share, if one node
-// would refuse to run both.
+// Makes a task wait while a task on another node writes to the same network share, if the two tasks
+// would not be allowed to run together on a single node.
 void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& task,
                           const std::vector<VolumeMount>& mounts, constraint::Affinity* affinity);
 std::string WrittenByText(const std::string& data, const Task& writer);

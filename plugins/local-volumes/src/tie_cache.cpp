@@ -76,7 +76,7 @@ ServicePtr TieCache::Announcement::Find(const std::string& service_name) const {
 }
 
 void TieCache::Announce(Announcement announcement) {
-  // Dropping old announcements is safe: such a stack is placed as if Docker's client deployed it.
+  // Dropping old deployments is safe: such a stack is placed as if Docker's client deployed it.
   constexpr std::size_t kKeptAnnouncements = 32;
   const std::lock_guard lock(mutex_);
   std::erase_if(announcements_, [&announcement](const Announcement& old) {

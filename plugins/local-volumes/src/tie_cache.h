@@ -1,5 +1,6 @@
-// Passes the in-memory knowledge of the leader's component to placement and admission, which run on
-// other threads and cannot wait.
+// Caches what only the leader's component knows: the ties of stacks (see ties.h), the slot volumes
+// that are still empty, and the deployments that are about to begin. Placement and admission read
+// this cache, because they run on other threads and cannot wait for nodes.
 // Threading: [any].
 #pragma once
 
@@ -41,20 +42,21 @@ class TieCache {
   void PutUnwritten(const std::string& node_id, UnwrittenVolumes volumes);
   std::optional<Unwritten> FindUnwritten(const Copy& copy) const;
 
-  // The services that a client is about to deploy.
+  // The services that a client is about to deploy, according to its request for a data plan.
   struct Announcement {
-    // Returns null if no such service is announced.
+    // Returns null if `services` has no service of this name.
     ServicePtr Find(const std::string& service_name) const;
 
     std::string stack;
     bool dry_run = false;
     std::vector<ServicePtr> services{};
-    std::uint64_t index = 0;  // the store's index at the announcement
+    std::uint64_t index = 0;  // the store's index when the data plan was made
   };
   void Announce(Announcement announcement);
-  // Returns the stack's last announcement with this `dry_run`, or an announcement without services.
+  // Returns the stack's last deployment with this `dry_run`. If there is none, the result has no
+  // services.
   Announcement Announced(const std::string& stack, bool dry_run) const;
-  // Drops a removed service from all announcements.
+  // Drops a removed service from all planned deployments.
   void Withdraw(const std::string& service_name);
 
  private:

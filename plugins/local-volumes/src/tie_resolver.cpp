@@ -114,7 +114,8 @@ bool TieResolver::MayLearnMore(const std::string& key,
                                const std::vector<ServicePtr>& stored) const {
   const ViewPtr view = context_.Read();
   const TieCache::Announcement announced = cache_.Announced(key, false);
-  // After the restore of an older backup, only the nodes know that the data exists.
+  // Wait for the nodes' lists if a volume has no record: after the restore of an older backup, only
+  // the nodes know that the data exists.
   const bool awaits_list = inventory_.AwaitsList();
   return std::ranges::any_of(stored, [&](const ServicePtr& service) {
     const Duration age = context_.Now() - ToWallTime(service->meta().created_at());

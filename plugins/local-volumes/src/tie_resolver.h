@@ -1,5 +1,5 @@
-// Resolves the ties of a stack (see ties.h) when placement needs them, by asking the nodes what
-// they have now.
+// Resolves the ties of a stack (see ties.h) when placement needs them, by probing the stack's
+// folders on the nodes.
 // Threading: [loop].
 #pragma once
 

@@ -63,7 +63,8 @@ void Transfer::OnClientRead(const std::optional<Payload>& read) {
 void Transfer::Forward(const std::string& data, bool last) {
   progress_.set_copied_bytes(progress_.copied_bytes() + data.size());
   complete_ = last;
-  // After a failure, the target's outcome or the client's cancellation ends the transfer.
+  // A failed send needs no handling here: the target's error or the client's cancellation ends the
+  // transfer.
   auto go_on = OnLoop([this](bool sent) {
     if (sent && !complete_) ReadSource();
   });

@@ -58,8 +58,8 @@ std::string NameOfSource(const std::string& source, bool folder) {
   return text::Repaired(folder ? volumes::CleanPath(source) : source);
 }
 
-// Returns whether the source is a folder of the project. A constraint already keeps the task on the
-// node that has it.
+// Returns whether the source is in the folder of the task's Compose project. A constraint already
+// keeps the task on the node that has it.
 bool IsPathOfProject(const Task& task, const std::string& source) {
   return std::ranges::any_of(task.service_annotations->labels(), [&source](const auto& label) {
     return label.first.starts_with(project::kMountLabelPrefix) &&

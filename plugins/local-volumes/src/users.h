@@ -24,8 +24,8 @@ struct VolumeMount {
   bool ties = false;  // the mount binds the slot to the one node that has its data
   bool templated = false;
   bool must_exist = false;  // a node that lacks it rejects the task
-  // Set for a read-only folder, or a path that may be a single file. If the path had content, no
-  // empty folder may replace it.
+  // Set for a read-only folder, or a path that may be a single file. If the path once had content,
+  // the task must not start with an empty folder there.
   bool needs_content = false;
   bool external = false;  // a named volume that the Compose file does not declare
   std::string device{};   // DeviceOf the mount's driver options
@@ -74,12 +74,13 @@ bool IsGlobal(const pb::Service& service);
 bool IsJob(const pb::Service& service);
 // Returns whether the service asks to be spread, so that each of its nodes has a copy.
 bool IsPerNode(const pb::Service& service);
-// Returns whether the node meets the constraints.
+// Returns whether the node meets the placement constraints in `spec`.
 bool Allows(const pb::TaskSpec& spec, const pb::Node& node);
 ServicePtr FindService(const Reader& store, const std::string& name);
 
+// Returns whether the task is meant to run, now or later, rather than to be shut down or removed.
 inline bool IsWanted(const Task& task) { return task.desired_state <= pb::COMPLETE; }
-// Returns whether a node has the task, and may run it.
+// Returns whether the task is assigned to a node and has not ended.
 inline bool IsOnNode(const Task& task) {
   return task.status.state >= pb::ASSIGNED && !IsTerminal(task.status.state);
 }

@@ -165,7 +165,7 @@ void VolumeService::FollowFolders(const pb::Service& service) {
 
 // Unlocks the copies of the last leader's operations, and claims the volumes of existing tasks,
 // because that leader may have lacked this plugin. The orchestrator and the scheduler start later,
-// so these writes precede theirs.
+// so these writes precede their writes.
 void VolumeService::TakeOver(const View& view) {
   std::vector<std::string> tasks;
   (void)view.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
@@ -197,8 +197,8 @@ void VolumeService::UnlockInherited(kit::Reconciler::Done done) {
   context_.Update(unlock, std::move(done));
 }
 
-// A service can mount the volume by its name alone, so its options need the same permission as they
-// would in a service.
+// A service can later mount the volume by its name alone, so the volume's driver options need the
+// same permission as they would in a service.
 Status VolumeService::Admit(const CallContext& call,
                             const api::CreateLocalVolumeRequest& request) const {
   if (request.options().empty()) return Status::Ok();

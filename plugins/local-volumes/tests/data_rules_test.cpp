@@ -1,4 +1,5 @@
-// The leader's part of the three rules for data. The test gives the answers of the nodes.
+// Tests the leader's part of the three rules for data in docs/reference/volumes.md. The tests
+// supply the nodes' answers themselves.
 #include "constraint/silence.h"
 #include "data_plan.h"
 #include "placement.h"
@@ -58,7 +59,7 @@ class DataRulesTest : public LocalVolumesTest {
   void Deploy(const pb::ServiceSpec& spec) {
     AddOnN1(spec.annotations().name(), {}, [&spec](pb::ServiceSpec& own) { own = spec; });
   }
-  // Where the service's next task would go, with `ties_`.
+  // Returns where the service's next task would go, given the probes in `ties_`.
   constraint::Affinity NextPlace(const std::string& id, std::uint64_t slot = 1,
                                  const std::string& chosen_node = "") {
     const ServicePtr service = world_.view()->Get<pb::Service>(id);
@@ -69,7 +70,7 @@ class DataRulesTest : public LocalVolumesTest {
     next.node_id = chosen_node;
     return AffinityToVolumes(next, *world_.view(), cache_);
   }
-  // n1 lists the VOLUME of the service's first slot, `age` after its task has started.
+  // Makes n1 list the VOLUME of the service's first slot, `age` after its task has started.
   void ReportImageVolume(const std::string& id, const std::string& target, bool is_written,
                          Duration age = std::chrono::minutes(1), bool in_use = false) {
     NodeVolume volume = Probed(id + ".1.data", Probe("a", is_written));
@@ -87,7 +88,7 @@ class DataRulesTest : public LocalVolumesTest {
     world_.SetState(world_.Running(id).at(0)->id, pb::FAILED);
     Pass();
   }
-  // A line for each notice, which begins with its kind.
+  // Returns the data plan as text: a line for each notice, which begins with the notice's kind.
   std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
     api::DataPlanRequest request;
     request.set_stack(StackOf(*ServiceWith(specs.at(0), "")));
@@ -562,14 +563,14 @@ TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
   AddOnN1("cache", {});
   ReportImageVolume("cache", "/data", false);
   EXPECT_THAT(NextPlace("cache").nodes, ElementsAre("n1"));
-  // The task goes on if no other node could take its successor.
+  // The task keeps running if no other node could take its successor.
   for (const char* node : {"n1", "n2", "n3"}) SetAvailability(node, pb::NodeSpec::PAUSE);
   EXPECT_THAT(NextPlace("cache").nodes, ElementsAre("n1"));
   SetAvailability("n2", pb::NodeSpec::ACTIVE);
   EXPECT_THAT(NextPlace("cache").reason, HasSubstr("written by task"));
   Crash("cache");
   EXPECT_TRUE(NextPlace("cache").pending);
-  // The leader has ended the task, but its container still stops.
+  // The leader has ended the task, but its container is still stopping.
   ReportImageVolume("cache", "/data", false, std::chrono::minutes(1), true);
   EXPECT_TRUE(NextPlace("cache").pending);
   ReportImageVolume("cache", "/data", false);

@@ -1,4 +1,5 @@
-// A project runs on one node, and returns to it. The real rebalancer makes the moves.
+// Tests that a Compose project runs on one node, and returns to it. The real rebalancer makes the
+// moves.
 #include "project_node.h"
 
 #include <random>
@@ -186,7 +187,7 @@ TEST_F(ProjectNodeTest, WhateverNamesTheMachineWaitsForIt) {
   for (std::size_t i = 0; i < uses.size(); ++i) EXPECT_EQ(Place("shop_" + std::to_string(i)), "");
   EXPECT_NE(Place("shop_cache"), "");
   Deploy("shop_db", "n2", {}, {"rows"});
-  EXPECT_EQ(Place("shop_db"), "") << "a new volume would take the project away";
+  EXPECT_EQ(Place("shop_db"), "") << "a new volume on another node would move the project there";
 }
 
 TEST_F(ProjectNodeTest, StartsElsewhereOnceItsLostVolumeIsForgotten) {

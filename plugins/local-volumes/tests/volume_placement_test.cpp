@@ -1,4 +1,4 @@
-// Where the plugin local-volumes lets tasks run.
+// Tests where the plugin local-volumes lets tasks run.
 #include "constraint/silence.h"
 #include "volume_world.h"
 

@@ -1,4 +1,5 @@
-// Three nodes with the plugin local-volumes, and the real orchestrator and scheduler.
+// A test fixture: three simulated nodes with the plugin local-volumes, and the real orchestrator
+// and scheduler.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -91,7 +92,7 @@ class LocalVolumesTest : public testing::Test {
     });
     Pass();
   }
-  // A service without a constraint whose task is on n1.
+  // Adds a service without a constraint, and makes its task start on n1.
   void AddOnN1(const std::string& id, const std::vector<std::string>& names,
                const Edit& edit = {}) {
     for (const char* other : {"n2", "n3"}) SetAvailability(other, pb::NodeSpec::PAUSE);
@@ -120,7 +121,7 @@ class LocalVolumesTest : public testing::Test {
     }
     Pass();
   }
-  // Returns the error, or "" after the whole operation.
+  // Runs `begin`, and then completes the operation without copying files. Returns the error, or "".
   std::string Operate(const std::function<Result<Plan>(Transaction&)>& begin) {
     Status status;
     world_.store().writer()->Update(

@@ -1,4 +1,4 @@
-// Calls the manager's rpc methods in the name of the page's user.
+// Calls the manager's rpc methods on behalf of the page's user.
 #pragma once
 
 #include <memory>

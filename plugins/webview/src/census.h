@@ -22,7 +22,7 @@ struct Census {
     std::uint64_t waiting = 0;
   };
 
-  // With `only_service`, no other service is judged.
+  // With `only_service`, only that service's health is computed.
   static Census Take(const task_counts::Tally& tally, const View& view, WallTime now,
                      const std::optional<std::string>& only_service = {});
 

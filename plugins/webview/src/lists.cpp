@@ -23,7 +23,7 @@ namespace swarm::webview {
 namespace {
 
 constexpr std::size_t kMostItems = 200;
-// The limit for the users of a volume, and for the warnings of a list.
+// At most this many users of a volume, and warnings of a list, are shown.
 constexpr std::size_t kMostDetails = 10;
 // The page warns of a missing leader only after this time, which exceeds an ordinary election.
 constexpr std::int64_t kLeaderlessMs = 3000;
@@ -145,7 +145,8 @@ bool MayChangeServices(const Snapshot& cluster) {
 
 const std::string& NameOf(const Verdict& item) { return item.service->spec().annotations().name(); }
 
-// The error of a task may quote its variables, or the options of the cluster's log driver.
+// Masks the values that the caller may not see. The error of a task may quote its environment
+// variables, or the options of the cluster's log driver.
 std::string ShownError(const Snapshot& cluster, const std::string& error, const Task& task) {
   if (cluster.caller.role == access::Role::kViewer) return access::ErrorWithoutValues(error, task);
   const bool default_driver =

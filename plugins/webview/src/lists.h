@@ -1,5 +1,5 @@
-// Renders the store's objects as JSON for the page. Lists are paginated, so that large clusters
-// cost no more. Nothing is shown or counted that the caller may not see.
+// Renders the store's objects as JSON for the page. Lists are paginated, so that the responses stay
+// small in large clusters. Nothing is shown or counted that the caller may not see.
 // Threading: pure functions.
 #pragma once
 
@@ -50,7 +50,7 @@ bool SeesTask(const access::Caller& caller, const View& view, const Task& task);
 // These return null also if the caller may not see the object.
 std::shared_ptr<const pb::Service> FindService(const Snapshot& cluster, const std::string& id);
 TaskPtr FindTask(const Snapshot& cluster, const std::string& id);
-// Returns the service's verdict, taking the notices about its volumes into account.
+// Returns the service's health, taking the notices about its volumes into account.
 task_counts::Verdict VerdictOn(const Snapshot& cluster, const pb::Service& service);
 // Returns "web.1", or "agent.HOSTNAME" for a task of a global service.
 std::string ShortName(const View& view, const Task& task);
@@ -75,8 +75,9 @@ Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& ra
 Json Describe(const Snapshot& cluster, const pb::Service& service);
 Json Describe(const Snapshot& cluster, const pb::Node& node);
 Json Describe(const Snapshot& cluster, const Task& task);
-// Returns the service's current and previous specification. Viewers get no values of variables.
-// Nobody gets the registry login, or a previous specification from a stack that they may not see.
+// Returns the service's current and previous specification. Viewers get no values of environment
+// variables. Nobody gets the registry login, or a previous specification from a stack that they may
+// not see.
 Json Definition(const Snapshot& cluster, const pb::Service& service);
 
 }  // namespace swarm::webview

@@ -20,7 +20,7 @@ class Live {
  public:
   Live(Store& store, const Clock& clock, Loop& loop);
 
-  // See TaskOrder.
+  // Returns the service's tasks in the page's order. See TaskOrder::OfService.
   const OrderedTasks& TasksOf(const std::string& service_id);
   // Streams change notifications until the caller's grant ends, and only for objects that the
   // caller may see. `grants` may be null.

@@ -12,7 +12,7 @@
 namespace swarm::webview {
 namespace {
 
-// This port is near the cluster's other ports, where services seldom publish theirs.
+// This port is next to the cluster's other ports, in a range that services seldom publish.
 constexpr const char* kDefaultAddress = "127.0.0.1:4246";
 
 std::string AddressOf(const InstanceContext& context) {
@@ -67,8 +67,8 @@ PageServer::PageServer(InstanceContext& context)
       url_(Status(
           Code::kFailedPrecondition,
           "the web view is off\nhint: set `listen` for the webview plugin, and restart swarmd")) {
-  // Asking for the membership makes a locked node wait instead of exiting. That must not happen
-  // with version 1 of the configuration.
+  // Calling Gateway::membership has a side effect: a locked node then waits to be unlocked instead
+  // of exiting. That must not happen with version 1 of the configuration.
   Gateway* gateway = FindGateway(context);
   if (version2_ && gateway != nullptr) membership_ = gateway->membership();
 }

@@ -13,7 +13,8 @@
 
 namespace swarm::webview {
 
-// The ServerRequest::identity of a browser whose certificate `tls_ca` has signed.
+// The ServerRequest::identity of a browser whose certificate is signed by the CA in the setting
+// `tls_ca`.
 struct CertifiedClient final : http::ClientIdentity {
   std::string common_name;
 };

@@ -9,7 +9,7 @@
 
 namespace swarm::webview {
 
-// The request has `stack` and `release`. Nothing is changed.
+// The request has the parameters `stack` and `release`. Nothing is changed.
 void ReportRollbackPlan(const Actor& actor, std::shared_ptr<const StoreHandle> store,
                         const ExchangePtr& exchange);
 

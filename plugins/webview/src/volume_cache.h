@@ -27,7 +27,7 @@ class VolumeCache {
   // Passes `done` the volumes that the caller may see.
   void List(const std::shared_ptr<Channel>& own, const access::Caller& caller,
             Function<void(const Status&, const VolumeParts&)> done);
-  // Call it once the loop has stopped.
+  // Drops all pending callbacks. Call this after the loop has stopped.
   void Close();
 
  private:

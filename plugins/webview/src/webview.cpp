@@ -33,7 +33,8 @@ struct ObjectPath {
   std::string part;
 };
 
-// Returns a discarded value if the path names nothing that the caller may see.
+// Returns the object as JSON, or Json::value_t::discarded if the path names nothing that the caller
+// may see.
 Json ReadObject(const Snapshot& cluster, const ObjectPath& path) {
   if (path.kind == "services") {
     const auto service = FindService(cluster, path.id);
@@ -47,8 +48,8 @@ Json ReadObject(const Snapshot& cluster, const ObjectPath& path) {
   return Json::value_t::discarded;
 }
 
-// Returns the ID of the only service whose verdict the request needs, "" if it needs no verdict, or
-// nullopt if it needs all.
+// Returns the ID of the only service whose health the request needs. Returns "" if it needs that of
+// no service, and nullopt if it needs that of all services.
 std::optional<std::string> ServiceToJudge(const http::ServerRequest& request,
                                           const std::string& path) {
   if (path == "/overview" || path == "/stacks" || path == "/services") return std::nullopt;
@@ -81,7 +82,8 @@ Webview::Webview(InstanceContext& context, PageServer& server, Store& store, Con
       consensus_(consensus),
       store_handle_(std::make_shared<StoreHandle>(store)),
       channel_(std::move(channel)),
-      // The first request for a service sorts its tasks, which would hold up a shared loop.
+      // Use a blocking loop: the first request for a service sorts its tasks, which would hold up a
+      // shared loop.
       loop_(context.runtime().NewLoop("webview", LoopKind::kBlocking)),
       monitor_(task_counts::FindMonitor(context, store)),
       live_(store, context.runtime().clock(), *loop_),

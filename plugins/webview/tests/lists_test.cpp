@@ -84,7 +84,7 @@ class ListsTest : public testing::Test {
     ASSERT_TRUE(good);
   }
 
-  // Valid until the next call.
+  // The snapshot is valid until the next call.
   Snapshot Look() {
     view_ = store_.Read();
     task_counts::Tally tally;
@@ -92,7 +92,7 @@ class ListsTest : public testing::Test {
     census_ = Census::Take(tally, *view_, WallTime(std::chrono::seconds(kNow)));
     return {*view_, census_, caller_, {}, {}, &notices_};
   }
-  // "running", or "failing: REASON".
+  // Returns a text such as "running" or "failing: REASON".
   std::string HealthOf(const std::string& id) {
     const Snapshot cluster = Look();
     const Json service = Describe(cluster, *FindService(cluster, id));

@@ -1,4 +1,4 @@
-// `swarmctl gateway` on real managers. No node fits the constraints, so no proxy runs.
+// Tests `swarmctl gateway` on real managers. No node fits the constraints, so no proxy runs.
 #include <gmock/gmock.h>
 
 #include "support/pebble.h"

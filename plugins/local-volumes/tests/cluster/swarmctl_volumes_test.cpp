@@ -1,4 +1,5 @@
-// The commands for local volumes, with containers on workers, through a manager that does not lead.
+// Tests the commands for local volumes with real containers on workers. In clusters with several
+// managers, the commands go through a follower.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -88,8 +89,8 @@ class SwarmctlVolumesTest : public testing::Test {
     return Do("sed 's/NAME/shop_data/; s/FILE/data.tar/' hint | sh");
   }
 
-  // The service shop_db on w1. It notes each start at which one of its volumes lacks the file
-  // "row".
+  // Starts the service shop_db on w1. Whenever its task starts and a volume lacks the file "row",
+  // the task appends that volume to notes/empty.
   void StartDatabase(const std::string& volumes = "shop_data") {
     Do("mkdir -p seed notes; echo kept > seed/row; tar -C seed -cf data.tar .; for v in " +
        volumes +
