@@ -53,7 +53,7 @@ void CheckMachine(const Settings& /*settings*/, machine_check::Report& report) {
 
 constexpr UnitDescriptor kUnits[] = {
     UnitOf<Backups>(Scope::kManager, "store/1,consensus/1"),
-    UnitOf<Restoring>(Scope::kNode),
+    UnitOf<BackupRestorer>(Scope::kNode),
     {"component/1", Scope::kLeader, "store/1", "", &CreateService},
     {Admission::kRole, Scope::kNode, "", "", &CreateAdmission},
     {KnownLabels::kRole, Scope::kNode, "", "", &CreateLabels},

@@ -171,14 +171,15 @@ void RemoteTree::Fetch(BlockKey first) {
   // number of prefetched files doubles.
   if ((nodes_[first.first].file.flags & volumes::kChangedFile) == 0) {
     const bool goes_on = first.first <= unchanged_end_ + kMostFoldersBetween;
-    unchanged_ahead_ = goes_on ? std::min(2 * unchanged_ahead_, nodes_.size()) : 1;
-    const std::size_t end = std::min(first.first + unchanged_ahead_, nodes_.size());
+    unchanged_prefetch_count_ =
+        goes_on ? std::min(2 * unchanged_prefetch_count_, nodes_.size()) : 1;
+    const std::size_t end = std::min(first.first + unchanged_prefetch_count_, nodes_.size());
     for (unchanged_end_ = first.first + 1; unchanged_end_ < end && has_room(); ++unchanged_end_)
       add(unchanged_end_, 0);
   }
-  for (next_ahead_ = std::max(next_ahead_, first.first + 1);
-       next_ahead_ < nodes_.size() && has_room(); ++next_ahead_) {
-    if ((nodes_[next_ahead_].file.flags & volumes::kChangedFile) != 0) add(next_ahead_, 0);
+  for (next_prefetch_ = std::max(next_prefetch_, first.first + 1);
+       next_prefetch_ < nodes_.size() && has_room(); ++next_prefetch_) {
+    if ((nodes_[next_prefetch_].file.flags & volumes::kChangedFile) != 0) add(next_prefetch_, 0);
   }
   if (!base::WriteAll(1, kBlockRequest + base::EncodeBase64(request) + "\n"))
     Fail("swarmd has disconnected");

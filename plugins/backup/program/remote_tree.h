@@ -51,9 +51,9 @@ class RemoteTree {
   bool piece_is_full_ = true;
   bool has_attributes_ = false;
   std::map<BlockKey, Block> blocks_;
-  std::size_t next_ahead_ = 0;     // the node at which prefetching of changed files goes on
+  std::size_t next_prefetch_ = 0;  // the node at which prefetching of changed files goes on
   std::size_t unchanged_end_ = 0;  // the end of the last fetched run of unchanged files
-  std::size_t unchanged_ahead_ = 1;
+  std::size_t unchanged_prefetch_count_ = 1;
   std::uint64_t batches_ = 0;
 };
 

@@ -31,7 +31,7 @@ struct View {
   bool is_draft;
   // restic reads a file again if its ctime differs from that in the last backup. An unsettled file,
   // which may still have been changing, gets this ctime, which no other backup has.
-  std::int64_t own_time =
+  std::int64_t unsettled_ctime =
       std::chrono::nanoseconds(std::chrono::system_clock::now().time_since_epoch()).count();
 };
 
@@ -57,7 +57,7 @@ fuse_entry_param EntryOf(fuse_req_t request, std::size_t node) {
   info.st_size = S_ISLNK(file.mode) ? std::ssize(file.link_target) : file.size;
   info.st_atim = info.st_mtim = {file.seconds, file.nanos};
   const bool is_unsettled = S_ISREG(file.mode) && (file.flags & volumes::kUnsettledFile) != 0;
-  const std::int64_t changed_at = is_unsettled ? view.own_time : file.changed_at;
+  const std::int64_t changed_at = is_unsettled ? view.unsettled_ctime : file.changed_at;
   info.st_ctim = {changed_at / 1'000'000'000, changed_at % 1'000'000'000};
   return entry;
 }
@@ -158,7 +158,7 @@ fuse_session* Mount(const std::string& mount_point, View* view) {
   fuse_session* session =
       is_private ? fuse_session_new(&arguments, &operations, sizeof operations, view) : nullptr;
   if (session == nullptr || fuse_session_mount(session, mount_point.c_str()) != 0)
-    Fail(std::string(kNoView));
+    Fail(std::string(kNoFuse));
   return session;
 }
 

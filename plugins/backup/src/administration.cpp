@@ -23,7 +23,8 @@ std::int64_t NowMs(const Job& job) {
 
 // Tests the repository, and creates it if it is absent and `may_create` is set. Returns whether it
 // was newly created. If `keep` is empty in `settings`, it is taken from the existing backups.
-Result<bool> TryRepository(Job& job, bool may_create, bool moves, api::BackupSettings* settings) {
+Result<bool> TryRepository(Job& job, bool may_create, bool changes_repository,
+                           api::BackupSettings* settings) {
   const Repository repository = job.Open(*settings);
   job.Begin("trying the repository");
   const Status opened = repository.Open();
@@ -43,14 +44,14 @@ Result<bool> TryRepository(Job& job, bool may_create, bool moves, api::BackupSet
   }
   const auto state = std::ranges::find(all.rbegin(), all.rend(), Backup::CLUSTER, &Backup::kind);
   if (settings->keep().empty() && state != all.rend()) settings->set_keep(state->keep());
-  if (moves) {
+  if (changes_repository) {
     settings->set_generation(NewestGeneration(all));
     settings->clear_superseded_at();
   }
   if (IsOnStandby(*job.Read())) return false;
   SWARM_RETURN_IF_ERROR(repository.TryToWrite());
   // The cluster that wrote the repository's last generation may still be running.
-  if (moves && settings->generation() > 0)
+  if (changes_repository && settings->generation() > 0)
     SWARM_RETURN_IF_ERROR(BeginGeneration(job, NowMs(job), settings));
   return false;
 }
@@ -97,13 +98,14 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
   const ViewPtr view = job.Read();
   SWARM_RETURN_IF_ERROR(CheckCluster(*view));
   api::BackupSettings settings;
-  settings.set_schedule(kUsualSchedule);
+  settings.set_schedule(kDefaultSchedule);
   settings.set_zone("UTC");
   settings = kSettings.Get(*view, kOnlyKey).value_or(settings);
   const std::string& address = request.repository().address();
-  const bool moves = !address.empty() &&
-                     WithoutPassword(address) != WithoutPassword(settings.repository().address());
-  if (moves) {
+  const bool changes_repository =
+      !address.empty() &&
+      WithoutPassword(address) != WithoutPassword(settings.repository().address());
+  if (changes_repository) {
     // The credentials for the old storage must not be sent to the new storage.
     const std::string key = settings.repository().key();
     settings.clear_repository();
@@ -122,9 +124,10 @@ Status EnableBackups(Job& job, const api::BackupSettings& request) {
   if (!settings.keep().empty())
     SWARM_RETURN_IF_ERROR(Retention::Parse(settings.keep()).status().WithContext("--keep"));
   SWARM_RETURN_IF_ERROR(cron::Zone::Find(settings.zone()).status().WithContext("--zone"));
-  SWARM_ASSIGN_OR_RETURN(const bool is_new, TryRepository(job, !address.empty(), moves, &settings));
+  SWARM_ASSIGN_OR_RETURN(const bool is_new,
+                         TryRepository(job, !address.empty(), changes_repository, &settings));
   if (settings.keep().empty()) settings.set_keep("last=3 daily=7 weekly=4 monthly=6");
-  if (moves || is_new) {
+  if (changes_repository || is_new) {
     SetTimestamp(job.Now(), settings.mutable_enabled_at());
     SWARM_RETURN_IF_ERROR(RemoveStatuses(job));
   }
@@ -190,7 +193,7 @@ Status GetBackupKey(Job& job, const api::BackupRequest& /*request*/) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
   api::BackupProgress message;
   message.set_data(settings.repository().key());
-  return job.Tell(std::move(message));
+  return job.SendToClient(std::move(message));
 }
 
 Status UnlockRepository(Job& job, const api::BackupRequest& /*request*/) {

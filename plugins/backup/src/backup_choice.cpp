@@ -29,19 +29,20 @@ Item ItemOf(const Backup& backup) {
 
 // Returns the volume copies that the request refers to. For a volume that no longer exists, builds
 // the items from its backups.
-Items MeantItems(Items items, const History& good, const api::BackupRequest& request) {
+Items RequestedItems(Items items, const History& good, const api::BackupRequest& request) {
   std::erase_if(items, [](const Item& item) { return item.copy.node_id().empty(); });
   std::set<std::string> present;
   // If another stack now has a volume of the same name, the requested stack's volume counts as
   // gone.
   for (const Item& item : items) {
-    if (request.name().empty() || IsMeant(item, request)) present.insert(item.name());
+    if (request.name().empty() || MatchesRequest(item, request)) present.insert(item.name());
   }
-  std::erase_if(items, [&](const Item& item) { return !IsMeant(item, request); });
+  std::erase_if(items, [&](const Item& item) { return !MatchesRequest(item, request); });
   std::set<std::pair<std::string, std::string>> gone;
   for (auto backup = good.rbegin(); backup != good.rend(); ++backup) {
     const Item item = ItemOf(*backup);
-    if (backup->kind() > Backup::DUMP || present.contains(item.name()) || !IsMeant(item, request))
+    if (backup->kind() > Backup::DUMP || present.contains(item.name()) ||
+        !MatchesRequest(item, request))
       continue;
     if (gone.emplace(item.name(), backup->node_id()).second) items.push_back(item);
     if (item.only_copy) present.insert(item.name());
@@ -59,7 +60,7 @@ Result<std::vector<Restoration>> ChooseById(const History& all, const Items& ite
                                        kit::PrintableLine(request.id(), 64) + kListHint);
   }
   if (request.name().empty()) request.set_name(backup->name());
-  Items targets = MeantItems(items, {*backup}, request);
+  Items targets = RequestedItems(items, {*backup}, request);
   const auto is_elsewhere = [backup](const Item& item) {
     return item.copy.node_id() != backup->node_id();
   };
@@ -77,7 +78,7 @@ Result<std::vector<Restoration>> ChooseById(const History& all, const Items& ite
 std::vector<Restoration> ChooseNewest(Job& job, const History& good, const Items& items,
                                       const api::BackupRequest& request) {
   std::vector<Restoration> chosen;
-  for (const Item& item : MeantItems(items, good, request)) {
+  for (const Item& item : RequestedItems(items, good, request)) {
     const auto found = RestorationOf(good, item);
     const Status usable =
         found.ok() && request.name().empty() ? CheckHasFiles(*found) : found.status();

@@ -22,9 +22,10 @@ constexpr Duration kFirstRetry = std::chrono::minutes(5);
 // shorter.
 constexpr Duration kLongestDelay = std::chrono::hours(3);
 
-constexpr const char* kOnlyRead =
+constexpr const char* kReadOnlyReason =
     "it is a read-only folder or a single file of the machine; save it by other means";
-constexpr const char* kOnlyTasksSee = "only tasks see its files; add the label swarm.backup.dump";
+constexpr const char* kNoHostAccessReason =
+    "only tasks see its files; add the label swarm.backup.dump";
 
 bool HasBind(const pb::Service& service, const std::string& path) {
   return std::ranges::any_of(
@@ -88,9 +89,9 @@ Item UnreportedItem(const pb::Service& service, const pb::Mount& mount) {
     item.not_covered = "it is a part of the system, and holds no data";
     item.has_data = false;
   } else if (is_bind && mount.readonly()) {
-    item.not_covered = kOnlyRead;
+    item.not_covered = kReadOnlyReason;
   } else if (!volumes::IsOnLocalDisk(driver.name(), driver.options())) {
-    item.not_covered = kOnlyTasksSee;
+    item.not_covered = kNoHostAccessReason;
   } else {
     item.not_covered = "no node has reported it yet";
     item.has_data = is_bind;
@@ -155,10 +156,10 @@ std::string WhyUnreachable(const Reader& store, const Item& item, bool asked_for
   if (item.status.is_file()) return "it is a single file; mount its folder instead";
   if (!volumes::IsOnLocalDisk(volume.driver(), volume.options()) ||
       (item.copy.state() == LocalVolume::PRESENT && volume.path().empty()))
-    return kOnlyTasksSee;
+    return kNoHostAccessReason;
   // Leave out folders that are only read: a restore must not replace a folder such as
   // /etc/ssl/certs.
-  if (IsOnlyRead(item.copy)) return kOnlyRead;
+  if (IsOnlyRead(item.copy)) return kReadOnlyReason;
   if (volume.preexisting() && !asked_for)
     return "it is a folder of the machine; add the label swarm.backup=true";
   if (volume.executor() == "docker" && item.users.empty() && item.copy.stack().empty() &&
@@ -244,7 +245,7 @@ void ChooseDumps(Items* all) {
 // Returns the specs whose labels decide the item's policy: those of its writers, or else those of
 // its readers. The volume's own stack is always included, so that another stack can only ask for
 // more backups.
-std::vector<pb::ServiceSpec> DecidersOf(const Reader& store, const Item& item) {
+std::vector<pb::ServiceSpec> PolicySpecsOf(const Reader& store, const Item& item) {
   const auto is_own = [&item](const auto& user) {
     return StackOf(*user.second) == item.copy.stack();
   };
@@ -267,7 +268,7 @@ void ApplyPolicies(const Reader& store, const api::BackupSettings& settings, Wal
   item->status = StatusOf(store, item->name(), item->copy.node_id());
   std::vector<Policy> policies;
   item->disposable = true;
-  for (const pb::ServiceSpec& spec : DecidersOf(store, *item)) {
+  for (const pb::ServiceSpec& spec : PolicySpecsOf(store, *item)) {
     const bool disposable = volumes::IsDisposable(spec);
     item->disposable = item->disposable && disposable;
     Policy policy = PolicyOf(spec);
@@ -371,7 +372,7 @@ bool Mounts(const pb::Mount& mount, const Item& item) {
          item.name().ends_with(source.substr(source.rfind('}') + 1));
 }
 
-bool IsMeant(const Item& item, const api::BackupRequest& request) {
+bool MatchesRequest(const Item& item, const api::BackupRequest& request) {
   const auto fits = [](const std::string& wanted, const std::string& value) {
     return wanted.empty() || wanted == value;
   };

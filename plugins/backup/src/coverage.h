@@ -53,7 +53,7 @@ Items CoverageOf(const Reader& store, const api::BackupSettings& settings, WallT
 std::vector<Items> GroupsOf(const Items& items);
 // Returns whether `mount` refers to the item.
 bool Mounts(const pb::Mount& mount, const Item& item);
-bool IsMeant(const Item& item, const api::BackupRequest& request);
+bool MatchesRequest(const Item& item, const api::BackupRequest& request);
 cron::Zone ZoneOf(const api::BackupSettings& settings);
 std::string StackOf(const pb::Service& service);
 bool IsReady(const Reader& store, const std::string& node_id);

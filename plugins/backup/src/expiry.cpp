@@ -156,7 +156,7 @@ Status ForgetBackups(Job& job, const api::ForgetBackupsRequest& request) {
     ids.push_back(backup.id());
     api::BackupProgress message;
     *message.mutable_backup() = backup;
-    if (backup.kind() != Backup::DRAFT) SWARM_RETURN_IF_ERROR(job.Tell(std::move(message)));
+    if (backup.kind() != Backup::DRAFT) SWARM_RETURN_IF_ERROR(job.SendToClient(std::move(message)));
   }
   if (request.dry_run() || ids.empty()) return Status::Ok();
   SWARM_RETURN_IF_ERROR(DetachCompanions(repository, all, gone));

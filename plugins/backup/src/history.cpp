@@ -89,9 +89,9 @@ void AddKeptOfVolume(const Series& all, const cron::Zone& zone, std::set<SetKey>
     Series& series = by_policy[{(*backup)->keep(), schedules, (*backup)->by_deployer()}];
     series.insert(series.begin(), *backup);
   }
-  for (const auto& [promise, series] : by_policy) {
+  for (const auto& [policy_key, series] : by_policy) {
     Backup last = *series.back();
-    if (last.schedules().empty()) last.add_schedules(kUsualSchedule);
+    if (last.schedules().empty()) last.add_schedules(kDefaultSchedule);
     Series successors(std::ranges::find(all, series.back()) + 1, all.end());
     std::erase_if(successors, [](const Backup* backup) { return backup->by_deployer(); });
     AddKept(series, ContinuationOf(last, successors, zone), zone, kept);

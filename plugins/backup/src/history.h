@@ -16,7 +16,7 @@ using api::Backup;
 // Sorted oldest first.
 using History = std::vector<Backup>;
 
-inline constexpr const char* kUsualSchedule = "0 3 * * *";
+inline constexpr const char* kDefaultSchedule = "0 3 * * *";
 
 inline WallTime InstantOf(const Backup& backup) {
   return WallTime(std::chrono::milliseconds(backup.instant_ms()));

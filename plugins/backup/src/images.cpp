@@ -55,7 +55,7 @@ Status WriteOciLayout(Job& job, const std::string& digest, const Sink& sink) {
         SWARM_RETURN_IF_ERROR(to(piece));
       }
     };
-    SWARM_RETURN_IF_ERROR(read([&job](std::string_view) { return job.CheckWanted(); }));
+    SWARM_RETURN_IF_ERROR(read([&job](std::string_view) { return job.CheckMayContinue(); }));
     SWARM_RETURN_IF_ERROR(
         WriteTarEntry(sink, "blobs/sha256/" + blob.substr(blob.find(':') + 1), size, read));
     job.Advance(size);

@@ -18,7 +18,7 @@ Job::Job(JobContext& shared, ServerStreamPtr client)
       random_(shared.component.host().runtime().NewRandom()) {}
 
 Repository Job::Open(const api::BackupSettings& settings) const {
-  return {{settings.repository(), shared_.cache_folder, [this] { return CheckWanted(); },
+  return {{settings.repository(), shared_.cache_folder, [this] { return CheckMayContinue(); },
            shared_.program},
           shared_.component.host().runtime().clock(),
           settings.generation()};
@@ -46,7 +46,7 @@ Backup Job::NewBackup(Backup::Kind kind, const Item& item) const {
   return backup;
 }
 
-Status Job::CheckWanted() const {
+Status Job::CheckMayContinue() const {
   if (shared_.stopping) return {Code::kAborted, "the leader has changed\nhint: repeat the command"};
   if (cancelled_) return {Code::kCancelled, "the job was cancelled by `swarmctl backup cancel`"};
   return has_lost_client() && !outlives_client_
@@ -55,20 +55,20 @@ Status Job::CheckWanted() const {
 }
 
 Status Job::Sleep(Duration time) const {
-  for (; time > Duration::zero() && CheckWanted().ok(); time -= kCancelPoll)
+  for (; time > Duration::zero() && CheckMayContinue().ok(); time -= kCancelPoll)
     std::this_thread::sleep_for(kCancelPoll);
-  return CheckWanted();
+  return CheckMayContinue();
 }
 
 template <class T, class Start>
 T Job::Await(Start start, Duration timeout) const {
   const auto promise = std::make_shared<std::promise<T>>();
   std::future<T> future = promise->get_future();
-  SWARM_RETURN_IF_ERROR(CheckWanted());
+  SWARM_RETURN_IF_ERROR(CheckMayContinue());
   start([promise](T value) { promise->set_value(std::move(value)); });
   for (Duration waited{}; future.wait_for(kCancelPoll) != std::future_status::ready;
        waited += kCancelPoll) {
-    SWARM_RETURN_IF_ERROR(CheckWanted());
+    SWARM_RETURN_IF_ERROR(CheckMayContinue());
     if (waited > timeout)
       return Status(
           Code::kDeadlineExceeded,
@@ -82,7 +82,7 @@ Status Job::Write(TransactionFn transaction) const {
     shared_.component.loop().Post([&component = shared_.component, write = std::move(transaction),
                                    done]() mutable { component.Update(std::move(write), done); });
   };
-  return Await<Status>(start, kLongestStep);
+  return Await<Status>(start, kStepTimeout);
 }
 
 Status Job::Record(const Items& items, AttemptsOf attempts, const Result<WallTime>& outcome) const {
@@ -112,7 +112,7 @@ Status Job::ChangeStatus(const Item& item, std::function<void(api::BackupStatus&
 Result<Payload> Job::CallWith(const std::string& method, Payload request, Channel* channel) const {
   Channel& used = channel != nullptr ? *channel : *shared_.own;
   return Await<Result<Payload>>(
-      [&](const auto& done) { used.Call(method, {}, std::move(request), done); }, kLongestStep);
+      [&](const auto& done) { used.Call(method, {}, std::move(request), done); }, kStepTimeout);
 }
 
 std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload first,
@@ -124,7 +124,7 @@ std::shared_ptr<ClientStream> Job::OpenStream(const std::string& method, Payload
 
 Status Job::Send(ClientStream& stream, Payload message) const {
   const auto start = [&](const auto& done) { stream.Send(std::move(message), done); };
-  SWARM_ASSIGN_OR_RETURN(const bool sent, Await<Result<bool>>(start, kLongestStep));
+  SWARM_ASSIGN_OR_RETURN(const bool sent, Await<Result<bool>>(start, kStepTimeout));
   if (sent) return Status::Ok();
   SWARM_RETURN_IF_ERROR(Finish(stream));
   return {Code::kInternal, "a call finished before all of its input was sent"};
@@ -137,7 +137,7 @@ Result<std::optional<Payload>> Job::NextPayload(ClientStream& stream, Duration t
 
 Status Job::Finish(ClientStream& stream) const {
   for (;;) {
-    SWARM_ASSIGN_OR_RETURN(const auto message, NextPayload(stream, kLongestStep));
+    SWARM_ASSIGN_OR_RETURN(const auto message, NextPayload(stream, kStepTimeout));
     if (!message) return Status::Ok();
   }
 }
@@ -184,7 +184,7 @@ void Job::Warn(const std::string& warning) const {
   client_->Send(Payload::Of(std::move(message)), [](bool) {});
 }
 
-Status Job::Tell(api::BackupProgress message) const {
+Status Job::SendToClient(api::BackupProgress message) const {
   return Await<Result<bool>>(
              [&](const auto& done) { client_->Send(Payload::Of(std::move(message)), done); },
              std::chrono::minutes(10))
@@ -196,7 +196,7 @@ api::BackupProgress Job::progress() const {
   return progress_;
 }
 
-Status Combined(const std::vector<Status>& failures) {
+Status CombineFailures(const std::vector<Status>& failures) {
   if (failures.size() < 2) return failures.empty() ? Status() : failures.front();
   return {failures.front().code(), failures.front().message() +
                                        "\n`swarmctl backup ls` shows all " +

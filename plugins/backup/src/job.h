@@ -56,7 +56,7 @@ class Job {
   Backup NewBackup(Backup::Kind kind, const Item& item) const;
 
   // Fails if the job must stop: it was cancelled, its client has gone, or the leader has changed.
-  Status CheckWanted() const;
+  Status CheckMayContinue() const;
   Status Sleep(Duration time) const;
   Status Write(TransactionFn transaction) const;
   // Selects the field of BackupStatus in which Record stores an outcome, such as `mutable_saved`.
@@ -80,7 +80,7 @@ class Job {
   // Returns the next message, or null after the last message.
   template <class Response>
   Result<std::shared_ptr<const Response>> Next(ClientStream& stream,
-                                               Duration timeout = kLongestStep) const {
+                                               Duration timeout = kStepTimeout) const {
     SWARM_ASSIGN_OR_RETURN(const auto message, NextPayload(stream, timeout));
     if (!message) return std::shared_ptr<const Response>();
     return message->template As<Response>();
@@ -94,13 +94,13 @@ class Job {
   void Advance(std::size_t bytes);
   void Report(const std::string& result, const Backup* backup = nullptr) const;
   void Warn(const std::string& warning) const;
-  Status Tell(api::BackupProgress message) const;
+  Status SendToClient(api::BackupProgress message) const;
   // [any]
   api::BackupProgress progress() const;
 
  private:
   // The timeout of each wait, so that a hanging network share does not hold up all later backups.
-  static constexpr Duration kLongestStep = std::chrono::hours(2);
+  static constexpr Duration kStepTimeout = std::chrono::hours(2);
 
   template <class T, class Start>
   T Await(Start start, Duration timeout) const;
@@ -119,6 +119,6 @@ class Job {
 };
 
 // Combines the errors of several items into one.
-Status Combined(const std::vector<Status>& failures);
+Status CombineFailures(const std::vector<Status>& failures);
 
 }  // namespace swarm::backup

@@ -16,7 +16,7 @@ inline constexpr char kBlockRequest = '?';
 inline constexpr int kProgramHasFailed = 70;
 inline constexpr std::string_view kProgramError = "swarm-backup: ";
 // swarmd recognizes these two errors, because it can remedy them. Other errors are free text.
-inline constexpr std::string_view kNoView = "FUSE is not available";
+inline constexpr std::string_view kNoFuse = "FUSE is not available";
 inline constexpr std::string_view kFileIsGone = "a file has changed before it was read";
 
 }  // namespace swarm::backup

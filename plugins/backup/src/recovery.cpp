@@ -22,10 +22,10 @@ Status StoreRecovery(Job& job, const api::Recovery& recovery) {
 }
 
 // A recovery's record has at most this many messages of each kind.
-constexpr int kMaxSentences = 500;
+constexpr int kMaxRecoveryMessages = 500;
 
 void NoteRestored(const std::string& what, api::Recovery* recovery) {
-  if (recovery->restored_size() < kMaxSentences &&
+  if (recovery->restored_size() < kMaxRecoveryMessages &&
       std::ranges::count(recovery->restored(), what) == 0)
     recovery->add_restored(what);
 }
@@ -115,8 +115,8 @@ bool RecoverVolumes(Job& job, const Repository& repository, const History& good,
                        (warning.empty() ? "" : ", but " + warning),
                    recovery);
     }
-    const bool may_pass = !status.ok() && status.code() != Code::kFailedPrecondition;
-    if (may_pass && std::ranges::any_of(group, HasGlobalUser)) may_start = false;
+    const bool is_temporary = !status.ok() && status.code() != Code::kFailedPrecondition;
+    if (is_temporary && std::ranges::any_of(group, HasGlobalUser)) may_start = false;
   }
   return may_start;
 }
@@ -235,7 +235,7 @@ Status ContinueRecovery(Job& job) {
   if (!recovery->paused_node().empty())
     missing.emplace_back(
         "no task starts until that is fixed, or until you run `swarmctl node activate`");
-  missing.resize(std::min<std::size_t>(missing.size(), kMaxSentences));
+  missing.resize(std::min<std::size_t>(missing.size(), kMaxRecoveryMessages));
   recovery->mutable_missing()->Assign(missing.begin(), missing.end());
   recovery->set_tried(true);
   return StoreRecovery(job, *recovery);

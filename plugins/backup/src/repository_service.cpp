@@ -18,7 +18,7 @@ namespace swarm::backup {
 namespace {
 
 constexpr Duration kSchedulePoll = std::chrono::seconds(10);
-constexpr Duration kRestAfterCancel = std::chrono::minutes(5);
+constexpr Duration kPauseAfterCancel = std::chrono::minutes(5);
 constexpr Duration kRecoveryRetry = std::chrono::minutes(5);
 // Each job has a thread and a restic process. The limit applies separately to admins and to all
 // other callers.
@@ -113,7 +113,8 @@ void RepositoryService::CancelJobs(const ServerStreamPtr& client, const std::str
       continue;
     running.job->Cancel();
     ++count;
-    if (running.job->is_scheduled()) rests_until_ = context_.SteadyNow() + kRestAfterCancel;
+    if (running.job->is_scheduled())
+      no_scheduled_job_until_ = context_.SteadyNow() + kPauseAfterCancel;
   }
   api::BackupProgress message;
   message.set_result(count == 0
@@ -132,14 +133,14 @@ void RepositoryService::StartJob(const ServerStreamPtr& client, Needs needs,
                            "the leader is running 4 backup commands, which is its limit\nhint: try "
                            "again when one has finished, or run `swarmctl backup cancel`"});
   }
-  has_own_job_ = has_own_job_ || !client;
+  has_scheduled_job_ = has_scheduled_job_ || !client;
   const auto running = running_.insert(
       running_.end(),
       {std::move(job), context_.host().runtime().NewLoop("backup-job", LoopKind::kThread), stack});
   auto ended = context_.Bind([this, running, is_own = !client] {
     running->thread->Stop();
     running_.erase(running);
-    has_own_job_ = has_own_job_ && !is_own;
+    has_scheduled_job_ = has_scheduled_job_ && !is_own;
     if (!is_own) schedule_.Enqueue(kOnlyKey);
   });
   const auto run = [this, needs, work = std::move(work)](Job& own) {
@@ -196,7 +197,7 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
   const Items items = settings ? CoverageOf(*view, *settings, context_.Now()) : Items();
   SetMetrics(items);
   if (!settings) {
-    knows_generation_ = true;
+    generation_checked_ = true;
     return {};
   }
   const auto recovery = kRecovery.Get(*view, kOnlyKey);
@@ -205,16 +206,16 @@ kit::Reconciled RepositoryService::StartWhatIsDue() {
     const auto node = view->Get<pb::Node>(item.copy.node_id());
     return item.next_at <= context_.Now() &&
            (!node || node->status().state() != pb::NodeStatus::UNKNOWN) &&
-           context_.SteadyNow() >= settled_at_;
+           context_.SteadyNow() >= earliest_backup_at_;
   };
   const bool may_write = !IsOnStandby(*view) && !settings->has_superseded_at();
-  if (has_own_job_ || context_.SteadyNow() < rests_until_) {
+  if (has_scheduled_job_ || context_.SteadyNow() < no_scheduled_job_until_) {
     // The next poll looks again.
   } else if (recovery && IsRecoveryDue(*view, *recovery)) {
     StartJob(nullptr, Needs::kWriting, ContinueRecovery);
   } else if (may_write && std::ranges::any_of(items, is_due)) {
     StartJob(nullptr, Needs::kWriting, RunSchedule);
-  } else if (!IsOnStandby(*view) && !std::exchange(knows_generation_, true)) {
+  } else if (!IsOnStandby(*view) && !std::exchange(generation_checked_, true)) {
     StartJob(nullptr, Needs::kNoLock, CheckGeneration);
   } else if (running_.empty() && HasScratch(*view)) {
     StartJob(nullptr, Needs::kWriting, RemoveScratch);

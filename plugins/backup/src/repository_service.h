@@ -41,12 +41,12 @@ class RepositoryService final : public ComponentLogic {
   ComponentContext& context_;
   JobContext shared_;
   std::list<Running> running_;
-  bool has_own_job_ = false;
-  bool knows_generation_ = false;  // this leader has run CheckGeneration, or need not
-  SteadyTime rests_until_;         // keeps a cancelled job from restarting at once
-  std::string recovery_nodes_;     // the ready nodes at the last recovery attempt
+  bool has_scheduled_job_ = false;
+  bool generation_checked_ = false;    // this leader has run CheckGeneration, or need not
+  SteadyTime no_scheduled_job_until_;  // keeps a cancelled job from restarting at once
+  std::string recovery_nodes_;         // the ready nodes at the last recovery attempt
   SteadyTime next_recovery_;
-  const SteadyTime settled_at_ = context_.SteadyNow() + std::chrono::seconds(5);
+  const SteadyTime earliest_backup_at_ = context_.SteadyNow() + std::chrono::seconds(5);
   std::vector<std::shared_ptr<Gauge>> gauges_;
   kit::Reconciler schedule_;
   kit::ServedMethods methods_;

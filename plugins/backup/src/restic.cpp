@@ -53,18 +53,18 @@ void ReplaceAll(std::string& text, const std::string& old, const std::string& by
 // Returns whether restic has retried its first request, for the repository's configuration, three
 // times. restic 0.17 and later would go on for 15 minutes, even with a wrong credential or host
 // name.
-bool CannotOpenRepository(const std::string& said) {
-  return std::ranges::count_if(base::Split(said, '\n'), [](const std::string& line) {
+bool CannotOpenRepository(const std::string& error_output) {
+  return std::ranges::count_if(base::Split(error_output, '\n'), [](const std::string& line) {
            return line.find("<config/") != std::string::npos &&
                   line.find("retrying after") != std::string::npos;
          }) >= 3;
 }
 
-Status ProgramError(const std::string& said) {
-  const std::size_t start = std::min(said.rfind(kProgramError), said.size());
-  const std::string line = base::Split(said.substr(start), '\n').front();
+Status ProgramError(const std::string& error_output) {
+  const std::size_t start = std::min(error_output.rfind(kProgramError), error_output.size());
+  const std::string line = base::Split(error_output.substr(start), '\n').front();
   const std::string text = line.substr(std::min(line.size(), kProgramError.size()));
-  if (text == kNoView) return {Code::kUnimplemented, text + " on the leader"};
+  if (text == kNoFuse) return {Code::kUnimplemented, text + " on the leader"};
   return {text == kFileIsGone ? Code::kAborted : Code::kUnknown, kit::PrintableLine(text, 600)};
 }
 
@@ -203,13 +203,14 @@ class ResticProcess {
   }
 
   Status CheckProgress(Duration idle) const {
-    const std::string said = LastErrors();
-    if (CannotOpenRepository(said)) return ResticError(restic_.access, said);
+    const std::string error_output = LastErrors();
+    if (CannotOpenRepository(error_output)) return ResticError(restic_.access, error_output);
     if (idle <= command_.idle_timeout) return Status::Ok();
-    return {Code::kUnknown,
-            "the repository has not answered for " +
-                std::to_string(idle / std::chrono::seconds(1)) + " s" +
-                (said.empty() ? "" : ": " + ResticError(restic_.access, said).message())};
+    return {Code::kUnknown, "the repository has not answered for " +
+                                std::to_string(idle / std::chrono::seconds(1)) + " s" +
+                                (error_output.empty()
+                                     ? ""
+                                     : ": " + ResticError(restic_.access, error_output).message())};
   }
 
   // Forwards restic's output until restic has read `data`. With `to_end`, continues until the
@@ -217,7 +218,7 @@ class ResticProcess {
   Status Pump(std::string_view data, bool to_end) {
     constexpr std::chrono::milliseconds kTick(100);
     for (Duration idle{}; output_ && ((to_end && request_.empty()) || !data.empty());) {
-      SWARM_RETURN_IF_ERROR(restic_.check_wanted());
+      SWARM_RETURN_IF_ERROR(restic_.check_may_continue());
       pollfd events[] = {{output_.get(), POLLIN, 0},
                          {data.empty() ? -1 : input_.get(), POLLOUT, 0}};
       idle = poll(events, 2, static_cast<int>(kTick.count())) > 0 ? Duration() : idle + kTick;
@@ -302,8 +303,10 @@ std::string WithoutPassword(const std::string& address) {
   return out;
 }
 
-Status ResticError(const RepositoryAccess& access, std::string said) {
-  const auto has = [&said](const char* text) { return said.find(text) != std::string::npos; };
+Status ResticError(const RepositoryAccess& access, std::string error_output) {
+  const auto has = [&error_output](const char* text) {
+    return error_output.find(text) != std::string::npos;
+  };
   if (has("wrong password"))
     return {Code::kUnauthenticated,
             "the key does not open the repository"
@@ -322,12 +325,12 @@ Status ResticError(const RepositoryAccess& access, std::string said) {
   // If ssh exits at once, restic may lose ssh's message.
   const bool ssh =
       has("Host key verification") || has("file already closed") || has("Permission denied (");
-  ReplaceAll(said, PasswordIn(access.address()), "***");
+  ReplaceAll(error_output, PasswordIn(access.address()), "***");
   for (const auto& [name, value] : access.environment()) {
-    if (name != "AWS_DEFAULT_REGION") ReplaceAll(said, value, "***");
+    if (name != "AWS_DEFAULT_REGION") ReplaceAll(error_output, value, "***");
   }
-  std::vector<std::string> lines =
-      base::SplitNonEmpty(said.substr(0, said.find("Is there a repository")), "\r\n");
+  std::vector<std::string> lines = base::SplitNonEmpty(
+      error_output.substr(0, error_output.find("Is there a repository")), "\r\n");
   // With --json, restic 0.18 wraps its errors.
   for (std::string& line : lines) {
     if (!line.starts_with("{\"message_type\"")) continue;

@@ -35,7 +35,7 @@ struct Restic {
   swarmd::v1::RepositoryAccess access;
   std::string cache_folder;
   // Polled often. An error stops restic.
-  std::function<Status()> check_wanted;
+  std::function<Status()> check_may_continue;
   std::string program{};  // the path of swarm-backup
 
   // Returns NotFound if there is no repository, Unauthenticated if it has another key, Aborted if
@@ -49,6 +49,6 @@ struct Restic {
 Status CheckAccess(const swarmd::v1::RepositoryAccess& access);
 std::string WithoutPassword(const std::string& address);
 // Builds an error, without credentials, from restic's standard error.
-Status ResticError(const swarmd::v1::RepositoryAccess& access, std::string said);
+Status ResticError(const swarmd::v1::RepositoryAccess& access, std::string error_output);
 
 }  // namespace swarm::backup

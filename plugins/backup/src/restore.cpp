@@ -53,7 +53,7 @@ swarmd::v1::AuditRecord AuditRecordOf(const swarmd::v1::BackupHeader& header,
 
 }  // namespace
 
-Status Restoring::Restore(const RestoreRequest& request) noexcept {
+Status BackupRestorer::Restore(const RestoreRequest& request) noexcept {
   const std::string& state_dir = request.identity.state_dir;
   const std::string marker = MarkerPath(state_dir);
   const Result<std::string> restored = ReadFile(files_, marker);
@@ -89,7 +89,7 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
   Status written = WriteManager(request.identity, std::move(contents), former);
   if (written.ok()) written = WriteFileAtomically(files_, marker, request.file, 0600);
   if (!written.ok()) {
-    const Status undone = PutBack(state_dir, former);
+    const Status undone = UndoRestore(state_dir, former);
     if (undone.ok()) return written;
     return {written.code(), written.message() + "\nthe node's former data is in " + former +
                                 ", and could not be moved back: " + undone.message()};
@@ -105,14 +105,14 @@ Status Restoring::Restore(const RestoreRequest& request) noexcept {
   return {};
 }
 
-void Restoring::Stop(Function<void()> done) noexcept {
+void BackupRestorer::Stop(Function<void()> done) noexcept {
   stopping_ = true;
   if (fetching_) fetching_->Stop();
   done();
 }
 
-void Restoring::Fetch(const api::RecoverySource& source,
-                      Function<void(Result<WriteState>)> done) noexcept {
+void BackupRestorer::Fetch(const api::RecoverySource& source,
+                           Function<void(Result<WriteState>)> done) noexcept {
   if (!fetching_) fetching_ = context_.runtime().NewLoop("recovery", LoopKind::kBlocking);
   const Restic restic{
       source.repository(), context_.node().state_dir + kCacheFolder,
@@ -131,7 +131,7 @@ void Restoring::Fetch(const api::RecoverySource& source,
 }
 
 // A running node holds locks on the files of its Raft log and of its tasks.
-Status Restoring::CheckNotInUse(const std::string& folder) {
+Status BackupRestorer::CheckNotInUse(const std::string& folder) {
   const auto names = files_.List(folder);
   if (!names.ok()) {
     const auto opened = files_.Open(folder, {.mode = OpenMode::kWrite, .lock = true});
@@ -146,9 +146,9 @@ Status Restoring::CheckNotInUse(const std::string& folder) {
 
 // Returns the node IDs that this machine may have. Without a certificate it takes the first ID,
 // which is that of `former` if given, or else a new ID.
-std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
-                                               const pb::Node* former,
-                                               const std::string& state_dir) {
+std::vector<std::string> BackupRestorer::CandidateNodeIds(const pb::StoreSnapshot& objects,
+                                                          const pb::Node* former,
+                                                          const std::string& state_dir) {
   std::vector<std::string> ids = {former ? former->id() : NewId(*context_.runtime().NewRandom())};
   for (const pb::Node& node : objects.nodes()) {
     if (IsManager(node)) ids.push_back(node.id());
@@ -161,7 +161,7 @@ std::vector<std::string> Restoring::Candidates(const pb::StoreSnapshot& objects,
 
 // Handles the node labels of a machine that has a manager's ID, but not that manager's volumes.
 // Drops the labels if the cluster keeps tasks with their data, and warns in either case.
-void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
+void BackupRestorer::DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node) {
   const auto& labels = node->spec().annotations().labels();
   if (labels.empty()) return;
   const bool drop = constraint::KeepsData(constraint::DefaultsOf(&cluster));
@@ -179,8 +179,8 @@ void Restoring::ReviewLabels(const pb::Cluster& cluster, pb::Node* node) {
   if (drop) node->mutable_spec()->mutable_annotations()->clear_labels();
 }
 
-Status Restoring::WriteManager(const IdentityRequest& request, Contents contents,
-                               const std::string& former, const FetchedState* fetched) {
+Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents contents,
+                                    const std::string& former, const FetchedState* fetched) {
   auto* log = context_.Find<SavedLog>();
   auto* identities = context_.Find<IdentityProvider>();
   auto* restorer = dynamic_cast<IdentityRestorer*>(identities);
@@ -198,7 +198,7 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   // the lost disk, which may come back.
   const bool is_new = empty_disk && constraint::KeepsData(constraint::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
-      Candidates(objects, is_new ? nullptr : namesake, request.state_dir);
+      CandidateNodeIds(objects, is_new ? nullptr : namesake, request.state_dir);
   SWARM_RETURN_IF_ERROR(restorer->RestoreIdentity(request, *cluster, managers, former));
   SWARM_ASSIGN_OR_RETURN(const NodeIdentity identity, identities->LoadOrCreate(request));
   SWARM_ASSIGN_OR_RETURN(const LogKeys keys, identities->LoadLogKeys(request));
@@ -218,7 +218,7 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
         "this machine has taken the ID of one of the backup's managers. Never start that manager "
         "from its old disk again: both machines could become the leader under the same ID",
         {{"node.id", identity.node_id}});
-    ReviewLabels(*cluster, own);
+    DropOrWarnOfLabels(*cluster, own);
   }
   RecordRestore(contents.header, now, &objects);
   if (fetched != nullptr)
@@ -242,7 +242,7 @@ Status Restoring::WriteManager(const IdentityRequest& request, Contents contents
   return log->Create(node, image, members);
 }
 
-Status Restoring::PutBack(const std::string& state_dir, const std::string& former) {
+Status BackupRestorer::UndoRestore(const std::string& state_dir, const std::string& former) {
   for (const std::string& entry : ReplacedEntries()) {
     const std::string name = "/" + entry;
     SWARM_RETURN_IF_ERROR(files_.RemoveAll(state_dir + name));

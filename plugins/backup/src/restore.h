@@ -16,12 +16,12 @@
 
 namespace swarm::backup {
 
-class Restoring final : public Provides<Restorer>, public RemoteRestorer {
+class BackupRestorer final : public Provides<Restorer>, public RemoteRestorer {
  public:
-  static Result<std::unique_ptr<Restoring>> Create(InstanceContext& context) {
-    return std::make_unique<Restoring>(context);
+  static Result<std::unique_ptr<BackupRestorer>> Create(InstanceContext& context) {
+    return std::make_unique<BackupRestorer>(context);
   }
-  explicit Restoring(InstanceContext& context)
+  explicit BackupRestorer(InstanceContext& context)
       : context_(context), files_(context.runtime().files()) {}
 
   void Start(Function<void(Status)> done) noexcept override { done({}); }
@@ -34,10 +34,10 @@ class Restoring final : public Provides<Restorer>, public RemoteRestorer {
   Status CheckNotInUse(const std::string& folder);
   Status WriteManager(const IdentityRequest& request, Contents contents, const std::string& former,
                       const FetchedState* fetched = nullptr);
-  std::vector<std::string> Candidates(const pb::StoreSnapshot& objects, const pb::Node* former,
-                                      const std::string& state_dir);
-  void ReviewLabels(const pb::Cluster& cluster, pb::Node* node);
-  Status PutBack(const std::string& state_dir, const std::string& former);
+  std::vector<std::string> CandidateNodeIds(const pb::StoreSnapshot& objects,
+                                            const pb::Node* former, const std::string& state_dir);
+  void DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node);
+  Status UndoRestore(const std::string& state_dir, const std::string& former);
 
   InstanceContext& context_;
   FileSystem& files_;

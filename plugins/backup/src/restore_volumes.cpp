@@ -52,7 +52,7 @@ Status RestoreTogether(Job& job, const Repository& repository, const std::vector
       job.Report("Restored " + DescribeRestored(backup, name, part),
                  part.empty() ? &backup : nullptr);
     if (status.ok() ? StatusOf(*job.Read(), name, target.node_id()).restored().has_failed_at()
-                    : job.has_lost_client() && job.CheckWanted().ok()) {
+                    : job.has_lost_client() && job.CheckMayContinue().ok()) {
       SWARM_RETURN_IF_ERROR(job.Record({item}, &api::BackupStatus::mutable_restored,
                                        status.ok() ? Result<WallTime>(job.Now()) : status));
     }
@@ -145,7 +145,7 @@ Status ListBackups(Job& job, const api::ListBackupsRequest& request) {
       continue;
     api::BackupProgress message;
     *message.mutable_backup() = std::move(backup);
-    SWARM_RETURN_IF_ERROR(job.Tell(std::move(message)));
+    SWARM_RETURN_IF_ERROR(job.SendToClient(std::move(message)));
   }
   return Status::Ok();
 }
@@ -183,7 +183,7 @@ Status ExportBackup(Job& job, const api::BackupRequest& request) {
     api::BackupProgress message;
     message.set_data(std::string(data));
     job.Advance(data.size());
-    return job.Tell(std::move(message));
+    return job.SendToClient(std::move(message));
   };
   SWARM_RETURN_IF_ERROR(
       job.Open(settings).Read(backup, send, {.path = part, .unwraps_file = true}));

@@ -100,11 +100,12 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
     if (history.ok() && group.front().is_state())
       SWARM_RETURN_IF_ERROR(RemoveExpired(job, repository, settings, group.front()));
   }
-  return history.ok() ? Combined(failures) : history.status().WithContext("nothing was saved");
+  return history.ok() ? CombineFailures(failures)
+                      : history.status().WithContext("nothing was saved");
 }
 
 // Makes the nodes list their volumes, and finds out which mounted paths are single files.
-Status Refresh(Job& job, const api::BackupSettings& settings) {
+Status RefreshVolumes(Job& job, const api::BackupSettings& settings) {
   api::ListLocalVolumesRequest list;
   list.set_refresh(true);
   SWARM_RETURN_IF_ERROR(
@@ -139,12 +140,12 @@ Result<std::vector<Items>> RequestedGroups(Job& job, const api::BackupSettings& 
                                            const api::BackupRequest& request) {
   const Items items = CoverageOf(*job.Read(), settings, job.Now());
   for (const Item& item : items) {
-    if (!item.not_covered.empty() && IsMeant(item, request) &&
+    if (!item.not_covered.empty() && MatchesRequest(item, request) &&
         (item.has_data || !request.name().empty()))
       job.Warn(item.Describe() + " is not covered: " + item.not_covered);
   }
   std::vector<Items> groups =
-      GroupsWith(items, [&request](const Item& item) { return IsMeant(item, request); });
+      GroupsWith(items, [&request](const Item& item) { return MatchesRequest(item, request); });
   if (!groups.empty()) return groups;
   return Status(
       Code::kNotFound,
@@ -154,7 +155,7 @@ Result<std::vector<Items>> RequestedGroups(Job& job, const api::BackupSettings& 
 Status RunBackup(Job& job, const api::BackupRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckNotOnStandby(*job.Read()));
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_RETURN_IF_ERROR(Refresh(job, settings));
+  SWARM_RETURN_IF_ERROR(RefreshVolumes(job, settings));
   SWARM_ASSIGN_OR_RETURN(const auto groups, RequestedGroups(job, settings, request));
   // A user who names a volume accepts its present files, so clear the problems about an emptied
   // volume or a failed restore.
@@ -172,7 +173,7 @@ Status RunBackup(Job& job, const api::BackupRequest& request) {
 
 Status RunSchedule(Job& job) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_RETURN_IF_ERROR(Refresh(job, settings));
+  SWARM_RETURN_IF_ERROR(RefreshVolumes(job, settings));
   const WallTime now = std::chrono::floor<std::chrono::milliseconds>(job.Now());
   const auto due = GroupsWith(CoverageOf(*job.Read(), settings, now),
                               [now](const Item& item) { return item.next_at <= now; });

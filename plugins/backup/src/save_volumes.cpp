@@ -97,10 +97,10 @@ class VolumeSaver {
         continue;
       }
       // A task has started or ended at the wrong moment, or has changed a file that was not copied.
-      const bool was_unlucky = error.code() == Code::kAborted && error.cause() != Cause::kLocked;
+      const bool hit_race = error.code() == Code::kAborted && error.cause() != Cause::kLocked;
       const bool lacked_room =
           error.code() == Code::kResourceExhausted && form == Form::kFiles && !drafts;
-      if ((!was_unlucky && !lacked_room) || ++attempts > kMaxAttempts) return saved;
+      if ((!hit_race && !lacked_room) || ++attempts > kMaxAttempts) return saved;
       SWARM_RETURN_IF_ERROR(job_.Sleep(std::chrono::seconds(1)));
       needs_draft = true;
     }

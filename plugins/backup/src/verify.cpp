@@ -255,7 +255,7 @@ Status VerifyGroups(Job& job, const api::BackupSettings& settings,
     // The leader removes any leftovers later.
     (void)RemoveScratch(job);
   }
-  return Combined(failures);
+  return CombineFailures(failures);
 }
 
 Status VerifyBackup(Job& job, const api::BackupRequest& request) {

@@ -28,7 +28,7 @@ Message FromText(const std::string& text) {
   return message;
 }
 
-Backup Made(const std::string& name, int hour, const std::string& more = "") {
+Backup BackupAtHour(const std::string& name, int hour, const std::string& more = "") {
   auto backup = FromText<Backup>("kind: VOLUME keep: 'last=1' file_bytes: 1 only_copy: true");
   EXPECT_TRUE(google::protobuf::TextFormat::MergeFromString(more, &backup));
   backup.set_name(name);
@@ -40,35 +40,37 @@ Backup Made(const std::string& name, int hour, const std::string& more = "") {
 TEST(BackupRetention, KeepsTheNewestOfEachPeriod) {
   History all;
   for (const int hour : {1, 25, 26, 900, 901, 902})
-    all.push_back(Made("a", hour, "keep: 'last=2 daily=2'"));
+    all.push_back(BackupAtHour("a", hour, "keep: 'last=2 daily=2'"));
   EXPECT_THAT(Expired(all, {}), ElementsAre("a1", "a25", "a900"));
 }
 
 TEST(BackupRetention, TheDumpOfALostNodeStays) {
-  EXPECT_THAT(Expired({Made("a", 1, "kind: DUMP node_id: 'lost'"), Made("a", 2, "kind: DUMP"),
-                       Made("a", 3, "kind: DUMP")},
+  EXPECT_THAT(Expired({BackupAtHour("a", 1, "kind: DUMP node_id: 'lost'"),
+                       BackupAtHour("a", 2, "kind: DUMP"), BackupAtHour("a", 3, "kind: DUMP")},
                       {}),
               ElementsAre("a2"));
 }
 
 TEST(BackupRetention, TheDumpOfADeletedVolumeStays) {
   const std::string of_new_volume =
-      "kind: DUMP changed_since: " + std::to_string(Made("a", 3).instant_ms() / 1000);
-  EXPECT_THAT(Expired({Made("a", 1, "kind: DUMP"), Made("a", 2, "kind: DUMP changed_since: 1"),
-                       Made("a", 4, of_new_volume), Made("a", 5, of_new_volume)},
+      "kind: DUMP changed_since: " + std::to_string(BackupAtHour("a", 3).instant_ms() / 1000);
+  EXPECT_THAT(Expired({BackupAtHour("a", 1, "kind: DUMP"),
+                       BackupAtHour("a", 2, "kind: DUMP changed_since: 1"),
+                       BackupAtHour("a", 4, of_new_volume), BackupAtHour("a", 5, of_new_volume)},
                       {}),
               ElementsAre("a1", "a4"));
 }
 
 TEST(BackupRetention, AnImageStaysWithTheStatesThatNeedIt) {
-  EXPECT_THAT(Expired({Made("i", 1, "kind: IMAGE"), Made("i", 2, "kind: IMAGE"),
-                       Made("s", 3, "kind: CLUSTER images: ['i1', 'i2']"),
-                       Made("s", 4, "kind: CLUSTER images: 'i2'"), Made("i", 5, "kind: IMAGE")},
+  EXPECT_THAT(Expired({BackupAtHour("i", 1, "kind: IMAGE"), BackupAtHour("i", 2, "kind: IMAGE"),
+                       BackupAtHour("s", 3, "kind: CLUSTER images: ['i1', 'i2']"),
+                       BackupAtHour("s", 4, "kind: CLUSTER images: 'i2'"),
+                       BackupAtHour("i", 5, "kind: IMAGE")},
                       {}),
               ElementsAre("i1", "s3"));
 }
 
-TEST(BackupRetention, NeverTakesTheLastGoodOrTheLastFullBackup) {
+TEST(BackupRetention, NeverRemovesTheLastCompleteOrNonEmptyBackup) {
   std::size_t removed = 0;
   for (unsigned seed = 0; seed < 50; ++seed) {
     std::mt19937 random(seed);
@@ -79,7 +81,7 @@ TEST(BackupRetention, NeverTakesTheLastGoodOrTheLastFullBackup) {
       for (const std::string name : {"a", "b"}) {
         const bool full = random() % 2 == 0;
         all.push_back(
-            Made(name, hour, full ? "parts: 2" : "parts: 2 file_bytes: 0 keep: 'daily=2'"));
+            BackupAtHour(name, hour, full ? "parts: 2" : "parts: 2 file_bytes: 0 keep: 'daily=2'"));
         if (!completes) break;
         last[{name, full}] = all.back().id();
       }
@@ -94,30 +96,30 @@ TEST(BackupRetention, NeverTakesTheLastGoodOrTheLastFullBackup) {
   EXPECT_GT(removed, 500U);
 }
 
-TEST(BackupRetention, AShorterRuleDoesNotEndWhatWasPromised) {
+TEST(BackupRetention, AShorterRetentionDoesNotExpireEarlierBackups) {
   History all;
-  for (const int hour : {3, 27, 51}) all.push_back(Made("a", hour, "keep: 'daily=5'"));
-  for (int hour = 52; hour < 60; ++hour) all.push_back(Made("a", hour));
+  for (const int hour : {3, 27, 51}) all.push_back(BackupAtHour("a", hour, "keep: 'daily=5'"));
+  for (int hour = 52; hour < 60; ++hour) all.push_back(BackupAtHour("a", hour));
   EXPECT_THAT(Expired(all, {}), ElementsAre("a52", "a53", "a54", "a55", "a56", "a57", "a58"));
   // The schedule of the first three backups would have made three more backups by now.
-  all = {all[0], all[1], all[2], Made("a", 52), Made("a", 124)};
+  all = {all[0], all[1], all[2], BackupAtHour("a", 52), BackupAtHour("a", 124)};
   EXPECT_THAT(Expired(all, {}), ElementsAre("a3", "a52"));
 }
 
-TEST(BackupRetention, ADeployersRequestsPushOutNoOtherBackup) {
-  History all = {Made("a", 1, "keep: 'last=2'"), Made("a", 2, "keep: 'last=2'")};
+TEST(BackupRetention, ADeployersBackupsExpireNoOtherBackup) {
+  History all = {BackupAtHour("a", 1, "keep: 'last=2'"), BackupAtHour("a", 2, "keep: 'last=2'")};
   for (const int hour : {3, 4, 5})
-    all.push_back(Made("a", hour, "keep: 'last=2' by_deployer: true"));
+    all.push_back(BackupAtHour("a", hour, "keep: 'last=2' by_deployer: true"));
   EXPECT_THAT(Expired(all, {}), ElementsAre("a3"));
 }
 
-TEST(BackupHistory, ARecoveredClusterContinuesOnlyWhatItHasRestored) {
-  History all = {Made("a", 1), Made("a", 2), Made("g", 3, "kind: GENERATION generation: 1"),
-                 Made("a", 4)};
+TEST(BackupHistory, ARecoveredClusterIgnoresLaterBackupsOfTheFormerCluster) {
+  History all = {BackupAtHour("a", 1), BackupAtHour("a", 2),
+                 BackupAtHour("g", 3, "kind: GENERATION generation: 1"), BackupAtHour("a", 4)};
   all[2].set_continues_until_ms(all[0].instant_ms());
   MarkOtherClusters(1, &all);
   EXPECT_EQ(NewestOf(GoodBackups(all), "a", "", true)->id(), "a1");
-  all.push_back(Made("a", 5, "generation: 1"));
+  all.push_back(BackupAtHour("a", 5, "generation: 1"));
   EXPECT_THAT(Expired(all, {}), ElementsAre("a1"));
   MarkOtherClusters(0, &all);
   EXPECT_EQ(NewestOf(GoodBackups(all), "a", "", true)->id(), "a4");
@@ -143,23 +145,23 @@ TEST(BackupFileList, KeepsItsEncodingAndSurvivesDamage) {
   }
 }
 
-TEST(BackupRetention, RefusesWhatWouldKeepNothing) {
+TEST(BackupRetention, RejectsEmptyOrInvalidRules) {
   EXPECT_EQ(Retention::Parse("Weekly=4, daily=7")->Text(), "daily=7 weekly=4");
   for (const char* text : {"", "7", "daily=0", "daily=", "daily=-1", "daily=7d", "days=7",
                            "last=1,last=2", "last=99999999999"})
     EXPECT_FALSE(Retention::Parse(text).ok()) << text;
 }
 
-TEST(BackupHistory, OnlyTheOnlyCopyTakesItsBackupsAlong) {
-  const History good = {Made("a", 1, "node_id: 'n1'"),
-                        Made("a", 2, "node_id: 'n2' only_copy: false")};
+TEST(BackupHistory, BackupsOfAnotherNodeMatchOnlyAVolumeWithOneCopy) {
+  const History good = {BackupAtHour("a", 1, "node_id: 'n1'"),
+                        BackupAtHour("a", 2, "node_id: 'n2' only_copy: false")};
   EXPECT_EQ(NewestOf(good, "a", "n3", true)->id(), "a1");
   EXPECT_EQ(NewestOf(good, "a", "n3", false), nullptr);
   EXPECT_EQ(NewestOf(good, "a", "n2", true)->id(), "a2");
 }
 
 TEST(BackupTags, KeepAnyNameAndSurviveDamage) {
-  const Backup backup = Made("/srv/a, \"b\"\n\\\xc3\xa4", 1);
+  const Backup backup = BackupAtHour("/srv/a, \"b\"\n\\\xc3\xa4", 1);
   std::vector<std::string> tags = TagsOf(backup);
   EXPECT_THAT(tags, ::testing::Each(Not(HasSubstr(","))));
   tags.insert(tags.begin(), "of_a_later_release: 1");
@@ -197,7 +199,7 @@ TEST(BackupAccess, AnErrorInJsonIsUnwrapped) {
             "restic: Fatal: no luck");
 }
 
-TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
+TEST(BackupCheck, HasNoNetworkAndWritesOnlyToScratchVolumes) {
   const auto service = FromText<pb::ServiceSpec>(R"(
     annotations { name: 'db' labels { key: 'swarm.domain' value: 'a.test' } }
     endpoint { ports { target_port: 1 } }
@@ -219,7 +221,7 @@ TEST(BackupCheck, ReachesNothingButItsScratchVolumes) {
   EXPECT_EQ(spec.task().container().labels().at("swarm.network-mode"), "none");
 }
 
-TEST(BackupCoverage, AReadOnlyFolderIsSavedOnlyIfItIsAProjects) {
+TEST(BackupCoverage, AReadOnlyFolderIsSavedOnlyIfItBelongsToAProject) {
   fakes::World world;
   world.AddService("web", 1, [](pb::Service& service) {
     service.mutable_spec()->MergeFrom(FromText<pb::ServiceSpec>(R"(
@@ -242,7 +244,7 @@ TEST(BackupCoverage, AReadOnlyFolderIsSavedOnlyIfItIsAProjects) {
   EXPECT_THAT(not_covered.at("/etc/ssl"), HasSubstr("read-only folder"));
 }
 
-TEST(BackupCoverage, ADumpDoesNotStandForTheOnlyVolumeThatNobodyElseWrites) {
+TEST(BackupCoverage, ADumpIsExtraIfItsServiceAlsoWritesASharedVolume) {
   fakes::World world;
   const auto add = [&world](const std::string& name, const std::string& spec) {
     world.AddService(name, 1, [&spec](pb::Service& service) {
@@ -267,7 +269,7 @@ TEST(BackupCoverage, ADumpDoesNotStandForTheOnlyVolumeThatNobodyElseWrites) {
   EXPECT_THAT(dumps, ElementsAre("app.dump"));
 }
 
-TEST(BackupProblems, AgeAloneIsOneAlthoughNothingHasFailed) {
+TEST(BackupProblems, AnOverdueBackupIsAProblemWithoutAnyFailure) {
   using std::chrono::hours;
   const WallTime midnight(std::chrono::days(20'000));
   auto settings = FromText<api::BackupSettings>("schedule: '0 3 * * *' zone: 'UTC'");

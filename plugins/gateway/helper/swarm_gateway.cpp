@@ -43,7 +43,7 @@ int Watch(HaproxyOptions options) {
   Haproxy haproxy(std::move(options));
   // `loaded` starts as false, because swarmd may have exited while it was loading the sites.
   for (bool loaded = false; TakeLease(); poll(nullptr, 0, kCheckMilliseconds)) {
-    if (!haproxy.Runs() && haproxy.Start(wanted).ok()) loaded = false;
+    if (!haproxy.IsRunning() && haproxy.Start(wanted).ok()) loaded = false;
     loaded = loaded || LoadSites(haproxy, wanted).ok();
     flock(kLeaseDescriptor, LOCK_UN);
   }

@@ -31,7 +31,7 @@ std::string AdviceFor(const std::string& type) {
 
 // Probes whether `host` leads to the proxies. A CDN redirects to HTTPS, so any redirect causes a
 // second try with HTTPS. The redirect's target is ignored, because a stranger may own the domain.
-bool Reaches(AcmeSession& session, const std::string& host) {
+bool ProbeHost(AcmeSession& session, const std::string& host) {
   const auto fetch = [&](const std::string& scheme) {
     http::Request request{
         "GET", scheme + host + "/.well-known/acme-challenge/" + kProbeToken, {}, ""};
@@ -59,7 +59,7 @@ class CertificateOrder {
       : session_(session), host_(std::move(host)) {}
 
   OrderOutcome Run(AccountCache& cache, const std::string& csr) {
-    reached_ = host_.starts_with('*') || Reaches(session_, host_);
+    reached_ = host_.starts_with('*') || ProbeHost(session_, host_);
     const Result<std::string> chain = Obtain(cache, csr);
     if (chain.ok()) return {.chain = *chain};
     // NotFound means that the CA has forgotten the account, so the next order must register again.
@@ -226,7 +226,7 @@ class HttpAcmeClient final : public AcmeClient {
                                       const std::string& host, Function<void(bool)> done) override {
     return std::make_unique<SessionRun>(
         runtime_, account, [host, done = std::move(done)](AcmeSession& session) mutable {
-          done(Reaches(session, host));
+          done(ProbeHost(session, host));
         });
   }
 

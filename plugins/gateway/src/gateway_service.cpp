@@ -26,7 +26,7 @@ bool HasOnly(std::string_view text, std::string_view signs) {
 }
 
 // Returns the settings that are independent of the CA.
-api::GatewaySettings OfNodes(const api::GatewaySettings& settings) {
+api::GatewaySettings SettingsWithoutCa(const api::GatewaySettings& settings) {
   api::GatewaySettings out;
   *out.mutable_constraints() = settings.constraints();
   if (settings.has_trusted()) *out.mutable_trusted() = settings.trusted();
@@ -123,7 +123,7 @@ Status GatewayService::Enable(const CallContext& /*call*/,
          now = context_.Now()](api::StoredGatewaySettings& stored) {
           api::GatewaySettings settings = wanted;
           settings.set_terms(terms);
-          settings.MergeFrom(OfNodes(stored.settings()));
+          settings.MergeFrom(SettingsWithoutCa(stored.settings()));
           *stored.mutable_credentials() = credentials;
           *stored.mutable_settings() = std::move(settings);
           stored.set_enabled_at(ToMillis(now));
@@ -140,7 +140,7 @@ Status GatewayService::Disable(const CallContext& /*call*/,
                                const api::DisableAuthorityRequest& /*request*/, UnaryReply& reply) {
   ChangeSettings(
       [](api::StoredGatewaySettings& stored) {
-        *stored.mutable_settings() = OfNodes(stored.settings());
+        *stored.mutable_settings() = SettingsWithoutCa(stored.settings());
         stored.clear_credentials();
       },
       std::move(reply));

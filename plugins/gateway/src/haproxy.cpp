@@ -100,7 +100,7 @@ base::Fd Haproxy::Connect() const {
   return out;
 }
 
-bool Haproxy::Runs() {
+bool Haproxy::IsRunning() {
   std::erase_if(children_, [](pid_t child) { return waitpid(child, nullptr, WNOHANG) != 0; });
   const base::Fd socket = Connect();
   // Any other error means that the process exists, but hangs with a full backlog.
@@ -120,7 +120,7 @@ Status Haproxy::Start(const WantedSites& wanted) {
   if (mkdir(options_.folder.c_str(), 0700) != 0 && errno != EEXIST) {
     return SystemError("cannot create the folder " + options_.folder);
   }
-  pid_t earlier = Runs() ? pid_ : 0;
+  pid_t earlier = IsRunning() ? pid_ : 0;
   Listeners listeners = OpenListeners(options_.addresses, earlier);
   // No socket was taken over, because the addresses have changed or Linux is older than 5.6. So the
   // earlier process must free the ports first.
@@ -177,7 +177,7 @@ Status Haproxy::AwaitStart(pid_t child, const base::Fd& output) {
   bool ended = false;
   const bool settled = Await(kStartTimeout, [&] {
     ended = waitpid(child, nullptr, WNOHANG) != 0;
-    return ended || (Runs() && pid_ == child && Ask("show version").ok());
+    return ended || (IsRunning() && pid_ == child && Ask("show version").ok());
   });
   if (!settled) base::WaitForChild(child, 0ms);
   if (ended || !settled) {
@@ -203,8 +203,8 @@ Result<std::string> Haproxy::Ask(const std::string& command) const {
 
 // Sends the signal, and returns whether the process then closes its admin socket and its ports.
 bool Haproxy::Signal(int signal) {
-  if (Runs() && pid_ > 0) kill(pid_, signal);
-  return Await(kSignalTimeout, [this] { return !Runs(); });
+  if (IsRunning() && pid_ > 0) kill(pid_, signal);
+  return Await(kSignalTimeout, [this] { return !IsRunning(); });
 }
 
 void Haproxy::Drain() {

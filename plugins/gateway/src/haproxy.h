@@ -31,7 +31,7 @@ class Haproxy {
  public:
   explicit Haproxy(HaproxyOptions options) : options_(std::move(options)) {}
 
-  bool Runs();
+  bool IsRunning();
   // Starts a new process. A running process hands over its ports, and exits after its last
   // connection closes; it keeps serving if the new process fails. An error says what the operator
   // can do.
@@ -42,7 +42,7 @@ class Haproxy {
   // Both stop the process and free the ports. Drain lets requests in progress finish.
   void Drain();
   void Kill();
-  // Returns whether Runs still has to reap a process that this object started.
+  // Returns whether IsRunning still has to reap a process that this object started.
   bool HasChildren() const { return !children_.empty(); }
   // Returns a digest that changes with the program, its configuration and the options.
   std::string Fingerprint(const WantedSites& wanted) const;

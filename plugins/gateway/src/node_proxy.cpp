@@ -35,10 +35,10 @@ NodeProxy::NodeProxy(InstanceContext& context, Loop& loop, HaproxyOptions option
       metrics_(FindMetrics(context)),
       paths_(dynamic_cast<attachment::Paths*>(context.Find<TaskNetworks>())),
       trusted_tasks_(dynamic_cast<attachment::TrustedTasks*>(context.Find<TaskNetworks>())),
-      failed_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
+      failure_condition_(context.Find<conditions::Registry>(), conditions::kGatewayFailed),
       watchdog_(companion::FindProgram(context.runtime().files(), "swarm-gateway", ""), options),
       haproxy_(std::move(options)) {
-  timer_ = loop_.After(kCheckEvery, [this] { TellHealthWithoutSites(); });
+  timer_ = loop_.After(kCheckEvery, [this] { UpdateInheritedProxyHealth(); });
 }
 
 bool NodeProxy::IsHealthy(const SiteLoader& loader) const {
@@ -47,15 +47,16 @@ bool NodeProxy::IsHealthy(const SiteLoader& loader) const {
 
 // Updates the health status of a proxy left by an earlier swarmd, which keeps serving while no
 // manager answers.
-void NodeProxy::TellHealthWithoutSites() {
-  timer_ = loop_.After(kCountEvery, [this] { TellHealthWithoutSites(); });
+void NodeProxy::UpdateInheritedProxyHealth() {
+  timer_ = loop_.After(kCountEvery, [this] { UpdateInheritedProxyHealth(); });
   const bool can_serve = paths_ == nullptr || paths_->LastReport()->can_serve;
   // Write an unhealthy status again each time: the watchdog may have started a new process, which
   // assumes that it is healthy.
-  if ((can_serve && told_health_ == true) || !haproxy_.Runs()) return;
+  if ((can_serve && published_health_ == true) || !haproxy_.IsRunning()) return;
   SiteLoader loader([this](const std::string& command) { return haproxy_.Ask(command); });
   if (!loader.Read().ok() || loader.Get(kFingerprintKey).empty()) return;
-  if (loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok()) told_health_ = can_serve;
+  if (loader.Put(kHealthyUntilKey, HealthyUntil(IsHealthy(loader))).ok())
+    published_health_ = can_serve;
   // Pass on the trusted services too, so that a task of such a service, such as a tunnel, is still
   // trusted if it restarts with a new address.
   TrustServices(base::SplitNonEmpty(
@@ -76,10 +77,10 @@ void NodeProxy::NoteBrokenPaths() {
   const bool cut_off = report->cut_off && !report->can_serve;
   if (!cut_off && !report->lacks_contact && report->broken_ports.empty()) return;
   const WallTime now = clock_.Now();
-  if (broken_.empty() || broken_.back().until < now - kUntilReported)
-    broken_.push_back({now - kUntilReported, now});
-  if (broken_.size() > kRemembered) broken_.pop_front();
-  BrokenPaths& present = broken_.back();
+  if (broken_paths_.empty() || broken_paths_.back().until < now - kUntilReported)
+    broken_paths_.push_back({now - kUntilReported, now});
+  if (broken_paths_.size() > kRemembered) broken_paths_.pop_front();
+  BrokenPaths& present = broken_paths_.back();
   present.until = now + kCheckEvery;
   present.cut_off = present.cut_off || cut_off;
   for (const auto& [host, site] : wanted_->by_host) {
@@ -131,7 +132,7 @@ void NodeProxy::Tick() {
   changed_ = false;
   if (!done.ok()) loader_.reset();
   const bool refused = loader_ && !loader_->refusals().empty();
-  const std::string error = (done.ok() && loader_ ? defect_ : done.status()).message();
+  const std::string error = (done.ok() && loader_ ? nonfatal_error_ : done.status()).message();
   SetError(refused ? loader_->refusals().begin()->second : error);
   const auto failed_before = std::exchange(failing_hosts_, failures_.List(clock_.SteadyNow()));
   // One refused certificate does not keep the node from serving the other domains.
@@ -144,7 +145,7 @@ void NodeProxy::Tick() {
 
 // Returns whether the process now has all wanted sites.
 Result<bool> NodeProxy::Step() {
-  const bool runs = haproxy_.Runs();
+  const bool runs = haproxy_.IsRunning();
   if (wanted_->by_host.empty()) {
     loader_.reset();
     if (runs) {
@@ -161,7 +162,7 @@ Result<bool> NodeProxy::Step() {
   ReplaceIfNeeded();
   // A process without a fingerprint is from release 0.3. Its map has a different format, so it can
   // only be replaced, not updated.
-  if (loader_->Get(kFingerprintKey).empty()) SWARM_RETURN_IF_ERROR(defect_);
+  if (loader_->Get(kFingerprintKey).empty()) SWARM_RETURN_IF_ERROR(nonfatal_error_);
   SWARM_RETURN_IF_ERROR(loader_->Put(kHealthyUntilKey, HealthyUntil(IsHealthy(*loader_))));
   CountRequests();
   if (changed_) return loader_->Step(*wanted_);
@@ -173,15 +174,15 @@ Result<bool> NodeProxy::Step() {
 Status NodeProxy::Attach() {
   const auto ask = [this](const std::string& command) { return haproxy_.Ask(command); };
   changed_ = true;
-  if (haproxy_.Runs()) {
+  if (haproxy_.IsRunning()) {
     const Status read = loader_.emplace(ask).Read();
     const SteadyTime now = clock_.SteadyNow();
     if (read.code() != Code::kDeadlineExceeded) {
-      silent_since_.reset();
-    } else if (!silent_since_) {
-      silent_since_ = now;
+      unresponsive_since_.reset();
+    } else if (!unresponsive_since_) {
+      unresponsive_since_ = now;
     }
-    if (now - silent_since_.value_or(now) < kHangTimeout) return read;
+    if (now - unresponsive_since_.value_or(now) < kHangTimeout) return read;
     log_.Warn("The proxy hangs, and is replaced");
     haproxy_.Kill();
   }
@@ -193,8 +194,8 @@ Status NodeProxy::Attach() {
 Status NodeProxy::Start() {
   SWARM_RETURN_IF_ERROR(haproxy_.Start(*wanted_));
   changed_ = true;
-  silent_since_.reset();
-  counted_.clear();
+  unresponsive_since_.reset();
+  last_counts_.clear();
   return loader_.emplace([this](const std::string& command) { return haproxy_.Ask(command); })
       .Read();
 }
@@ -203,9 +204,9 @@ void NodeProxy::ReplaceIfNeeded() {
   const auto lacking = [this] { return base::SplitNonEmpty(loader_->Get(kLackingKey), ","); };
   if (!changed_ && lacking().empty() && clock_.SteadyNow() < next_inspection_) return;
   next_inspection_ = clock_.SteadyNow() + kInspectEvery;
-  defect_ = CheckAnyIsFree(lacking());
+  nonfatal_error_ = CheckAnyIsFree(lacking());
   const char* why = nullptr;
-  if (!lacking().empty() && defect_.ok()) why = "a port has become free";
+  if (!lacking().empty() && nonfatal_error_.ok()) why = "a port has become free";
   if (loader_->unloaded() >= kMostUnloaded) why = "it keeps the memory of removed domains";
   if (haproxy_.HasReplacedCode()) why = "its binary or a library was upgraded";
   if (loader_->Get(kFingerprintKey) != haproxy_.Fingerprint(*wanted_))
@@ -221,11 +222,11 @@ void NodeProxy::ReplaceIfNeeded() {
     const auto lines = ReadLog(failed);
     logs[failed] = lines.ok() ? *lines : "";
   }
-  defect_ = Start();
-  if (!defect_.ok()) return;
+  nonfatal_error_ = Start();
+  if (!nonfatal_error_.ok()) return;
   earlier_logs_ = std::move(logs);
   log_.Info(std::string("The proxy was replaced, because ") + why);
-  defect_ = CheckAnyIsFree(lacking());
+  nonfatal_error_ = CheckAnyIsFree(lacking());
 }
 
 Result<std::string> NodeProxy::ReadLog(bool failed) const {
@@ -238,7 +239,7 @@ Result<std::string> NodeProxy::ReadLog(bool failed) const {
 
 api::ListRequestsResponse NodeProxy::Answer(const api::RequestQuery& query) const {
   const auto lines = ReadLog(query.request().failed());
-  api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "", broken_);
+  api::ListRequestsResponse out = AnswerQuery(query, lines.ok() ? *lines : "", broken_paths_);
   if (!lines.ok() && wanted_ != nullptr && !wanted_->by_host.empty())
     out.add_warnings(lines.status().message());
   return out;
@@ -248,10 +249,10 @@ void NodeProxy::SetError(std::string error) {
   if (error == error_) return;
   error_ = std::move(error);
   // Clear first, because raising a condition again does not change its message.
-  failed_.Clear();
+  failure_condition_.Clear();
   if (error_.empty()) return;
   log_.Error("This node does not serve its domains", {{"error", error_}});
-  failed_.Raise(error_);
+  failure_condition_.Raise(error_);
 }
 
 void NodeProxy::CountRequests() {
@@ -260,7 +261,7 @@ void NodeProxy::CountRequests() {
   const auto counts = loader_->Counts();
   if (!counts.ok()) return;
   for (const auto& [host, now] : *counts) {
-    const RequestCounts before = std::exchange(counted_[host], now);
+    const RequestCounts before = std::exchange(last_counts_[host], now);
     failures_.Add(host,
                   {Increase(before.requests, now.requests), Increase(before.errors, now.errors)},
                   clock_.SteadyNow());

@@ -44,7 +44,7 @@ class NodeProxy {
   void SetError(std::string error);
   void CountRequests();
   bool IsHealthy(const SiteLoader& loader) const;
-  void TellHealthWithoutSites();
+  void UpdateInheritedProxyHealth();
   void NoteBrokenPaths();
   void TrustServices(const std::vector<std::string>& names);
   Result<std::string> ReadLog(bool failed) const;
@@ -57,23 +57,23 @@ class NodeProxy {
   attachment::TrustedTasks* const trusted_tasks_;  // may be null
   // The logs of replaced processes, keyed by ReadLog's argument.
   std::map<bool, std::string> earlier_logs_;
-  std::deque<BrokenPaths> broken_;  // the oldest first
-  conditions::Condition failed_;
+  std::deque<BrokenPaths> broken_paths_;  // the oldest first
+  conditions::Condition failure_condition_;
   Watchdog watchdog_;
   Status watchdog_status_;
   Haproxy haproxy_;
   std::optional<SiteLoader> loader_;  // set while the process is known to answer
   const WantedSites* wanted_ = nullptr;
   Function<void(const std::string&)> report_;
-  std::optional<bool> told_health_;  // the last value set by TellHealthWithoutSites
-  bool changed_ = false;             // the process may not match `wanted_`
+  std::optional<bool> published_health_;  // the last value set by UpdateInheritedProxyHealth
+  bool changed_ = false;                  // the process may not match `wanted_`
   std::string error_;
-  Status defect_;  // an error that does not stop the process from serving
+  Status nonfatal_error_;  // an error that does not stop the process from serving
   SteadyTime next_inspection_;
   FailingHosts failures_;
   std::set<std::string> failing_hosts_;
-  std::optional<SteadyTime> silent_since_;
-  std::map<std::string, RequestCounts> counted_;
+  std::optional<SteadyTime> unresponsive_since_;
+  std::map<std::string, RequestCounts> last_counts_;
   SteadyTime next_count_;
   std::unique_ptr<Timer> timer_;
 };

@@ -11,7 +11,7 @@ namespace swarm::gateway {
 namespace {
 
 // A token bucket whose whole state is the time at which it is full again.
-struct Allowance {
+struct TokenBucket {
   Millis size;
   Millis refill;  // the time to regain one token
 
@@ -20,12 +20,12 @@ struct Allowance {
   Millis GiveBack(Millis full_at) const { return full_at - refill; }
 };
 
-// Each allowance is slightly below a rate limit of Let's Encrypt: 5 failed validations per host,
+// Each bucket is slightly below a rate limit of Let's Encrypt: 5 failed validations per host,
 // plus one every 12 minutes; 5 certificates per host, plus one every 34 hours; 300 orders per
 // account, plus one every 36 seconds. kFailures is applied to every CA.
-constexpr Allowance kFailures{4, 15 * kMinute};
-constexpr Allowance kCertificates{4, 36 * kHour};
-constexpr Allowance kOrders{250, 40 * kSecond};
+constexpr TokenBucket kFailures{4, 15 * kMinute};
+constexpr TokenBucket kCertificates{4, 36 * kHour};
+constexpr TokenBucket kOrders{250, 40 * kSecond};
 // Retries slow to one per day, because Let's Encrypt forgives one consecutive failure per day, and
 // pauses a host after 1,152 failures.
 constexpr Backoff kRetries(std::chrono::minutes(1), std::chrono::days(1));

@@ -8,7 +8,7 @@
 
 namespace swarm::gateway {
 
-bool OwnCertificates::IsOne(const pb::Secret& secret) {
+bool OwnCertificates::IsCertificateSecret(const pb::Secret& secret) {
   return secret.spec().annotations().labels().count(domains::kCertificateLabel) != 0;
 }
 
@@ -19,7 +19,7 @@ void OwnCertificates::Set(const std::string& id, const pb::Secret* secret) {
       if (ids_by_name_[name].empty()) ids_by_name_.erase(name);
     }
   }
-  if (secret == nullptr || !IsOne(*secret)) return;
+  if (secret == nullptr || !IsCertificateSecret(*secret)) return;
   OwnCertificate& own = all_[id];
   own.secret_name = secret->spec().annotations().name();
   own.stack = StackOf(secret->spec().annotations());

@@ -20,7 +20,7 @@ struct OwnCertificate {
 
 class OwnCertificates {
  public:
-  static bool IsOne(const pb::Secret& secret);
+  static bool IsCertificateSecret(const pb::Secret& secret);
 
   // Reads the secret again. `secret` is null if it was removed.
   void Set(const std::string& id, const pb::Secret* secret);

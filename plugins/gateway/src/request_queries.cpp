@@ -16,7 +16,7 @@ constexpr Duration kQueryTimeout = std::chrono::seconds(3);
 RequestQueries::RequestQueries(ComponentContext& context, SiteFeed& feed, const DomainTable& table)
     : context_(context), feed_(feed), table_(table) {
   feed_.OnAnswer([this](const std::string& node_id, const api::ProxyReport& report) {
-    Take(node_id, report);
+    OnNodeAnswer(node_id, report);
   });
 }
 
@@ -27,7 +27,7 @@ Status RequestQueries::List(const CallContext& call, const api::ListRequestsRequ
   if (!request.host().empty() && !domains::IsHost(request.host()))
     return {Code::kInvalidArgument,
             "name a domain such as shop.example.com, without a port or a path"};
-  if (open_.size() == kMostOpenQueries)
+  if (pending_.size() == kMostOpenQueries)
     return {Code::kResourceExhausted,
             "16 clients are already reading the gateway's log; try again"};
   api::RequestQuery query;
@@ -49,7 +49,7 @@ Status RequestQueries::List(const CallContext& call, const api::ListRequestsRequ
     }
   }
   if (query.restricted()) query.mutable_service_ids()->Assign(services.begin(), services.end());
-  Open& open = open_[query.id()];
+  PendingQuery& open = pending_[query.id()];
   open.limit = static_cast<int>(request.limit());
   open.reply = std::move(reply);
   if (services.empty()) open.response.add_warnings("`swarmctl gateway ls` lists no such domain");
@@ -65,10 +65,10 @@ Status RequestQueries::List(const CallContext& call, const api::ListRequestsRequ
   return Status::Ok();
 }
 
-void RequestQueries::Take(const std::string& node_id, const api::ProxyReport& report) {
-  const auto found = open_.find(report.query_id());
-  if (found == open_.end() || found->second.awaited.erase(node_id) == 0) return;
-  Open& open = found->second;
+void RequestQueries::OnNodeAnswer(const std::string& node_id, const api::ProxyReport& report) {
+  const auto found = pending_.find(report.query_id());
+  if (found == pending_.end() || found->second.awaited.erase(node_id) == 0) return;
+  PendingQuery& open = found->second;
   const api::ListRequestsResponse& answer = report.answer();
   const std::string hostname = HostnameOf(node_id);
   auto& requests = *open.response.mutable_requests();
@@ -89,7 +89,7 @@ void RequestQueries::Take(const std::string& node_id, const api::ProxyReport& re
 }
 
 void RequestQueries::Finish(std::uint64_t id) {
-  Open open = std::move(open_.extract(id).mapped());
+  PendingQuery open = std::move(pending_.extract(id).mapped());
   for (const std::string& node_id : open.awaited)
     open.response.add_warnings("node " + HostnameOf(node_id) +
                                " does not answer, or is older than release 0.4.0");

@@ -16,7 +16,7 @@ class RequestQueries {
   Status List(const CallContext& call, const api::ListRequestsRequest& request, UnaryReply& reply);
 
  private:
-  struct Open {
+  struct PendingQuery {
     int limit = 0;
     std::set<std::string> awaited;  // IDs of the nodes that have not answered yet
     api::ListRequestsResponse response;
@@ -24,14 +24,14 @@ class RequestQueries {
     std::unique_ptr<Timer> timeout;
   };
 
-  void Take(const std::string& node_id, const api::ProxyReport& report);
+  void OnNodeAnswer(const std::string& node_id, const api::ProxyReport& report);
   void Finish(std::uint64_t id);
   std::string HostnameOf(const std::string& node_id) const;
 
   ComponentContext& context_;
   SiteFeed& feed_;
   const DomainTable& table_;
-  std::map<std::uint64_t, Open> open_;
+  std::map<std::uint64_t, PendingQuery> pending_;
   std::uint64_t last_id_ = 0;
 };
 

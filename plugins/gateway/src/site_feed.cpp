@@ -76,14 +76,14 @@ void SiteFeed::SetTrusted(const api::TrustedProxies& trusted) {
 void SiteFeed::SetConstraints(std::vector<constraint::Constraint> constraints) {
   constraints_ = std::move(constraints);
   const ViewPtr view = context_.Read();
-  for (const auto& [id, follower] : followers_) Place(*follower, *view);
+  for (const auto& [id, follower] : followers_) ApplyConstraints(*follower, *view);
 }
 
 void SiteFeed::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
     const auto found = followers_.find(static_cast<const pb::Node&>(*event.object).id());
-    if (found != followers_.end()) Place(*found->second, *context_.Read());
+    if (found != followers_.end()) ApplyConstraints(*found->second, *context_.Read());
   }
 }
 
@@ -132,7 +132,7 @@ void SiteFeed::Accept(const ServerStreamPtr& stream) {
     earlier->stream->Finish(
         {Code::kAborted, "the node has opened a newer stream, which replaces this stream"});
   }
-  Place(*follower, *context_.Read());
+  ApplyConstraints(*follower, *context_.Read());
   Send(follower);
   Read(follower);
   KeepAlive(*follower);
@@ -174,7 +174,7 @@ void SiteFeed::Read(const std::shared_ptr<Follower>& follower) {
       }));
 }
 
-void SiteFeed::Place(Follower& follower, const Reader& store) {
+void SiteFeed::ApplyConstraints(Follower& follower, const Reader& store) {
   const auto node = store.Get<pb::Node>(follower.node_id);
   const bool allowed = node && constraint::Match(constraints_, *node);
   if (allowed == std::exchange(follower.allowed, allowed)) return;

@@ -59,7 +59,7 @@ class SiteFeed {
   void Accept(const ServerStreamPtr& stream);
   void Read(const std::shared_ptr<Follower>& follower);
   void KeepAlive(Follower& follower);
-  void Place(Follower& follower, const Reader& store);
+  void ApplyConstraints(Follower& follower, const Reader& store);
   void MarkChanged(const std::string& host);
   void SendSoon();
   void Send(const std::shared_ptr<Follower>& follower);

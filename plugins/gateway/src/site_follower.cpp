@@ -10,7 +10,7 @@ namespace {
 
 // The leader sends a keepalive every 15 seconds.
 constexpr Duration kSilenceTimeout = std::chrono::seconds(40);
-constexpr Duration kRareRetry = std::chrono::seconds(30);
+constexpr Duration kRetryAfterDeparture = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -39,7 +39,7 @@ void SiteFollower::Depart() {
   wanted_ = {};
   // Keep reconnecting at long intervals, because a restore of the cluster may make the node a
   // member again.
-  stream_.ReopenAfter(kRareRetry);
+  stream_.ReopenAfter(kRetryAfterDeparture);
 }
 
 void SiteFollower::Answer(const api::RequestQuery& query) {

@@ -21,7 +21,7 @@ constexpr int kMostAlerts = 200;
 constexpr std::size_t kOrdersAtOnce = 8;
 constexpr Millis kWaitForProxies = 10 * kSecond;
 constexpr Millis kProbeEvery = 30 * kSecond;
-constexpr Millis kOwnWarning = 14 * kDay;
+constexpr Millis kExpiryWarningPeriod = 14 * kDay;
 // No timer runs longer than this, because the wall clock may jump.
 constexpr Millis kLongestSleep = kMinute;
 // The clocks of two leaders may differ by this much. Certificates are backdated by more than this.
@@ -63,7 +63,7 @@ void SiteKeeper::Begin(const ViewPtr& view) {
   // Searches for all objects do not fail.
   (void)view->FindMessages(Table::kSecret, By::All(), [this](const MessagePtr& message) {
     const auto& secret = static_cast<const pb::Secret&>(*message);
-    if (OwnCertificates::IsOne(secret)) unread_secrets_.insert(secret.id());
+    if (OwnCertificates::IsCertificateSecret(secret)) unread_secrets_.insert(secret.id());
     return true;
   });
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
@@ -93,7 +93,8 @@ void SiteKeeper::OnCommit(const Commit& commit) {
       }
     } else if (event.table == Table::kSecret) {
       const auto& secret = static_cast<const pb::Secret&>(*event.object);
-      if (OwnCertificates::IsOne(secret) || own_.all().contains(secret.id())) {
+      if (OwnCertificates::IsCertificateSecret(secret) ||
+          own_certificates_.all().contains(secret.id())) {
         unread_secrets_.insert(secret.id());
       }
     }
@@ -132,7 +133,7 @@ void SiteKeeper::Step() {
   for (certificates_in_step_ = 0; !unread_secrets_.empty(); ++certificates_in_step_) {
     if (certificates_in_step_ == kCertificatesPerStep) return StepSoon();
     const std::string id = unread_secrets_.extract(unread_secrets_.begin()).value();
-    own_.Set(id, context_.Read()->Get<pb::Secret>(id).get());
+    own_certificates_.Set(id, context_.Read()->Get<pb::Secret>(id).get());
     if (!unread_secrets_.empty()) continue;
     for (const auto& [name, host] : hosts_) reviews_.Set(name, 0);
   }
@@ -143,14 +144,14 @@ void SiteKeeper::Step() {
     }
     Review(reviews_.TakeFirst(), now);
   }
-  if (!std::exchange(open_, true)) feed_.Open();
+  if (!std::exchange(feed_is_open_, true)) feed_.Open();
   const Millis order_at = BeginOrders(now);
   const Millis next = std::min({order_at, BeginProbes(now), reviews_.first_time()});
   std::set<std::string> failing = feed_.FailingHosts();
   std::erase_if(failing,
                 [this](const std::string& host) { return !table_.hosts().contains(host); });
-  if (failing != std::exchange(failing_, failing)) unsaved_alerts_ = true;
-  SetAlert("", "", obstacle_);
+  if (failing != std::exchange(failing_hosts_, failing)) unsaved_alerts_ = true;
+  SetAlert("", "", order_obstacle_);
   Save();
   if (next == kNever || stepping_soon_) return;
   timer_ = context_.loop().After(std::chrono::milliseconds(std::min(next - now, kLongestSleep)),
@@ -162,10 +163,10 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   planned_orders_.Set(name, kNever);
   planned_renewals_.Set(name, kNever);
   const auto claims = table_.hosts().find(name);
-  if (claims == table_.hosts().end()) return Retire(name, now);
+  if (claims == table_.hosts().end()) return StopServing(name, now);
   Host& host = hosts_[name];
   host.stored.set_host(name);
-  host.shown.Clear();
+  host.list_row.Clear();
   if (ForgetFutureOrders(now, &host.stored, &state_)) unsaved_hosts_.insert(name);
   api::Site site;
   site.set_host(name);
@@ -174,21 +175,21 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
   site.set_passes_challenges(needs.own_challenges);
   const auto serve = [&](api::Domain::Certificate kind, const std::string& pem, Millis end) {
     site.set_certificate_and_key(pem);
-    host.shown.set_certificate(kind);
-    host.shown.mutable_certificate_ends_at()->set_seconds(end / kSecond);
+    host.list_row.set_certificate(kind);
+    host.list_row.mutable_certificate_ends_at()->set_seconds(end / kSecond);
   };
 
   Millis review_at = needs.follows_tasks ? now + (kSecond / 2) : kNever;
   const OwnCertificate* own = ChooseOwn(name, OwnerOf(claims->second), now, &review_at);
   if (own != nullptr) {
     serve(api::Domain::SECRET, own->bundle.pem, own->bundle.ends_at);
-    host.shown.set_secret_name(own->secret_name);
+    host.list_row.set_secret_name(own->secret_name);
   } else if (const auto& ordered = host.stored.ordered(); now < ordered.ends_at()) {
     serve(api::Domain::ACME, ordered.certificate_and_key(), ordered.ends_at());
     review_at = std::min(review_at, ordered.ends_at());
   } else {
     const Status renewed = RenewLocal(&host, now);
-    if (!renewed.ok()) host.shown.set_error("the local CA failed: " + renewed.message());
+    if (!renewed.ok()) host.list_row.set_error("the local CA failed: " + renewed.message());
     const auto& local = host.stored.local();
     serve(api::Domain::LOCAL, local.certificate_and_key(), local.ends_at());
     review_at = std::min(review_at, renewed.ok() ? local.renew_at() : now + kMinute);
@@ -197,20 +198,20 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
     // Order nothing: the order could not be recorded, so each new leader would repeat it.
     review_at = std::min(review_at, now + kMinute);
   } else if (own == nullptr && CanCertify(authority_, name)) {
-    const bool renews = host.shown.certificate() == api::Domain::ACME;
-    DueQueue& agenda = renews ? planned_renewals_ : planned_orders_;
+    const bool renews = host.list_row.certificate() == api::Domain::ACME;
+    DueQueue& order_queue = renews ? planned_renewals_ : planned_orders_;
     const Millis order_at = orders_.contains(name) ? now : NextOrderAt(authority_, host.stored);
-    if (!orders_.contains(name)) agenda.Set(name, order_at);
+    if (!orders_.contains(name)) order_queue.Set(name, order_at);
     if (order_at <= now) site.clear_passes_challenges();
     if (site.passes_challenges()) review_at = std::min(review_at, order_at);
     if (host.stored.orders().unreachable() && planned_probes_.TimeOf(name) == kNever)
       planned_probes_.Set(name, now + kProbeEvery);
     if (const std::string& error = host.stored.orders().error(); !error.empty()) {
-      host.shown.set_error(error);
+      host.list_row.set_error(error);
       SetAlert(name, "", error);
     }
   } else if (own == nullptr && name.starts_with('*') && CanCertify(authority_, name.substr(2))) {
-    host.shown.set_error(
+    host.list_row.set_error(
         "a wildcard needs a DNS challenge: run `swarmctl gateway enable` with --dns");
   }
   reviews_.Set(name, review_at);
@@ -219,7 +220,7 @@ void SiteKeeper::Review(const std::string& name, Millis now) {
 
 // Stops serving a host. Its record stays for a while, so that restoring the label causes no new
 // order.
-void SiteKeeper::Retire(const std::string& name, Millis now) {
+void SiteKeeper::StopServing(const std::string& name, Millis now) {
   feed_.Remove(name);
   const auto found = hosts_.find(name);
   if (found == hosts_.end() || orders_.contains(name)) return;
@@ -231,7 +232,7 @@ void SiteKeeper::Retire(const std::string& name, Millis now) {
 
 const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::string& stack,
                                             Millis now, Millis* review_at) {
-  const std::vector<const OwnCertificate*> candidates = own_.For(name, stack);
+  const std::vector<const OwnCertificate*> candidates = own_certificates_.For(name, stack);
   if (candidates.empty()) return nullptr;
   const auto reached = [now, review_at](Millis time) {
     if (time > now) *review_at = std::min(*review_at, time);
@@ -244,11 +245,11 @@ const OwnCertificate* SiteKeeper::ChooseOwn(const std::string& name, const std::
   Host& host = hosts_.at(name);
   const OwnCertificate& latest = *candidates.front();
   const Millis end = latest.bundle.ends_at;
-  if (reached(end - std::min(kOwnWarning, (end - latest.bundle.begins_at) / 4)) &&
+  if (reached(end - std::min(kExpiryWarningPeriod, (end - latest.bundle.begins_at) / 4)) &&
       (now < end || host.stored.ordered().ends_at() <= now)) {
     const std::string text = (now < end ? "expires at " : "expired at ") + DateText(end) +
                              ": create a secret with a new certificate";
-    host.shown.set_error("the certificate in the secret " + latest.secret_name + " " + text);
+    host.list_row.set_error("the certificate in the secret " + latest.secret_name + " " + text);
     SetAlert(name, latest.secret_name, text);
   }
   return chosen == candidates.end() ? nullptr : *chosen;
@@ -300,18 +301,18 @@ void SiteKeeper::SetAlert(const std::string& host, const std::string& secret,
 }
 
 Millis SiteKeeper::BeginOrders(Millis now) {
-  obstacle_.clear();
+  order_obstacle_.clear();
   while (orders_.size() < kOrdersAtOnce) {
     const bool renews =
         planned_renewals_.first_time() <= std::max(now, planned_orders_.first_time());
-    DueQueue& agenda = renews ? planned_renewals_ : planned_orders_;
-    const Millis next = std::max(agenda.first_time(), NextOrderAt(authority_, state_));
+    DueQueue& order_queue = renews ? planned_renewals_ : planned_orders_;
+    const Millis next = std::max(order_queue.first_time(), NextOrderAt(authority_, state_));
     if (now < next) {
       waits_for_proxies_since_ = kNever;
       return next;
     }
     if (!ProxiesReady(now)) return now + kSecond;
-    const std::string name = agenda.TakeFirst();
+    const std::string name = order_queue.TakeFirst();
     BeginOrder(authority_, now, &hosts_.at(name).stored, &state_);
     orders_[name] = {};
     unsaved_hosts_.insert(name);
@@ -324,16 +325,18 @@ Millis SiteKeeper::BeginOrders(Millis now) {
 // validation counts against the CA's rate limits.
 bool SiteKeeper::ProxiesReady(Millis now) {
   const std::vector<ProxyState> proxies = feed_.Proxies();
-  const auto well = [](const ProxyState& proxy) { return proxy.error.empty(); };
-  const auto serves = [&well](const ProxyState& proxy) { return proxy.current && well(proxy); };
-  const bool any_well = std::ranges::any_of(proxies, well);
-  waits_for_proxies_since_ = any_well ? std::min(waits_for_proxies_since_, now) : kNever;
+  const auto is_working = [](const ProxyState& proxy) { return proxy.error.empty(); };
+  const auto serves = [&is_working](const ProxyState& proxy) {
+    return proxy.current && is_working(proxy);
+  };
+  const bool any_is_working = std::ranges::any_of(proxies, is_working);
+  waits_for_proxies_since_ = any_is_working ? std::min(waits_for_proxies_since_, now) : kNever;
   const bool waited = now - kWaitForProxies >= waits_for_proxies_since_;
   if (std::ranges::any_of(proxies, serves)) {
     return waited || std::ranges::all_of(proxies, &ProxyState::current);
   }
-  if (waited || !any_well)
-    obstacle_ = "no node has a working proxy, so the CA's challenge cannot be answered";
+  if (waited || !any_is_working)
+    order_obstacle_ = "no node has a working proxy, so the CA's challenge cannot be answered";
   return false;
 }
 
@@ -355,7 +358,7 @@ Millis SiteKeeper::BeginProbes(Millis now) {
   return probes_.size() < kOrdersAtOnce ? planned_probes_.first_time() : kNever;
 }
 
-void SiteKeeper::Launch(const std::string& name) {
+void SiteKeeper::SendOrder(const std::string& name) {
   const auto key = pki::PrivateKey::Generate();
   const auto csr = key.ok() ? pki::MakeServerCsr(*key, name) : key.status();
   if (!csr.ok()) return Finish(name, {.error = csr.status().message()});
@@ -401,7 +404,7 @@ void SiteKeeper::Finish(const std::string& name, OrderOutcome outcome) {
 
 void SiteKeeper::Save() {
   // Until all hosts are reviewed, keep the previous leader's alerts, which are more complete.
-  const bool unsaved = !unsaved_hosts_.empty() || (unsaved_alerts_ && open_);
+  const bool unsaved = !unsaved_hosts_.empty() || (unsaved_alerts_ && feed_is_open_);
   if (unsaved && save_error_.empty()) saver_.Enqueue("records");
 }
 
@@ -413,10 +416,10 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
     records[name] = host == hosts_.end() ? api::StoredHost() : host->second.stored;
   }
   std::optional<api::CertificateAlerts> alerts;
-  if (unsaved_alerts_ && open_) {
+  if (unsaved_alerts_ && feed_is_open_) {
     unsaved_alerts_ = false;
     alerts.emplace();
-    for (const std::string& host : failing_) {
+    for (const std::string& host : failing_hosts_) {
       if (alerts->failing_size() == kMostAlerts || !table_.hosts().contains(host)) continue;
       api::CertificateAlerts::Failing& failing = *alerts->add_failing();
       failing.set_host(host);
@@ -430,7 +433,7 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
         if (table_.hosts().contains(alert.host()))
           saved.set_stack(OwnerOf(table_.hosts().at(alert.host())));
         saved.set_untrusted(hosts_.contains(host) &&
-                            hosts_.at(host).shown.certificate() == api::Domain::LOCAL);
+                            hosts_.at(host).list_row.certificate() == api::Domain::LOCAL);
       }
     }
   }
@@ -452,7 +455,7 @@ void SiteKeeper::Write(kit::Reconciler::Done done) {
           if (!written.ok()) unsaved_hosts_.insert(name);
           const auto order = orders_.find(name);
           if (order != orders_.end() && !order->second.run && !unsaved_hosts_.contains(name)) {
-            Launch(name);
+            SendOrder(name);
           }
         }
         if (!written.ok()) unsaved_alerts_ = true;

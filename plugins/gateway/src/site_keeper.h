@@ -61,7 +61,7 @@ class SiteKeeper final : public ComponentLogic {
  private:
   struct Host {
     api::StoredHost stored;
-    api::Domain shown;  // only the fields about the certificate are set
+    api::Domain list_row;  // only the fields about the certificate are set
     bool follows_tasks = false;
   };
   struct Order {
@@ -73,7 +73,7 @@ class SiteKeeper final : public ComponentLogic {
   void Step();
   // Recomputes one host's routes, certificate, alert and next order.
   void Review(const std::string& name, Millis now);
-  void Retire(const std::string& name, Millis now);
+  void StopServing(const std::string& name, Millis now);
   const OwnCertificate* ChooseOwn(const std::string& name, const std::string& stack, Millis now,
                                   Millis* review_at);
   Status RenewLocal(Host* host, Millis now);
@@ -84,7 +84,7 @@ class SiteKeeper final : public ComponentLogic {
   bool ProxiesReady(Millis now);
   // Returns the time at which to call this function again.
   Millis BeginProbes(Millis now);
-  void Launch(const std::string& name);
+  void SendOrder(const std::string& name);
   void Finish(const std::string& name, OrderOutcome outcome);
   void Save();
   void Write(kit::Reconciler::Done done);
@@ -99,7 +99,7 @@ class SiteKeeper final : public ComponentLogic {
   std::optional<pki::RootCa> root_;
 
   DomainTable table_;
-  OwnCertificates own_;
+  OwnCertificates own_certificates_;
   std::set<std::string> unread_secrets_;  // by ID
   std::map<std::string, Host> hosts_;
   DueQueue reviews_;
@@ -111,11 +111,12 @@ class SiteKeeper final : public ComponentLogic {
   std::map<std::string, Order> orders_;  // by host
   DueQueue planned_probes_;
   std::map<std::string, std::unique_ptr<Subscription>> probes_;  // by host
-  std::set<std::string> failing_;                                // hosts
-  std::string obstacle_;  // why the orders that are due do not begin
+  std::set<std::string> failing_hosts_;                          // hosts
+  std::string order_obstacle_;  // why the orders that are due do not begin
   Millis waits_for_proxies_since_ = kNever;
 
-  std::map<std::string, api::CertificateAlerts::Alert> alerts_;  // by host; "" for `obstacle_`
+  std::map<std::string, api::CertificateAlerts::Alert>
+      alerts_;  // by host; "" for `order_obstacle_`
   std::set<std::string> unsaved_hosts_;
   bool unsaved_alerts_ = false;
   std::string save_error_;
@@ -130,7 +131,7 @@ class SiteKeeper final : public ComponentLogic {
   SiteFeed feed_;
   RequestQueries queries_{context_, feed_, table_};
   GatewayService service_;
-  bool open_ = false;
+  bool feed_is_open_ = false;
 };
 
 }  // namespace swarm::gateway

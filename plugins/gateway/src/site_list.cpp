@@ -104,14 +104,14 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
   }
   for (const auto& [name, claims] : table_.hosts()) {
     const auto host = hosts_.find(name);
-    api::Domain common = host == hosts_.end() ? api::Domain() : host->second.shown;
+    api::Domain common = host == hosts_.end() ? api::Domain() : host->second.list_row;
     common.set_host(name);
     common.set_ordering(orders_.contains(name));
     const Millis planned = std::min(planned_orders_.TimeOf(name), planned_renewals_.TimeOf(name));
     if (planned != kNever) {
       const Millis next = std::max({now, planned, NextOrderAt(authority_, state_)});
       common.mutable_next_order_at()->set_seconds(next / kSecond);
-      if (planned <= now && !obstacle_.empty()) common.set_error(obstacle_);
+      if (planned <= now && !order_obstacle_.empty()) common.set_error(order_obstacle_);
     }
     for (const Claim& claim : claims) {
       if (!SeesService(caller, *claim.service)) continue;
@@ -125,7 +125,7 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
                    "the proxy ignores Traefik's labels, so " + domains::UrlOf(claim.route) +
                        " is open to all: add swarm.domain.password or swarm.domain.allow, or "
                        "remove those labels");
-      if (failing_.contains(name))
+      if (failing_hosts_.contains(name))
         row.set_error("most requests fail: see `swarmctl gateway logs " + name + " --failed`");
       if (const auto rules = RulesOf(*context_.Read(), *claim.service); !rules.ok())
         row.set_error("it answers with 503: " + rules.status().message());
@@ -158,10 +158,10 @@ api::ListDomainsResponse SiteKeeper::List(const access::Caller& caller) {
 void SiteKeeper::ListWarnings(const access::Caller& caller, api::ListDomainsResponse* out) const {
   std::set<const OwnCertificate*> with_hosts;
   for (const auto& [name, claims] : table_.hosts()) {
-    const auto found = own_.For(name, OwnerOf(claims));
+    const auto found = own_certificates_.For(name, OwnerOf(claims));
     with_hosts.insert(found.begin(), found.end());
   }
-  for (const auto& [id, own] : own_.all()) {
+  for (const auto& [id, own] : own_certificates_.all()) {
     const std::string fault = FaultOf(own, with_hosts.contains(&own), ToMillis(context_.Now()));
     if (fault.empty() && own.bundle.lacks_issuer && caller.Sees(own.stack)) {
       AddWarning(out, Warning::SECRET,

@@ -76,7 +76,7 @@ class AcmeTest : public testing::Test {
   std::unique_ptr<AcmeClient> client_ = MakeAcmeClient(*runtime_);
 };
 
-TEST_F(AcmeTest, OrdersAtOnceShareANewAccount) {
+TEST_F(AcmeTest, ConcurrentOrdersShareANewAccount) {
   Listen();
 
   const std::vector<std::string> hosts = {"a.example.com", "b.test",
@@ -104,7 +104,7 @@ TEST_F(AcmeTest, AFailureSaysWhatToCheck) {
   EXPECT_THAT(Begin("a.test").outcome.get().error, HasSubstr("got a wrong answer"));
 }
 
-TEST_F(AcmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
+TEST_F(AcmeTest, AnUntrustedAcmeServerGetsNoOrder) {
   EXPECT_THAT(*Terms(), HasSubstr("data:text/plain"));
   const std::string directory = settings().directory();
   settings().set_directory(directory + "x");
@@ -116,7 +116,7 @@ TEST_F(AcmeTest, AServerWithAnUnknownAuthorityGetsNoOrder) {
   EXPECT_EQ(pebble_.orders(), 0);
 }
 
-TEST_F(AcmeTest, AnOrderCanBeEnded) {
+TEST_F(AcmeTest, AnOrderCanBeCancelled) {
   Listen();
   // The lock delays the answer to the challenge until this function returns, so the order stays
   // open.

@@ -18,15 +18,15 @@ class BundleTest : public testing::Test {
  protected:
   BundleTest() {
     Make("root", kEc);
-    Make("middle", kEc + Under("root"));
-    Make("leaf", "-newkey rsa:2048" + Under("middle") + kNames);
+    Make("middle", kEc + SignedByFlags("root"));
+    Make("leaf", "-newkey rsa:2048" + SignedByFlags("middle") + kNames);
   }
   std::string Shell(const std::string& line) {
     const test::Finished run = test::Execute({"sh", "-c", "cd " + folder_.path() + "; " + line});
     EXPECT_EQ(run.code, 0) << run.err;
     return run.out;
   }
-  static std::string Under(const std::string& name) {
+  static std::string SignedByFlags(const std::string& name) {
     return " -CA " + name + ".crt -CAkey " + name + ".key";
   }
   void Make(const std::string& name, const std::string& flags) {
@@ -40,7 +40,7 @@ class BundleTest : public testing::Test {
   test::TemporaryFolder folder_;
 };
 
-TEST_F(BundleTest, EveryFormBecomesTheSame) {
+TEST_F(BundleTest, AllPemVariantsGiveTheSameBundle) {
   const std::string wanted = Shell("cat leaf.crt middle.crt leaf.key");
   Shell("openssl pkey -in leaf.key -traditional -out old.key");
   const std::string mixed = Shell("cat root.crt old.key middle.crt leaf.crt");
@@ -66,7 +66,7 @@ TEST_F(BundleTest, EachFaultIsExplained) {
   }
   Make("short", "-newkey rsa:1024" + kNames);
   EXPECT_THAT(Fault("cat short.*"), HasSubstr("2048 bits"));
-  Make("sha1", kEc + " -sha1" + Under("middle") + kNames);
+  Make("sha1", kEc + " -sha1" + SignedByFlags("middle") + kNames);
   EXPECT_THAT(Fault("cat sha1.*"), HasSubstr("too weak"));
   Make("large", kEc + kNames + " -addext nsComment=" + std::string(12'000, 'x'));
   EXPECT_THAT(Fault("cat large.*"), HasSubstr("15,000 bytes"));

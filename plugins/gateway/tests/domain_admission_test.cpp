@@ -37,7 +37,7 @@ class DomainAdmissionTest : public testing::Test {
   fakes::World world_;
 };
 
-TEST_F(DomainAdmissionTest, RefusesWhatCannotBeServed) {
+TEST_F(DomainAdmissionTest, RefusesADomainThatCannotBeServed) {
   world_.Write([](Transaction& tx) {
     auto network = std::make_shared<pb::Network>();
     network->set_id("h");
@@ -57,7 +57,7 @@ TEST_F(DomainAdmissionTest, RefusesWhatCannotBeServed) {
   EXPECT_EQ(with("global {} endpoint { mode: DNSRR }"), "");
 }
 
-TEST_F(DomainAdmissionTest, NothingLeadsAroundAProtection) {
+TEST_F(DomainAdmissionTest, RefusesPortsAndRoutesThatBypassTheProtection) {
   const auto check = [this](const std::string& domain, const std::string& ports,
                             const std::string& label, const std::string& value) {
     pb::ServiceSpec spec = Spec("web", domain, "task { container {} } endpoint {" + ports + "}");
@@ -76,7 +76,7 @@ TEST_F(DomainAdmissionTest, NothingLeadsAroundAProtection) {
               HasSubstr("the same path"));
 }
 
-TEST_F(DomainAdmissionTest, NoStackTakesTheHeaderNamesThatOthersNeed) {
+TEST_F(DomainAdmissionTest, EachStackKeepsAReserveOfHeaderNames) {
   const auto with_headers = [](const std::string& stack, const std::string& name, int count) {
     pb::ServiceSpec spec = Spec(name, name + ".test:80");
     auto& labels = *spec.mutable_annotations()->mutable_labels();
@@ -118,7 +118,7 @@ TEST_F(DomainAdmissionTest, DomainsAndTheProxysPortsExcludeEachOther) {
   EXPECT_THAT(Check(Spec("new", "b.example:80")), HasSubstr("service traefik publishes port 443"));
 }
 
-TEST_F(DomainAdmissionTest, AStoredServiceKeepsWhatItHas) {
+TEST_F(DomainAdmissionTest, ExistingConflictsDoNotBlockAnUpdate) {
   const auto all = {Spec("bad", "no domain"), Spec("one", "a.example:80"),
                     Spec("two", "a.example:80", kHttps), Spec("traefik", "", kHttps)};
   for (const auto& spec : all) Store(spec);

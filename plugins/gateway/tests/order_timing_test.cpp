@@ -26,7 +26,7 @@ struct Limit {
   }
 };
 
-Bundle Lasting(Millis from, Millis time) { return {"pem", {}, from, from + time}; }
+Bundle BundleValidFor(Millis from, Millis time) { return {"pem", {}, from, from + time}; }
 
 TEST(OrderTimingTest, NoOrderOfEventsExceedsALimit) {
   std::map<std::string, int> seen;
@@ -70,7 +70,7 @@ TEST(OrderTimingTest, NoOrderOfEventsExceedsALimit) {
         OrderFailed(authority, "no", 0, now, &host.stored);
         ++seen["failed"];
       } else {
-        OrderSucceeded(authority, Lasting(now, lifetime), now, &host.stored);
+        OrderSucceeded(authority, BundleValidFor(now, lifetime), now, &host.stored);
         ++seen["succeeded"];
       }
     }
@@ -100,7 +100,7 @@ class OneHostTest : public testing::Test {
   api::StoredGatewayState account_;
 };
 
-TEST_F(OneHostTest, ALastingFailureIsTriedOnceADay) {
+TEST_F(OneHostTest, APersistentFailureIsRetriedOnceADay) {
   EXPECT_EQ(Fail(), 0);
   EXPECT_EQ(Fail(), kMinute);
   EXPECT_EQ(Fail(), 2 * kMinute);
@@ -117,7 +117,7 @@ TEST_F(OneHostTest, AnOrderWithoutOutcomeIsDueAtOnce) {
   EXPECT_EQ(Begin(), 0);
 }
 
-TEST_F(OneHostTest, ARefusalHoldsOnlyForItsAuthority) {
+TEST_F(OneHostTest, ARefusalDelaysOnlyOrdersAtTheSameCa) {
   Fail(now_ + 5 * kHour);
   authority_.enabled_at = now_ + 1;
   EXPECT_EQ(NextOrderAt(authority_, host_), now_ + 5 * kHour);
@@ -129,7 +129,7 @@ TEST_F(OneHostTest, RenewalFollowsTheLifetime) {
   Begin();
   for (const Millis lifetime : {90 * kDay, 6 * kDay, 30 * kSecond}) {
     for (int i = 0; i < 20; ++i) {
-      OrderSucceeded(authority_, Lasting(now_, lifetime), now_, &host_);
+      OrderSucceeded(authority_, BundleValidFor(now_, lifetime), now_, &host_);
       ASSERT_EQ(Begin(), lifetime / 3 * 2);
     }
   }

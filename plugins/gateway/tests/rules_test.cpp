@@ -27,8 +27,8 @@ std::string Mutated(std::string text, std::mt19937& random) {
   return text.replace(at, random() % 3, random() % 3, static_cast<char>(random()));
 }
 
-TEST(RuleLabelsTest, AMistakeGetsItsCure) {
-  for (const auto& [name, value, cure] :
+TEST(RuleLabelsTest, EachInvalidLabelGetsAHint) {
+  for (const auto& [name, value, hint] :
        {std::tuple{"password", "users", "one of the service's `secrets`"},
         {"allow", "10.0.0.0/33", "10.0.0.0/8"},
         {"allow", ",", "list 1 to 200"},
@@ -42,7 +42,7 @@ TEST(RuleLabelsTest, AMistakeGetsItsCure) {
         {"header.Content-Length", "0", "leave it out"},
         {"header.a", "b\nc", "one line"},
         {"pasword", "users", "pasword"}})
-    EXPECT_THAT(ReadRule(name, value).status().message(), HasSubstr(cure));
+    EXPECT_THAT(ReadRule(name, value).status().message(), HasSubstr(hint));
   EXPECT_TRUE(ReadRule("note", "of an earlier release", false).ok());
 }
 
@@ -71,7 +71,7 @@ constexpr const char* kLogLines =
     "192.0.2.1:5 [02/Jan/2030:03:04:05.678] sites/2: SSL handshake failure\n"
     "2 503 SC 0 90 192.0.2.1 blog GET a.blog.test /b?c\n";
 
-TEST(RequestLogTest, AQueryGetsOnlyWhatItNames) {
+TEST(RequestLogTest, AQueryReturnsOnlyMatchingRequests) {
   const auto paths = [](const auto& change) {
     api::RequestQuery query;
     query.mutable_request()->set_limit(9);
@@ -88,7 +88,7 @@ TEST(RequestLogTest, AQueryGetsOnlyWhatItNames) {
   EXPECT_EQ(paths([](auto& query) { query.mutable_request()->set_host("*.blog.test"); }), "/b");
 }
 
-TEST(RequestLogTest, AnyLineGivesAMessageThatCanBeRead) {
+TEST(RequestLogTest, ACorruptLineStillGivesAValidResponse) {
   std::mt19937 random(1);
   api::RequestQuery query;
   query.mutable_request()->set_limit(9);

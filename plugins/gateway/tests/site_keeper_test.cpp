@@ -103,10 +103,10 @@ class SiteKeeperTest : public testing::Test {
   SiteKeeperTest() {
     world_.AddNode("n1");
     world_.AddNode("n2");
-    Lead();
+    StartNewLeader();
   }
 
-  void Lead() {
+  void StartNewLeader() {
     world_.Stop();
     authority_.open.clear();
     world_.Start(SiteKeeper::Options(), [this](ComponentContext& context) {
@@ -119,10 +119,10 @@ class SiteKeeperTest : public testing::Test {
     const auto proxy = proxies_.emplace_back(std::make_shared<FakeProxy>(id, unit));
     proxy->loop = loop_.get();
     router_.Open(proxy);
-    Pass(1ms);
+    AdvanceTime(1ms);
     return proxy.get();
   }
-  void Pass(Duration time) { world_.sim().RunFor(time); }
+  void AdvanceTime(Duration time) { world_.sim().RunFor(time); }
   WallTime Now() { return world_.runtime().clock().Now(); }
 
   void Serve(const std::string& id, const std::string& label, const std::string& stack = "") {
@@ -132,11 +132,11 @@ class SiteKeeperTest : public testing::Test {
       if (!stack.empty()) labels[access::kStackLabel] = stack;
       mesh::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
     });
-    Pass(1ms);
+    AdvanceTime(1ms);
   }
   // Adds a certificate secret, and returns the PEM text that the nodes should receive.
-  std::string AddOwn(const std::string& name, const std::string& host, Duration left,
-                     const std::string& stack = "") {
+  std::string AddCertificateSecret(const std::string& name, const std::string& host, Duration left,
+                                   const std::string& stack = "") {
     const pki::PrivateKey key = *pki::PrivateKey::Generate();
     std::string pem =
         *root_.SignServer(*pki::MakeCsr(key), {host}, Now() + left, Now() - 90h) + key.Pkcs8Pem();
@@ -150,7 +150,7 @@ class SiteKeeperTest : public testing::Test {
       if (!stack.empty()) (*annotations.mutable_labels())[access::kStackLabel] = stack;
       return tx.Create(std::move(secret));
     });
-    Pass(1ms);
+    AdvanceTime(1ms);
     return pem;
   }
 
@@ -162,7 +162,7 @@ class SiteKeeperTest : public testing::Test {
                  Payload::Of(std::move(request)),
                  [&answer](const Result<Payload>& got) { answer = got.status(); });
     EXPECT_TRUE(world_.Until([&] { return answer.has_value(); }));
-    Pass(1ms);
+    AdvanceTime(1ms);
     return answer.value();
   }
   Status Enable(const std::string& directory = kPrivateDirectory,
@@ -177,21 +177,21 @@ class SiteKeeperTest : public testing::Test {
     for (const std::string& one : constraints) request.add_constraints(one);
     return Call("SetGatewayConstraints", std::move(request));
   }
-  void End(OrderOutcome outcome) {
+  void FinishOrder(OrderOutcome outcome) {
     ASSERT_FALSE(authority_.open.empty());
     authority_.open.front().done(std::move(outcome));
     authority_.open.pop_front();
-    Pass(1ms);
+    AdvanceTime(1ms);
   }
   void Issue(const std::string& host, Duration life = 2160h) {
     ASSERT_FALSE(authority_.open.empty());
-    End({*root_.SignServer(authority_.open.front().csr, {host}, Now() + life, Now())});
+    FinishOrder({*root_.SignServer(authority_.open.front().csr, {host}, Now() + life, Now())});
   }
 
   api::ListDomainsResponse List(std::vector<std::string> stacks = {}) {
     return keeper_->List({.stacks = std::move(stacks)});
   }
-  api::Domain First() { return List().domains(0); }
+  api::Domain FirstDomain() { return List().domains(0); }
   std::string Served(const std::string& host) {
     return proxy_->sites.at(host).certificate_and_key();
   }
@@ -218,8 +218,8 @@ class SiteKeeperTest : public testing::Test {
 
 TEST_F(SiteKeeperTest, WithoutDomainsNothingIsStored) {
   const Index before = world_.view()->index();
-  Lead();
-  Pass(1h);
+  StartNewLeader();
+  AdvanceTime(1h);
   EXPECT_TRUE(Call("DisableAuthority", api::DisableAuthorityRequest()).ok());
   EXPECT_EQ(world_.view()->index(), before);
   EXPECT_FALSE(Call("GetLocalRoot", api::GetLocalRootRequest()).ok());
@@ -232,10 +232,10 @@ TEST_F(SiteKeeperTest, ALocalCertificateOutlivesTheLeaderAndIsRenewed) {
   EXPECT_EQ(site.routes(0).mesh_port(), 30001u);
   EXPECT_EQ(site.routes(1).mesh_port(), 0u);
   const std::string root = keeper_->local_root();
-  Lead();
-  Pass(59 * 24h);
+  StartNewLeader();
+  AdvanceTime(59 * 24h);
   EXPECT_EQ(Served("shop.test"), site.certificate_and_key());
-  Pass(2 * 24h);
+  AdvanceTime(2 * 24h);
   EXPECT_NE(Served("shop.test"), site.certificate_and_key());
   const auto leaf =
       pki::ParseCertificates(EncodePem(pki::DecodePem(Served("shop.test")).blocks[0]));
@@ -248,13 +248,13 @@ TEST_F(SiteKeeperTest, ALocalCertificateOutlivesTheLeaderAndIsRenewed) {
 TEST_F(SiteKeeperTest, AClockThatWasAheadLeavesNoFutureCertificateAndDelaysNoOrder) {
   world_.AddCluster();
   world_.context().node_info.cluster_id = "cluster";
-  Lead();
+  StartNewLeader();
   ASSERT_TRUE(Enable().ok());
   world_.machine().JumpClock(365 * 24h);
   Serve("web", "shop.test:80");
-  End({.error = "the CA's certificate has already expired"});
+  FinishOrder({.error = "the CA's certificate has already expired"});
   world_.machine().JumpClock(-365 * 24h);
-  Pass(61s);
+  AdvanceTime(61s);
   const auto leaf =
       pki::ParseCertificates(EncodePem(pki::DecodePem(Served("shop.test")).blocks[0]));
   EXPECT_EQ(pki::VerifyChain(*leaf, *pki::ParseCertificates(keeper_->local_root()), Now()).status(),
@@ -267,7 +267,7 @@ TEST_F(SiteKeeperTest, TheOlderServiceKeepsADomain) {
   Serve("new", "shop.test:80", "b");
   Serve("wrong", "shop.test");
   world_.UpdateService("old", [](pb::ServiceSpec& spec) { spec.mutable_replicated()->Clear(); });
-  for (int leader = 0; leader < 2; ++leader, Lead()) {
+  for (int leader = 0; leader < 2; ++leader, StartNewLeader()) {
     ASSERT_EQ(proxy_->sites.at("shop.test").routes_size(), 1);
     EXPECT_EQ(proxy_->sites.at("shop.test").routes(0).mesh_port(), 30001u);
   }
@@ -282,15 +282,15 @@ TEST_F(SiteKeeperTest, TheOlderServiceKeepsADomain) {
 TEST_F(SiteKeeperTest, AnOlderServiceThatAddsAPathDisplacesNoCertificate) {
   Serve("blog", "shop.test:80/blog", "b");
   Serve("web", "shop.test:80", "a");
-  const std::string own = AddOwn("of-a", "shop.test", 1000h, "a");
-  AddOwn("of-b", "shop.test", 2000h, "b");
+  const std::string own = AddCertificateSecret("of-a", "shop.test", 1000h, "a");
+  AddCertificateSecret("of-b", "shop.test", 2000h, "b");
   EXPECT_EQ(Served("shop.test"), own);
 }
 
 TEST_F(SiteKeeperTest, AJobHoldsNoDomain) {
   Serve("job", "shop.test:80");
   world_.UpdateService("job", [](pb::ServiceSpec& spec) { spec.mutable_replicated_job(); });
-  Pass(1ms);
+  AdvanceTime(1ms);
   EXPECT_THAT(proxy_->sites, IsEmpty());
 }
 
@@ -299,8 +299,8 @@ TEST_F(SiteKeeperTest, ARenewalGoesBeforeFirstOrders) {
   ASSERT_TRUE(Enable().ok());
   Issue("shop.test", 3h);
   for (int i = 0; i < 20; ++i) Serve("s" + std::to_string(i), std::to_string(i) + "a.test:80");
-  Pass(150min);
-  End({.error = "no"});
+  AdvanceTime(150min);
+  FinishOrder({.error = "no"});
   const auto listed = List();
   EXPECT_TRUE(std::ranges::find(listed.domains(), "shop.test", &api::Domain::host)->ordering());
 }
@@ -309,15 +309,15 @@ TEST_F(SiteKeeperTest, AThousandDomainsKeepTheirCertificatesAndOrderEightAtOnce)
   for (int i = 0; i < 1000; ++i) Serve("s" + std::to_string(i), std::to_string(i) + "a.test:80");
   const auto before = proxy_->sites;
   ASSERT_EQ(before.size(), 1000u);
-  Lead();
+  StartNewLeader();
   for (const auto& [host, site] : before) ASSERT_EQ(Served(host), site.certificate_and_key());
   ASSERT_TRUE(Enable().ok());
   EXPECT_EQ(authority_.orders, 8);
-  End({.error = "no"});
+  FinishOrder({.error = "no"});
   EXPECT_EQ(authority_.orders, 9);
 }
 
-TEST_F(SiteKeeperTest, OnlyNodesThatFitGetKeys) {
+TEST_F(SiteKeeperTest, OnlyNodesThatMeetTheConstraintsGetKeys) {
   EXPECT_EQ(Follow("alice:1", "swarm-grant")->end.code(), Code::kPermissionDenied);
   Serve("web", "shop.test:80");
   FakeProxy* second = Follow("n2");
@@ -330,82 +330,82 @@ TEST_F(SiteKeeperTest, OnlyNodesThatFitGetKeys) {
   });
   EXPECT_EQ(second->sites.size(), 1u);
   ASSERT_TRUE(Enable().ok());
-  Lead();
+  StartNewLeader();
   EXPECT_THAT(proxy_->sites, IsEmpty());
   ASSERT_TRUE(Constrain({}).ok());
   EXPECT_EQ(proxy_->sites.size(), 1u);
 }
 
-TEST_F(SiteKeeperTest, OneOrderServesAllLeadersAndALabelThatComesBack) {
+TEST_F(SiteKeeperTest, OneOrderServesAcrossLeaderChangesAndARestoredLabel) {
   ASSERT_TRUE(Enable("").ok());
   Serve("web", "shop.example.com:80,shop.test:80");
   EXPECT_EQ(proxy_->thumbprint.size(), 43u);
-  EXPECT_TRUE(First().ordering());
-  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  EXPECT_TRUE(FirstDomain().ordering());
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::LOCAL);
   Issue("shop.example.com");
-  EXPECT_EQ(First().certificate(), api::Domain::ACME);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::ACME);
   const std::string pem = Served("shop.example.com");
   world_.RemoveService("web");
-  Pass(30 * 24h);
-  Lead();
+  AdvanceTime(30 * 24h);
+  StartNewLeader();
   Serve("web", "shop.example.com:80");
-  Pass(29 * 24h);
+  AdvanceTime(29 * 24h);
   EXPECT_EQ(Served("shop.example.com"), pem);
   EXPECT_EQ(authority_.orders, 1);
-  Pass(2 * 24h);
+  AdvanceTime(2 * 24h);
   Issue("shop.example.com");
   EXPECT_NE(Served("shop.example.com"), pem);
 
   ASSERT_TRUE(Call("DisableAuthority", api::DisableAuthorityRequest()).ok());
-  Pass(89 * 24h);
-  EXPECT_EQ(First().certificate(), api::Domain::ACME);
-  Pass(2 * 24h);
-  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  AdvanceTime(89 * 24h);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::ACME);
+  AdvanceTime(2 * 24h);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::LOCAL);
   EXPECT_EQ(authority_.orders, 2);
 }
 
-TEST_F(SiteKeeperTest, TheNextLeaderTakesUpAnOrderButRespectsAFailure) {
+TEST_F(SiteKeeperTest, ANewLeaderRepeatsAnOpenOrderButKeepsTheRetryDelay) {
   ASSERT_TRUE(Enable().ok());
   Serve("web", "shop.test:80");
-  Lead();
+  StartNewLeader();
   EXPECT_EQ(authority_.orders, 2);
-  End({.error = "limit", .refused_until = ToMillis(Now() + 1h)});
+  FinishOrder({.error = "limit", .refused_until = ToMillis(Now() + 1h)});
   world_.RemoveService("web");
   Serve("web", "shop.test:80");
-  Lead();
-  Pass(59min);
+  StartNewLeader();
+  AdvanceTime(59min);
   EXPECT_EQ(authority_.orders, 2);
-  EXPECT_EQ(First().error(), "limit");
+  EXPECT_EQ(FirstDomain().error(), "limit");
   EXPECT_THAT(Alerts(), ElementsAre("shop.test: limit"));
-  Pass(2min);
+  AdvanceTime(2min);
   Issue("other.test");
-  EXPECT_THAT(First().error(), HasSubstr("does not name the domain"));
+  EXPECT_THAT(FirstDomain().error(), HasSubstr("does not name the domain"));
   ASSERT_TRUE(Enable().ok());
   Issue("shop.test");
-  EXPECT_EQ(First().error(), "");
+  EXPECT_EQ(FirstDomain().error(), "");
   EXPECT_THAT(Alerts(), IsEmpty());
 }
 
-TEST_F(SiteKeeperTest, AnotherAuthorityEndsTheOrdersOfTheFirst) {
+TEST_F(SiteKeeperTest, ChangingTheCaCancelsOpenOrders) {
   ASSERT_TRUE(Enable().ok());
   Serve("web", "shop.test:80");
   ASSERT_TRUE(Enable("https://other.test/dir").ok());
   Issue("shop.test");
-  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::LOCAL);
   Issue("shop.test");
-  EXPECT_EQ(First().certificate(), api::Domain::ACME);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::ACME);
   ASSERT_TRUE(Enable().ok());
-  EXPECT_TRUE(First().ordering());
+  EXPECT_TRUE(FirstDomain().ordering());
 }
 
-TEST_F(SiteKeeperTest, LateDnsCostsLessThanAMinute) {
+TEST_F(SiteKeeperTest, AnOrderIsRetriedSoonAfterTheHostBecomesReachable) {
   ASSERT_TRUE(Enable().ok());
   Serve("web", "shop.test:80");
   authority_.open.front().done({"", "no address", 0, true});
-  Pass(10min);
+  AdvanceTime(10min);
   EXPECT_EQ(authority_.orders, 1);
   authority_.reachable = true;
-  Pass(31s);
+  AdvanceTime(31s);
   EXPECT_EQ(authority_.orders, 2);
 }
 
@@ -419,7 +419,7 @@ TEST_F(SiteKeeperTest, AProtectedSiteIsClosedWhereItsRulesAreUnknownOrWrong) {
       mesh::SetMeshPorts({{80, ++mesh_port_}}, service.mutable_endpoint());
     });
   }
-  Pass(1ms);
+  AdvanceTime(1ms);
   for (const std::string host : {"right.test", "wrong.test"}) {
     EXPECT_EQ(proxy_->sites.at(host).routes(0).mesh_port(), 0U);
     EXPECT_EQ(proxy_->sites.at(host).routes(0).guarded_port() != 0, host == "right.test");
@@ -438,13 +438,13 @@ TEST_F(SiteKeeperTest, RequestsFollowTheTasksToANewPort) {
     });
   };
   const auto port = [this] {
-    Pass(1ms);
+    AdvanceTime(1ms);
     return proxy_->sites.at("shop.test").routes(0).mesh_port();
   };
   Serve("web", "shop.test:80");
   for (const char* id : {"old1", "old2"}) add_task(id, 31000, pb::RUNNING);
   add_task("new1", mesh_port_, pb::STARTING);
-  Lead();
+  StartNewLeader();
   EXPECT_EQ(port(), 31000U);
   world_.SetState("new1", pb::RUNNING);
   EXPECT_EQ(port(), 31000U);
@@ -460,7 +460,7 @@ TEST_F(SiteKeeperTest, TheListSaysWhatProtectsEachRoute) {
     spec.mutable_annotations()->mutable_labels()->insert(
         {{"swarm.domain.allow", "::1"}, {"swarm.domain.protect", "/admin/"}});
   });
-  Pass(1ms);
+  AdvanceTime(1ms);
   const api::ListDomainsResponse listed = keeper_->List({});
   std::vector<std::string> texts;
   for (const api::Domain& domain : listed.domains()) texts.push_back(domain.protection());
@@ -471,20 +471,20 @@ TEST_F(SiteKeeperTest, AnOrderWaitsForTheProxies) {
   ASSERT_TRUE(Enable().ok());
   proxy_->error = "port 80 is taken";
   Serve("web", "shop.test:80");
-  Pass(1h);
-  EXPECT_THAT(First().error(), HasSubstr("no node has a working proxy"));
+  AdvanceTime(1h);
+  EXPECT_THAT(FirstDomain().error(), HasSubstr("no node has a working proxy"));
   EXPECT_THAT(List().warnings(), ElementsAre(HasSubstr("port 80 is taken")));
   proxy_->error.clear();
   proxy_->Report();
-  Pass(1ms);
+  AdvanceTime(1ms);
   EXPECT_EQ(authority_.orders, 1);
   EXPECT_THAT(Alerts(), IsEmpty());
 
   Follow("n2")->silent = true;
   Serve("blog", "blog.test:80");
-  Pass(9s);
+  AdvanceTime(9s);
   EXPECT_EQ(authority_.orders, 1);
-  Pass(3s);
+  AdvanceTime(3s);
   EXPECT_EQ(authority_.orders, 2);
 }
 
@@ -499,9 +499,9 @@ TEST_F(SiteKeeperTest, WrongSettingsAreRefused) {
 }
 
 TEST_F(SiteKeeperTest, AnOwnCertificateComesFirstButOnlyInItsStack) {
-  const std::string wildcard = AddOwn("wildcard", "*.shop.test", 100h);
-  AddOwn("foreign", "a.shop.test", 900h, "other");
-  AddOwn("over", "a.b.shop.test", -1h);
+  const std::string wildcard = AddCertificateSecret("wildcard", "*.shop.test", 100h);
+  AddCertificateSecret("foreign", "a.shop.test", 900h, "other");
+  AddCertificateSecret("over", "a.b.shop.test", -1h);
   Serve("web", "a.shop.test:80", "shop");
   Serve("rider", "a.shop.test:80/x", "other");
   ASSERT_TRUE(Enable().ok());
@@ -511,17 +511,17 @@ TEST_F(SiteKeeperTest, AnOwnCertificateComesFirstButOnlyInItsStack) {
                           HasSubstr("over is not used, because it expired"),
                           HasSubstr("wildcard lacks the certificate of its issuer")));
   EXPECT_THAT(List({"shop"}).warnings(), IsEmpty());
-  Pass(60h);
+  AdvanceTime(60h);
   EXPECT_THAT(Alerts(), ElementsAre(HasSubstr("wildcard: expires at")));
-  const std::string later = AddOwn("later", "a.shop.test", 200h, "shop");
+  const std::string later = AddCertificateSecret("later", "a.shop.test", 200h, "shop");
   EXPECT_THAT(Alerts(), IsEmpty());
-  Lead();
+  StartNewLeader();
   EXPECT_EQ(Served("a.shop.test"), later);
   world_.Write([](Transaction& tx) { return tx.Remove<pb::Secret>("later"); });
   EXPECT_EQ(Served("a.shop.test"), wildcard);
   EXPECT_EQ(authority_.orders, 0);
-  Pass(41h);
-  EXPECT_EQ(First().certificate(), api::Domain::LOCAL);
+  AdvanceTime(41h);
+  EXPECT_EQ(FirstDomain().certificate(), api::Domain::LOCAL);
   EXPECT_THAT(Alerts(), ElementsAre(HasSubstr("wildcard: expired")));
   Issue("a.shop.test");
   EXPECT_THAT(Alerts(), IsEmpty());

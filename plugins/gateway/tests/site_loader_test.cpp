@@ -63,7 +63,7 @@ class SiteLoaderTest : public testing::Test {
   std::map<std::string, std::string> refusals_;
 };
 
-TEST_F(SiteLoaderTest, NextSwarmdFinishesWhereverOneWasKilled) {
+TEST_F(SiteLoaderTest, NextSwarmdCompletesALoadInterruptedAtAnyCommand) {
   const WantedSites before = Wanted({SiteOf("a.test", "first"), SiteOf("b.test", "removed")});
   const WantedSites after = Wanted({SiteOf("a.test", "renewed"), SiteOf("c.test", "new")}, "print");
   bool finished = false;
@@ -93,7 +93,7 @@ TEST_F(SiteLoaderTest, NextSwarmdOnlyReadsIfNothingHasChanged) {
   EXPECT_TRUE(Load(wanted, 2));
 }
 
-TEST_F(SiteLoaderTest, RefusedCertificateLeavesTheEarlierOneAndTheOthers) {
+TEST_F(SiteLoaderTest, ARefusedCertificateKeepsThePreviousAndBlocksNoOtherHost) {
   ASSERT_TRUE(Load(Wanted({SiteOf("a.test", "first")})));
   api::Site keyless = SiteOf("a.test", "keyless");
   std::string& pem = *keyless.mutable_certificate_and_key();
@@ -125,7 +125,7 @@ TEST_F(SiteLoaderTest, StartSaysWhatIsMissing) {
   EXPECT_THAT(error("/bin/false", "haproxy"), HasSubstr("/bin/false does not start"));
 }
 
-TEST(SiteTest, NoTextCanBecomeACommand) {
+TEST(SiteTest, RejectsCommandInjectionInHostPathAndPem) {
   const api::Site good = SiteOf("a.test", "a");
   EXPECT_TRUE(IsWellFormed(good));
   for (const std::string text : {";show info", " x", "\n\nshow info\n", "\n\r\nshow info\n"}) {

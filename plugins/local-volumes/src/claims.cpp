@@ -94,19 +94,19 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   int added = 0;
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
-    if (copy && mount.needs_content && (!mount.ties || IsFile(*copy))) {
+    if (copy && mount.needs_content && (!mount.binds_to_node || IsFile(*copy))) {
       // A path that `volume forget` gave up is protected again from its next use.
-      if (!is_new || Counts(*copy)) continue;
+      if (!is_new || IsCurrent(*copy)) continue;
       AssumeNew(&*copy);
       SWARM_RETURN_IF_ERROR(PutCopy(tx, *copy));
       continue;
     }
     // Only the node knows whether the source of a bind mount is a folder.
-    if (!mount.ties || (mount.folder && !copy)) continue;
+    if (!mount.binds_to_node || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
-    if (copy->state() == Copy::MISSING || !Counts(*copy)) {
-      if (!is_new || (Counts(*copy) && KeepsData(tx))) continue;
+    if (copy->state() == Copy::MISSING || !IsCurrent(*copy)) {
+      if (!is_new || (IsCurrent(*copy) && KeepsData(tx))) continue;
       AssumeNew(&*copy);
     }
     // Transactions have a size limit. The node's next lists add the remaining claims.
@@ -157,7 +157,7 @@ Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& 
     if (!copy || IsShare(*copy)) continue;
     // Even a task that can do without the data must not create an empty volume in place of another
     // service's data.
-    if ((mount.ties && !IsDisposable(service)) || HasDependents(store, *copy))
+    if ((mount.binds_to_node && !IsDisposable(service)) || HasDependents(store, *copy))
       out.push_back(*std::move(copy));
   }
   return out;
@@ -245,24 +245,24 @@ void AddFullCopies(const Reader& store, const Task& task, Copies* own) {
   const TaskPtr last = LastTaskOfSlot(store, task.service_id, task.slot);
   if (!last) return;
   for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(last->node_id).get())) {
-    if (!mount.ties || std::ranges::count(*own, mount.name, &NameOf) > 0) continue;
+    if (!mount.binds_to_node || std::ranges::count(*own, mount.name, &NameOf) > 0) continue;
     auto copy = GetCopy(store, mount.name, last->node_id);
-    if (copy && Counts(*copy) && IsFull(*copy) && WouldUse(store, *last, *copy))
+    if (copy && IsCurrent(*copy) && IsFull(*copy) && WouldUse(store, *last, *copy))
       own->push_back(*std::move(copy));
   }
 }
 
-Copies CopiesAround(const Reader& store, const ServicePtr& service) {
+Copies RelatedCopies(const Reader& store, const ServicePtr& service) {
   std::vector<By> any = {OfService(ServiceName(*service))};
   for (const VolumeMount& mount : MountsOf(service)) {
-    if (mount.ties) any.push_back(Named(mount.name));
+    if (mount.binds_to_node) any.push_back(Named(mount.name));
   }
   return FindCopies(store, By::Or(std::move(any)));
 }
 
 Copies RankedCopies(const Reader& store, const std::string& name) {
   Copies copies = FindCopies(store, Named(name));
-  std::erase_if(copies, [](const Copy& copy) { return !Counts(copy) || IsFile(copy); });
+  std::erase_if(copies, [](const Copy& copy) { return !IsCurrent(copy) || IsFile(copy); });
   // Within a rank the largest copy comes first, because smaller copies tend to be leftovers of a
   // failover.
   std::ranges::stable_sort(copies, {}, [](const Copy& copy) {

@@ -33,7 +33,7 @@ Copies OwnCopies(const Reader& store, const Task& task);
 // kMaxClaimedSlots.
 void AddFullCopies(const Reader& store, const Task& task, Copies* own);
 // Returns the copies that are claimed under the service's name, or whose name the service mounts.
-Copies CopiesAround(const Reader& store, const ServicePtr& service);
+Copies RelatedCopies(const Reader& store, const ServicePtr& service);
 
 // Returns the copies of a volume, ordered so that the most likely holder of the data comes first.
 // Leaves out retained copies and single files.

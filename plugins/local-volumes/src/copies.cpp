@@ -47,7 +47,7 @@ void AddIndices(const Copy& copy, pb::Annotations* annotations) {
   add(OnNode(copy.node_id()));
   if (copy.volume().preexisting()) add(PreexistingOn(copy.hostname()));
   if (copy.state() == Copy::MISSING) add(MissingOn(copy.node_id()));
-  if (HoldsTasks(copy)) add(Locked(NameOf(copy)));
+  if (BlocksTasks(copy)) add(Locked(NameOf(copy)));
   for (const Copy::Claim& claim : copy.claims()) {
     add(OfService(claim.service()));
     for (const std::uint64_t slot : claim.slots()) add(OfSlot(claim.service(), slot));

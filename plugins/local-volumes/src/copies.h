@@ -27,7 +27,7 @@ using Copies = std::vector<Copy>;
 using NodePtr = std::shared_ptr<const pb::Node>;
 using ServicePtr = std::shared_ptr<const pb::Service>;
 
-inline constexpr Duration kSetAsideTtl = std::chrono::days(7);
+inline constexpr Duration kRetainedCopyTtl = std::chrono::days(7);
 
 // Selectors for FindCopies.
 By AllCopies();
@@ -64,11 +64,11 @@ CheckFn UnreadableCopies();
 void SetReported(const NodeVolume& reported, Copy* copy);
 
 inline const std::string& NameOf(const Copy& copy) { return copy.volume().name(); }
-inline bool Counts(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
+inline bool IsCurrent(const Copy& copy) { return copy.state() != Copy::SET_ASIDE; }
 // Returns whether tasks must wait, because an operation has locked the copy or a restore is
 // incomplete.
-inline bool HoldsTasks(const Copy& copy) {
-  return !copy.operation().empty() || (copy.partly_restored() && Counts(copy));
+inline bool BlocksTasks(const Copy& copy) {
+  return !copy.operation().empty() || (copy.partly_restored() && IsCurrent(copy));
 }
 inline bool HasExisted(const Copy& copy) {
   return copy.state() == Copy::PRESENT || copy.state() == Copy::MISSING;

@@ -72,7 +72,7 @@ class DataPlanner {
     // The answer has a size limit. Refusals are added first, so they are not cut off.
     constexpr int kMaxLines = 2000;
     if (text.empty() || plan_.notices_size() > kMaxLines ||
-        !said_.emplace(ServiceName(service), text).second)
+        !added_texts_.emplace(ServiceName(service), text).second)
       return;
     VolumeNotice& notice = *plan_.add_notices();
     notice.set_service(ServiceName(service));
@@ -161,7 +161,7 @@ class DataPlanner {
         Add(*next, VolumeNotice::CHANGED_MOUNT, ChangeWarning(store_, former, next));
       } else if (next || ends) {
         Add(*stored, VolumeNotice::CHANGED_MOUNT,
-            "the files of " + former.target + " stay in " + FateOf(former.copy, ends) +
+            "the files of " + former.target + " stay in " + DescribeWithExpiry(former.copy, ends) +
                 ", and no service in these Compose files mounts it");
       }
     }
@@ -202,7 +202,7 @@ class DataPlanner {
   }
 
   void AddIfNew(const ServicePtr& service, const VolumeMount& mount) {
-    if (!mount.ties || mount.templated || !IsData(mount.name) || !mount.device.empty() ||
+    if (!mount.binds_to_node || mount.templated || !IsData(mount.name) || !mount.device.empty() ||
         !RankedCopies(store_, mount.name).empty())
       return;
     const std::string data = volumes::DescribeData(mount.name);
@@ -214,7 +214,7 @@ class DataPlanner {
               " is external, but no node reports it, so it starts empty: check its name with "
               "`swarmctl volume ls`, or import its files first");
     } else if (!has_files && KeepsData(store_) && !IsDisposable(*service) &&
-               announced_.insert(mount.name).second) {
+               reported_empty_.insert(mount.name).second) {
       Add(*service, VolumeNotice::NOTE, data + " starts empty");
     }
   }
@@ -232,14 +232,14 @@ class DataPlanner {
     if (!is_new) return known->second;
     const Task task = LastReplicaOf(service);
     const constraint::Affinity place = ForecastPlace(task, *service, store_, ties_);
-    for (const NodePtr& node : OpenNodes(store_, task)) {
+    for (const NodePtr& node : AvailableNodes(store_, task)) {
       if (!place.required || place.Has(node->id())) known->second.insert(node->id());
     }
     return known->second;
   }
 
   void AddPlace(const ServicePtr& service) {
-    if (CopiesAround(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
+    if (RelatedCopies(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
     const constraint::Affinity place =
         ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
     const auto wait = constraint::DataWaitOf(place.reason);
@@ -247,13 +247,13 @@ class DataPlanner {
       Add(*service, VolumeNotice::WAITING, "a new task will be " + place.reason);
     for (const VolumeMount& mount : MountsOf(service)) {
       if (mount.templated || !HasTasks(service->spec())) continue;
-      AddPassedOver(service, mount);
-      if (mount.ties && IsData(mount.name)) AddSharing(service, mount);
+      AddUnusedFilesWarning(service, mount);
+      if (mount.binds_to_node && IsData(mount.name)) AddSharing(service, mount);
     }
   }
 
   // Warns if files exist, but new tasks will run on nodes that lack them.
-  void AddPassedOver(const ServicePtr& service, const VolumeMount& mount) {
+  void AddUnusedFilesWarning(const ServicePtr& service, const VolumeMount& mount) {
     const Copies copies = RankedCopies(store_, mount.name);
     const auto source = std::ranges::find_if(copies, &HasFiles);
     if (source == copies.end() || IsShare(*source) || !mount.device.empty()) return;
@@ -263,7 +263,7 @@ class DataPlanner {
                                                    : IsClaimedBy(copy, task);
     });
     // A mount that only reads has no claims, so warn only if its service is new.
-    if (has_own || (!mount.ties && !service->id().empty())) return;
+    if (has_own || (!mount.binds_to_node && !service->id().empty())) return;
     const std::set<std::string>& nodes = NodesOf(service);
     const auto with_files =
         static_cast<std::size_t>(std::ranges::count_if(nodes, [&](const std::string& id) {
@@ -293,7 +293,7 @@ class DataPlanner {
       Add(*service, VolumeNotice::CHANGED_MOUNT,
           "its port at 127.0.0.1 is not open on " + machine +
               ", because it runs on the same node as its data, " + Describe(copies[0]));
-    if (!described_.insert(mount.name).second) return;
+    if (!sharing_described_.insert(mount.name).second) return;
     const std::string data = volumes::DescribeData(mount.name);
     const auto is_spread = [](const ServicePtr& one) {
       return IsPerNode(*one) || IsDisposable(*one);
@@ -341,9 +341,9 @@ class DataPlanner {
   std::set<std::string> names_;                           // names of the planned services
   std::map<std::string, std::vector<ServicePtr>> users_;  // by the name of the mounted data
   std::map<std::string, std::set<std::string>> nodes_;    // by the names of services
-  std::set<std::string> described_;
-  std::set<std::string> announced_;  // data already reported as starting empty
-  std::set<std::pair<std::string, std::string>> said_;
+  std::set<std::string> sharing_described_;
+  std::set<std::string> reported_empty_;  // data already reported as starting empty
+  std::set<std::pair<std::string, std::string>> added_texts_;
   api::DataPlan plan_;
 };
 

@@ -10,7 +10,7 @@ namespace {
 // Returns whether the copy is content that the mount must find. Writable folders are excluded,
 // because their claims say who needs them.
 bool IsContentFor(const VolumeMount& mount, const Copy& copy) {
-  return mount.needs_content && Counts(copy) &&
+  return mount.needs_content && IsCurrent(copy) &&
          (IsFile(copy) || (!mount.writable && ProbeOf(copy).has_files()));
 }
 
@@ -25,7 +25,7 @@ bool Reads(const Reader& store, const Task& task, const Copy& copy) {
 Files FilesAt(const Reader& store, const Ties& ties, const VolumeMount& mount,
               const std::string& node_id) {
   Files out{GetCopy(store, mount.name, node_id)};
-  if (out.copy && !Counts(*out.copy)) out.copy.reset();
+  if (out.copy && !IsCurrent(*out.copy)) out.copy.reset();
   // A Docker Engine keeps the options with which it created a volume. The executor `oci` follows
   // the options of each mount.
   const auto is_fixed = [](const NodeVolume& volume) {

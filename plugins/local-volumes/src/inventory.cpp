@@ -35,7 +35,7 @@ Status DropIfUnneeded(Transaction& tx, const Copy& earlier) {
   const bool only_global =
       !claims.empty() &&
       std::all_of(claims.begin(), claims.end(), [](const auto& claim) { return claim.global(); });
-  if (!Counts(*copy)) return RetireCopy(tx, *copy);
+  if (!IsCurrent(*copy)) return RetireCopy(tx, *copy);
   return only_global ? DeleteCopy(tx, *copy) : Status::Ok();
 }
 
@@ -111,11 +111,12 @@ void Inventory::OnNodeEvent(const Event& event) {
   }
   const auto* old = static_cast<const pb::Node*>(event.old_object.get());
   if (!CanBeAsked(&node) || (CanBeAsked(old) && constraint::SamePlace(node, *old))) return;
-  if (!CanBeAsked(old)) nodes_[node.id()].was_away = true;
+  if (!CanBeAsked(old)) nodes_[node.id()].may_have_rebooted = true;
   AskAfter(node.id(), nodes_[node.id()], Duration::zero());
 }
 
-void Inventory::Refresh(const std::set<std::string>& node_ids, bool sizes, Function<void()> done) {
+void Inventory::Refresh(const std::set<std::string>& node_ids, bool wants_sizes,
+                        Function<void()> done) {
   const auto waiter = std::make_shared<Waiter>();
   for (const std::string& id : node_ids) {
     const auto found = nodes_.find(id);
@@ -123,7 +124,7 @@ void Inventory::Refresh(const std::set<std::string>& node_ids, bool sizes, Funct
     Entry& entry = found->second;
     ++waiter->nodes;
     entry.next.push_back(waiter);
-    entry.sizes = entry.sizes || sizes;
+    entry.wants_sizes = entry.wants_sizes || wants_sizes;
     AskAfter(id, entry, Duration::zero());
   }
   if (waiter->nodes == 0) return done();
@@ -154,7 +155,7 @@ NodeReports Inventory::Reports() const {
 bool Inventory::AwaitsList() const {
   const ViewPtr view = context_.Read();
   return std::ranges::any_of(nodes_, [&view](const auto& node) {
-    return node.second.was_away && node.second.report.status.ok() &&
+    return node.second.may_have_rebooted && node.second.report.status.ok() &&
            StateOfNode(*view, node.first) < Copy::DOWN;
   });
 }
@@ -166,7 +167,7 @@ void Inventory::AskSoon(const std::string& node_id) {
 }
 
 void Inventory::AskAfter(const std::string& node_id, Entry& entry, Duration delay) {
-  entry.again = true;
+  entry.must_ask_again = true;
   const SteadyTime due = context_.SteadyNow() + std::max(delay, Duration::zero());
   if (entry.busy || (entry.timer && entry.due <= due)) return;
   entry.due = due;
@@ -183,7 +184,7 @@ void Inventory::AskQueued() {
     const std::string& id = queue_.front();
     Entry& entry = nodes_.at(id);
     ++asking_;
-    entry.again = false;
+    entry.must_ask_again = false;
     entry.current = std::exchange(entry.next, {});
     ViewPtr before = context_.Read();
     NodePtr node = before->Get<pb::Node>(id);
@@ -192,7 +193,7 @@ void Inventory::AskQueued() {
       continue;
     }
     NodeRequest request = RequestForFolders(id, NodeRequest::LIST, FoldersToAskFor(*before, *node));
-    request.set_fresh_sizes(std::exchange(entry.sizes, false));
+    request.set_fresh_sizes(std::exchange(entry.wants_sizes, false));
     calls_.Ask(request, [this, node, before](Result<Listing> listing) {
       OnListed(node, before, std::move(listing));
     });
@@ -213,7 +214,7 @@ void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<List
   RemoveExpired(node->id(), *volumes);
   const auto finish = [this, id = node->id()](const Status& status) {
     Entry& entry = nodes_.at(id);
-    entry.was_away = entry.was_away && !status.ok();
+    entry.may_have_rebooted = entry.may_have_rebooted && !status.ok();
     Finish(id, status);
   };
   auto write = context_.Bind([this, finish](std::vector<TransactionFn> writes) {
@@ -226,8 +227,8 @@ void Inventory::OnListed(const NodePtr& node, const ViewPtr& before, Result<List
     context_.Batch(ForEach(std::move(writes), run), finish);
   });
   background_.Post([write, node, before, volumes, now = context_.Now(),
-                    was_away = nodes_.at(node->id()).was_away]() mutable {
-    write(Reconcile(before, *node, *volumes, now, was_away));
+                    may_have_rebooted = nodes_.at(node->id()).may_have_rebooted]() mutable {
+    write(Reconcile(before, *node, *volumes, now, may_have_rebooted));
   });
 }
 
@@ -251,7 +252,7 @@ void Inventory::Finish(const std::string& node_id, const Status& status) {
     AskAfter(node_id, entry, Duration::zero());
   } else if (!context_.Read()->Get<pb::Node>(node_id)) {
     nodes_.erase(node_id);
-  } else if (entry.again) {
+  } else if (entry.must_ask_again) {
     AskAfter(node_id, entry, pause);
   } else if (!FindCopies(*context_.Read(), MissingOn(node_id), 1).empty()) {
     AskAfter(node_id, entry, std::max(pause, kMissingPoll));

@@ -34,7 +34,7 @@ class Inventory {
   void Begin(const View& view);
   void OnCommit(const Commit& commit);
   // Asks the nodes now. `done` runs once their answers are stored, or after a few seconds.
-  void Refresh(const std::set<std::string>& node_ids, bool sizes, Function<void()> done);
+  void Refresh(const std::set<std::string>& node_ids, bool wants_sizes, Function<void()> done);
   // Discards the node's last answer as outdated, and asks again soon.
   void Invalidate(const std::string& node_id);
   NodeReports Reports() const;
@@ -55,13 +55,13 @@ class Inventory {
     SteadyTime due;
     SteadyTime not_before;
     SteadyTime listed_at;
-    bool awaits_writes = false;  // a running task has not written to its volume yet
-    bool busy = false;           // the node is queued or being asked
-    bool again = false;          // something has changed since the last request
-    bool sizes = false;
-    bool was_away = true;  // the node may have rebooted since its last answer
-    Waiters next;          // wait for the answer to the next request
-    Waiters current;       // wait for the request in progress
+    bool awaits_writes = false;   // a running task has not written to its volume yet
+    bool busy = false;            // the node is queued or being asked
+    bool must_ask_again = false;  // something has changed since the last request
+    bool wants_sizes = false;
+    bool may_have_rebooted = true;  // the node may have rebooted since its last answer
+    Waiters next;                   // wait for the answer to the next request
+    Waiters current;                // wait for the request in progress
   };
 
   void OnTask(const Event& event);

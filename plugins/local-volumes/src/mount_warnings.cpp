@@ -95,7 +95,7 @@ std::vector<MountedCopy> DataInUse(const Reader& store, const ServicePtr& servic
   return out;
 }
 
-std::string FateOf(const Copy& copy, bool service_ends) {
+std::string DescribeWithExpiry(const Copy& copy, bool service_ends) {
   const bool expires = copy.volume().has_slot() && service_ends;
   return Describe(copy) + (expires ? ", which is retained for seven days" : "");
 }
@@ -117,7 +117,8 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
   }
   if (WouldUse(task, mounts, copy)) return "";
   const std::string stays =
-      "its files stay in " + FateOf(copy, copy.volume().slot().service_id() != next->id());
+      "its files stay in " +
+      DescribeWithExpiry(copy, copy.volume().slot().service_id() != next->id());
   const auto mount = std::ranges::find(mounts, target, &VolumeMount::target);
   if (mount == mounts.end()) {
     if (!copy.volume().has_slot()) return target + " is no longer mounted: " + stays;
@@ -125,7 +126,7 @@ std::string ChangeWarning(const Reader& store, const MountedCopy& former, const 
            CopyCommand(store, copy, NewNameBeside(copy)) + " and mount the volume NEW there";
   }
   const std::string changes = target + " changes to " + volumes::DescribeData(mount->name);
-  if (mount->folder || !mount->ties) {
+  if (mount->folder || !mount->binds_to_node) {
     return changes + ": " + stays +
            "; to keep using them, scale the service to 0 and unpack the archive of `swarmctl "
            "volume export " +

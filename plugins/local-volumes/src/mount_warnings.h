@@ -36,7 +36,7 @@ std::vector<std::string> OtherFilesWarnings(const Reader& store, const ServicePt
 std::string HiddenFilesWarning(const MountedCopy& former, const pb::Service& before,
                                const ServicePtr& next);
 // Returns a text such as "volume data on node n1", and says so if the copy will expire.
-std::string FateOf(const Copy& copy, bool service_ends);
+std::string DescribeWithExpiry(const Copy& copy, bool service_ends);
 std::vector<std::string> ReplicaWarnings(const Reader& store, const ServicePtr& service);
 // Warns if the order start-first causes two writers, or has no effect. Otherwise returns "".
 std::string StartFirstWarning(const Reader& store, const ServicePtr& service);

@@ -44,7 +44,7 @@ class ServiceNotices {
         copies_(FindCopies(store, OfService(name_), kMaxCopiesOfService)) {}
 
   void AddAll(bool with_advice) {
-    if (with_advice && !service_->has_previous_spec()) AddSetAside();
+    if (with_advice && !service_->has_previous_spec()) AddRetainedVolumes();
     if (with_advice) AddUnknownMachine();
     if (mounts_.empty() && copies_.empty()) return;
     AddWaiting();
@@ -59,7 +59,8 @@ class ServiceNotices {
                   [](const Copy& copy) { return IsFolder(copy) && ProbeOf(copy).shared(); });
     Add(VolumeNotice::TWO_WRITERS, StartFirstWarning(store_, service_));
     if (with_advice) AddMountWarnings();
-    std::erase_if(mounts_, [](const VolumeMount& mount) { return !mount.ties || mount.folder; });
+    std::erase_if(mounts_,
+                  [](const VolumeMount& mount) { return !mount.binds_to_node || mount.folder; });
     if (IsGlobal(*service_)) return;
     for (const VolumeMount& mount : mounts_) AddSeparateCopies(mount.name);
     for (const Copy& copy : copies_) {
@@ -74,7 +75,8 @@ class ServiceNotices {
   }
 
   void Add(VolumeNotice::Kind kind, const std::string& text) {
-    if (text.empty() || said_[kind].size() >= kMaxOfOneKind || !said_[kind].insert(text).second)
+    if (text.empty() || added_texts_[kind].size() >= kMaxOfOneKind ||
+        !added_texts_[kind].insert(text).second)
       return;
     VolumeNotice& notice = *out_->add_notices();
     notice.set_service_id(service_->id());
@@ -106,7 +108,7 @@ class ServiceNotices {
         left_behind_.insert(NameOf(copy));
         Add(VolumeNotice::LEFT_BEHIND,
             "the data of task " + SlotName(ExampleTask(service_, slot)) + " stayed behind in " +
-                Describe(copy) + ": " + WayBack(copy, slot) +
+                Describe(copy) + ": " + RecoveryHint(copy, slot) +
                 "; afterwards, or if you do not need that data, run " + CommandFor("forget", copy));
       }
     }
@@ -121,7 +123,7 @@ class ServiceNotices {
     return !volumes::SeeSameFiles(ProbeOf(folder), ProbeOf(*present));
   }
 
-  std::string WayBack(const Copy& copy, std::uint64_t slot) const {
+  std::string RecoveryHint(const Copy& copy, std::uint64_t slot) const {
     const Copies own = OwnCopies(store_, ExampleTask(service_, slot));
     const auto present = std::ranges::find(own, NameOf(copy), &NameOf);
     if (present == own.end() || copy.volume().kind() == NodeVolume::FOLDER) {
@@ -133,7 +135,7 @@ class ServiceNotices {
   }
 
   void AddIfLost(const Copy& copy) {
-    if (copy.state() == Copy::MISSING && !said_.contains(VolumeNotice::WAITING) &&
+    if (copy.state() == Copy::MISSING && !added_texts_.contains(VolumeNotice::WAITING) &&
         KeepsData(store_))
       Add(VolumeNotice::LEFT_BEHIND, "a new task will be " + WaitingText(store_, copy));
     if (copy.recreated_index() < service_->meta().version().index() || copy.recreated_index() == 0)
@@ -154,14 +156,14 @@ class ServiceNotices {
 
   // Warns of the retained volumes of removed services. A deployment with Docker's client may have
   // renamed a service, and that client requests no data plan, which would have warned of this.
-  void AddSetAside() {
+  void AddRetainedVolumes() {
     const std::string stack = StackOf(*service_);
     for (const Copy& copy : stack.empty() ? copies_ : FindCopies(store_, OfStack(stack))) {
       if (!copy.volume().has_slot() || copy.stack() != stack ||
           store_.Get<pb::Service>(copy.volume().slot().service_id()))
         continue;
       Add(VolumeNotice::CHANGED_MOUNT, "it does not get the files of a removed service in " +
-                                           FateOf(copy, true) +
+                                           DescribeWithExpiry(copy, true) +
                                            ": see `swarmctl volume copy --help`");
     }
   }
@@ -226,7 +228,7 @@ class ServiceNotices {
     }
     if (data.empty()) return;
     if (KeepsData(store_)) {
-      if (!said_.contains(VolumeNotice::WAITING)) {
+      if (!added_texts_.contains(VolumeNotice::WAITING)) {
         Add(VolumeNotice::HOME, "runs where its data is: " + ShortList(data));
       }
     } else if (nodes > 1) {
@@ -243,7 +245,7 @@ class ServiceNotices {
   std::vector<VolumeMount> mounts_;
   Copies copies_;
   std::set<std::string> left_behind_;
-  std::map<VolumeNotice::Kind, std::set<std::string>> said_;
+  std::map<VolumeNotice::Kind, std::set<std::string>> added_texts_;
 };
 
 }  // namespace

@@ -98,7 +98,7 @@ void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
     for (const Copy& target : plan_.targets) Add([this, &target] { StopUsersOf(target); });
     for (const Copy& target : plan_.targets) {
       Add([this, &target] { WaitForUsers(target); });
-      if (!target.volume().preexisting()) Add([this, &target] { Provide(target); });
+      if (!target.volume().preexisting()) Add([this, &target] { CreateIfMissing(target); });
     }
     if (const Copy& first = plan_.targets.front();
         plan_.targets.size() > 1 || IsFolder(first) || !first.volume().options().empty())
@@ -302,7 +302,7 @@ void Operation::SendChanges(const Copy& source, const Copy& target) {
   transfer_->Start();
 }
 
-void Operation::Provide(const Copy& target) {
+void Operation::CreateIfMissing(const Copy& target) {
   calls_.Ask(RequestAbout(target, NodeRequest::CREATE), InStep([this](const Result<Listing>& made) {
                Next(made.status().code() == Code::kAlreadyExists ? Status::Ok() : made.status());
              }));
@@ -465,13 +465,13 @@ void Operation::End() {
     return Status::Ok();
   };
   context_.Update(std::move(unlock), InStep([this](const Status& status) {
-                    if (status.ok()) return MovesElsewhere() ? Move(move_) : Answer();
+                    if (status.ok()) return PrepareRetryOnOtherNode() ? Move(move_) : Answer();
                     timer_ = context_.loop().After(kUnlockRetry, InStep([this] { Next(); }));
                   }));
 }
 
 // The leader does not know the nodes' free space, so it learns from a target's refusal.
-bool Operation::MovesElsewhere() {
+bool Operation::PrepareRetryOnOtherNode() {
   if (!plan_.has_free_choice || !std::exchange(target_is_full_, false)) return false;
   Report(VolumeTransfer::COPYING, outcome_.message() + "; trying another node");
   full_nodes_.insert(plan_.targets.front().node_id());

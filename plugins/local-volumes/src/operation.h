@@ -63,7 +63,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
   void TakeSnapshot(bool pauses, const std::string& consequence);
   void AwaitSnapshot(const std::string& consequence);
   void SendChanges(const Copy& source, const Copy& target);
-  void Provide(const Copy& target);
+  void CreateIfMissing(const Copy& target);
   void MarkTargets();
   void CheckExchange(const std::string& node_id);
   // Swaps the files of the node's staging copies and targets. A second exchange undoes the first.
@@ -78,7 +78,7 @@ class Operation : public std::enable_shared_from_this<Operation> {
 
   NodeRequest ExchangeRequest(const std::string& node_id) const;
   // Returns true if a failed move can try another target, and prepares that attempt.
-  bool MovesElsewhere();
+  bool PrepareRetryOnOtherNode();
   void Answer();
   void Finish(const Status& status);
 

@@ -43,7 +43,7 @@ bool CanTake(const Reader& store, const Copy& copy, const Task& task) {
          Allows(*task.spec, *NodeOf(store, copy));
 }
 
-bool HasOpenNode(const Reader& store, const Affinity& affinity) {
+bool HasAvailableNode(const Reader& store, const Affinity& affinity) {
   return !affinity.required || std::ranges::any_of(affinity.nodes, [&store](const std::string& id) {
     return StateOfNode(store, id) == Copy::READY;
   });
@@ -67,11 +67,11 @@ class NodeChoice {
     std::erase_if(own, [this](const Copy& copy) { return !AddOwn(copy); });
     for (const VolumeMount& mount : mounts) {
       const bool has_own = std::ranges::find(own, mount.name, &NameOf) != own.end();
-      if (!mount.ties || has_own || IsGlobal(service_)) continue;
+      if (!mount.binds_to_node || has_own || IsGlobal(service_)) continue;
       if (mount.folder && keeps_data_ && !IsPerNode(service_)) {
-        AddSharedFolder(mount);
+        AddUnclaimedFolder(mount);
       } else {
-        AddShared(mount);
+        AddUnclaimedVolume(mount);
       }
     }
     if (required_.empty() && preferred_.empty()) AddNeighbours();
@@ -108,7 +108,7 @@ class NodeChoice {
   }
 
  private:
-  bool IsOpen(const Copy& copy) const {
+  bool IsAvailable(const Copy& copy) const {
     return StateOfNode(store_, copy.node_id()) == Copy::READY &&
            !(keeps_data_ && IsLost(store_, copy));
   }
@@ -123,13 +123,13 @@ class NodeChoice {
     if (IsJob(service_) && FollowsService(service_, RankedCopies(store_, NameOf(copy)))) {
       return false;
     }
-    const bool required =
-        keeps_data_ || WasStopped(task_) || !FindCopies(store_, Locked(NameOf(copy)), 1).empty();
-    if (!required && !IsOpen(copy)) return false;
+    const bool required = keeps_data_ || ReplacesStoppedTask(task_) ||
+                          !FindCopies(store_, Locked(NameOf(copy)), 1).empty();
+    if (!required && !IsAvailable(copy)) return false;
     if (!IsFolder(copy) || (CanStay(copy) && !IsSharedWithoutDatabase(copy))) {
       (required ? required_ : preferred_).push_back({copy});
-    } else if (!HoldsNothing(copy)) {
-      (required ? required_ : preferred_).push_back(PlacesOfFolder(copy));
+    } else if (!IsCertainlyEmpty(copy)) {
+      (required ? required_ : preferred_).push_back(EquivalentFolders(copy));
     } else {
       AwaitLastWrites(copy);
     }
@@ -151,7 +151,7 @@ class NodeChoice {
 
   // Returns whether the folder is certainly empty. This needs a fresh probe, because the folder may
   // have got files since the node's last list.
-  bool HoldsNothing(const Copy& folder) const {
+  bool IsCertainlyEmpty(const Copy& folder) const {
     const NodeProbes& probes = ties_.ProbesOf(NameOf(folder));
     const auto now = probes.find(folder.node_id());
     return now != probes.end() && IsEmptyFolder(now->second) && IsEmptyFolder(ProbeOf(folder)) &&
@@ -161,7 +161,7 @@ class NodeChoice {
   // Returns the folder, and equivalent folders on other suitable nodes. If the folder's node cannot
   // take the task, any folder with files at that path qualifies, because another program may keep
   // them in sync. That does not apply to a database, or to a folder that a node created.
-  Copies PlacesOfFolder(const Copy& folder) const {
+  Copies EquivalentFolders(const Copy& folder) const {
     const bool can_take = CanStay(folder);
     const bool any_files = !can_take && folder.volume().preexisting() &&
                            !ProbeOf(folder).database() && !ProbeOf(folder).shared();
@@ -171,7 +171,7 @@ class NodeChoice {
                                  : ProbeOf(folder);
     Copies out;
     if (can_take) out.push_back(folder);
-    for (const NodePtr& node : OpenNodes(store_, task_)) {
+    for (const NodePtr& node : AvailableNodes(store_, task_)) {
       if (node->id() == folder.node_id()) continue;
       const auto probe = probes.find(node->id());
       // A Docker Engine gives no probes, but a share is usually mounted on all nodes.
@@ -189,7 +189,7 @@ class NodeChoice {
 
   // Handles a folder in which the slot has no data yet. The slot must follow the folder of another
   // replica only if it holds a database, which must not exist twice.
-  void AddSharedFolder(const VolumeMount& mount) {
+  void AddUnclaimedFolder(const VolumeMount& mount) {
     const bool has_several = !ties_.ProbesOf(mount.name).empty() && !ties_.IsOnOneNode(mount.name);
     Copies places;
     for (const Copy& copy : RankedCopies(store_, mount.name)) {
@@ -199,19 +199,19 @@ class NodeChoice {
       });
       const bool is_database = ProbeOf(copy).database() && RankOf(copy) == Rank::kService;
       if (!(of_others || is_database) || (node && !Allows(*task_.spec, *node))) continue;
-      if (!CanStay(copy) && HoldsNothing(copy)) continue;
+      if (!CanStay(copy) && IsCertainlyEmpty(copy)) continue;
       // A folder that exists on every machine, such as /var/log, does not restrict the choice.
       const bool is_everywhere = copy.volume().preexisting() && !is_database && has_several;
       if (is_everywhere && HasLiveClaim(store_, copy)) continue;
       if (std::ranges::count(places, copy.node_id(), &Copy::node_id) > 0) continue;
-      const Copies more = PlacesOfFolder(copy);
+      const Copies more = EquivalentFolders(copy);
       places.insert(places.end(), more.begin(), more.end());
     }
     if (!places.empty()) required_.push_back(std::move(places));
   }
 
   // Handles a volume in which the slot has no data yet.
-  void AddShared(const VolumeMount& mount) {
+  void AddUnclaimedVolume(const VolumeMount& mount) {
     Copies copies = RankedCopies(store_, mount.name);
     // A volume on a network share exists only on the nodes where it was created. Elsewhere its name
     // would give an empty local volume.
@@ -238,7 +238,7 @@ class NodeChoice {
     if (!required) {
       // One slot goes to each copy that exists. The others are spread as usual.
       std::erase_if(copies, [this](const Copy& copy) {
-        return !IsOpen(copy) ||
+        return !IsAvailable(copy) ||
                (!IsClaimedBy(copy, task_) && CountOtherSlots(store_, task_, copy) > 0);
       });
     } else if (std::ranges::any_of(copies, is_mine)) {
@@ -305,7 +305,7 @@ class NodeChoice {
 // Returns whether the task should run on a different node than its slot's volume.
 bool ShouldLeave(const Task& task, const ServicePtr& service, const Reader& store, TieCache& cache,
                  const Copy& copy) {
-  if (!CanTake(store, copy, task)) return !OpenNodes(store, task).empty();
+  if (!CanTake(store, copy, task)) return !AvailableNodes(store, task).empty();
   if (!IsInProject(*service) || !project::HasNodeLabel(service->spec())) return false;
   Task staying = task;
   staying.node_id = copy.node_id();
@@ -362,15 +362,15 @@ std::optional<Copy> LockedCopy(const Task& task, const Reader& store, const Copi
   }
   for (const Copy& copy : candidates) {
     const bool elsewhere = !task.node_id.empty() && task.node_id != copy.node_id();
-    if (HoldsTasks(copy) && !elsewhere) return copy;
+    if (BlocksTasks(copy) && !elsewhere) return copy;
   }
   return std::nullopt;
 }
 
 // Returns whether the task only goes back to data that is already claimed, in which case no node
 // has to be probed.
-bool OnlyReturns(const Task& task, const pb::Service& service, const Reader& store,
-                 const Copies& own, const std::vector<VolumeMount>& mounts) {
+bool ReturnsToClaimedData(const Task& task, const pb::Service& service, const Reader& store,
+                          const Copies& own, const std::vector<VolumeMount>& mounts) {
   const auto is_held = [&](const Copy& copy) {
     return HasLiveClaim(store, copy) && copy.node_id() == own.front().node_id() &&
            (!IsFolder(copy) || (CanTake(store, copy, task) && !IsSharedWithoutDatabase(copy)));
@@ -381,23 +381,24 @@ bool OnlyReturns(const Task& task, const pb::Service& service, const Reader& sto
              !IsLost(store, content->copy);
     }
     if (task.node_id.empty())
-      return !mount.ties || std::ranges::count(own, mount.name, &NameOf) > 0;
+      return !mount.binds_to_node || std::ranges::count(own, mount.name, &NameOf) > 0;
     const auto copy = GetCopy(store, mount.name, task.node_id);
-    return !mount.ties || !copy || HasLiveClaim(store, *copy);
+    return !mount.binds_to_node || !copy || HasLiveClaim(store, *copy);
   });
   return has_all && (!task.node_id.empty() || (!own.empty() && std::ranges::all_of(own, is_held)));
 }
 
 // Rules out the nodes on which the task would find an empty folder in place of the files that it
 // reads.
-void KeepToContent(const Task& task, const pb::Service& service, const Reader& store,
-                   const Ties& ties, const std::vector<VolumeMount>& mounts, Affinity* affinity) {
+void RestrictToNodesWithContent(const Task& task, const pb::Service& service, const Reader& store,
+                                const Ties& ties, const std::vector<VolumeMount>& mounts,
+                                Affinity* affinity) {
   for (const VolumeMount& mount : mounts) {
     const auto content = ContentToRead(store, task, service, mount);
     if (!content) continue;
     std::vector<std::string> with_content;
     bool any_lacks = IsLost(store, content->copy);
-    for (const NodePtr& node : OpenNodes(store, task)) {
+    for (const NodePtr& node : AvailableNodes(store, task)) {
       if (WouldLack(store, ties, mount, *content, node->id())) {
         any_lacks = true;
       } else {
@@ -411,7 +412,7 @@ void KeepToContent(const Task& task, const pb::Service& service, const Reader& s
     if (common.empty() && affinity->required) {
       // Other data already determines the node. That is acceptable if the slot has never read
       // content at this path.
-      if (!content->WasReadBySlot() || !HasOpenNode(store, *affinity)) continue;
+      if (!content->WasReadBySlot() || !HasAvailableNode(store, *affinity)) continue;
     } else if (common.empty()) {
       common = std::move(with_content);
     }
@@ -523,7 +524,8 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   const bool may_be_left = task.node_id.empty() && KeepsData(store) &&
                            std::ranges::any_of(own, &IsUnwritten, &Copy::volume);
   const auto delay = may_be_left ? LeaveUnwritten(task, service, store, cache, &own) : std::nullopt;
-  const bool needs_ties = KeepsData(store) && !OnlyReturns(task, *service, store, own, mounts);
+  const bool needs_ties =
+      KeepsData(store) && !ReturnsToClaimedData(task, *service, store, own, mounts);
   const auto ties = needs_ties ? cache.Find(*service) : std::make_shared<const Ties>();
   if (!ties) return {.pending = true};
   Affinity out = NodeChoice(task, *service, store, *ties).Choose(std::move(own), mounts);
@@ -534,9 +536,9 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   out.nodes.erase(std::unique(out.nodes.begin(), out.nodes.end()), out.nodes.end());
   out = with_project(std::move(out), *ties);
   if (out.pending) return out;
-  if (needs_ties) KeepToContent(task, *service, store, *ties, mounts, &out);
+  if (needs_ties) RestrictToNodesWithContent(task, *service, store, *ties, mounts, &out);
   AwaitWritersOfShares(store, *ties, task, mounts, &out);
-  if (delay && HasOpenNode(store, out)) return *delay;
+  if (delay && HasAvailableNode(store, out)) return *delay;
   out.expires = !ties->probes.empty() || ((needs_ties || may_be_left) && out.required);
   return out;
 }
@@ -549,7 +551,7 @@ Affinity ForecastPlace(const Task& task, const pb::Service& service, const Reade
   const auto mounts = MountsOf(task, nullptr);
   Affinity out = NodeChoice(task, service, store, ties).Choose(std::move(own), mounts);
   std::ranges::sort(out.nodes);
-  KeepToContent(task, service, store, ties, mounts, &out);
+  RestrictToNodesWithContent(task, service, store, ties, mounts, &out);
   return out;
 }
 

@@ -36,9 +36,9 @@ Status Ambiguous(const Copies& copies, const std::string& flag) {
 }
 
 // Returns the copy that a request names. `node` is an ID, a hostname or empty. With
-// `only_counting`, retained copies do not make a name ambiguous.
+// `prefer_current`, retained copies do not make a name ambiguous.
 Result<Copy> ChooseCopy(const Reader& store, const std::string& name, const std::string& node,
-                        bool only_counting, const std::string& flag = "--node") {
+                        bool prefer_current, const std::string& flag = "--node") {
   Copies copies = FindCopies(store, Named(name));
   // A machine that has joined again has the same hostname as its former node.
   const NodePtr known = store.Get<pb::Node>(node);
@@ -48,8 +48,8 @@ Result<Copy> ChooseCopy(const Reader& store, const std::string& name, const std:
     const bool other = known && StateOfNode(store, copy.node_id()) < Copy::DOWN;
     return !node.empty() && (copy.hostname() != hostname || other);
   });
-  if (only_counting && std::ranges::any_of(copies, &Counts)) {
-    std::erase_if(copies, [](const Copy& copy) { return !Counts(copy); });
+  if (prefer_current && std::ranges::any_of(copies, &IsCurrent)) {
+    std::erase_if(copies, [](const Copy& copy) { return !IsCurrent(copy); });
   }
   if (copies.size() == 1) return copies.front();
   if (!copies.empty()) return Ambiguous(copies, flag);
@@ -129,7 +129,7 @@ Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const
     return !ServesVolumes(*node) || StateOfNode(store, node->id()) != Copy::READY ||
            full.contains(node->id()) || std::ranges::any_of(volumes, [&](const Copy& copy) {
              const auto there = GetCopy(store, NameOf(copy), node->id());
-             return there && (Counts(*there) || WasReported(*there));
+             return there && (IsCurrent(*there) || WasReported(*there));
            });
   });
   for (const auto& [name, service] : services) {
@@ -159,7 +159,7 @@ Result<NodePtr> ChooseNode(const Reader& store, const std::string& wanted, const
 // anything is ignored.
 Status CheckAbsent(const Reader& store, const Copy& target, const std::string& hint) {
   const auto there = GetCopy(store, NameOf(target), target.node_id());
-  if (!there || (!Counts(*there) && !WasReported(*there))) return Status::Ok();
+  if (!there || (!IsCurrent(*there) && !WasReported(*there))) return Status::Ok();
   return {Code::kAlreadyExists, Describe(target) + " exists already\nhint: " + hint};
 }
 
@@ -202,7 +202,7 @@ Result<Copy> SourceOfCopying(const Reader& store, const api::CopyLocalVolumeRequ
   if (name != request.target_name())
     return ChooseCopy(store, name, request.node_id(), true, "--from");
   Copies aside = FindCopies(store, Named(name));
-  std::erase_if(aside, &Counts);
+  std::erase_if(aside, &IsCurrent);
   if (request.node_id().empty() && aside.size() == 1) return aside.front();
   return ChooseCopy(store, name, request.node_id(), false, "--from");
 }
@@ -217,8 +217,8 @@ void InheritOrigins(const Copy& source, WallTime now, Copy* target) {
   SetTimestamp(now, origin.mutable_copied_at());
 }
 
-Result<Plan> TakeBack(Transaction& tx, Copy copy) {
-  if (Counts(copy) || copy.has_expires_at())
+Result<Plan> MakeCurrentAgain(Transaction& tx, Copy copy) {
+  if (IsCurrent(copy) || copy.has_expires_at())
     return Cannot("copy", copy, "the new volume needs another name");
   SWARM_RETURN_IF_ERROR(CheckUnlocked(tx, NameOf(copy)));
   copy.set_state(Copy::PRESENT);
@@ -273,7 +273,7 @@ Result<Copy> TargetLike(const Reader& store, const Copy& model, const pb::Node& 
 }
 
 std::string WhyImmovable(const Reader& store, const Copy& copy) {
-  if (!Counts(copy)) return "it is retained";
+  if (!IsCurrent(copy)) return "it is retained";
   const NodeVolume& volume = copy.volume();
   if (!volume.options().empty() || (!volume.driver().empty() && volume.driver() != "local")) {
     return "its driver or its options decide where its data is stored";
@@ -416,7 +416,7 @@ Result<Plan> BeginImport(Transaction& tx, const api::ImportLocalVolumeRequest& r
   SWARM_RETURN_IF_ERROR(StopUsers(tx, target, now));
 
   Plan plan{.targets = {target}};
-  const bool in_place = there && Counts(*there) && RankOf(*there) == RankOf(model);
+  const bool in_place = there && IsCurrent(*there) && RankOf(*there) == RankOf(model);
   if (!in_place && !awaited.empty()) {
     if (awaited.size() > 1) return Ambiguous(awaited, "--node");
     plan.sources = {awaited.front()};
@@ -476,7 +476,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
   SWARM_RETURN_IF_ERROR(CheckName(name));
   SWARM_ASSIGN_OR_RETURN(const Copy source, SourceOfCopying(tx, request));
   SWARM_RETURN_IF_ERROR(Cannot("copy", source, WhyUnreadable(tx, source)));
-  if (request.replace() && !Counts(source) &&
+  if (request.replace() && !IsCurrent(source) &&
       NameOf(source).find(kReplacedPart) != std::string::npos) {
     return Cannot("copy", source,
                   "it contains only one path of its volume, so the other files would be lost"
@@ -486,7 +486,7 @@ Result<Plan> BeginCopy(Transaction& tx, const api::CopyLocalVolumeRequest& reque
   Copies existing = RankedCopies(tx, name);
   const auto is_beside = [&source](const Copy& copy) { return copy.node_id() == source.node_id(); };
   if (name == NameOf(source)) std::erase_if(existing, is_beside);
-  if (name == NameOf(source) && existing.empty()) return TakeBack(tx, source);
+  if (name == NameOf(source) && existing.empty()) return MakeCurrentAgain(tx, source);
   if (existing.size() > 1 && std::ranges::any_of(existing, is_beside))
     std::erase_if(existing, std::not_fn(is_beside));
   if (existing.size() > 1) {

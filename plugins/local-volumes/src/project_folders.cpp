@@ -31,14 +31,14 @@ std::optional<pb::ServiceSpec> FollowProjectFolders(const Reader& store,
     const std::string folder = volumes::CleanPath(value.substr(colon + 1));
     // The record moves to the new node once that node has listed the folder.
     const auto old = GetCopy(store, folder, former);
-    if (StateOfNode(store, former) < Copy::DOWN || (old && Counts(*old))) continue;
+    if (StateOfNode(store, former) < Copy::DOWN || (old && IsCurrent(*old))) continue;
     const NodePtr node = store.Get<pb::Node>(former);
     for (const Copy& copy : RankedCopies(store, folder)) {
       // A restore moves the claims to the new copy, but a rollback may name the lost node again.
-      const bool is_heir = old ? IsClaimedBy(copy, ServiceName(service))
-                               : !node || HostnameOf(*node) == copy.hostname() ||
-                                     HostnameOf(*node).ends_with("-lost");
-      if (!is_heir) continue;
+      const bool replaces_old_copy = old ? IsClaimedBy(copy, ServiceName(service))
+                                         : !node || HostnameOf(*node) == copy.hostname() ||
+                                               HostnameOf(*node).ends_with("-lost");
+      if (!replaces_old_copy) continue;
       if (copy.stack() == StackOf(service) || IsClaimedBy(copy, ServiceName(service)))
         return WithNode(service.spec(), former, copy.node_id());
     }

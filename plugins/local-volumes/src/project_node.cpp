@@ -107,7 +107,7 @@ class Project {
     const std::string stack = TieKeyOf(*service);
     if (stack != StackOf(*service)) return {store, "", {service}};
     Group all = ServicesOfStack(store, stack);
-    for (const ServicePtr& planned : cache.Announced(stack, false).services) {
+    for (const ServicePtr& planned : cache.DeploymentOf(stack, false).services) {
       if (!FindService(store, ServiceName(*planned))) all.push_back(planned);
     }
     return {store, stack, std::move(all)};
@@ -139,9 +139,11 @@ class Project {
                            [](const ServicePtr& other) { return !IsInProject(*other); });
     }
     std::vector<NodePtr> nodes = NodesForServices(store_, ties, all);
-    for (const NodePtr& wish : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
-      KeepIfAny([&wish](const pb::Node& node) { return wish && wish->id() == node.id(); }, &nodes);
-    KeepIfAny([this](const pb::Node& node) { return Lack(node).empty(); }, &nodes);
+    for (const NodePtr& preference : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
+      KeepIfAny([&preference](
+                    const pb::Node& node) { return preference && preference->id() == node.id(); },
+                &nodes);
+    KeepIfAny([this](const pb::Node& node) { return WhyUnfit(node).empty(); }, &nodes);
     KeepNodesWithTasks(store_, services_, "", &nodes);
     // The stack's own tasks are not counted, so that the result is still the node that the data
     // plan named before they existed.
@@ -165,7 +167,7 @@ class Project {
   }
 
   // Returns why the node cannot run the whole project, or "".
-  std::string Lack(const pb::Node& node) const {
+  std::string WhyUnfit(const pb::Node& node) const {
     Demand own;
     for (const ServicePtr& service : services_) {
       const pb::ServiceSpec& spec = service->spec();
@@ -230,7 +232,7 @@ class Project {
     NodePtr first;
     for (const ServicePtr& service : services_) {
       for (const VolumeMount& mount : MountsOf(service)) {
-        if (!mount.ties || IsDisposable(*service)) continue;
+        if (!mount.binds_to_node || IsDisposable(*service)) continue;
         const Copies copies = RankedCopies(store_, mount.name);
         auto copy = std::ranges::find_if(
             copies, [&](const Copy& one) { return IsClaimedBy(one, ServiceName(*service)); });
@@ -320,15 +322,15 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
                                 }));
   // Without the label swarm.project-node, a service waits for a node only if it publishes a port at
   // 127.0.0.1.
-  const bool by_rule = project::HasNodeLabel(service->spec());
+  const bool has_project_label = project::HasNodeLabel(service->spec());
   const bool has_port = HasLoopbackPort(*service);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
-  const bool is_named = node && (by_rule || has_port || !follows);
+  const bool is_named = node && (has_project_label || has_port || !follows);
   bool fits = true;
   if (follows && !is_named) {
     const Project project = Project::Of(store, service, cache);
     node = project.Node(*service, cache, &by_data.pending);
-    fits = node && project.Lack(*node).empty();
+    fits = node && project.WhyUnfit(*node).empty();
   }
   const TaskPtr last = LastTaskOfSlot(store, service->id(), task.slot);
   if (!node || !Allows(*task.spec, *node)) {
@@ -344,9 +346,9 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
   // Ignore volumes if the node is lost: a claimed volume makes the task wait anyway, and after
   // `swarmctl volume forget` the task must not wait.
   const bool counts_volumes = is_named || !last || StateOfNode(store, node->id()) < Copy::DOWN;
-  const bool uses_machine =
-      by_rule ? (is_named || IsInProject(*service)) && UsesMachine(store, service, counts_volumes)
-              : has_port && is_named;
+  const bool uses_machine = has_project_label ? (is_named || IsInProject(*service)) &&
+                                                    UsesMachine(store, service, counts_volumes)
+                                              : has_port && is_named;
   // A slot's first task may go elsewhere if the scheduler finds an obstacle that the plan did not
   // foresee.
   const bool belongs = last ? last->node_id == node->id() : !is_ready;
@@ -365,8 +367,9 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
   const Project project = Project::Of(store, service, cache);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
   if (!node) node = project.Node(*service, cache, &out.pending);
-  if (node && node->id() != task.node_id && IsReady(store, *node) && project.Lack(*node).empty() &&
-      Allows(*task.spec, *node) && constraint::Eligibility(*service, store).CanRun(*node))
+  if (node && node->id() != task.node_id && IsReady(store, *node) &&
+      project.WhyUnfit(*node).empty() && Allows(*task.spec, *node) &&
+      constraint::Eligibility(*service, store).CanRun(*node))
     out.nodes = {node->id()};
   return out;
 }
@@ -409,7 +412,7 @@ api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
     out.set_text(its_node + StateText(StateOfNode(store, node->id())) +
                  "; until it is back, services that use its files, ports or devices have to wait, "
                  "and the other services run on other nodes");
-  } else if (const std::string lack = project.Lack(*node); !lack.empty()) {
+  } else if (const std::string lack = project.WhyUnfit(*node); !lack.empty()) {
     out.set_text(its_node + lack +
                  ", so the services are spread over the cluster; they move to one node once it can "
                  "run all of them");

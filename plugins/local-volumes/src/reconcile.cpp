@@ -35,7 +35,7 @@ bool HasSameOrigin(const Copy& a, const Copy& b) {
 // Returns the copy's record under the machine's former node. A machine that has left and joined
 // again is a new node with the old node's volumes.
 std::optional<Copy> FormerCopy(const Reader& store, const Copy& copy) {
-  if (!Counts(copy) || RankOf(copy) != Rank::kNobody) return std::nullopt;
+  if (!IsCurrent(copy) || RankOf(copy) != Rank::kNobody) return std::nullopt;
   for (const Copy& old : FindCopies(store, Named(NameOf(copy)))) {
     const bool same = old.node_id() != copy.node_id() && old.hostname() == copy.hostname() &&
                       WasReported(old) && HasSameOrigin(old, copy) && !IsLossOf(old, copy.volume());
@@ -52,7 +52,7 @@ Status InheritFromFormerNode(Transaction& tx, Copy* copy) {
   if (!old) return Status::Ok();
   *copy->mutable_claims() = old->claims();
   copy->set_stack(old->stack());
-  if (!Counts(*old)) copy->set_state(Copy::SET_ASIDE);
+  if (!IsCurrent(*old)) copy->set_state(Copy::SET_ASIDE);
   return DeleteCopy(tx, *old);
 }
 
@@ -70,7 +70,7 @@ bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime no
     // Its volume must then not expire.
     if (copy->claims().empty() || copy->has_expires_at()) return false;
     copy->set_state(Copy::SET_ASIDE);
-    SetTimestamp(now + kSetAsideTtl, copy->mutable_expires_at());
+    SetTimestamp(now + kRetainedCopyTtl, copy->mutable_expires_at());
     return false;
   }
   Copy::Claim& claim = ClaimOf(*service, copy);
@@ -82,7 +82,7 @@ bool FollowSlotVolume(const Reader& store, bool in_use, bool is_new, WallTime no
     return false;
   }
   if (in_use && IsWanted(*task)) copy->set_state(Copy::PRESENT);
-  return Counts(*copy) && (in_use || is_new) && !IsClaimedBy(*copy, *task);
+  return IsCurrent(*copy) && (in_use || is_new) && !IsClaimedBy(*copy, *task);
 }
 
 std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Node& node,
@@ -91,8 +91,8 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
   Copy copy = stored.value_or(NewCopy(volume.name(), node, Copy::PRESENT));
   SetReported(volume, &copy);
   copy.set_hostname(HostnameOf(node));
-  if (Counts(copy)) copy.set_state(Copy::PRESENT);
-  if (Counts(copy) && !volume.has_slot()) copy.clear_expires_at();
+  if (IsCurrent(copy)) copy.set_state(Copy::PRESENT);
+  if (IsCurrent(copy) && !volume.has_slot()) copy.clear_expires_at();
   if (stored && WasReported(*stored) && !HasSameOrigin(*stored, copy))
     copy.set_recreated_index(before->index().value());
   const bool is_new = !stored;
@@ -114,24 +114,24 @@ std::optional<TransactionFn> WriteForListed(const ViewPtr& before, const pb::Nod
 // Returns whether an absent copy counts as missing rather than as deleted on purpose. A user who
 // removes a stack and deletes its folder wants a fresh start. But data that vanished during a
 // reboot may be on a disk that is not mounted.
-bool CountsAsMissing(const Reader& store, const Copy& copy, bool was_away) {
+bool CountsAsMissing(const Reader& store, const Copy& copy, bool may_have_rebooted) {
   if (!HasExisted(copy)) return false;
   if (HasDependents(store, copy) || HasReaders(store, copy)) return true;
-  return (was_away || copy.state() == Copy::MISSING) && RankOf(copy) != Rank::kNobody &&
+  return (may_have_rebooted || copy.state() == Copy::MISSING) && RankOf(copy) != Rank::kNobody &&
          !copy.volume().has_slot() && KeepsData(store);
 }
 
 enum class Presence : std::uint8_t { kPresent, kAbsent, kUnknown };
 
 Presence PresenceOf(const Reader& store, const Copy& copy, const VolumesByName& listed,
-                    bool was_away) {
+                    bool may_have_rebooted) {
   const auto found = listed.find(NameOf(copy));
   if (found == listed.end())
     return copy.volume().preexisting() ? Presence::kUnknown : Presence::kAbsent;
   const NodeVolume& volume = found->second;
   const FolderProbe::State state = volume.probe().state();
   if (state == FolderProbe::TIMED_OUT && copy.state() == Copy::MISSING) return Presence::kUnknown;
-  if (IsLossOf(copy, volume) && KeepsData(store) && CountsAsMissing(store, copy, was_away))
+  if (IsLossOf(copy, volume) && KeepsData(store) && CountsAsMissing(store, copy, may_have_rebooted))
     return Presence::kAbsent;
   if (!IsFolder(copy) || state != FolderProbe::MISSING) return Presence::kPresent;
   // The next task makes a temporary folder anew.
@@ -167,14 +167,15 @@ bool HasNewUser(const Reader& before, const Reader& now, const Copy& copy) {
 }
 
 std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& copy, bool has_users,
-                                            bool missed, WallTime now) {
-  if (missed ? copy.state() == Copy::MISSING : has_users && !HasExisted(copy)) return std::nullopt;
-  return [before, absent = copy, has_users, missed, now](Transaction& tx) {
+                                            bool is_missing, WallTime now) {
+  if (is_missing ? copy.state() == Copy::MISSING : has_users && !HasExisted(copy))
+    return std::nullopt;
+  return [before, absent = copy, has_users, is_missing, now](Transaction& tx) {
     if (!IsUnchanged(*before, tx, absent)) return Status::Ok();
     Copy next = absent;
-    if (!missed) {
+    if (!is_missing) {
       if (!has_users && !HasNewUser(*before, tx, absent)) return DeleteCopy(tx, absent);
-      if (Counts(next)) AssumeNew(&next);
+      if (IsCurrent(next)) AssumeNew(&next);
       return PutCopy(tx, next);
     }
     next.set_state(Copy::MISSING);
@@ -189,20 +190,22 @@ std::optional<TransactionFn> WriteForAbsent(const ViewPtr& before, const Copy& c
 }  // namespace
 
 std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node,
-                                     const VolumesByName& listed, WallTime now, bool was_away) {
+                                     const VolumesByName& listed, WallTime now,
+                                     bool may_have_rebooted) {
   std::vector<TransactionFn> writes;
   const Copies copies = FindCopies(*before, OnNode(node.id()));
   if (copies.empty() && listed.empty()) return writes;
   const NodeUsers users(*before, node.id());
   std::set<std::string> skipped;
   for (const Copy& copy : copies) {
-    const Presence presence =
-        copy.operation().empty() ? PresenceOf(*before, copy, listed, was_away) : Presence::kUnknown;
+    const Presence presence = copy.operation().empty()
+                                  ? PresenceOf(*before, copy, listed, may_have_rebooted)
+                                  : Presence::kUnknown;
     if (presence != Presence::kPresent) skipped.insert(NameOf(copy));
     if (presence != Presence::kAbsent) continue;
     const bool has_users = !users.Of(copy.volume()).empty();
-    if (auto write =
-            WriteForAbsent(before, copy, has_users, CountsAsMissing(*before, copy, was_away), now))
+    if (auto write = WriteForAbsent(before, copy, has_users,
+                                    CountsAsMissing(*before, copy, may_have_rebooted), now))
       writes.push_back(*std::move(write));
   }
   std::set<std::string> unclaimed;
@@ -225,7 +228,7 @@ std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node
 TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::string& node_id,
                                               const VolumesByName& listed, WallTime now) {
   // Most programs that keep data create their first file when they start.
-  constexpr Duration kFirstWrites = std::chrono::seconds(30);
+  constexpr Duration kTimeToFirstWrite = std::chrono::seconds(30);
   TieCache::UnwrittenVolumes out;
   for (const auto& [name, volume] : listed) {
     if (!IsUnwritten(volume) || IsScratch(volume) || volume.slot().number() == 0) continue;
@@ -237,8 +240,8 @@ TieCache::UnwrittenVolumes UnwrittenVolumesIn(const Reader& before, const std::s
       found.last_task = std::max(found.last_task, task->created_at);
       if (!IsOnNode(*task)) continue;
       has_task = true;
-      found.has_settled &=
-          task->status.state == pb::RUNNING && ToWallTime(task->updated_at) + kFirstWrites <= now;
+      found.has_settled &= task->status.state == pb::RUNNING &&
+                           ToWallTime(task->updated_at) + kTimeToFirstWrite <= now;
     }
     // The leader marks a task that breaks a constraint as ended at once, while its process is still
     // stopping.
@@ -253,7 +256,8 @@ bool HasExpired(const Reader& store, const std::string& node_id, const NodeVolum
   if (listed.in_use() || store.Get<pb::Service>(listed.slot().service_id())) return false;
   const Copy copy = GetCopy(store, listed.name(), node_id).value_or(Copy());
   // A copy that a restore has retained must not expire once it is current again.
-  if (listed.kind() != NodeVolume::SLOT && (Counts(copy) || !copy.has_expires_at())) return false;
+  if (listed.kind() != NodeVolume::SLOT && (IsCurrent(copy) || !copy.has_expires_at()))
+    return false;
   return copy.operation().empty() && !HasDependents(store, copy) &&
          ((listed.kind() == NodeVolume::SLOT && IsEmptyFolder(listed.probe())) ||
           (copy.has_expires_at() && ToWallTime(copy.expires_at()) <= now));

@@ -14,11 +14,11 @@ using VolumesByName = std::map<std::string, NodeVolume>;
 
 // Returns the writes, or none if the store is up to date. `before` is the store from before the
 // node was asked. The list says nothing about copies that have changed since, so the writes leave
-// those alone. `was_away` means that the node may have rebooted since its last list.
+// those alone. `may_have_rebooted` means that the node may have rebooted since its last list.
 // Threading: [any]; a pure function.
 std::vector<TransactionFn> Reconcile(const ViewPtr& before, const pb::Node& node,
                                      const VolumesByName& listed, WallTime now,
-                                     bool was_away = false);
+                                     bool may_have_rebooted = false);
 
 // Returns whether the volume should be deleted: it is an unused slot volume whose service is gone
 // and which is empty or has expired, or an expired copy that a restore retained.

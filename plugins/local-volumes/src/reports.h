@@ -10,7 +10,7 @@
 namespace swarm::local_volumes {
 
 // Returns whether the node matches `filter`, which is an ID, a hostname, or empty for all nodes.
-inline bool IsMeant(const pb::Node& node, const std::string& filter) {
+inline bool MatchesNodeFilter(const pb::Node& node, const std::string& filter) {
   return filter.empty() || filter == node.id() || filter == HostnameOf(node);
 }
 

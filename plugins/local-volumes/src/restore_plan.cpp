@@ -46,7 +46,7 @@ Result<NodePtr> NewHomeOf(const Reader& store, const Copies& lost, const Copies&
     const auto is_there = [&](const Copy& other) {
       return NameOf(other) == NameOf(copy) && other.node_id() == node.id();
     };
-    if ((there && Counts(*there)) || std::ranges::any_of(planned, is_there)) return false;
+    if ((there && IsCurrent(*there)) || std::ranges::any_of(planned, is_there)) return false;
     return std::ranges::all_of(users.Of(copy), [&](const auto& user) {
       const ServicePtr moved =
           ServiceWith(WithNode(user.second->spec(), copy.node_id(), node.id()), user.second->id());
@@ -94,7 +94,7 @@ Copy StagingFor(const Reader& store, const Copy& target, const Plan& plan, WallT
   }
   staged.mutable_volume()->set_executor(target.volume().executor());
   if (!is_for_admins) staged.set_stack(access::OwningStack(store, NameOf(target), target.stack()));
-  SetTimestamp(now + kSetAsideTtl, staged.mutable_expires_at());
+  SetTimestamp(now + kRetainedCopyTtl, staged.mutable_expires_at());
   return staged;
 }
 

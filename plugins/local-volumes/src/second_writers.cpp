@@ -30,8 +30,8 @@ bool MayShare(const Overlap& overlap) {
 
 // Returns whether the service already wrote some of this data before the stricter rule against
 // writers from other stacks was introduced.
-bool IsEstablished(const Reader& store, const std::string& service_id,
-                   const pb::ContainerSpec& container) {
+bool PredatesStrictRule(const Reader& store, const std::string& service_id,
+                        const pb::ContainerSpec& container) {
   const auto written = volumes::WrittenDataOf(container);
   bool established = false;
   (void)store.FindTasks(By::Service(service_id), [&](const TaskPtr& task) {
@@ -50,10 +50,10 @@ bool IsEstablished(const Reader& store, const std::string& service_id,
 
 volumes::Writer WriterOf(const Reader& store, const ServicePtr& service) {
   return {service->spec().annotations(), ContainerOf(service),
-          !IsEstablished(store, service->id(), ContainerOf(service))};
+          !PredatesStrictRule(store, service->id(), ContainerOf(service))};
 }
 
-volumes::DatabaseUse UseOf(const Reader& store, const std::string& name) {
+volumes::DatabaseUse DatabaseUseIn(const Reader& store, const std::string& name) {
   volumes::DatabaseUse most;
   for (const Copy& copy : RankedCopies(store, name))
     most = std::max(most, volumes::DatabaseUseOf(ProbeOf(copy)));
@@ -66,7 +66,7 @@ volumes::DatabaseUse OwnDatabase(const Reader& store, const pb::Service& service
   const auto theirs = CommonDataOf(other);
   volumes::DatabaseUse most;
   for (const auto& [key, data] : CommonDataOf(service)) {
-    if (!theirs.contains(key)) most = std::max(most, UseOf(store, data.name));
+    if (!theirs.contains(key)) most = std::max(most, DatabaseUseIn(store, data.name));
   }
   return most;
 }
@@ -84,7 +84,7 @@ bool HasOwnCommand(const pb::ContainerSpec& container) {
 }
 
 // Returns whether any node suits both services. Otherwise each service has its own copy.
-bool MayMeet(const Reader& store, const pb::Service& a, const pb::Service& b) {
+bool MayShareNode(const Reader& store, const pb::Service& a, const pb::Service& b) {
   return std::ranges::any_of(store.Find<pb::Node>(By::All()).value(), [&](const NodePtr& node) {
     return Allows(a.spec().task(), *node) && Allows(b.spec().task(), *node);
   });
@@ -99,7 +99,7 @@ bool Declares(const ServicePtr& service, const std::string& volume) {
   });
 }
 
-std::string KeyInFile(const pb::Service& service) {
+std::string ComposeKeyOf(const pb::Service& service) {
   const std::string prefix = StackOf(service) + "_";
   return ServiceName(service).substr(ServiceName(service).starts_with(prefix) ? prefix.size() : 0);
 }
@@ -123,9 +123,9 @@ bool TakesPlaceOfOther(const Reader& store, const Overlap& overlap, Intent inten
   if (StackOf(*service) == StackOf(*other)) {
     // Without their own commands, only the images determine what the two services run.
     return is_twin || (same_target && !HasOwnCommand(a) && !HasOwnCommand(b) &&
-                       UseOf(store, data.name) >= FolderProbe::TOP_LEVEL);
+                       DatabaseUseIn(store, data.name) >= FolderProbe::TOP_LEVEL);
   }
-  const bool is_renamed = is_twin || (same_image && KeyInFile(*service) == KeyInFile(*other));
+  const bool is_renamed = is_twin || (same_image && ComposeKeyOf(*service) == ComposeKeyOf(*other));
   if (!data.name.starts_with('/')) return is_renamed && Declares(service, data.name);
   // Several stacks may well write to /var/log, or to a share.
   const bool is_own = std::ranges::any_of(RankedCopies(store, data.name), [](const Copy& copy) {
@@ -147,7 +147,7 @@ bool MayStillWrite(const Reader& store, const TaskPtr& task) {
 
 // Returns whether the task is kept on an unreachable node, whose machine may still write to the
 // share. An operator who knows that the machine is off drains the node.
-bool IsOnSilentNode(const Reader& store, const Task& task) {
+bool IsOnUnreachableNode(const Reader& store, const Task& task) {
   const NodePtr node = store.Get<pb::Node>(task.node_id);
   return IsOnNode(task) && task.status.state >= pb::STARTING && node &&
          constraint::KeepsTasks(*node) && node->spec().availability() != pb::NodeSpec::DRAIN;
@@ -161,7 +161,7 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
   }
   const ServicePtr service = store.Get<pb::Service>(task.service_id);
   if (mount.templated) return nullptr;
-  volumes::DatabaseUse use = UseOf(store, mount.name);
+  volumes::DatabaseUse use = DatabaseUseIn(store, mount.name);
   for (const auto& [node, probe] : ties.ProbesOf(mount.name))
     use = std::max(use, volumes::DatabaseUseOf(probe));
   std::vector<ServicePtr> others = PossibleWriters(store, service);
@@ -172,7 +172,8 @@ TaskPtr WriterOfShare(const Reader& store, const Ties& ties, const Task& task,
         !IsSecondWriter(store, service, other, use))
       continue;
     for (const TaskPtr& writer : TasksOf(store, By::Service(other->id()))) {
-      if (writer->id != task.id && (MayStillWrite(store, writer) || IsOnSilentNode(store, *writer)))
+      if (writer->id != task.id &&
+          (MayStillWrite(store, writer) || IsOnUnreachableNode(store, *writer)))
         return writer;
     }
   }
@@ -201,7 +202,7 @@ bool MayBeCreating(const Reader& store, const Ties& ties, const Task& task,
 }
 
 bool IsOnShare(const Ties& ties, const VolumeMount& mount) {
-  if (!mount.folder) return !mount.ties;
+  if (!mount.folder) return !mount.binds_to_node;
   const NodeProbes& probes = ties.ProbesOf(mount.name);
   return probes.size() > 1 &&
          (volumes::SeeSameFiles(probes.begin()->second, probes.rbegin()->second) ||
@@ -231,7 +232,7 @@ std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
     if (ServiceName(*other) == ServiceName(*service) || !HasTasks(other->spec())) continue;
     for (const auto& [key, theirs] : CommonDataOf(*other)) {
       const auto own = written.find(key);
-      if (own == written.end() || !MayMeet(store, *service, *other)) continue;
+      if (own == written.end() || !MayShareNode(store, *service, *other)) continue;
       out.push_back({service, other, own->second, own->second.target == theirs.target});
     }
   }
@@ -241,7 +242,7 @@ std::vector<Overlap> NewOverlaps(const Reader& store, const ServicePtr& service,
 std::vector<ServicePtr> PossibleWriters(const Reader& store, const ServicePtr& service) {
   if (CommonDataOf(*service).empty()) return {};
   std::vector<ServicePtr> out = ServicesOfStack(store, StackOf(*service));
-  for (const Copy& copy : CopiesAround(store, service)) {
+  for (const Copy& copy : RelatedCopies(store, service)) {
     for (const Copy::Claim& claim : copy.claims()) {
       ServicePtr other = FindService(store, claim.service());
       if (other && std::ranges::count(out, other) == 0) out.push_back(std::move(other));
@@ -261,7 +262,8 @@ bool HasDatabase(const Reader& store, const std::string& name) {
 }
 
 bool AreTwoServers(const Reader& store, const Overlap& overlap) {
-  return IsSecondWriter(store, overlap.service, overlap.other, UseOf(store, overlap.data.name));
+  return IsSecondWriter(store, overlap.service, overlap.other,
+                        DatabaseUseIn(store, overlap.data.name));
 }
 
 bool MustStopOtherFirst(const Reader& store, const Overlap& overlap) {
@@ -276,7 +278,7 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
       "it would write to " + volumes::DescribeData(overlap.data.name) + " beside service " + other;
   const bool in_stack =
       !stack.empty() && stack == StackOf(*overlap.service) && intent != Intent::kInSameFiles;
-  const std::string cure =
+  const std::string replacement_hint =
       std::string("\nhint: if it replaces that service, ") +
       (in_stack ? "deploy with --prune" : "first run `swarmctl service remove " + other + "`");
   // A second stack is often a copy of the first, such as one for staging.
@@ -293,7 +295,8 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
              "own command instead, as in `sh -c 'migrate && exec serve'`. If the job only reads, "
              "mount the data read-only";
     }
-    return forbidden + own_data + cure + "; otherwise mount it read-only in one of them";
+    return forbidden + own_data + replacement_hint +
+           "; otherwise mount it read-only in one of them";
   }
   if (!KeepsData(store) || !TakesPlaceOfOther(store, overlap, intent)) return "";
   const bool is_other_database = !own_data.empty() && AreTwoServers(store, overlap);
@@ -302,7 +305,7 @@ std::string WhyRefused(const Reader& store, const Overlap& overlap, Intent inten
               ? ", but only the services of one stack may share a database"
                 "\nhint: if it only reads the files, as a backup does, mount them read-only"
               : ", which it seems to replace") +
-         own_data + cure +
+         own_data + replacement_hint +
          "; the data stays. If both should write, add swarm.volumes=shared to deploy.labels";
 }
 
@@ -341,7 +344,7 @@ std::string ForeignWriterRefusal(const Reader& store, const Ties& ties, const Se
 void MarkStrictWriter(const Reader& store, Task* task) {
   const pb::ContainerSpec& container = task->spec->container();
   if (volumes::WrittenDataOf(container).empty() || !KeepsData(store) ||
-      IsEstablished(store, task->service_id, container))
+      PredatesStrictRule(store, task->service_id, container))
     return;
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
   (*extras->annotations.mutable_labels())[std::string(volumes::kStrictWriterLabel)] = "true";
@@ -354,13 +357,13 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
   // job.
   if (!HasVolumeMounts(spec.task()) || constraint::IsOneOff(spec)) return Status::Ok();
   const ServicePtr service = ServiceWith(spec, "");
-  const std::array plans = {cache.Announced(StackOf(*service), false),
-                            cache.Announced(StackOf(*service), true)};
+  const std::array plans = {cache.DeploymentOf(StackOf(*service), false),
+                            cache.DeploymentOf(StackOf(*service), true)};
   for (const Overlap& overlap :
        NewOverlaps(store, service, before, PossibleWriters(store, service))) {
     // Skip the check if a data plan had both services. That plan was checked with the version that
     // the other service is about to get.
-    const bool planned = std::ranges::any_of(plans, [&](const TieCache::Announcement& plan) {
+    const bool planned = std::ranges::any_of(plans, [&](const TieCache::PlannedDeployment& plan) {
       const ServicePtr own = plan.Find(ServiceName(*service));
       return own && plan.Find(ServiceName(*overlap.other)) &&
              CommonDataOf(*own) == CommonDataOf(*service);
@@ -393,10 +396,12 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
     // On the writer's node, the task can pull its image while it waits.
     const bool joins = IsWanted(*writer) && StateOfNode(store, writer->node_id) == Copy::READY &&
                        (!affinity->required || affinity->Has(writer->node_id));
-    const bool silent = IsOnSilentNode(store, *writer);
+    const bool unreachable = IsOnUnreachableNode(store, *writer);
     *affinity = {
-        {}, true, constraint::WriterWaitText(mount.name, writer->id, SlotName(*writer), silent)};
-    if (silent) {
+        {},
+        true,
+        constraint::WriterWaitText(mount.name, writer->id, SlotName(*writer), unreachable)};
+    if (unreachable) {
       affinity->reason += ": if that machine is off, run `swarmctl node drain " +
                           HostnameOf(*store.Get<pb::Node>(writer->node_id)) + "`";
     }
@@ -420,7 +425,7 @@ Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr old =
       task && WaitsForWriter(*task) ? constraint::PredecessorOf(*task, tx) : nullptr;
   if (!old || constraint::DataWaitOf(task->status.err).value().writer_id != old->id ||
-      task->created_at < old->created_at || IsOnSilentNode(tx, *old))
+      task->created_at < old->created_at || IsOnUnreachableNode(tx, *old))
     return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);
   stopped->desired_state = pb::SHUTDOWN;

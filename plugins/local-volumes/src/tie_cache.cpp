@@ -19,7 +19,7 @@ void TieCache::Connect(std::function<void(const std::string&)> ask) {
   ask_ = std::move(ask);
   entries_.clear();
   unwritten_.clear();
-  announcements_.clear();
+  deployments_.clear();
 }
 
 std::shared_ptr<const Ties> TieCache::Find(const pb::Service& service) {
@@ -68,35 +68,35 @@ std::optional<TieCache::Unwritten> TieCache::FindUnwritten(const Copy& copy) con
   return node->second.at(NameOf(copy));
 }
 
-ServicePtr TieCache::Announcement::Find(const std::string& service_name) const {
+ServicePtr TieCache::PlannedDeployment::Find(const std::string& service_name) const {
   for (const ServicePtr& service : services) {
     if (ServiceName(*service) == service_name) return service;
   }
   return nullptr;
 }
 
-void TieCache::Announce(Announcement announcement) {
-  // Dropping old deployments is safe: such a stack is placed as if Docker's client deployed it.
-  constexpr std::size_t kKeptAnnouncements = 32;
+void TieCache::PutDeployment(PlannedDeployment deployment) {
+  // Dropping old entries is safe: such a stack is placed as if Docker's client deployed it.
+  constexpr std::size_t kKeptDeployments = 32;
   const std::lock_guard lock(mutex_);
-  std::erase_if(announcements_, [&announcement](const Announcement& old) {
-    return old.stack == announcement.stack && (old.dry_run || !announcement.dry_run);
+  std::erase_if(deployments_, [&deployment](const PlannedDeployment& old) {
+    return old.stack == deployment.stack && (old.dry_run || !deployment.dry_run);
   });
-  announcements_.push_front(std::move(announcement));
-  if (announcements_.size() > kKeptAnnouncements) announcements_.pop_back();
+  deployments_.push_front(std::move(deployment));
+  if (deployments_.size() > kKeptDeployments) deployments_.pop_back();
 }
 
-TieCache::Announcement TieCache::Announced(const std::string& stack, bool dry_run) const {
+TieCache::PlannedDeployment TieCache::DeploymentOf(const std::string& stack, bool dry_run) const {
   const std::lock_guard lock(mutex_);
-  for (const Announcement& one : announcements_) {
+  for (const PlannedDeployment& one : deployments_) {
     if (one.stack == stack && one.dry_run == dry_run) return one;
   }
   return {};
 }
 
-void TieCache::Withdraw(const std::string& service_name) {
+void TieCache::DropPlannedService(const std::string& service_name) {
   const std::lock_guard lock(mutex_);
-  for (Announcement& one : announcements_) std::erase(one.services, one.Find(service_name));
+  for (PlannedDeployment& one : deployments_) std::erase(one.services, one.Find(service_name));
 }
 
 }  // namespace swarm::local_volumes

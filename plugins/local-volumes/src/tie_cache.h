@@ -43,7 +43,7 @@ class TieCache {
   std::optional<Unwritten> FindUnwritten(const Copy& copy) const;
 
   // The services that a client is about to deploy, according to its request for a data plan.
-  struct Announcement {
+  struct PlannedDeployment {
     // Returns null if `services` has no service of this name.
     ServicePtr Find(const std::string& service_name) const;
 
@@ -52,12 +52,12 @@ class TieCache {
     std::vector<ServicePtr> services{};
     std::uint64_t index = 0;  // the store's index when the data plan was made
   };
-  void Announce(Announcement announcement);
+  void PutDeployment(PlannedDeployment deployment);
   // Returns the stack's last deployment with this `dry_run`. If there is none, the result has no
   // services.
-  Announcement Announced(const std::string& stack, bool dry_run) const;
+  PlannedDeployment DeploymentOf(const std::string& stack, bool dry_run) const;
   // Drops a removed service from all planned deployments.
-  void Withdraw(const std::string& service_name);
+  void DropPlannedService(const std::string& service_name);
 
  private:
   struct Entry {
@@ -72,7 +72,7 @@ class TieCache {
   std::function<void(const std::string&)> ask_;
   std::map<std::string, Entry> entries_;
   std::map<std::string, UnwrittenVolumes> unwritten_;  // by the nodes' ids
-  std::deque<Announcement> announcements_;             // the newest first
+  std::deque<PlannedDeployment> deployments_;          // the newest first
 };
 
 }  // namespace swarm::local_volumes

@@ -46,7 +46,7 @@ std::set<std::string> NodesWithIdleData(const Reader& store,
                                         const std::vector<ServicePtr>& services) {
   std::set<std::string> out;
   for (const ServicePtr& service : services) {
-    for (const Copy& copy : CopiesAround(store, service)) {
+    for (const Copy& copy : RelatedCopies(store, service)) {
       if (copy.state() == Copy::PRESENT && !HasLiveClaim(store, copy)) out.insert(copy.node_id());
     }
   }
@@ -92,13 +92,13 @@ TieResolver::TieResolver(ComponentContext& context, NodeCalls& calls, Inventory&
 void TieResolver::Begin(const std::string& key, SteadyTime deadline) {
   const ViewPtr view = context_.Read();
   const std::vector<ServicePtr> stored = ServicesOfKey(*view, key);
-  if (context_.SteadyNow() < deadline && MayLearnMore(key, stored))
+  if (context_.SteadyNow() < deadline && ShouldDelay(key, stored))
     return After(key, kDelayPoll, [this, key, deadline] { Begin(key, deadline); });
-  const TieCache::Announcement announced = cache_.Announced(key, false);
-  std::vector<ServicePtr> all = announced.services;
+  const TieCache::PlannedDeployment deployment = cache_.DeploymentOf(key, false);
+  std::vector<ServicePtr> all = deployment.services;
   std::erase_if(all, [&](const ServicePtr& planned) {
     const ServicePtr written = FindService(*view, ServiceName(*planned));
-    return written && written->meta().version().index() > announced.index;
+    return written && written->meta().version().index() > deployment.index;
   });
   all.insert(all.end(), stored.begin(), stored.end());
   Resolve(std::move(all), NodesWithIdleData(*view, stored), [this, key, stored](Ties ties) {
@@ -110,19 +110,18 @@ void TieResolver::Begin(const std::string& key, SteadyTime deadline) {
   });
 }
 
-bool TieResolver::MayLearnMore(const std::string& key,
-                               const std::vector<ServicePtr>& stored) const {
+bool TieResolver::ShouldDelay(const std::string& key, const std::vector<ServicePtr>& stored) const {
   const ViewPtr view = context_.Read();
-  const TieCache::Announcement announced = cache_.Announced(key, false);
+  const TieCache::PlannedDeployment deployment = cache_.DeploymentOf(key, false);
   // Wait for the nodes' lists if a volume has no record: after the restore of an older backup, only
   // the nodes know that the data exists.
   const bool awaits_list = inventory_.AwaitsList();
   return std::ranges::any_of(stored, [&](const ServicePtr& service) {
     const Duration age = context_.Now() - ToWallTime(service->meta().created_at());
     const bool is_new = std::chrono::abs(age) < kQuietPeriod;
-    if (is_new && !key.starts_with(' ') && !announced.Find(ServiceName(*service))) return true;
+    if (is_new && !key.starts_with(' ') && !deployment.Find(ServiceName(*service))) return true;
     return awaits_list && std::ranges::any_of(MountsOf(service), [&view](const VolumeMount& mount) {
-             return mount.ties && FindCopies(*view, Named(mount.name), 1).empty();
+             return mount.binds_to_node && FindCopies(*view, Named(mount.name), 1).empty();
            });
   });
 }

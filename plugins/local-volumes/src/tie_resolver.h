@@ -28,7 +28,7 @@ class TieResolver {
 
  private:
   void Begin(const std::string& key, SteadyTime deadline);
-  bool MayLearnMore(const std::string& key, const std::vector<ServicePtr>& stored) const;
+  bool ShouldDelay(const std::string& key, const std::vector<ServicePtr>& stored) const;
   void After(const std::string& key, Duration delay, Function<void()> fn);
 
   ComponentContext& context_;

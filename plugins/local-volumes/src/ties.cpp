@@ -21,7 +21,7 @@ std::set<std::string> TiesOf(const ServicePtr& service, const Ties& ties,
   if (IsPerNode(*service) || IsDisposable(*service)) return out;
   for (const VolumeMount& mount : MountsOf(service)) {
     if (mount.templated) continue;
-    if (!mount.folder && mount.ties) out.insert(mount.name);
+    if (!mount.folder && mount.binds_to_node) out.insert(mount.name);
     if (!mount.folder || !ties.IsOnOneNode(mount.name)) continue;
     for (const std::string& path : written) {
       const bool overlaps = path == mount.name || path.starts_with(mount.name + "/") ||
@@ -63,12 +63,15 @@ class GroupChoice {
   }
 
  private:
-  void Keep(const std::function<bool(const pb::Node&)>& wish) { KeepIfAny(wish, &nodes_); }
+  void Keep(const std::function<bool(const pb::Node&)>& preference) {
+    KeepIfAny(preference, &nodes_);
+  }
 
   void FollowData(const VolumeMount& mount) {
     if (!mount.folder) {
-      const Copies copies =
-          mount.ties && HasSeveralServices(group_) ? RankedCopies(store_, mount.name) : Copies();
+      const Copies copies = mount.binds_to_node && HasSeveralServices(group_)
+                                ? RankedCopies(store_, mount.name)
+                                : Copies();
       if (!copies.empty())
         Keep([&](const pb::Node& node) { return node.id() == copies[0].node_id(); });
       return;
@@ -86,7 +89,7 @@ class GroupChoice {
              (mount.must_exist && probe.state() == FolderProbe::FOLDER);
     });
     for (const Copy& copy : FindCopies(store_, Named(mount.name))) {
-      if (!Counts(copy))
+      if (!IsCurrent(copy))
         Keep([&copy](const pb::Node& node) { return node.id() != copy.node_id(); });
     }
     follow([](const FolderProbe& probe) { return probe.has_files() || probe.shared(); });
@@ -129,7 +132,8 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
   std::set<std::string> written;
   for (const ServicePtr& service : services) {
     for (const VolumeMount& mount : MountsOf(service)) {
-      if (mount.folder && mount.ties && ties->IsOnOneNode(mount.name)) written.insert(mount.name);
+      if (mount.folder && mount.binds_to_node && ties->IsOnOneNode(mount.name))
+        written.insert(mount.name);
     }
   }
   std::map<std::string, Group> versions;                  // by the services' names
@@ -156,9 +160,10 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties) {
   }
 }
 
-void KeepIfAny(const std::function<bool(const pb::Node&)>& wish, std::vector<NodePtr>* nodes) {
+void KeepIfAny(const std::function<bool(const pb::Node&)>& preference,
+               std::vector<NodePtr>* nodes) {
   std::vector<NodePtr> kept = *nodes;
-  std::erase_if(kept, [&wish](const NodePtr& node) { return !wish(*node); });
+  std::erase_if(kept, [&preference](const NodePtr& node) { return !preference(*node); });
   if (!kept.empty()) *nodes = std::move(kept);
 }
 
@@ -184,7 +189,7 @@ std::vector<NodePtr> NodesForServices(const Reader& store, const Ties& ties, con
   return GroupChoice(store, ties, group, std::move(nodes)).Choose();
 }
 
-std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task) {
+std::vector<NodePtr> AvailableNodes(const Reader& store, const Task& task) {
   auto nodes = store.Find<pb::Node>(By::All()).value();
   const auto constraints = constraint::Parse(task.spec->placement().constraints());
   std::erase_if(nodes, [&](const NodePtr& node) {
@@ -204,7 +209,7 @@ std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, con
   const bool is_free =
       !HasSeveralServices(group) && std::ranges::none_of(MountsOf(service), is_uneven);
   if (is_free || IsPerNode(*service)) return {};
-  const std::vector<NodePtr> all = OpenNodes(store, task);
+  const std::vector<NodePtr> all = AvailableNodes(store, task);
   std::vector<NodePtr> nodes = GroupChoice(store, ties, group, all).Choose();
   if (HasSeveralServices(group)) KeepNodesWithTasks(store, group, task.id, &nodes);
   std::vector<std::string> out;

@@ -47,15 +47,16 @@ void FindGroups(const std::vector<ServicePtr>& services, Ties* ties);
 inline bool HasLoopbackPort(const pb::Service& service) {
   return privileges::ServesAtLoopback(service.spec());
 }
-// Keeps only the nodes for which `wish` returns true. If there is no such node, keeps all nodes.
-void KeepIfAny(const std::function<bool(const pb::Node&)>& wish, std::vector<NodePtr>* nodes);
+// Keeps only the nodes for which `preference` returns true. If there is no such node, keeps all
+// nodes.
+void KeepIfAny(const std::function<bool(const pb::Node&)>& preference, std::vector<NodePtr>* nodes);
 // Like KeepIfAny, for the nodes that run a task of the group.
 void KeepNodesWithTasks(const Reader& store, const Group& group, const std::string& except_task,
                         std::vector<NodePtr>* nodes);
 // Returns the available nodes that best suit the services' files, constraints and executors.
 std::vector<NodePtr> NodesForServices(const Reader& store, const Ties& ties, const Group& group);
 // Returns the available nodes that meet the task's constraints.
-std::vector<NodePtr> OpenNodes(const Reader& store, const Task& task);
+std::vector<NodePtr> AvailableNodes(const Reader& store, const Task& task);
 // Returns the preferred nodes for a task that has no data on any node yet, or none if all nodes are
 // equally good.
 std::vector<std::string> NodesOfGroup(const Reader& store, const Ties& ties, const Task& task,

@@ -68,7 +68,7 @@ bool IsPathOfProject(const Task& task, const std::string& source) {
 }
 
 // Returns whether the task mounts something else where the volume of its slot was.
-bool Covers(const Task& task, const NodeVolume& volume) {
+bool HidesSlotVolume(const Task& task, const NodeVolume& volume) {
   const auto& mounts = task.spec->container().mounts();
   return std::any_of(mounts.begin(), mounts.end(), [&volume](const pb::Mount& mount) {
     return !(mount.source().empty() && volumes::IsPlainVolume(mount)) &&
@@ -94,13 +94,13 @@ std::vector<VolumeMount> EveryMountOf(const Task& task, const pb::Node* node) {
     const pb::Driver& driver = mount.volume_options().driver_config();
     const bool per_task = templated && (Has(source, ".Task.ID") || Has(source, ".Task.Name"));
     const bool folder = mount.type() == pb::Mount::BIND;
-    const bool ties =
+    const bool binds_to_node =
         folder ? !mount.readonly() : volumes::IsOnLocalDisk(driver.name(), driver.options());
     const bool creates = mount.bind_options().createmountpoint();
     const bool needs_content =
         folder && !per_task && (mount.readonly() || creates) && !IsPathOfProject(task, source);
     written.push_back({"", volumes::CleanPath(mount.target()), folder, !mount.readonly(),
-                       ties && !per_task, templated, folder && !creates, needs_content});
+                       binds_to_node && !per_task, templated, folder && !creates, needs_content});
     const pb::Mount::VolumeOptions& options = mount.volume_options();
     VolumeMount& added = written.back();
     added.external = !folder && !options.labels().contains(access::kStackLabel);
@@ -151,10 +151,10 @@ bool WouldUse(const Reader& store, const Task& task, const Copy& copy) {
 bool WouldUse(const Task& task, const std::vector<VolumeMount>& mounts, const Copy& copy) {
   const NodeVolume& volume = copy.volume();
   if (volume.kind() == NodeVolume::SLOT && volume.slot().service_id() == task.service_id) {
-    return !Covers(task, volume) && !IsScratch(volume);
+    return !HidesSlotVolume(task, volume) && !IsScratch(volume);
   }
   const auto mount = std::ranges::find(mounts, volume.name(), &VolumeMount::name);
-  return mount != mounts.end() && mount->ties && !IsShare(copy) && !IsFile(copy);
+  return mount != mounts.end() && mount->binds_to_node && !IsShare(copy) && !IsFile(copy);
 }
 
 Task ExampleTask(const ServicePtr& service, std::uint64_t slot) {
@@ -268,7 +268,7 @@ NodeUsers::NodeUsers(const Reader& store, const std::string& node_id) {
     for (const auto& mount : MountsOf(*task, node.get())) {
       by_name_[mount.name].push_back(task);
       if (volumes::HasPolicy(*task->service_annotations, volumes::kDisposable)) continue;
-      if (mount.folder && mount.ties) folders_.insert(mount.name);
+      if (mount.folder && mount.binds_to_node) folders_.insert(mount.name);
       if (mount.needs_content && task->slot != 0) read_paths_[mount.name] |= !mount.must_exist;
     }
   }
@@ -280,7 +280,7 @@ std::vector<TaskPtr> NodeUsers::Of(const NodeVolume& volume) const {
   const auto slot = by_slot_.find({volume.slot().service_id(), volume.slot().number()});
   if (volume.has_slot() && slot != by_slot_.end()) {
     for (const TaskPtr& task : slot->second) {
-      if (!Covers(*task, volume)) out.push_back(task);
+      if (!HidesSlotVolume(*task, volume)) out.push_back(task);
     }
   }
   return out;
@@ -412,7 +412,7 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
   return Status::Ok();
 }
 
-bool WasStopped(const Task& task) {
+bool ReplacesStoppedTask(const Task& task) {
   return task.extras && LabelOf(task.extras->annotations, volumes::kPolicyLabel) == kRequired;
 }
 

@@ -21,7 +21,7 @@ struct VolumeMount {
   std::string target;
   bool folder = false;  // a bind mount; only its node knows whether the source is a file instead
   bool writable = false;
-  bool ties = false;  // the mount binds the slot to the one node that has its data
+  bool binds_to_node = false;  // the slot must run on the one node that has this data
   bool templated = false;
   bool must_exist = false;  // a node that lacks it rejects the task
   // Set for a read-only folder, or a path that may be a single file. If the path once had content,
@@ -141,6 +141,6 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now,
                  pb::TaskState latest = pb::RUNNING);
 // Returns whether StopTasks created the task as a successor. Such a task waits for its data
 // whatever the cluster's defaults are.
-bool WasStopped(const Task& task);
+bool ReplacesStoppedTask(const Task& task);
 
 }  // namespace swarm::local_volumes

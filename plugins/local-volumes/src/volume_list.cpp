@@ -21,7 +21,7 @@ void AddWarnings(const Reader& store, const NodeReports& reports, const std::str
                  api::ListLocalVolumesResponse* out) {
   (void)store.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    if (!IsMeant(node, only_node)) return true;
+    if (!MatchesNodeFilter(node, only_node)) return true;
     if (node.status().state() != pb::NodeStatus::READY) return true;
     const auto report = reports.find(node.id());
     if (!ServesVolumes(node)) {
@@ -72,7 +72,8 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
       if (copy.services_size() < kMaxListedUsers) copy.add_services(name);
       if (IsDisposable(*service) && FindClaim(copy, name)) ClaimOf(*service, &copy).clear_slots();
     }
-    copy.set_kept_for_rollback((Counts(copy) || copy.has_expires_at()) && !kept.Of(copy).empty());
+    copy.set_kept_for_rollback((IsCurrent(copy) || copy.has_expires_at()) &&
+                               !kept.Of(copy).empty());
     const NodeUsers& users = nodes.try_emplace(copy.node_id(), store, copy.node_id()).first->second;
     std::set<std::string> tasks;
     for (const TaskPtr& task : users.Of(copy.volume())) {
@@ -84,7 +85,7 @@ std::vector<api::ListLocalVolumesResponse> ListVolumes(
     }
     copy.set_stack(access::OwningStack(store, NameOf(copy), copy.stack()));
     const auto saved = backup::StatusOf(store, NameOf(copy), copy.node_id()).saved();
-    if (saved.has_good_at() && Counts(copy)) *copy.mutable_backed_up_at() = saved.good_at();
+    if (saved.has_good_at() && IsCurrent(copy)) *copy.mutable_backed_up_at() = saved.good_at();
     if (bytes > kPartBytes) {
       parts.emplace_back();
       bytes = 0;

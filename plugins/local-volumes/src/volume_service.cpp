@@ -104,7 +104,7 @@ void VolumeService::OnCommit(const Commit& commit) {
       if (event.old_task && !IsWanted(*event.task)) ReturnClaimsOf(*event.old_task);
     } else if (event.table == Table::kService) {
       const auto& service = static_cast<const pb::Service&>(*event.object);
-      event.change == Change::kRemove ? ties_.Withdraw(ServiceName(service))
+      event.change == Change::kRemove ? ties_.DropPlannedService(ServiceName(service))
                                       : FollowFolders(service);
       project_has_shrunk |=
           event.change == Change::kRemove && TieKeyOf(service) == StackOf(service);
@@ -235,7 +235,7 @@ void VolumeService::List(ServerStreamPtr client,
     const ViewPtr now = context_.Read();
     for (const auto& [id, report] : inventory_.Reports()) {
       const NodePtr node = now->Get<pb::Node>(id);
-      if (node && IsMeant(*node, request->node_id())) nodes.insert(id);
+      if (node && MatchesNodeFilter(*node, request->node_id())) nodes.insert(id);
     }
   }
   inventory_.Refresh(nodes, true, [this, client, request] {
@@ -283,15 +283,15 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
   std::set<std::string> nodes;
   for (const auto& services : {planned, ServicesOfStack(*now, request->stack())}) {
     for (const ServicePtr& service : services) {
-      for (const Copy& copy : CopiesAround(*now, service)) nodes.insert(copy.node_id());
+      for (const Copy& copy : RelatedCopies(*now, service)) nodes.insert(copy.node_id());
     }
   }
   // Docker Compose or a person may have created a volume since its node's last list.
   constexpr std::size_t kMostNodesToSearch = 16;
   const bool is_small = now->Count(Table::kNode) <= kMostNodesToSearch;
   const auto is_sought = [&](const VolumeMount& mount) {
-    return (mount.external || (is_small && mount.ties && !mount.folder)) && !mount.templated &&
-           RankedCopies(*now, mount.name).empty();
+    return (mount.external || (is_small && mount.binds_to_node && !mount.folder)) &&
+           !mount.templated && RankedCopies(*now, mount.name).empty();
   };
   const bool has_unknown_volume = std::ranges::any_of(planned, [&](const ServicePtr& service) {
     return std::ranges::any_of(MountsOf(service), is_sought);
@@ -307,7 +307,7 @@ void VolumeService::PlanData(const std::shared_ptr<const api::DataPlanRequest>& 
     api::DataPlan plan = MakeDataPlan(*view, ties, *request);
     if (std::ranges::count(plan.notices(), api::VolumeNotice::REFUSAL, &api::VolumeNotice::kind) ==
         0)
-      ties_.Announce({request->stack(), request->dry_run(), planned, view->index().value()});
+      ties_.PutDeployment({request->stack(), request->dry_run(), planned, view->index().value()});
     reply(Payload::Of(std::move(plan)));
   };
   resolver_.Resolve(planned, nodes, [this, answer = std::move(answer)](Ties ties) mutable {

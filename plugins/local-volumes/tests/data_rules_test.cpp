@@ -86,7 +86,7 @@ class DataRulesTest : public LocalVolumesTest {
   }
   void Crash(const std::string& id) {
     world_.SetState(world_.Running(id).at(0)->id, pb::FAILED);
-    Pass();
+    AdvanceTime();
   }
   // Returns the data plan as text: a line for each notice, which begins with the notice's kind.
   std::string PlanOf(const std::vector<pb::ServiceSpec>& specs, const std::string& removed = "") {
@@ -124,7 +124,7 @@ TEST_F(DataRulesTest, AnAssignmentExpectsEveryVolumeThatTheSlotHad) {
   }
   AddOnN1("db", names);
   Report("n1", listed);
-  Update("db", Force);
+  Update("db", ForceUpdate);
   for (const std::string& name : names) {
     EXPECT_EQ(LabelOf(world_.Wanted("db").at(0)->extras->annotations, "swarm.expects:" + name),
               "first");
@@ -134,7 +134,7 @@ TEST_F(DataRulesTest, AnAssignmentExpectsEveryVolumeThatTheSlotHad) {
   EXPECT_THAT(CheckMountCount(SpecInStack("a_b", names)).message(), HasSubstr("more than 256"));
 }
 
-TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
+TEST_F(DataRulesTest, DataIsLostOnlyIfAnotherEmptyFolderReplacesIt) {
   AddOnN1("db", {"data"});
   for (const FolderProbe& probe : {Probe("first"), Probe("first", false), Probe("restored")}) {
     Report("n1", {Probed("data", probe)});
@@ -148,7 +148,7 @@ TEST_F(DataRulesTest, OnlyAnEmptyReplacementIsALoss) {
   EXPECT_THAT(Places("db"), ElementsAre("n1"));
 }
 
-TEST_F(DataRulesTest, DataIsMissedUntilAVersionWithoutItHasRun) {
+TEST_F(DataRulesTest, AVanishedVolumeStaysRecordedUntilAVersionWithoutItHasRun) {
   for (const std::string node : {"n1", "none"}) {
     const std::string name = "data-" + node;
     AddOnN1(name, {name});
@@ -164,21 +164,21 @@ TEST_F(DataRulesTest, DataIsMissedUntilAVersionWithoutItHasRun) {
   }
 }
 
-TEST_F(DataRulesTest, TheDataOfARemovedServiceIsMissedOnlyAfterABoot) {
+TEST_F(DataRulesTest, ARemovedServicesDataCountsAsMissingOnlyAfterAReboot) {
   for (const bool booted : {false, true}) {
     AddOnN1("db", {"data"});
     Report("n1", {Listed("data")});
     world_.RemoveService("db");
-    Pass();
-    was_away_ = booted;
+    AdvanceTime();
+    may_have_rebooted_ = booted;
     Report("n1", {});
-    was_away_ = false;
+    may_have_rebooted_ = false;
     Report("n1", {});
     EXPECT_EQ(Stored("data").state() == Copy::MISSING, booted);
   }
 }
 
-TEST_F(DataRulesTest, ASlotLeavesItsFolderOnlyForOneWithFiles) {
+TEST_F(DataRulesTest, ASlotMovesOnlyToANodeWhoseFolderHasFiles) {
   AddOnN1("web", {"/srv/files"}, AsBind);
   NodeVolume folder = Probed("/srv/files", Probe("first"));
   Report("n1", {folder});
@@ -254,7 +254,7 @@ TEST_F(DataRulesTest, AReaderWaitsForContentThatItsNodeHasLost) {
   }
 }
 
-TEST_F(DataRulesTest, AFolderWithoutContentHoldsNoReader) {
+TEST_F(DataRulesTest, AnEmptyReadOnlyFolderDoesNotPreventAFailover) {
   AddOnN1("empty", {"/empty"}, AsReadBind);
   AddOnN1("emptied", {"/emptied"}, AsReadBind);
   Report("n1", {Probed("/empty", Probe("a", false)), Probed("/emptied", Probe("b"))});
@@ -278,7 +278,7 @@ TEST_F(DataRulesTest, AShareTiesOnlyToTheNodesThatHaveMountedIt) {
   EXPECT_THAT(NextPlace("other").nodes, ElementsAre("n1"));
 }
 
-TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereTheLastWillHaveTo) {
+TEST_F(DataRulesTest, AGroupsFirstServiceFollowsTheConstraintsOfTheOthers) {
   pb::ServiceSpec first = SpecInStack("shop_db", {"data"});
   first.mutable_replicated()->set_replicas(0);
   Deploy(first);
@@ -295,7 +295,7 @@ TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereTheLastWillHaveTo) {
   EXPECT_FALSE(ties_.groups.contains("shop_logs"));
 }
 
-TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereAnotherMayBePrivileged) {
+TEST_F(DataRulesTest, AGroupsFirstServiceGoesToANodeThatAllowsTheOthersPrivileges) {
   world_.EditNode("n2", [](pb::Node& node) {
     (*node.mutable_description()->mutable_engine()->mutable_labels())["swarm.allow.by.oci"] = "*";
   });
@@ -308,7 +308,7 @@ TEST_F(DataRulesTest, TheFirstOfAGroupGoesWhereAnotherMayBePrivileged) {
   EXPECT_THAT(NextPlace("shop_init").nodes, ElementsAre("n2"));
 }
 
-TEST_F(DataRulesTest, APortAtLoopbackKeepsItsMachine) {
+TEST_F(DataRulesTest, AServiceWithALoopbackPortWaitsForItsMachine) {
   Add("web", 1, {}, [](pb::ServiceSpec& spec) {
     WithLabel("swarm.publish-address", "8080=127.0.0.1")(spec);
     WithLabel("swarm.machine", "n3")(spec);
@@ -320,7 +320,7 @@ TEST_F(DataRulesTest, APortAtLoopbackKeepsItsMachine) {
   EXPECT_EQ(Place("web"), "n2");
 }
 
-TEST_F(DataRulesTest, AServiceTakesThePlaceOfAnotherOnlyAfterThat) {
+TEST_F(DataRulesTest, ARenamedServiceIsRefusedUnlessTheOldServiceIsRemoved) {
   const pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
   Deploy(db);
   pb::ServiceSpec renamed = SpecInStack("shop_pg", {"data"});
@@ -359,7 +359,7 @@ pb::ServiceSpec WithImage(pb::ServiceSpec spec, const std::string& image) {
   return spec;
 }
 
-TEST_F(DataRulesTest, OnlyOneFileSharesADatabaseWhateverTheImagesAreCalled) {
+TEST_F(DataRulesTest, OnlyServicesOfOneComposeFileMayShareADatabase) {
   const pb::ServiceSpec db = WithImage(SpecInStack("shop_db", {"data"}), "shop-db");
   Deploy(db);
   Report("n1", {Database("data", FolderProbe::TOP_LEVEL)});
@@ -375,7 +375,7 @@ TEST_F(DataRulesTest, OnlyOneFileSharesADatabaseWhateverTheImagesAreCalled) {
   EXPECT_EQ(RefusalOf(backup), "");
 }
 
-TEST_F(DataRulesTest, ABackupInACommonVolumeIsNoDatabaseOfTwoServers) {
+TEST_F(DataRulesTest, ADatabaseBackupInASharedVolumeCausesNoRefusal) {
   Deploy(SpecInStack("shop_db", {"own", "backups"}));
   pb::ServiceSpec stats = SpecInStack("stats_pg", {"backups", "other"});
   stats.mutable_task()->mutable_container()->add_env("POSTGRES_DB=stats");
@@ -385,14 +385,14 @@ TEST_F(DataRulesTest, ABackupInACommonVolumeIsNoDatabaseOfTwoServers) {
   EXPECT_THAT(PlanOf({stats}), HasSubstr("REFUSAL"));
 }
 
-TEST_F(DataRulesTest, OnlyAServiceFromBeforeTheRuleIsNoStrictWriter) {
+TEST_F(DataRulesTest, EveryWriterIsStrictUnlessItPredatesTheRule) {
   Deploy(SpecInStack("shop_db", {"data"}));
   const auto is_strict = [this] {
     const TaskPtr task = world_.Wanted("shop_db").at(0);
     return task->extras && LabelOf(task->extras->annotations, "swarm.strict-writer") == "true";
   };
   EXPECT_TRUE(is_strict());
-  Update("shop_db", Force);
+  Update("shop_db", ForceUpdate);
   EXPECT_TRUE(is_strict());
   for (const TaskPtr& task : TasksOf(*world_.view(), By::Service("shop_db"))) {
     world_.EditTask(task->id, [](Task& old) {
@@ -400,7 +400,7 @@ TEST_F(DataRulesTest, OnlyAServiceFromBeforeTheRuleIsNoStrictWriter) {
       old.status.applied_by = "an earlier leader";
     });
   }
-  Update("shop_db", Force);
+  Update("shop_db", ForceUpdate);
   EXPECT_FALSE(is_strict());
   Update("shop_db", [](pb::ServiceSpec& spec) { FirstMount(spec).set_source("other"); });
   EXPECT_TRUE(is_strict());
@@ -439,7 +439,7 @@ TEST_F(DataRulesTest, APlanSeesAWriterWhoseFolderDoesNotExistYet) {
   EXPECT_EQ(PlanOf({renamed}), "");
 }
 
-TEST_F(DataRulesTest, ASlotReturnsToAFolderThatHasNoRoomForItsClaim) {
+TEST_F(DataRulesTest, SlotsBeyondTheClaimLimitReturnToTheirFolder) {
   constexpr std::uint64_t kSlots = kMaxClaimedSlots + 2;
   pb::ServiceSpec web = SpecInStack("shop_web", {"/srv/uploads"});
   web.mutable_replicated()->set_replicas(kSlots);
@@ -452,7 +452,7 @@ TEST_F(DataRulesTest, ASlotReturnsToAFolderThatHasNoRoomForItsClaim) {
   }
 }
 
-TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsSilentNode) {
+TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsUnreachableNode) {
   Deploy(SpecInStack("shop_db", {"/share"}));
   FolderProbe probe = Probe("nfs");
   probe.set_shared(true);
@@ -468,7 +468,7 @@ TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsSilentNode) {
   EXPECT_THAT(NextPlace("shop_db").reason, HasSubstr("`swarmctl node drain n1`"));
 }
 
-TEST_F(DataRulesTest, AServiceWithoutDataKeepsItsMachineToo) {
+TEST_F(DataRulesTest, TheMachineLabelAlsoPlacesADisposableService) {
   Add("cache", 1, {"files"}, [](pb::ServiceSpec& spec) {
     WithLabel("swarm.volumes", "disposable")(spec);
     WithLabel("swarm.machine", "n3")(spec);
@@ -480,15 +480,15 @@ TEST_F(DataRulesTest, AServiceWithoutDataKeepsItsMachineToo) {
   EXPECT_THAT(ListNotices(*world_.view(), request).DebugString(), HasSubstr("the hostname n9"));
 }
 
-TEST_F(DataRulesTest, APlanNamesWhatStaysBehind) {
+TEST_F(DataRulesTest, APlanWarnsOfDataThatIsNoLongerMounted) {
   const pb::ServiceSpec db = SpecInStack("shop_db", {"old"});
   EXPECT_EQ(PlanOf({db}), "NOTE volume old starts empty\n");
   Deploy(db);
   Report("n1", {Probed("old", Probe("a")), Probed("full", Probe("b"))});
   EXPECT_EQ(PlanOf({db}), "");
-  const auto has_cure = HasSubstr("`swarmctl volume copy old new --replace --stop`");
-  EXPECT_THAT(PlanOf({SpecInStack("shop_db", {"new"})}), has_cure);
-  EXPECT_THAT(PlanOf({SpecInStack("shop_pg", {"new"})}, "shop_db"), has_cure);
+  const auto has_hint = HasSubstr("`swarmctl volume copy old new --replace --stop`");
+  EXPECT_THAT(PlanOf({SpecInStack("shop_db", {"new"})}), has_hint);
+  EXPECT_THAT(PlanOf({SpecInStack("shop_pg", {"new"})}, "shop_db"), has_hint);
   EXPECT_THAT(PlanOf({SpecInStack("shop_db", {"full"})}),
               AllOf(HasSubstr("volume old"), Not(HasSubstr("--replace"))));
   EXPECT_THAT(PlanOf({SpecInStack("shop_db", {})}), HasSubstr("no longer mounted"));
@@ -524,14 +524,14 @@ TEST_F(DataRulesTest, APlanSeesSubpathsAndOptions) {
   const auto warns = HasSubstr("/db/files no longer contains the files of volume data on node n1");
   EXPECT_THAT(PlanOf({changed}), warns);
   world_.RemoveService("shop_db");
-  Pass();
+  AdvanceTime();
   EXPECT_THAT(PlanOf({changed}), warns);
   volume.set_executor("docker");
   Report("n1", {volume});
   EXPECT_THAT(PlanOf({changed}), Not(warns));
 }
 
-TEST_F(DataRulesTest, APlanSeesWherePlacementLeads) {
+TEST_F(DataRulesTest, APlanWarnsIfPlacementSeparatesAServiceFromItsData) {
   Report("n1", {Probed("data", Probe("imported"))});
   pb::ServiceSpec db = SpecInStack("shop_db", {"data"});
   EXPECT_EQ(PlanOf({db}), "");
@@ -581,7 +581,7 @@ TEST_F(DataRulesTest, AnUnwrittenVolumeIsLeftOnlyAfterItsTaskHasEnded) {
   EXPECT_THAT(NextPlace("cache").reason, HasSubstr("swarm.volumes=disposable"));
 }
 
-TEST_F(DataRulesTest, AfterANodeHasFailedOnlyAListOfASettledTaskCounts) {
+TEST_F(DataRulesTest, AnEmptyVolumeOnAFailedNodeIsLeftOnlyIfItsTaskRanLongEnough) {
   AddOnN1("cache", {});
   ReportImageVolume("cache", "/data", false);
   const TieCache::Unwritten settled = cache_.FindUnwritten(Stored("cache.1.data")).value();
@@ -601,7 +601,7 @@ TEST_F(DataRulesTest, AfterANodeHasFailedOnlyAListOfASettledTaskCounts) {
   EXPECT_TRUE(NextPlace("cache").required);
 }
 
-TEST_F(DataRulesTest, AVolumeAtTmpOrRunHoldsNoTask) {
+TEST_F(DataRulesTest, AnImageVolumeAtTmpOrRunDoesNotMakeATaskWait) {
   const std::map<std::string, std::string> targets = {
       {"api", "/tmp"}, {"daemon", "/run"}, {"queue", "/tmp/logs"}};
   for (const auto& [id, target] : targets) {
@@ -635,7 +635,7 @@ TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {
   volume.mutable_slot()->set_number(1);
   Report("n1", {volume});
   world_.RemoveService("db");
-  Pass();
+  AdvanceTime();
   for (const char* node : {"n1", "n2"}) Report(node, {volume});
   EXPECT_EQ(Stored("db.1.data").state(), Copy::SET_ASIDE);
   const auto expired = [&](const char* node, int hours) {
@@ -649,11 +649,11 @@ TEST_F(DataRulesTest, TheVolumeOfARemovedSlotIsKeptForSevenDays) {
   EXPECT_TRUE(expired("n1", 0));
 }
 
-TEST_F(DataRulesTest, AForgottenCopyStaysSetAsideOnANewNodeUntilItIsTakenBack) {
+TEST_F(DataRulesTest, AForgottenCopyStaysRetainedAfterARejoinUntilItIsCopiedBack) {
   AddOnN1("db", {"data"});
   Report("n1", {Listed("data")});
   world_.RemoveNode("n1");
-  Pass();
+  AdvanceTime();
   EXPECT_EQ(Call(ForgetNow, "data"), "");
   AddNode("again", "n1");
   Report("again", {Listed("data")});

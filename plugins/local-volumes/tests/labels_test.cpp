@@ -8,7 +8,7 @@ namespace {
 
 using testing::HasSubstr;
 
-TEST(VolumeLabelsTest, RefusesWhatWouldBeIgnored) {
+TEST(VolumeLabelsTest, RefusesUnknownValuesAndContainerLabels) {
   pb::ServiceSpec spec;
   auto& labels = *spec.mutable_annotations()->mutable_labels();
   labels["swarm.volumes"] = "cache";

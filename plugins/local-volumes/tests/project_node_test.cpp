@@ -119,7 +119,7 @@ TEST_F(ProjectNodeTest, ThePlanNamesTheLeadersChoice) {
   EXPECT_EQ(Place("new_1"), "n3");
 }
 
-TEST_F(ProjectNodeTest, DataComesBeforeTheNetworkAndThatBeforeTheDeployingNode) {
+TEST_F(ProjectNodeTest, PrefersTheNodeOfTheDataThenOfTheNetworkThenOfTheClient) {
   AddNetwork("front", "proxy");
   AddNetwork("plain", "");
   Deploy("proxy_a", "n3", Joins("front"));
@@ -176,7 +176,7 @@ TEST_F(ProjectNodeTest, AnUpdatePolicyKeepsTwoTasksFromRunningAtOnce) {
   }
 }
 
-TEST_F(ProjectNodeTest, WhateverNamesTheMachineWaitsForIt) {
+TEST_F(ProjectNodeTest, ServicesThatDependOnTheMachineWaitForIt) {
   const std::vector<Edit> uses = {
       MountsProc, WithLabel("swarm.publish-address", "8080=127.0.0.1"), [](pb::ServiceSpec& spec) {
         spec.mutable_task()->mutable_container()->add_hosts("host-gateway machine");
@@ -254,7 +254,7 @@ TEST_F(ProjectNodeTest, ARemovedStackLeavesNoRecord) {
 // The parameter is a seed for the events, their pauses and the changes of the leader.
 class ProjectLifeTest : public ProjectNodeTest, public testing::WithParamInterface<unsigned> {};
 
-TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
+TEST_P(ProjectLifeTest, EndsUpOnOneNodeAfterAnyOrderOfEvents) {
   std::mt19937 random(GetParam());
   const bool has_data = GetParam() % 2 == 0;
   std::vector<std::string> names = {"shop_web", "shop_worker", "shop_exporter"};
@@ -289,7 +289,7 @@ TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
     if (event < 2) {
       set_away(event == 0, true);
       pause();
-      Pass();
+      AdvanceTime();
       EXPECT_THAT(world_.Running("shop_web"), testing::Not(IsEmpty()));
       EXPECT_THAT(Places("shop_exporter"), testing::Each(testing::AnyOf("", home)));
       set_away(false, false);
@@ -303,7 +303,7 @@ TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
       pause();
       world_.RemoveNode(std::exchange(home, ""));
       AddNode("new" + std::to_string(step), "new" + std::to_string(step));
-      Pass();
+      AdvanceTime();
     }
     pause();
     EXPECT_TRUE(ServesWhileSettling("shop_web"));

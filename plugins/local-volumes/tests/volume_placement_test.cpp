@@ -14,7 +14,7 @@ TEST_F(LocalVolumesTest, AnUpdateStaysOnABusyNodeThatItsPredecessorFills) {
   });
   Add("other", 5, {}, Constrain("node.id==n1"));
   for (int i = 0; i < 20; ++i) {
-    Update("db", Force);
+    Update("db", ForceUpdate);
     ASSERT_EQ(Place("db"), "n1");
   }
 }
@@ -28,28 +28,28 @@ TEST_F(LocalVolumesTest, ATaskWaitsForRoomOnTheDiskThatHasItsData) {
       labels.erase("swarm.condition.disk-full");
       labels["swarm.condition." + condition] = "no room";
     });
-    Pass();
+    AdvanceTime();
   };
   raise("disk-full");
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), "");
   EXPECT_THAT(Error("db"), HasSubstr("on n1, no room"));
   raise("low-disk-space");
   EXPECT_EQ(Place("db"), "n1");
 }
 
-TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndSaySo) {
+TEST_F(LocalVolumesTest, EarlierDefaultsFailOverAndReportTheDataLeftBehind) {
   Start(2);
   AddOnN1("db", {"data"});
   EXPECT_THAT(Notice("db", VolumeNotice::EARLIER_DEFAULTS), HasSubstr("--defaults 3"));
   SetState("n1", pb::NodeStatus::UNKNOWN);
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), "");
   SetState("n1", pb::NodeStatus::DOWN);
   const std::string second = Place("db");
   EXPECT_THAT(second, kElsewhere);
   SetState("n1", pb::NodeStatus::READY);
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), second);
   EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("volume data on node n1"));
   EXPECT_THAT(Call(ForgetNow, "data"), HasSubstr("choose one with --node"));
@@ -65,7 +65,7 @@ TEST_F(LocalVolumesTest, EarlierDefaultsSpreadReplicasAndWarn) {
   EXPECT_THAT(Notice("web", VolumeNotice::SEPARATE_COPIES), HasSubstr("n3 (web)"));
 }
 
-TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndNamesTheWaysOut) {
+TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndItsErrorListsTheRemedies) {
   Start(3);
   AddOnN1("db", {"data"});
   SetAvailability("n1", pb::NodeSpec::DRAIN);
@@ -77,14 +77,14 @@ TEST_F(LocalVolumesTest, ATaskWaitsForItsNodeAndNamesTheWaysOut) {
   Update("db", Constrain("node.id!=n1"));
   EXPECT_THAT(Error("db"), AllOf(HasSubstr("unmet: node.id!=n1"), HasSubstr("volume data")));
   world_.RemoveNode("n1");
-  Pass();
+  AdvanceTime();
   EXPECT_THAT(Error("db"), AllOf(HasSubstr("was removed"), HasSubstr("volume import data FILE")));
   EXPECT_THAT(Notice("db", VolumeNotice::WAITING), HasSubstr("volume forget data --node n1"));
   EXPECT_EQ(Call(ForgetNow, "data", "n1"), "");
   EXPECT_THAT(Place("db"), kElsewhere);
 }
 
-TEST_F(LocalVolumesTest, AKeptTaskIsGivenUpWithItsCopy) {
+TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) {
   Start(3);
   AddOnN1("db", {"data"});
   AddOnN1("cache", {"files"});
@@ -92,7 +92,7 @@ TEST_F(LocalVolumesTest, AKeptTaskIsGivenUpWithItsCopy) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
     node.mutable_status()->set_message(std::string(constraint::kMassLossSuffix));
   });
-  Pass();
+  AdvanceTime();
   EXPECT_THAT(Places("db"), testing::UnorderedElementsAre("n1", ""));
   EXPECT_EQ(Import("data"), "");
   EXPECT_EQ(Call(ForgetNow, "files", "n1"), "");
@@ -100,7 +100,7 @@ TEST_F(LocalVolumesTest, AKeptTaskIsGivenUpWithItsCopy) {
   EXPECT_THAT(Places("cache"), testing::ElementsAre(kElsewhere));
 }
 
-TEST_F(LocalVolumesTest, AnImportTakesThePlaceOfALostCopyForGood) {
+TEST_F(LocalVolumesTest, AnImportReplacesALostCopyEvenIfItsNodeReturns) {
   Start(3);
   AddOnN1("db", {"data"});
   EXPECT_THAT(Import("data"), HasSubstr("in use by task db.1"));
@@ -109,9 +109,9 @@ TEST_F(LocalVolumesTest, AnImportTakesThePlaceOfALostCopyForGood) {
   EXPECT_EQ(Import("data"), "");
   SetState("n1", pb::NodeStatus::READY);
   Report("n1", {Listed("data", 1000)});
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), plan_.targets.at(0).node_id());
-  EXPECT_FALSE(Counts(*GetCopy(*world_.view(), "data", "n1")));
+  EXPECT_FALSE(IsCurrent(*GetCopy(*world_.view(), "data", "n1")));
 }
 
 TEST_F(LocalVolumesTest, LostVolumesOfOneTaskAreImportedToOneNode) {
@@ -126,7 +126,7 @@ TEST_F(LocalVolumesTest, LostVolumesOfOneTaskAreImportedToOneNode) {
   EXPECT_EQ(Place("db"), first);
 }
 
-TEST_F(LocalVolumesTest, ReplicasServicesAndJobsShareOneHome) {
+TEST_F(LocalVolumesTest, AllUsersOfAVolumeRunOnOneNode) {
   Start(3);
   Add("web", 2 * kMaxClaimedSlots, {"media"});
   const std::string home = Place("web");
@@ -169,7 +169,7 @@ TEST_F(LocalVolumesTest, GlobalServicesAndThoseConstrainedAwayHaveOwnCopies) {
   EXPECT_EQ(world_.Running("agent").size(), 3U);
 }
 
-TEST_F(LocalVolumesTest, CachesSharesAndUnlistedPathsTieNothing) {
+TEST_F(LocalVolumesTest, CachesSharesAndUnlistedPathsDoNotPreventAFailover) {
   Start(3);
   const auto bind = [](pb::ServiceSpec& spec) {
     FirstMount(spec).set_type(pb::Mount::BIND);
@@ -230,7 +230,7 @@ TEST_F(LocalVolumesTest, TheVolumeOfAnImageTiesItsSlotAndMovesAlong) {
   EXPECT_EQ(Place("db"), "n3");
 }
 
-TEST_F(LocalVolumesTest, TheLargestOfTheVolumesFoundIsTheHome) {
+TEST_F(LocalVolumesTest, ANewServiceGoesToTheLargestExistingCopy) {
   Start(3);
   Report("n1", {Listed("data", 10)});
   Report("n2", {Listed("data", 5000)});
@@ -252,7 +252,7 @@ TEST_F(LocalVolumesTest, OnlyACurrentListMakesAVolumeMissing) {
   Report("n1", {Listed("data")});
   EXPECT_EQ(Place("db"), "n1");
   world_.RemoveService("db");
-  Pass();
+  AdvanceTime();
   Report("n1", {});
   EXPECT_THAT(FindCopies(*world_.view(), AllCopies()), IsEmpty());
 }
@@ -271,17 +271,17 @@ void OnePerNode(pb::ServiceSpec& spec) {
   spec.mutable_task()->mutable_placement()->set_max_replicas(1);
 }
 
-TEST_F(LocalVolumesTest, ASurplusSlotDoesNotTakeTheDataOfOneThatRestarts) {
+TEST_F(LocalVolumesTest, ASurplusSlotDoesNotTakeTheDataOfARestartingSlot) {
   Start(3);
   Add("db", 4, {"data"}, OnePerNode);
   const auto before = Places("db");
   for (const TaskPtr& task : world_.Running("db")) world_.SetState(task->id, pb::FAILED);
-  Pass();
+  AdvanceTime();
   EXPECT_EQ(Places("db"), before);
   EXPECT_EQ(world_.Running("db").size(), 3U);
 }
 
-TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfOneThatIsGone) {
+TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfARemovedSlot) {
   Start(2);
   AddOnN1("db", {"data"}, [](auto& spec) {
     spec.mutable_global();
@@ -289,7 +289,7 @@ TEST_F(LocalVolumesTest, ANewSlotTakesOverTheDataOfOneThatIsGone) {
   });
   Add("other", 3, {}, Constrain("node.id==n1"));
   world_.RemoveService("db");
-  Pass();
+  AdvanceTime();
   Add("db", 1, {"data"});
   EXPECT_EQ(Place("db"), "n1");
 }
@@ -312,7 +312,7 @@ TEST_F(LocalVolumesTest, AVolumeThatWasCreatedAnewIsReported) {
   volume.mutable_created_at()->set_seconds(2);
   Report("n1", {volume});
   EXPECT_THAT(Notice("db", VolumeNotice::LEFT_BEHIND), HasSubstr("was lost and recreated"));
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Notice("db", VolumeNotice::LEFT_BEHIND), "");
 }
 
@@ -329,7 +329,7 @@ TEST_F(LocalVolumesTest, ATaskReturnsToANodeThatReportsNothing) {
   Start(3);
   world_.EditNode("n1", [](pb::Node& node) { node.mutable_description()->clear_engine(); });
   AddOnN1("db", {"data"});
-  Update("db", Force);
+  Update("db", ForceUpdate);
   EXPECT_EQ(Place("db"), "n1");
   EXPECT_THAT(Notice("db", VolumeNotice::UNKNOWN_NODE), HasSubstr("node n1 does not report"));
   EXPECT_THAT(Move("data", "n2"), HasSubstr("gives no access to its volumes"));

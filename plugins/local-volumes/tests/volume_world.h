@@ -37,7 +37,7 @@ inline Edit WithLabel(const std::string& key, const std::string& value) {
   return
       [=](pb::ServiceSpec& spec) { (*spec.mutable_annotations()->mutable_labels())[key] = value; };
 }
-inline void Force(pb::ServiceSpec& spec) {
+inline void ForceUpdate(pb::ServiceSpec& spec) {
   spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
 }
 inline pb::Mount& FirstMount(pb::ServiceSpec& spec) {
@@ -79,7 +79,7 @@ class LocalVolumesTest : public testing::Test {
       labels["swarm.executors"] = "oci";
     });
   }
-  void Pass() { world_.sim().RunFor(std::chrono::seconds(30)); }
+  void AdvanceTime() { world_.sim().RunFor(std::chrono::seconds(30)); }
   void Add(const std::string& id, int replicas, const std::vector<std::string>& names,
            const Edit& edit = {}) {
     world_.AddService(id, replicas, [&](pb::Service& service) {
@@ -90,7 +90,7 @@ class LocalVolumesTest : public testing::Test {
       }
       if (edit) edit(*service.mutable_spec());
     });
-    Pass();
+    AdvanceTime();
   }
   // Adds a service without a constraint, and makes its task start on n1.
   void AddOnN1(const std::string& id, const std::vector<std::string>& names,
@@ -101,25 +101,25 @@ class LocalVolumesTest : public testing::Test {
   }
   void Update(const std::string& id, const Edit& edit) {
     world_.UpdateService(id, edit);
-    Pass();
+    AdvanceTime();
   }
   void SetAvailability(const std::string& id, pb::NodeSpec::Availability value) {
     world_.EditNode(id, [=](pb::Node& node) { node.mutable_spec()->set_availability(value); });
-    Pass();
+    AdvanceTime();
   }
   void SetState(const std::string& id, pb::NodeStatus::State state) {
     world_.EditNode(id, [=](pb::Node& node) { node.mutable_status()->set_state(state); });
-    Pass();
+    AdvanceTime();
   }
   void Report(const std::string& node, const std::vector<NodeVolume>& list, ViewPtr before = {}) {
     if (!before) before = world_.view();
     VolumesByName listed;
     for (const NodeVolume& volume : list) listed[volume.name()] = volume;
     for (TransactionFn& write :
-         Reconcile(before, *before->Get<pb::Node>(node), listed, {}, was_away_)) {
+         Reconcile(before, *before->Get<pb::Node>(node), listed, {}, may_have_rebooted_)) {
       world_.Write(std::ref(write));
     }
-    Pass();
+    AdvanceTime();
   }
   // Runs `begin`, and then completes the operation without copying files. Returns the error, or "".
   std::string Operate(const std::function<Result<Plan>(Transaction&)>& begin) {
@@ -130,13 +130,13 @@ class LocalVolumesTest : public testing::Test {
           return Status::Ok();
         },
         [&](const Result<Index>& result) { status = result.status(); });
-    Pass();
+    AdvanceTime();
     if (!status.ok()) return status.message();
     world_.Write([&](Transaction& tx) {
       for (const Copy& copy : FindCopies(tx, Locked(""))) SWARM_RETURN_IF_ERROR(Unlock(tx, copy));
       return Switch(tx, plan_, WallTime());
     });
-    Pass();
+    AdvanceTime();
     return "";
   }
   std::string Move(const std::string& name, const std::string& to) {
@@ -189,7 +189,7 @@ class LocalVolumesTest : public testing::Test {
   std::unique_ptr<Instance> affinity_;
   fakes::World world_;
   Plan plan_;
-  bool was_away_ = false;
+  bool may_have_rebooted_ = false;
 };
 
 }  // namespace swarm::local_volumes

@@ -89,8 +89,8 @@ void RollBackStack(const Actor& actor, const std::string& stack, const Json& jso
 
 }  // namespace
 
-void Act(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
-         const std::string& path, const std::string& body, Done done) {
+void RunAction(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
+               const std::string& path, const std::string& body, Done done) {
   const std::size_t kind_end = path.find('/', 1);
   const std::size_t id_end = kind_end == path.npos ? path.npos : path.find('/', kind_end + 1);
   if (id_end == path.npos) return done({Code::kNotFound, "there is no such action"});

@@ -13,7 +13,7 @@ namespace swarm::webview {
 
 // `path` lacks the prefix "/api", as in "/services/ID/scale". `done` runs once, on any thread. It
 // gets NotFound for an unknown action, and InvalidArgument for a malformed body.
-void Act(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
-         const std::string& path, const std::string& body, Function<void(Status)> done);
+void RunAction(const std::shared_ptr<Channel>& channel, const access::Caller& caller,
+               const std::string& path, const std::string& body, Function<void(Status)> done);
 
 }  // namespace swarm::webview

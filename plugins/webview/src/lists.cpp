@@ -37,7 +37,7 @@ using ServicePtr = std::shared_ptr<const pb::Service>;
 
 // Returns the name of a protobuf enum value in lower case, such as "running".
 template <class Enum>
-std::string Word(Enum value) {
+std::string EnumName(Enum value) {
   const auto* found = google::protobuf::GetEnumDescriptor<Enum>()->FindValueByNumber(value);
   return found == nullptr ? "unknown" : base::ToLower(found->name());
 }
@@ -63,7 +63,7 @@ std::vector<std::shared_ptr<const M>> AllOf(const View& view) {
 
 // Returns the items in `range`, in order. Items beyond the range are not sorted.
 template <class Items, class Less, class Show>
-Json Part(Items items, const Range& range, const Less& less, const Show& show) {
+Json Paginate(Items items, const Range& range, const Less& less, const Show& show) {
   const std::size_t begin = std::min(range.offset, items.size());
   const std::size_t end = std::min(begin + range.limit, items.size());
   const auto at = [&items](std::size_t place) {
@@ -168,7 +168,7 @@ Json NoticesToJson(std::span<const VolumeNotice> notices, const std::string& rea
   for (const VolumeNotice& notice : notices) {
     if (notice.kind() == VolumeNotice::HOME || reason.find(notice.text()) != std::string::npos)
       continue;
-    out.push_back({{"kind", Word(notice.kind())}, {"text", notice.text()}});
+    out.push_back({{"kind", EnumName(notice.kind())}, {"text", notice.text()}});
   }
   return out;
 }
@@ -228,7 +228,7 @@ Json SpecToJson(const Snapshot& cluster, pb::ServiceSpec spec, Json* network_nam
   return base::ParseJson(text);
 }
 
-bool IsOutOfReach(const LocalVolume& copy) {
+bool IsOnLostNode(const LocalVolume& copy) {
   return copy.node_state() == LocalVolume::DOWN || copy.node_state() == LocalVolume::REMOVED;
 }
 
@@ -236,8 +236,8 @@ bool IsOutOfReach(const LocalVolume& copy) {
 std::string VolumeState(const LocalVolume& copy) {
   if (!copy.operation().empty()) return "being " + copy.operation();
   if (copy.state() == LocalVolume::MISSING || copy.state() == LocalVolume::SET_ASIDE)
-    return Word(copy.state());
-  if (IsOutOfReach(copy)) return "node_" + Word(copy.node_state());
+    return EnumName(copy.state());
+  if (IsOnLostNode(copy)) return "node_" + EnumName(copy.node_state());
   if (copy.state() == LocalVolume::ASSUMED) return "not_reported";
   if (copy.volume().in_use()) return "in_use";
   return copy.tasks().empty() ? "unused" : "needed";
@@ -251,7 +251,7 @@ Json DescribeCopy(const LocalVolume& copy) {
               {"target", volume.slot().target()},
               {"node", copy.node_id()},
               {"nodeName", copy.hostname()},
-              {"nodeState", Word(copy.node_state())},
+              {"nodeState", EnumName(copy.node_state())},
               {"stack", copy.stack()},
               {"state", VolumeState(copy)},
               {"warning", volume.warning()},
@@ -326,7 +326,7 @@ Json Overview(const Snapshot& cluster) {
     if (counted == cluster.census.services.end()) continue;
     int state = 0;
     for (const std::uint64_t count : counted->second.states) {
-      if (count > 0) task_states[Word(static_cast<pb::TaskState>(state))] += count;
+      if (count > 0) task_states[EnumName(static_cast<pb::TaskState>(state))] += count;
       state += task_counts::kTaskStateStep;
     }
   }
@@ -337,7 +337,7 @@ Json Overview(const Snapshot& cluster) {
   std::vector<const pb::Node*> managers;
   for (const auto& node : nodes) {
     if (node->role() == pb::MANAGER) managers.push_back(node.get());
-    ++node_states[Word(node->status().state())];
+    ++node_states[EnumName(node->status().state())];
     if (IsReady(cluster, *node)) ++ready;
     if (!conditions::Of(*node).empty()) ++impaired;
   }
@@ -393,13 +393,13 @@ Json Describe(const Snapshot& cluster, const pb::Service& service) {
   if (service.job_status().has_last_execution())
     out["lastRun"] = service.job_status().last_execution().seconds();
   if (service.has_update_status()) {
-    out["update"] = Word(service.update_status().state());
+    out["update"] = EnumName(service.update_status().state());
     out["updateMessage"] = service.update_status().message();
   }
   Json ports = Json::array();
   for (const pb::PortConfig& port : service.endpoint().ports()) {
     ports.push_back(std::to_string(port.published_port()) + ":" +
-                    std::to_string(port.target_port()) + "/" + Word(port.protocol()));
+                    std::to_string(port.target_port()) + "/" + EnumName(port.protocol()));
   }
   out["ports"] = std::move(ports);
   out["domains"] = Json::array();
@@ -428,10 +428,10 @@ Json Describe(const Snapshot& cluster, const pb::Node& node) {
   const pb::Platform& platform = machine.platform();
   return {{"id", node.id()},
           {"name", plugin_list::NameOf(node)},
-          {"role", Word(node.role())},
+          {"role", EnumName(node.role())},
           {"reachability", ReachabilityOf(cluster, node.id())},
-          {"availability", Word(node.spec().availability())},
-          {"state", Word(node.status().state())},
+          {"availability", EnumName(node.spec().availability())},
+          {"state", EnumName(node.status().state())},
           {"message", node.status().message()},
           {"conditions", conditions::Of(node)},
           {"address", node.status().addr()},
@@ -457,8 +457,8 @@ Json Describe(const Snapshot& cluster, const Task& task) {
               {"node", task.node_id},
               {"nodeName", NodeName(cluster.view, task.node_id)},
               {"image", ImageOf(*task.spec)},
-              {"state", Word(status.state)},
-              {"desired", Word(task.desired_state)},
+              {"state", EnumName(status.state)},
+              {"desired", EnumName(task.desired_state)},
               {"message", status.message},
               {"error", ShownError(cluster, status.err, task)},
               {"since", TaskTimestamp(task).seconds},
@@ -514,7 +514,7 @@ Json Stacks(const Snapshot& cluster, const Range& range) {
   const auto order = [](const Stack& stack) {
     return std::pair(Urgency(stack.worst->state), stack.name);
   };
-  return Part(
+  return Paginate(
       std::move(stacks), range, [&](const Stack& a, const Stack& b) { return order(a) < order(b); },
       [](const Stack& stack) -> Json {
         const std::string& reason = stack.worst->reason;
@@ -538,7 +538,7 @@ Json Services(const Snapshot& cluster, std::string_view stack, const Range& rang
   const auto order = [](const Verdict& item) {
     return std::pair(Urgency(item.state), std::string_view(NameOf(item)));
   };
-  return Part(
+  return Paginate(
       std::move(services), range, [&](const auto& a, const auto& b) { return order(a) < order(b); },
       [&](const Verdict& item) { return Describe(cluster, *item.service); });
 }
@@ -552,7 +552,7 @@ Json Nodes(const Snapshot& cluster, const Range& range) {
     return std::tuple(IsReady(cluster, node), conditions::Of(node).empty(),
                       node.role() != pb::MANAGER, plugin_list::NameOf(node), node.id());
   };
-  return Part(
+  return Paginate(
       std::move(nodes), range, [&](const auto& a, const auto& b) { return order(*a) < order(*b); },
       [&](const auto& node) { return Describe(cluster, *node); });
 }
@@ -563,7 +563,7 @@ Json Networks(const Snapshot& cluster, const Range& range) {
     const pb::Annotations& annotations = network->spec().annotations();
     return !Visible(cluster, annotations) || !Matches(range, annotations.name());
   });
-  return Part(
+  return Paginate(
       std::move(networks), range,
       [](const auto& a, const auto& b) {
         return a->spec().annotations().name() < b->spec().annotations().name();
@@ -600,11 +600,11 @@ Json Volumes(const VolumeParts& parts, std::string_view service, std::string_vie
     }
   }
   const auto order = [](const LocalVolume* copy) {
-    const bool well = copy->state() != LocalVolume::MISSING && !IsOutOfReach(*copy);
-    return std::tuple(well, std::string_view(copy->volume().name()),
+    const bool is_healthy = copy->state() != LocalVolume::MISSING && !IsOnLostNode(*copy);
+    return std::tuple(is_healthy, std::string_view(copy->volume().name()),
                       std::string_view(copy->node_id()));
   };
-  Json out = Part(
+  Json out = Paginate(
       std::move(copies), range, [&](const auto* a, const auto* b) { return order(a) < order(b); },
       [](const LocalVolume* copy) { return DescribeCopy(*copy); });
   out["warnings"] = std::move(warnings);
@@ -627,8 +627,8 @@ Json TasksOfNode(const Snapshot& cluster, const std::string& id, const Range& ra
     if (SeesTask(cluster.caller, cluster.view, *task)) tasks.push_back(task);
     return true;
   });
-  return Part(std::move(tasks), range, ListOrder(),
-              [&](const TaskPtr& task) { return Describe(cluster, *task); });
+  return Paginate(std::move(tasks), range, ListOrder(),
+                  [&](const TaskPtr& task) { return Describe(cluster, *task); });
 }
 
 }  // namespace swarm::webview

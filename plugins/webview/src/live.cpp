@@ -11,14 +11,14 @@ namespace {
 
 constexpr Duration kTick = std::chrono::milliseconds(500);
 // After this many ticks, an empty message is sent as a keepalive.
-constexpr unsigned kQuietTicks = 30;
-constexpr Duration kIdle = std::chrono::minutes(1);
+constexpr unsigned kKeepaliveTicks = 30;
+constexpr Duration kIdleTimeout = std::chrono::minutes(1);
 // More listeners than this suggests leaked connections.
 constexpr std::size_t kMostListeners = 128;
 
 std::uint32_t Bit(Table table) { return 1U << static_cast<unsigned>(table); }
 
-bool Concerns(const Event& event, const access::Caller& caller, const View& view) {
+bool IsVisibleTo(const Event& event, const access::Caller& caller, const View& view) {
   const auto sees = [&](const pb::Annotations& annotations) {
     return caller.Sees(StackOf(annotations));
   };
@@ -40,12 +40,12 @@ Live::Live(Store& store, const Clock& clock, Loop& loop)
     : store_(store), clock_(clock), loop_(loop), order_(store, loop) {}
 
 const OrderedTasks& Live::TasksOf(const std::string& service_id) {
-  Follow();
+  StartWatching();
   return order_.OfService(service_id);
 }
 
-void Live::Follow() {
-  used_ = clock_.SteadyNow();
+void Live::StartWatching() {
+  last_used_at_ = clock_.SteadyNow();
   if (subscription_) return;
   WatchOptions options{{Table::kNode, Table::kService, Table::kTask, Table::kNetwork}};
   subscription_ = store_.Watch(std::move(options), loop_,
@@ -58,7 +58,7 @@ void Live::OnCommit(const Commit& commit) {
   for (Listener& listener : listeners_) {
     for (const Event& event : commit.events) {
       const std::uint32_t bit = Bit(event.table);
-      if ((listener.changed & bit) == 0 && Concerns(event, listener.caller, *view))
+      if ((listener.changed & bit) == 0 && IsVisibleTo(event, listener.caller, *view))
         listener.changed |= bit;
     }
   }
@@ -66,7 +66,7 @@ void Live::OnCommit(const Commit& commit) {
 
 void Live::Listen(std::shared_ptr<http::Exchange> exchange, const access::Caller& caller,
                   access::Authenticator* grants) {
-  Follow();
+  StartWatching();
   if (listeners_.size() >= kMostListeners) {
     return exchange->Reply(
         ErrorResponse(503, "too many browser tabs are connected to this manager"));
@@ -83,11 +83,11 @@ void Live::Listen(std::shared_ptr<http::Exchange> exchange, const access::Caller
   }
   listener.caller = caller;
   listener.exchange = std::move(exchange);
-  Tell(listener);
+  Notify(listener);
   listeners_.push_back(std::move(listener));
 }
 
-void Live::Tell(Listener& listener) {
+void Live::Notify(Listener& listener) {
   std::string tables;
   for (const Table table : {Table::kNode, Table::kService, Table::kTask, Table::kNetwork}) {
     if ((listener.changed & Bit(table)) != 0)
@@ -104,13 +104,13 @@ void Live::Tell(Listener& listener) {
 
 void Live::Tick() {
   std::erase_if(listeners_, [](const Listener& listener) { return listener.state->gone.load(); });
-  const bool quiet = ++ticks_ % kQuietTicks == 0;
+  const bool keepalive_is_due = ++ticks_ % kKeepaliveTicks == 0;
   for (Listener& listener : listeners_) {
-    if ((listener.changed != 0 || quiet) && !listener.state->busy) Tell(listener);
+    if ((listener.changed != 0 || keepalive_is_due) && !listener.state->busy) Notify(listener);
   }
-  if (!listeners_.empty()) used_ = clock_.SteadyNow();
+  if (!listeners_.empty()) last_used_at_ = clock_.SteadyNow();
   const auto fired = std::move(timer_);
-  if (clock_.SteadyNow() - used_ > kIdle) {
+  if (clock_.SteadyNow() - last_used_at_ > kIdleTimeout) {
     subscription_.reset();
     order_.Clear();
     return;

@@ -43,10 +43,10 @@ class Live {
     std::shared_ptr<State> state = std::make_shared<State>();
   };
 
-  void Follow();
+  void StartWatching();
   void OnCommit(const Commit& commit);
   void Tick();
-  static void Tell(Listener& listener);
+  static void Notify(Listener& listener);
 
   Store& store_;
   const Clock& clock_;
@@ -54,7 +54,7 @@ class Live {
   std::unique_ptr<Subscription> subscription_;  // null while the page is not in use
   TaskOrder order_;
   std::vector<Listener> listeners_;
-  SteadyTime used_;
+  SteadyTime last_used_at_;
   std::unique_ptr<Timer> timer_;
   unsigned ticks_ = 0;
 };

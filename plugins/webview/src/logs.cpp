@@ -12,7 +12,7 @@
 namespace swarm::webview {
 namespace {
 
-constexpr std::int64_t kLinesBefore = 100;
+constexpr std::int64_t kInitialLines = 100;
 // One line more than the page keeps, so that the page can tell that lines are missing.
 constexpr std::int64_t kLinesOfPeriod = 2001;
 constexpr std::int64_t kLastLines = 10;
@@ -93,7 +93,7 @@ void FollowLogs(Channel& channel, std::shared_ptr<const StoreHandle> store, cons
   pb::LogSubscriptionOptions& options = *request.mutable_options();
   const bool last = exchange->request().query.contains("last");
   options.set_follow(!last && wanted.empty() && *until == 0);
-  const std::int64_t lines = *since == 0 && *until == 0 ? kLinesBefore : kLinesOfPeriod;
+  const std::int64_t lines = *since == 0 && *until == 0 ? kInitialLines : kLinesOfPeriod;
   // A tail of -N-1 asks for the last N lines.
   if (wanted.empty()) options.set_tail(-(last ? kLastLines : lines) - 1);
   if (*since != 0) options.mutable_since()->set_seconds(*since);

@@ -61,8 +61,8 @@ Result<std::unique_ptr<PageServer>> PageServer::Create(InstanceContext& context)
 
 PageServer::PageServer(InstanceContext& context)
     : context_(context),
-      version2_(ConfigVersionOf(context) >= 2),
-      chosen_(context.settings().GetString("listen") != "auto"),
+      is_version2_or_later_(ConfigVersionOf(context) >= 2),
+      address_is_explicit_(context.settings().GetString("listen") != "auto"),
       address_(AddressOf(context)),
       url_(Status(
           Code::kFailedPrecondition,
@@ -70,14 +70,14 @@ PageServer::PageServer(InstanceContext& context)
   // Calling Gateway::membership has a side effect: a locked node then waits to be unlocked instead
   // of exiting. That must not happen with version 1 of the configuration.
   Gateway* gateway = FindGateway(context);
-  if (version2_ && gateway != nullptr) membership_ = gateway->membership();
+  if (is_version2_or_later_ && gateway != nullptr) membership_ = gateway->membership();
 }
 
 void PageServer::Start(Function<void(Status)> done) noexcept {
   Status listening = Listen();
   // With configuration version 1, only a manager fails (in Webview::Attach), so that workers can
   // share its configuration file without having its TLS key.
-  if (listening.ok() || version2_) return done(std::move(listening));
+  if (listening.ok() || is_version2_or_later_) return done(std::move(listening));
   context_.logger().Warn("the web view cannot listen", {{"error", listening.message()}});
   done(Status::Ok());
 }
@@ -113,7 +113,7 @@ Status PageServer::Listen() {
     url_ = (tls.certificate.empty() ? "http://" : "https://") + *bound;
     return Status::Ok();
   }
-  if (chosen_ || bound.status().code() != Code::kUnavailable) return bound.status();
+  if (address_is_explicit_ || bound.status().code() != Code::kUnavailable) return bound.status();
   url_ = Status(
       Code::kFailedPrecondition,
       "this node has no web view: " + bound.status().message() +
@@ -145,10 +145,10 @@ void PageServer::Serve(const ExchangePtr& exchange) {
   const Handler handler = handler_;
   lock.unlock();
   if (handler) return handler(exchange);
-  exchange->Reply(Directions(request));
+  exchange->Reply(NotAManagerResponse(request));
 }
 
-http::Response PageServer::Directions(const http::ServerRequest& request) const {
+http::Response PageServer::NotAManagerResponse(const http::ServerRequest& request) const {
   const Membership::Now now = membership_ != nullptr ? membership_->Look() : Membership::Now();
   Json managers = Json::array();
   // This response needs no login, so it lists the managers' addresses only for requests from this

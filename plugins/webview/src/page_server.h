@@ -45,12 +45,12 @@ class PageServer final : public Instance {
  private:
   // [server]
   void Serve(const std::shared_ptr<http::Exchange>& exchange);
-  http::Response Directions(const http::ServerRequest& request) const;
+  http::Response NotAManagerResponse(const http::ServerRequest& request) const;
 
   InstanceContext& context_;
-  const bool version2_;
-  const bool chosen_;          // whether the user has set the address
-  const std::string address_;  // empty if the page is off
+  const bool is_version2_or_later_;
+  const bool address_is_explicit_;  // whether the user has set the address
+  const std::string address_;       // empty if the page is off
   const Membership* membership_ = nullptr;
   Result<std::string> url_;
   std::mutex mutex_;

@@ -6,7 +6,7 @@ namespace swarm::webview {
 namespace {
 
 // Only the page's own files may be loaded or run, and no other site may put the page into a frame.
-constexpr const char* kPolicy =
+constexpr const char* kContentSecurityPolicy =
     "default-src 'none'; script-src 'self'; style-src 'self'; connect-src 'self'; img-src 'self' "
     "data:; base-uri 'none'; form-action 'none'; frame-ancestors 'none'";
 
@@ -31,7 +31,7 @@ int HttpStatus(Code code) {
 }  // namespace
 
 http::Response WithHeaders(http::Response response) {
-  response.headers = {{"Content-Security-Policy", kPolicy},
+  response.headers = {{"Content-Security-Policy", kContentSecurityPolicy},
                       {"X-Content-Type-Options", "nosniff"},
                       {"Referrer-Policy", "no-referrer"},
                       {"Cache-Control", "no-store"}};

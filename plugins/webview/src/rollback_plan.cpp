@@ -41,7 +41,7 @@ Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api
   return plan;
 }
 
-api::DataPlanRequest DataQuestionOf(const std::string& stack, const rollout::ServicePlan& plan) {
+api::DataPlanRequest DataPlanRequestOf(const std::string& stack, const rollout::ServicePlan& plan) {
   api::DataPlanRequest request;
   request.set_stack(stack);
   request.set_dry_run(true);
@@ -96,7 +96,7 @@ Status AnswerWithPlan(const Actor& actor, const StoreHandle& store,
       out["warnings"].push_back(text);
   }
   Call<api::DataPlan>(
-      actor, "GetDataPlan", DataQuestionOf(target->stack(), plan),
+      actor, "GetDataPlan", DataPlanRequestOf(target->stack(), plan),
       [exchange, out = std::move(out)](const Answer<api::DataPlan>& data) mutable {
         AddDataNotices(data, &out);
         exchange->Reply(JsonResponse(200, out));

@@ -195,7 +195,7 @@ void Webview::Change(const ExchangePtr& exchange, const access::Caller& caller,
   if (object.kind == "tasks" && object.part == "exec") {
     return terminals_.Open(*access::ChannelAs(channel_, caller), caller, object.id, exchange);
   }
-  Act(channel_, caller, path, exchange->request().body, [exchange](const Status& status) {
+  RunAction(channel_, caller, path, exchange->request().body, [exchange](const Status& status) {
     exchange->Reply(status.ok() ? JsonResponse(200, Json::object()) : ErrorResponse(status));
   });
 }
@@ -228,13 +228,13 @@ void Webview::Show(const ExchangePtr& exchange, const access::Caller& caller,
                                                                const View& view, WallTime now) {
     loop->Post(
         [this, exchange, caller, path, range, census = Census::Take(tally, view, now, only)] {
-          ShowCounted(exchange, caller, path, range, census);
+          ShowWithCensus(exchange, caller, path, range, census);
         });
   });
 }
 
-void Webview::ShowCounted(const ExchangePtr& exchange, const access::Caller& caller,
-                          const std::string& path, const Range& range, const Census& census) {
+void Webview::ShowWithCensus(const ExchangePtr& exchange, const access::Caller& caller,
+                             const std::string& path, const Range& range, const Census& census) {
   const http::ServerRequest& request = exchange->request();
   const ViewPtr view = store_.Read();
   const Snapshot cluster{

@@ -43,8 +43,8 @@ class Webview final : public Provides<void> {
   void Answer(const ExchangePtr& exchange);
   void Change(const ExchangePtr& exchange, const access::Caller& caller, const std::string& path);
   void Show(const ExchangePtr& exchange, const access::Caller& caller, const std::string& path);
-  void ShowCounted(const ExchangePtr& exchange, const access::Caller& caller,
-                   const std::string& path, const Range& range, const Census& census);
+  void ShowWithCensus(const ExchangePtr& exchange, const access::Caller& caller,
+                      const std::string& path, const Range& range, const Census& census);
 
   InstanceContext& context_;
   PageServer& server_;

@@ -85,7 +85,7 @@ class ListsTest : public testing::Test {
   }
 
   // The snapshot is valid until the next call.
-  Snapshot Look() {
+  Snapshot TakeSnapshot() {
     view_ = store_.Read();
     task_counts::Tally tally;
     tally.Begin(*view_);
@@ -94,7 +94,7 @@ class ListsTest : public testing::Test {
   }
   // Returns a text such as "running" or "failing: REASON".
   std::string HealthOf(const std::string& id) {
-    const Snapshot cluster = Look();
+    const Snapshot cluster = TakeSnapshot();
     const Json service = Describe(cluster, *FindService(cluster, id));
     const std::string reason = service["reason"];
     return service["health"].get<std::string>() + (reason.empty() ? "" : ": " + reason);
@@ -112,7 +112,7 @@ class ListsTest : public testing::Test {
   int tasks_ = 0;
 };
 
-TEST_F(ListsTest, AnOrderThatFollowsEqualsOneThatBeginsAnew) {
+TEST_F(ListsTest, AnUpdatedTaskOrderEqualsAFreshlyBuiltOrder) {
   EXPECT_EQ(order_.OfService("web").size(), 5U);
   Write([](Transaction& tx) {
     auto failed = std::make_shared<Task>(*tx.GetTask("t1"));
@@ -133,26 +133,27 @@ TEST_F(ListsTest, AnOrderThatFollowsEqualsOneThatBeginsAnew) {
 }
 
 TEST_F(ListsTest, ShowsOnePartOfAListAtATime) {
-  const Json services = Services(Look(), "", {.search = "", .offset = 1, .limit = 1});
+  const Json services = Services(TakeSnapshot(), "", {.search = "", .offset = 1, .limit = 1});
   EXPECT_EQ(services["total"], 3);
   ASSERT_EQ(services["items"].size(), 1U);
   EXPECT_EQ(services["items"][0]["name"], "API");
-  const Json jobless = Services(Look(), "", {.search = "", .offset = 0, .limit = 1});
-  EXPECT_EQ(jobless["items"][0]["name"], "<b>db</b>");
-  const Json found = Services(Look(), "", {.search = "we", .offset = 0, .limit = 9});
+  const Json first_page = Services(TakeSnapshot(), "", {.search = "", .offset = 0, .limit = 1});
+  EXPECT_EQ(first_page["items"][0]["name"], "<b>db</b>");
+  const Json found = Services(TakeSnapshot(), "", {.search = "we", .offset = 0, .limit = 9});
   EXPECT_EQ(found["total"], 1);
   EXPECT_EQ(found["items"][0]["running"], 3);
   EXPECT_EQ(found["items"][0]["waiting"], 2);
-  const Json beyond = TasksOfService(Look(), order_.OfService("web"), {.search = "", .offset = 99});
+  const Json beyond =
+      TasksOfService(TakeSnapshot(), order_.OfService("web"), {.search = "", .offset = 99});
   EXPECT_EQ(beyond["total"], 5);
   EXPECT_TRUE(beyond["items"].empty());
 }
 
-TEST_F(ListsTest, PagesLookAtNoTaskOfTheStore) {
+TEST_F(ListsTest, ListsReadNoTasksFromTheStore) {
   AddToStack("web", "shop");
   std::size_t tasks = 0;
   const test::CountingView view(store_.Read(), tasks);
-  const Snapshot cluster{view, Look().census, caller_};
+  const Snapshot cluster{view, TakeSnapshot().census, caller_};
   EXPECT_EQ(Overview(cluster)["running"], 3);
   EXPECT_EQ(Stacks(cluster, {})["total"], 1);
   EXPECT_EQ(Services(cluster, "", {})["total"], 3);
@@ -170,9 +171,10 @@ TEST_F(ListsTest, TheOverviewSaysHowTheManagersPluginsDiffer) {
     labels["swarm.agent-version"] = "0.3.0";
     labels["swarm.plugins"] = id == "m1" ? "raft,rules@1.2;" : "raft;";
     Write([&](Transaction& tx) { return tx.Create(node); });
-    EXPECT_EQ(Describe(Look(), *node)["plugins"].back(), id == "m1" ? "rules 1.2" : "raft");
+    EXPECT_EQ(Describe(TakeSnapshot(), *node)["plugins"].back(), id == "m1" ? "rules 1.2" : "raft");
   }
-  EXPECT_EQ(Overview(Look())["pluginDifferences"], Json::array({"rules: m2 lacks it; m1 has 1.2"}));
+  EXPECT_EQ(Overview(TakeSnapshot())["pluginDifferences"],
+            Json::array({"rules: m2 lacks it; m1 has 1.2"}));
 }
 
 TEST_F(ListsTest, WrongNumbersAreRefused) {
@@ -190,8 +192,8 @@ TEST_F(ListsTest, AFailingServiceComesFirstWithItsReason) {
   AddTask("API", 1, pb::REJECTED, "no such image", 3600);
   AddTask("API", 1, pb::READY);
   EXPECT_EQ(HealthOf("API"), "failing: no such image");
-  EXPECT_EQ(Services(Look(), "", {})["items"][0]["name"], "API");
-  EXPECT_EQ(Overview(Look())["failing"], 1);
+  EXPECT_EQ(Services(TakeSnapshot(), "", {})["items"][0]["name"], "API");
+  EXPECT_EQ(Overview(TakeSnapshot())["failing"], 1);
 
   Edit("API", [](auto& spec) { spec.mutable_task()->mutable_container()->set_image("mended"); });
   EXPECT_EQ(HealthOf("API"), "starting");
@@ -201,7 +203,7 @@ TEST_F(ListsTest, AFailingServiceComesFirstWithItsReason) {
 
 TEST_F(ListsTest, AFailureNamesItsTaskAndTheNextCommands) {
   const auto cause = [this] {
-    return Services(Look(), "", {.search = "api"})["items"][0]["cause"];
+    return Services(TakeSnapshot(), "", {.search = "api"})["items"][0]["cause"];
   };
   EXPECT_TRUE(cause().is_null());
   AddTask("API", 1, pb::REJECTED, "no such image", 10);
@@ -220,7 +222,7 @@ TEST_F(ListsTest, AFailureNamesItsTaskAndTheNextCommands) {
   EXPECT_EQ(cause()["commands"].size(), 1U);
 }
 
-TEST_F(ListsTest, AFailureThatWasOvercomeIsNoAlarm) {
+TEST_F(ListsTest, AReplacedFailedTaskDoesNotMakeTheServiceFailing) {
   AddTask("API", 1, pb::FAILED, "exit 1", 30);
   AddTask("API", 1, pb::RUNNING);
   AddTask("API", 2, pb::FAILED, "exit 1", 30);
@@ -230,7 +232,7 @@ TEST_F(ListsTest, AFailureThatWasOvercomeIsNoAlarm) {
   EXPECT_EQ(HealthOf("API"), "running");
 }
 
-TEST_F(ListsTest, ALoopOfFailuresShowsAlsoWhileAllTasksRun) {
+TEST_F(ListsTest, ACrashLoopIsShownEvenWhileAllTasksRun) {
   AddTask("web", 1, pb::FAILED, "old", 500);
   AddTask("web", 1, pb::FAILED, "old", 400);
   EXPECT_EQ(HealthOf("web"), "running");
@@ -248,14 +250,14 @@ TEST_F(ListsTest, AServiceThatIsDoneHasNotFailed) {
   EXPECT_EQ(HealthOf("API"), "complete");
 }
 
-TEST_F(ListsTest, AJobCountsWhatIsDone) {
+TEST_F(ListsTest, AJobCountsItsCompletedTasks) {
   Edit("API", [](auto& spec) { spec.mutable_replicated_job()->set_total_completions(2); });
   AddTask("API", 1, pb::COMPLETE);
   AddTask("API", 2, pb::FAILED, "exit 3");
   EXPECT_EQ(HealthOf("API"), "failing: exit 3");
   AddTask("API", 2, pb::COMPLETE);
   EXPECT_EQ(HealthOf("API"), "complete");
-  EXPECT_EQ(Services(Look(), "", {.search = "api"})["items"][0]["completed"], 2);
+  EXPECT_EQ(Services(TakeSnapshot(), "", {.search = "api"})["items"][0]["completed"], 2);
   Edit("<b>db</b>", [](auto& spec) { spec.mutable_replicated()->set_replicas(0); });
   EXPECT_EQ(HealthOf("<b>db</b>"), "stopped");
 }
@@ -265,12 +267,12 @@ TEST_F(ListsTest, AGrantSeesAndCountsOnlyItsStacks) {
   AddToStack("<b>db</b>", "bank");
   AddTask("API", 1, pb::RUNNING);
   AddTask("<b>db</b>", 1, pb::FAILED, "exit 1");
-  const Json stacks = Stacks(Look(), {});
+  const Json stacks = Stacks(TakeSnapshot(), {});
   EXPECT_EQ(stacks["total"], 2);
   EXPECT_EQ(stacks["items"][0]["reason"], "<b>db</b>: exit 1");
 
   caller_ = {.role = access::Role::kDeployer, .stacks = {"sh*"}};
-  const Snapshot cluster = Look();
+  const Snapshot cluster = TakeSnapshot();
   const Json overview = Overview(cluster);
   EXPECT_EQ(overview["services"], 1);
   EXPECT_EQ(overview["failing"], 0);
@@ -298,12 +300,12 @@ TEST_F(ListsTest, TasksFollowTheirServiceToAnotherStackAndItsOldDefinitionDoesNo
   AddToStack("API", "shop");
 
   caller_ = {.role = access::Role::kDeployer, .stacks = {"bank"}};
-  EXPECT_EQ(FindTask(Look(), "t6"), nullptr);
-  EXPECT_EQ(TasksOfNode(Look(), "n1", {})["total"], 0);
-  EXPECT_EQ(Nodes(Look(), {})["items"][0]["running"], 0);
+  EXPECT_EQ(FindTask(TakeSnapshot(), "t6"), nullptr);
+  EXPECT_EQ(TasksOfNode(TakeSnapshot(), "n1", {})["total"], 0);
+  EXPECT_EQ(Nodes(TakeSnapshot(), {})["items"][0]["running"], 0);
 
   caller_.stacks = {"shop"};
-  const Snapshot cluster = Look();
+  const Snapshot cluster = TakeSnapshot();
   const auto service = FindService(cluster, "API");
   EXPECT_NE(FindTask(cluster, "t6"), nullptr);
   EXPECT_EQ(TasksOfNode(cluster, "n1", {})["total"], 1);
@@ -313,7 +315,7 @@ TEST_F(ListsTest, TasksFollowTheirServiceToAnotherStackAndItsOldDefinitionDoesNo
   EXPECT_THAT(base::WriteJson(Definition(cluster, *service)), HasSubstr("PIN=1234"));
 }
 
-TEST_F(ListsTest, AViewerSeesNoValuesAndNobodyALogin) {
+TEST_F(ListsTest, HidesVariablesFromViewersAndRegistryLoginsFromEveryone) {
   Write([](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("web"));
     pb::ContainerSpec& container = *service->mutable_spec()->mutable_task()->mutable_container();
@@ -323,7 +325,7 @@ TEST_F(ListsTest, AViewerSeesNoValuesAndNobodyALogin) {
     return tx.Update(std::move(service));
   });
   const auto definition = [this] {
-    const Snapshot cluster = Look();
+    const Snapshot cluster = TakeSnapshot();
     return base::WriteJson(Definition(cluster, *FindService(cluster, "web")));
   };
   EXPECT_THAT(definition(), HasSubstr("PASSWORD=swordfish"));
@@ -337,20 +339,21 @@ TEST_F(ListsTest, AViewerSeesNoValuesInErrors) {
   AddToStack("API", "shop");
   Edit("API", [](auto& spec) { spec.mutable_task()->mutable_container()->add_env("PIN=1234"); });
   AddTask("API", 1, pb::REJECTED, "invalid variable PIN=1234");
-  EXPECT_EQ(TasksOfService(Look(), order_.OfService("API"), {})["items"][0]["error"],
+  EXPECT_EQ(TasksOfService(TakeSnapshot(), order_.OfService("API"), {})["items"][0]["error"],
             "invalid variable PIN=1234");
   caller_.role = access::Role::kViewer;
   const std::string hidden = "invalid variable PIN=<hidden>";
   EXPECT_EQ(HealthOf("API"), "failing: " + hidden);
-  EXPECT_EQ(Stacks(Look(), {})["items"][0]["reason"], "API: " + hidden);
-  EXPECT_EQ(TasksOfService(Look(), order_.OfService("API"), {})["items"][0]["error"], hidden);
+  EXPECT_EQ(Stacks(TakeSnapshot(), {})["items"][0]["reason"], "API: " + hidden);
+  EXPECT_EQ(TasksOfService(TakeSnapshot(), order_.OfService("API"), {})["items"][0]["error"],
+            hidden);
 }
 
-TEST_F(ListsTest, TellsOfMissingManagersAndOfALostMajority) {
+TEST_F(ListsTest, ReportsUnreachableManagersAndALostQuorum) {
   AddNode("m1", pb::NodeStatus::READY);
   AddNode("m2", pb::NodeStatus::READY);
   AddNode("m3", pb::NodeStatus::DOWN);
-  Snapshot cluster = Look();
+  Snapshot cluster = TakeSnapshot();
   cluster.managers.resize(3);
   for (std::size_t i = 0; i < 3; ++i) cluster.managers[i].node_id = "m" + std::to_string(i + 1);
   cluster.managers[0].self = cluster.managers[0].reachable = true;
@@ -370,7 +373,7 @@ TEST_F(ListsTest, TellsOfMissingManagersAndOfALostMajority) {
   EXPECT_EQ(overview["ready"], 2);
 }
 
-TEST_F(ListsTest, AServiceWithoutItsDataIsNotWell) {
+TEST_F(ListsTest, AServiceWithoutItsDataIsDegradedOrFailing) {
   using swarmd::v1::VolumeNotice;
   const auto health_with = [this](VolumeNotice::Kind kind, const std::string& text) {
     VolumeNotice& notice = notices_["web"].emplace_back();
@@ -382,13 +385,13 @@ TEST_F(ListsTest, AServiceWithoutItsDataIsNotWell) {
   EXPECT_EQ(health_with(VolumeNotice::HOME, "on n1"), "running");
   EXPECT_EQ(health_with(VolumeNotice::TWO_WRITERS, "two"), "running");
   EXPECT_EQ(health_with(VolumeNotice::LEFT_BEHIND, "stayed"), "degraded: stayed");
-  EXPECT_EQ(Stacks(Look(), {})["items"][0]["reason"], "web: stayed");
-  EXPECT_EQ(base::WriteJson(Services(Look(), "", {})["items"][0]["notices"]),
+  EXPECT_EQ(Stacks(TakeSnapshot(), {})["items"][0]["reason"], "web: stayed");
+  EXPECT_EQ(base::WriteJson(Services(TakeSnapshot(), "", {})["items"][0]["notices"]),
             R"([{"kind":"two_writers","text":"two"}])");
   EXPECT_EQ(health_with(VolumeNotice::WAITING, "waits"), "failing: waits");
 }
 
-TEST_F(ListsTest, ASilentLeaderHoldsUpPagesOnlyForAMomentAndItsNoticesStay) {
+TEST_F(ListsTest, AnUnreachableLeaderDelaysPagesBrieflyAndItsNoticesStay) {
   struct Leader final : Channel {
     std::shared_ptr<PendingCall> Call(std::string_view, CallOptions, Payload,
                                       Function<void(Result<Payload>)> done) noexcept override {
@@ -427,7 +430,7 @@ TEST_F(ListsTest, ASilentLeaderHoldsUpPagesOnlyForAMomentAndItsNoticesStay) {
   loop->Stop();
 }
 
-TEST(VolumeListTest, TenThousandComeAPageAtATimeWithTroubleFirst) {
+TEST(VolumeListTest, TenThousandVolumesArePaginatedWithProblemsFirst) {
   const auto part = std::make_shared<swarmd::v1::ListLocalVolumesResponse>();
   for (int i = 0; i < 10'000; ++i) {
     swarmd::v1::LocalVolume* copy = part->add_volumes();

@@ -70,7 +70,7 @@ class SwarmctlVolumesTest : public testing::Test {
     EXPECT_NE(finished.code, 0) << script;
     return finished.err;
   }
-  bool Becomes(const std::string& script, const std::string& part) {
+  bool EventuallyPrints(const std::string& script, const std::string& part) {
     std::string out;
     if (Eventually([&] { return (out = Try(script).out).find(part) != std::string::npos; }, 90s)) {
       return true;
@@ -80,7 +80,7 @@ class SwarmctlVolumesTest : public testing::Test {
   }
 
   // Runs the command in backticks that has `part`, with its placeholders filled in.
-  std::string Follow(const std::string& text, const std::string& part) {
+  std::string RunHint(const std::string& text, const std::string& part) {
     const auto at = text.find(part);
     EXPECT_NE(at, std::string::npos) << "no " << part << " in: " << text;
     const auto begin = text.rfind('`', at) + 1;
@@ -106,8 +106,8 @@ class SwarmctlVolumesTest : public testing::Test {
     ASSERT_TRUE(RunsOn("w1"));
   }
   bool RunsOn(const std::string& node) {
-    return Becomes("swarmctl service ps shop_db -f desired-state=running -f state=running",
-                   " " + node + " ");
+    return EventuallyPrints("swarmctl service ps shop_db -f desired-state=running -f state=running",
+                            " " + node + " ");
   }
   std::string EmptyStarts() { return ReadText(work_ / "notes/empty"); }
   std::string PathOf(const std::string& volume) {
@@ -131,7 +131,7 @@ class SwarmctlVolumesTest : public testing::Test {
   TestNode* manager_ = nullptr;
 };
 
-TEST_F(SwarmctlVolumesTest, CopiesAreWholeAndVolumesInUseAreSafe) {
+TEST_F(SwarmctlVolumesTest, CopyingPreservesAllFilesAndVolumesInUseAreProtected) {
   ASSERT_NO_FATAL_FAILURE(StartCluster(2));
   ASSERT_NO_FATAL_FAILURE(StartDatabase());
   const std::string path = PathOf("shop_data");
@@ -189,15 +189,16 @@ TEST_F(SwarmctlVolumesTest, EachHintWorksAsItIsWritten) {
   ASSERT_NO_FATAL_FAILURE(StartCluster(1));
   ASSERT_NO_FATAL_FAILURE(StartDatabase());
   const auto waits = [this](const std::string& node) {
-    return Becomes("swarmctl service ps shop_db", "waiting for volume shop_data on node " + node);
+    return EventuallyPrints("swarmctl service ps shop_db",
+                            "waiting for volume shop_data on node " + node);
   };
   const std::string drained = Do("swarmctl node drain w1 2>&1");
   EXPECT_THAT(drained, HasSubstr("data on w1"));
   ASSERT_TRUE(waits("w1"));
   EXPECT_THAT(Do("swarmctl service ls 2>&1"), HasSubstr("waiting for volume shop_data"));
-  Follow(drained, "node activate");
+  RunHint(drained, "node activate");
   ASSERT_TRUE(RunsOn("w1"));
-  Follow(Do("swarmctl node update w1 --availability drain 2>&1"), "--move-volumes");
+  RunHint(Do("swarmctl node update w1 --availability drain 2>&1"), "--move-volumes");
   ASSERT_TRUE(RunsOn("w2"));
 
   const std::string path = PathOf("shop_data");
@@ -206,7 +207,7 @@ TEST_F(SwarmctlVolumesTest, EachHintWorksAsItIsWritten) {
   EXPECT_THAT(Do("swarmctl node rm --force w2 2>&1"), HasSubstr("data on w2"));
   EXPECT_EQ(ReadText(path + "/row"), "kept\n");
   ASSERT_TRUE(waits("w2"));
-  Follow(Do("swarmctl service ps shop_db"), "volume import");
+  RunHint(Do("swarmctl service ps shop_db"), "volume import");
   ASSERT_TRUE(RunsOn("w1"));
 
   Do("swarmctl node activate m1");
@@ -214,8 +215,8 @@ TEST_F(SwarmctlVolumesTest, EachHintWorksAsItIsWritten) {
   const std::string removed = Do("swarmctl node rm --force w1 2>&1");
   ASSERT_TRUE(waits("w1"));
   EXPECT_EQ(EmptyStarts(), "");
-  Follow(removed, "volume forget");
-  EXPECT_TRUE(Becomes("cat notes/empty", "/v/shop_data"));
+  RunHint(removed, "volume forget");
+  EXPECT_TRUE(EventuallyPrints("cat notes/empty", "/v/shop_data"));
 }
 
 TEST_F(SwarmctlVolumesTest, WithEarlierDefaultsADrainTakesAllVolumesOfATaskAlong) {
@@ -235,12 +236,12 @@ TEST_F(SwarmctlVolumesTest, WithEarlierDefaultsADrainTakesAllVolumesOfATaskAlong
   ASSERT_TRUE(RunsOn("w1"));
   const std::string left = Try("swarmctl service ps shop_db").err;
   for (const char* step : {"export shop_data", "import shop_data", "forget shop_data"})
-    Follow(left, step);
+    RunHint(left, step);
   EXPECT_EQ(Do("swarmctl volume export shop_data - | tar -xO --wildcards '*row'"), "kept\n");
   EXPECT_THAT(Try("swarmctl service ps shop_db").err, testing::Not(HasSubstr("volume shop_data ")));
 }
 
-TEST_F(SwarmctlVolumesTest, AfterAKilledMoveOneWholeCopyCounts) {
+TEST_F(SwarmctlVolumesTest, AnInterruptedMoveLeavesOneCompleteCurrentCopy) {
   ASSERT_NO_FATAL_FAILURE(StartCluster(3));
   ASSERT_NO_FATAL_FAILURE(StartDatabase());
   std::string path = PathOf("shop_data");
@@ -266,11 +267,12 @@ TEST_F(SwarmctlVolumesTest, AfterAKilledMoveOneWholeCopyCounts) {
     ASSERT_NE(code, -1);
     ASSERT_TRUE(node == nullptr || node->Start());
 
-    ASSERT_TRUE(Becomes("echo [$(swarmctl volume ls --local --format '{{.State}}')]", "[in use]"));
+    ASSERT_TRUE(
+        EventuallyPrints("echo [$(swarmctl volume ls --local --format '{{.State}}')]", "[in use]"));
     // On a busy machine, the move can finish before the signal.
     if (PathOf("shop_data").starts_with(target->state())) std::swap(source, target);
     if (code != 0 && victim != "client") {
-      EXPECT_THAT(Follow(ReadText(work_ / victim), "volume inspect"), HasSubstr(source->name()));
+      EXPECT_THAT(RunHint(ReadText(work_ / victim), "volume inspect"), HasSubstr(source->name()));
     }
     ASSERT_TRUE(RunsOn(source->name()));
     EXPECT_EQ(Contents("shop_data"), contents);
