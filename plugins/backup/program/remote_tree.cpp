@@ -19,14 +19,15 @@ using volumes::kBlockBytes;
 using volumes::ListedFile;
 
 constexpr std::int64_t kBatchBytes = std::int64_t{16} << 20;
-// A message to a node may have 256 KiB.
+// A message to a cluster node may have 256 KiB.
 constexpr std::size_t kRequestBytes = std::size_t{128} * 1024;
 // restic reads two files at a time. Blocks that are still unread after this many batches are
 // dropped.
 constexpr std::uint64_t kKeptBatches = 4;
+// Two reads of unchanged files count as consecutive if at most this many entries lie between them.
 constexpr std::size_t kMostFoldersBetween = 16;
-// The average size of a piece of the stored list. File names decide where a piece ends, so a change
-// affects only its own piece.
+// The list of files is stored in pieces, with this many files each on average. File names decide
+// where a piece ends, so a change affects only its own piece.
 constexpr std::uint32_t kFilesInPiece = 512;
 
 std::string ReadInput(std::int64_t size) {
@@ -48,7 +49,8 @@ RemoteTree::RemoteTree(const std::string& name) : nodes_{{Folder("")}} {
     ListedFile file;
     std::string_view after = rest;
     if (!Decode(&after, &file)) {
-      // Read without stdio, which could block: nothing follows the list until the first request.
+      // Use read(), because fread() would wait for a full buffer: nothing follows the list until
+      // the first request.
       input = std::string(rest) + std::string(kBlockBytes, '\0');
       const ssize_t got = read(0, input.data() + rest.size(), kBlockBytes);
       if (got <= 0 || std::ssize(rest) > kBatchBytes)
@@ -137,7 +139,7 @@ std::optional<std::string> RemoteTree::Read(std::size_t node, std::int64_t at, s
   return out;
 }
 
-// Fetches the block, and those that restic will probably read next.
+// Fetches the block `first`, and the blocks that restic will probably read next.
 void RemoteTree::Fetch(BlockKey first) {
   ++batches_;
   std::erase_if(blocks_,
@@ -169,14 +171,15 @@ void RemoteTree::Fetch(BlockKey first) {
   // number of prefetched files doubles.
   if ((nodes_[first.first].file.flags & volumes::kChangedFile) == 0) {
     const bool goes_on = first.first <= unchanged_end_ + kMostFoldersBetween;
-    unchanged_ahead_ = goes_on ? std::min(2 * unchanged_ahead_, nodes_.size()) : 1;
-    const std::size_t end = std::min(first.first + unchanged_ahead_, nodes_.size());
+    unchanged_prefetch_count_ =
+        goes_on ? std::min(2 * unchanged_prefetch_count_, nodes_.size()) : 1;
+    const std::size_t end = std::min(first.first + unchanged_prefetch_count_, nodes_.size());
     for (unchanged_end_ = first.first + 1; unchanged_end_ < end && has_room(); ++unchanged_end_)
       add(unchanged_end_, 0);
   }
-  for (next_ahead_ = std::max(next_ahead_, first.first + 1);
-       next_ahead_ < nodes_.size() && has_room(); ++next_ahead_) {
-    if ((nodes_[next_ahead_].file.flags & volumes::kChangedFile) != 0) add(next_ahead_, 0);
+  for (next_prefetch_ = std::max(next_prefetch_, first.first + 1);
+       next_prefetch_ < nodes_.size() && has_room(); ++next_prefetch_) {
+    if ((nodes_[next_prefetch_].file.flags & volumes::kChangedFile) != 0) add(next_prefetch_, 0);
   }
   if (!base::WriteAll(1, kBlockRequest + base::EncodeBase64(request) + "\n"))
     Fail("swarmd has disconnected");

@@ -57,7 +57,8 @@ Status WriteState(Job& job, const Sink& sink) {
   }
 }
 
-// A state that lacks an image is still saved, but does not count as a good backup.
+// If an image cannot be saved, the cluster's state is still saved, but the attempt counts as
+// failed.
 Result<WallTime> SaveState(Job& job, const Repository& repository, const History& history,
                            const Item& item) {
   std::vector<Status> failures;
@@ -81,8 +82,8 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
   if (history.ok()) SWARM_RETURN_IF_ERROR(CheckIsWriter(job, settings, *history));
   const auto save = [&](Items group) -> Result<WallTime> {
     SWARM_RETURN_IF_ERROR(history.status());
-    // Record all schedules of the group, so that frequent backups caused by another volume do not
-    // push out those of a slower schedule.
+    // Record all schedules of the group in each backup. Otherwise the frequent backups that one
+    // volume's schedule causes would make another volume's older backups expire early.
     std::set<std::string> schedules;
     for (const Item& item : group) schedules.insert(item.schedules.begin(), item.schedules.end());
     for (Item& item : group) item.schedules = schedules;
@@ -99,11 +100,12 @@ Status SaveGroups(Job& job, const api::BackupSettings& settings, const std::vect
     if (history.ok() && group.front().is_state())
       SWARM_RETURN_IF_ERROR(RemoveExpired(job, repository, settings, group.front()));
   }
-  return history.ok() ? Combined(failures) : history.status().WithContext("nothing was saved");
+  return history.ok() ? CombineFailures(failures)
+                      : history.status().WithContext("nothing was saved");
 }
 
-// Makes the nodes list their volumes, and finds out which project paths are files.
-Status Refresh(Job& job, const api::BackupSettings& settings) {
+// Makes the nodes list their volumes, and finds out which mounted paths are single files.
+Status RefreshVolumes(Job& job, const api::BackupSettings& settings) {
   api::ListLocalVolumesRequest list;
   list.set_refresh(true);
   SWARM_RETURN_IF_ERROR(
@@ -138,12 +140,12 @@ Result<std::vector<Items>> RequestedGroups(Job& job, const api::BackupSettings& 
                                            const api::BackupRequest& request) {
   const Items items = CoverageOf(*job.Read(), settings, job.Now());
   for (const Item& item : items) {
-    if (!item.not_covered.empty() && IsMeant(item, request) &&
+    if (!item.not_covered.empty() && MatchesRequest(item, request) &&
         (item.has_data || !request.name().empty()))
       job.Warn(item.Describe() + " is not covered: " + item.not_covered);
   }
   std::vector<Items> groups =
-      GroupsWith(items, [&request](const Item& item) { return IsMeant(item, request); });
+      GroupsWith(items, [&request](const Item& item) { return MatchesRequest(item, request); });
   if (!groups.empty()) return groups;
   return Status(
       Code::kNotFound,
@@ -153,9 +155,10 @@ Result<std::vector<Items>> RequestedGroups(Job& job, const api::BackupSettings& 
 Status RunBackup(Job& job, const api::BackupRequest& request) {
   SWARM_RETURN_IF_ERROR(CheckNotOnStandby(*job.Read()));
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_RETURN_IF_ERROR(Refresh(job, settings));
+  SWARM_RETURN_IF_ERROR(RefreshVolumes(job, settings));
   SWARM_ASSIGN_OR_RETURN(const auto groups, RequestedGroups(job, settings, request));
-  // The user has seen what is wrong with this volume, and accepts its present files.
+  // A user who names a volume accepts its present files, so clear the problems about an emptied
+  // volume or a failed restore.
   for (const Items& group : request.name().empty() ? std::vector<Items>() : groups) {
     for (const Item& item : group) {
       if (item.name() != request.name()) continue;
@@ -170,7 +173,7 @@ Status RunBackup(Job& job, const api::BackupRequest& request) {
 
 Status RunSchedule(Job& job) {
   SWARM_ASSIGN_OR_RETURN(const api::BackupSettings settings, SettingsOf(*job.Read()));
-  SWARM_RETURN_IF_ERROR(Refresh(job, settings));
+  SWARM_RETURN_IF_ERROR(RefreshVolumes(job, settings));
   const WallTime now = std::chrono::floor<std::chrono::milliseconds>(job.Now());
   const auto due = GroupsWith(CoverageOf(*job.Read(), settings, now),
                               [now](const Item& item) { return item.next_at <= now; });

@@ -26,6 +26,7 @@ Status LoadSites(const Haproxy& haproxy, const WantedSites& wanted) {
   return Status::Ok();
 }
 
+// Locks the lease file. Returns false if swarmd has deleted that file to stop this program.
 bool TakeLease() {
   struct stat lease{};
   return flock(kLeaseDescriptor, LOCK_EX) == 0 && fstat(kLeaseDescriptor, &lease) == 0 &&
@@ -42,7 +43,7 @@ int Watch(HaproxyOptions options) {
   Haproxy haproxy(std::move(options));
   // `loaded` starts as false, because swarmd may have exited while it was loading the sites.
   for (bool loaded = false; TakeLease(); poll(nullptr, 0, kCheckMilliseconds)) {
-    if (!haproxy.Runs() && haproxy.Start(wanted).ok()) loaded = false;
+    if (!haproxy.IsRunning() && haproxy.Start(wanted).ok()) loaded = false;
     loaded = loaded || LoadSites(haproxy, wanted).ok();
     flock(kLeaseDescriptor, LOCK_UN);
   }

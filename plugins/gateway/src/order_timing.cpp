@@ -11,7 +11,7 @@ namespace swarm::gateway {
 namespace {
 
 // A token bucket whose whole state is the time at which it is full again.
-struct Allowance {
+struct TokenBucket {
   Millis size;
   Millis refill;  // the time to regain one token
 
@@ -20,12 +20,12 @@ struct Allowance {
   Millis GiveBack(Millis full_at) const { return full_at - refill; }
 };
 
-// Each allowance is slightly below a rate limit of Let's Encrypt: 5 failed validations per host,
+// Each bucket is slightly below a rate limit of Let's Encrypt: 5 failed validations per host,
 // plus one every 12 minutes; 5 certificates per host, plus one every 34 hours; 300 orders per
 // account, plus one every 36 seconds. kFailures is applied to every CA.
-constexpr Allowance kFailures{4, 15 * kMinute};
-constexpr Allowance kCertificates{4, 36 * kHour};
-constexpr Allowance kOrders{250, 40 * kSecond};
+constexpr TokenBucket kFailures{4, 15 * kMinute};
+constexpr TokenBucket kCertificates{4, 36 * kHour};
+constexpr TokenBucket kOrders{250, 40 * kSecond};
 // Retries slow to one per day, because Let's Encrypt forgives one consecutive failure per day, and
 // pauses a host after 1,152 failures.
 constexpr Backoff kRetries(std::chrono::minutes(1), std::chrono::days(1));
@@ -68,7 +68,8 @@ Millis NextOrderAt(const Authority& authority, const api::StoredGatewayState& ac
 void BeginOrder(const Authority& authority, Millis now, api::StoredHost* host,
                 api::StoredGatewayState* account) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
-  // The leader that enabled the CA may have had a clock that was ahead.
+  // `enabled_at` may be in the future, if the leader that enabled the CA had a clock that was
+  // ahead.
   orders.set_begun_at(std::max(now, authority.enabled_at));
   orders.set_open(true);
   orders.set_failures_refilled_at(kFailures.Take(orders.failures_refilled_at(), now));
@@ -94,8 +95,8 @@ void OrderFailed(const Authority& authority, const std::string& error, Millis re
                  Millis now, api::StoredHost* host) {
   api::StoredHost::Orders& orders = *host->mutable_orders();
   Millis pause = ToMillis(WallTime(kRetries.At(orders.failures())));
-  // Save the allowance for the moment when a probe succeeds. Orders continue at a slow rate,
-  // because a leader behind NAT may never reach its own address.
+  // If the host is unreachable, keep the tokens of kFailures for the moment when a probe succeeds.
+  // Orders continue at a slow rate, because a leader behind NAT may never reach its own address.
   if (orders.unreachable()) pause = std::max(pause, kFailures.refill);
   // A short-lived certificate gets several attempts at renewal before it expires.
   if (const auto& ordered = host->ordered(); now < ordered.ends_at()) {

@@ -17,12 +17,13 @@ constexpr Duration kKeepaliveEvery = std::chrono::seconds(15);
 
 }  // namespace
 
-// At most one message per follower is unacknowledged, so a slow node costs only a set of hosts.
+// A node with an open stream. At most one message to it is unacknowledged, so only the set
+// `changed` grows if the node is slow.
 struct SiteFeed::Follower {
   std::string node_id;
   ServerStreamPtr stream;
-  bool allowed = false;
-  bool due = true;  // a message is needed even if no host has changed
+  bool allowed = false;  // the node meets the constraints
+  bool due = true;       // a message is needed even if no host has changed
   std::set<std::string> changed;
   std::uint64_t sent = 0;
   std::uint64_t handled = 0;
@@ -75,14 +76,14 @@ void SiteFeed::SetTrusted(const api::TrustedProxies& trusted) {
 void SiteFeed::SetConstraints(std::vector<constraint::Constraint> constraints) {
   constraints_ = std::move(constraints);
   const ViewPtr view = context_.Read();
-  for (const auto& [id, follower] : followers_) Place(*follower, *view);
+  for (const auto& [id, follower] : followers_) ApplyConstraints(*follower, *view);
 }
 
 void SiteFeed::OnCommit(const Commit& commit) {
   for (const Event& event : commit.events) {
     if (event.table != Table::kNode) continue;
     const auto found = followers_.find(static_cast<const pb::Node&>(*event.object).id());
-    if (found != followers_.end()) Place(*found->second, *context_.Read());
+    if (found != followers_.end()) ApplyConstraints(*found->second, *context_.Read());
   }
 }
 
@@ -90,7 +91,7 @@ std::vector<ProxyState> SiteFeed::Proxies() const {
   std::vector<ProxyState> out;
   const ViewPtr view = context_.Read();
   for (const auto& [id, follower] : followers_) {
-    // The stream of a dead machine stays open for a while.
+    // Check the node's state too, because the stream of a dead machine stays open for a while.
     const auto node = view->Get<pb::Node>(id);
     if (!follower->allowed || !node || node->status().state() == pb::NodeStatus::DOWN) continue;
     const bool current =
@@ -131,7 +132,7 @@ void SiteFeed::Accept(const ServerStreamPtr& stream) {
     earlier->stream->Finish(
         {Code::kAborted, "the node has opened a newer stream, which replaces this stream"});
   }
-  Place(*follower, *context_.Read());
+  ApplyConstraints(*follower, *context_.Read());
   Send(follower);
   Read(follower);
   KeepAlive(*follower);
@@ -173,7 +174,7 @@ void SiteFeed::Read(const std::shared_ptr<Follower>& follower) {
       }));
 }
 
-void SiteFeed::Place(Follower& follower, const Reader& store) {
+void SiteFeed::ApplyConstraints(Follower& follower, const Reader& store) {
   const auto node = store.Get<pb::Node>(follower.node_id);
   const bool allowed = node && constraint::Match(constraints_, *node);
   if (allowed == std::exchange(follower.allowed, allowed)) return;

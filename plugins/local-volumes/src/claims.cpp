@@ -64,8 +64,8 @@ Status AddClaim(Transaction& tx, const Task& task, const pb::Service& service, C
   claim.set_per_node(IsPerNode(service) || IsConstrainedAway(tx, task, copy));
   claim.set_job(IsJob(service));
   claim.set_global(IsGlobal(service));
-  // The new slot replaces the claims of slots that are gone, which might not fit on the node beside
-  // it later.
+  // The new slot takes over from the slots that no longer exist. If those slots came back, the node
+  // might have no room for them beside the new slot.
   for (const std::uint64_t slot : claim.per_node() ? claim.slots() : Slots()) {
     if (!SlotExists(tx, service.id(), slot)) EraseSlot(slot, claim.mutable_slots());
   }
@@ -94,19 +94,19 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   int added = 0;
   for (const VolumeMount& mount : MountsOf(task, node.get())) {
     std::optional<Copy> copy = GetCopy(tx, mount.name, node->id());
-    if (copy && mount.needs_content && (!mount.ties || IsFile(*copy))) {
+    if (copy && mount.needs_content && (!mount.binds_to_node || IsFile(*copy))) {
       // A path that `volume forget` gave up is protected again from its next use.
-      if (!is_new || Counts(*copy)) continue;
+      if (!is_new || IsCurrent(*copy)) continue;
       AssumeNew(&*copy);
       SWARM_RETURN_IF_ERROR(PutCopy(tx, *copy));
       continue;
     }
     // Only the node knows whether the source of a bind mount is a folder.
-    if (!mount.ties || (mount.folder && !copy)) continue;
+    if (!mount.binds_to_node || (mount.folder && !copy)) continue;
     if (copy && IsShare(*copy)) continue;
     if (!copy) copy = NewCopy(mount.name, *node, Copy::ASSUMED);
-    if (copy->state() == Copy::MISSING || !Counts(*copy)) {
-      if (!is_new || (Counts(*copy) && KeepsData(tx))) continue;
+    if (copy->state() == Copy::MISSING || !IsCurrent(*copy)) {
+      if (!is_new || (IsCurrent(*copy) && KeepsData(tx))) continue;
       AssumeNew(&*copy);
     }
     // Transactions have a size limit. The node's next lists add the remaining claims.
@@ -116,9 +116,9 @@ Status ClaimAll(Transaction& tx, const Task& task, bool is_new) {
   return DepartFromOtherNodes(tx, task, *service);
 }
 
-// Returns whether the slot's wanted task or last run task uses the copy. While the stored version
-// cannot start, the slot's data is that of the version that ran last. That task need not be
-// running: it often fails because its data is gone.
+// Returns whether the copy is used by the slot's current task, or by its last task that ran. While
+// the stored version cannot start, the slot's data is that of the version that ran last. That task
+// need not be running: it often fails because its data is gone.
 bool IsUsedByEarlierVersion(const Reader& store, const std::string& service_id, std::uint64_t slot,
                             const Copy& copy) {
   const auto uses_copy = [&](const TaskPtr& task) {
@@ -157,7 +157,7 @@ Copies ExpectedCopies(const Reader& store, const Task& task, const pb::Service& 
     if (!copy || IsShare(*copy)) continue;
     // Even a task that can do without the data must not create an empty volume in place of another
     // service's data.
-    if ((mount.ties && !IsDisposable(service)) || HasDependents(store, *copy))
+    if ((mount.binds_to_node && !IsDisposable(service)) || HasDependents(store, *copy))
       out.push_back(*std::move(copy));
   }
   return out;
@@ -245,24 +245,24 @@ void AddFullCopies(const Reader& store, const Task& task, Copies* own) {
   const TaskPtr last = LastTaskOfSlot(store, task.service_id, task.slot);
   if (!last) return;
   for (const VolumeMount& mount : MountsOf(task, store.Get<pb::Node>(last->node_id).get())) {
-    if (!mount.ties || std::ranges::count(*own, mount.name, &NameOf) > 0) continue;
+    if (!mount.binds_to_node || std::ranges::count(*own, mount.name, &NameOf) > 0) continue;
     auto copy = GetCopy(store, mount.name, last->node_id);
-    if (copy && Counts(*copy) && IsFull(*copy) && WouldUse(store, *last, *copy))
+    if (copy && IsCurrent(*copy) && IsFull(*copy) && WouldUse(store, *last, *copy))
       own->push_back(*std::move(copy));
   }
 }
 
-Copies CopiesAround(const Reader& store, const ServicePtr& service) {
+Copies RelatedCopies(const Reader& store, const ServicePtr& service) {
   std::vector<By> any = {OfService(ServiceName(*service))};
   for (const VolumeMount& mount : MountsOf(service)) {
-    if (mount.ties) any.push_back(Named(mount.name));
+    if (mount.binds_to_node) any.push_back(Named(mount.name));
   }
   return FindCopies(store, By::Or(std::move(any)));
 }
 
 Copies RankedCopies(const Reader& store, const std::string& name) {
   Copies copies = FindCopies(store, Named(name));
-  std::erase_if(copies, [](const Copy& copy) { return !Counts(copy) || IsFile(copy); });
+  std::erase_if(copies, [](const Copy& copy) { return !IsCurrent(copy) || IsFile(copy); });
   // Within a rank the largest copy comes first, because smaller copies tend to be leftovers of a
   // failover.
   std::ranges::stable_sort(copies, {}, [](const Copy& copy) {
@@ -295,8 +295,8 @@ void ExpectData(const Reader& store, Task* task) {
   for (const Copy& copy : copies) {
     const std::string expectation = volumes::ExpectationOf(copy.volume());
     if (!HasExisted(copy) || (IsFolder(copy) && expectation.empty())) continue;
-    // The task must fit into a Raft log entry. Only a service from before the limit kMaxMounts has
-    // this many mounts.
+    // The task must fit into a Raft log entry. Only a service that was created before kMaxMounts
+    // was enforced has this many mounts.
     if (std::ssize(labels) / 2 >= kMaxMounts) break;
     labels[std::string(volumes::kExpectedPrefix) + NameOf(copy)] = expectation;
   }
@@ -315,7 +315,8 @@ Status ClaimMounts(Transaction& tx, const Task& task) { return ClaimAll(tx, task
 Status AdoptTask(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
   if (!task || !IsOnNode(*task)) return Status::Ok();
-  // The claims belong to the slot's last task that got a node.
+  // Do nothing if another current task of the slot has a node, because the claims may belong to
+  // that task.
   if (task->slot != 0) {
     for (const TaskPtr& other : TasksOf(tx, By::Slot(task->service_id, task->slot))) {
       if (other->id != task_id && IsWanted(*other) && IsOnNode(*other)) return Status::Ok();

@@ -98,7 +98,7 @@ void Operation::Restore(const api::ImportLocalVolumeRequest& request) {
     for (const Copy& target : plan_.targets) Add([this, &target] { StopUsersOf(target); });
     for (const Copy& target : plan_.targets) {
       Add([this, &target] { WaitForUsers(target); });
-      if (!target.volume().preexisting()) Add([this, &target] { Provide(target); });
+      if (!target.volume().preexisting()) Add([this, &target] { CreateIfMissing(target); });
     }
     if (const Copy& first = plan_.targets.front();
         plan_.targets.size() > 1 || IsFolder(first) || !first.volume().options().empty())
@@ -302,7 +302,7 @@ void Operation::SendChanges(const Copy& source, const Copy& target) {
   transfer_->Start();
 }
 
-void Operation::Provide(const Copy& target) {
+void Operation::CreateIfMissing(const Copy& target) {
   calls_.Ask(RequestAbout(target, NodeRequest::CREATE), InStep([this](const Result<Listing>& made) {
                Next(made.status().code() == Code::kAlreadyExists ? Status::Ok() : made.status());
              }));
@@ -334,8 +334,9 @@ NodeRequest Operation::ExchangeRequest(const std::string& node_id) const {
   return request;
 }
 
-// For whole volumes, only a lack of free space is an error here. The check also fails for a target
-// that does not exist yet, and on a node of release 0.4.0, which can still exchange whole volumes.
+// Asks the node whether the exchange can succeed, before any task is stopped. For whole volumes,
+// only a lack of free space counts as an error. The check also fails for a target that does not
+// exist yet and on a node of release 0.4.0, although the exchange works in both cases.
 void Operation::CheckExchange(const std::string& node_id) {
   NodeRequest request = ExchangeRequest(node_id);
   request.set_action(NodeRequest::EXCHANGE_CHECK);
@@ -430,7 +431,8 @@ void Operation::Measure(Copy& copy) {
 }
 
 void Operation::SwitchToTargets() {
-  // A write that fails may still take effect, so the targets must stay from here on.
+  // Even a transaction that reports an error may take effect, so the targets must not be deleted
+  // from here on.
   cancellable_ = false;
   unfinished_.clear();
   context_.Update(
@@ -463,13 +465,13 @@ void Operation::End() {
     return Status::Ok();
   };
   context_.Update(std::move(unlock), InStep([this](const Status& status) {
-                    if (status.ok()) return MovesElsewhere() ? Move(move_) : Answer();
+                    if (status.ok()) return PrepareRetryOnOtherNode() ? Move(move_) : Answer();
                     timer_ = context_.loop().After(kUnlockRetry, InStep([this] { Next(); }));
                   }));
 }
 
 // The leader does not know the nodes' free space, so it learns from a target's refusal.
-bool Operation::MovesElsewhere() {
+bool Operation::PrepareRetryOnOtherNode() {
   if (!plan_.has_free_choice || !std::exchange(target_is_full_, false)) return false;
   Report(VolumeTransfer::COPYING, outcome_.message() + "; trying another node");
   full_nodes_.insert(plan_.targets.front().node_id());

@@ -107,14 +107,14 @@ class Project {
     const std::string stack = TieKeyOf(*service);
     if (stack != StackOf(*service)) return {store, "", {service}};
     Group all = ServicesOfStack(store, stack);
-    for (const ServicePtr& planned : cache.Announced(stack, false).services) {
+    for (const ServicePtr& planned : cache.DeploymentOf(stack, false).services) {
       if (!FindService(store, ServiceName(*planned))) all.push_back(planned);
     }
     return {store, stack, std::move(all)};
   }
 
-  // Returns the node that follows from the store alone, even if it is down or drained. Returns null
-  // for a new project, and for a project whose node was removed.
+  // Returns the project's node if the store alone determines it, even if it is down or drained.
+  // Returns null for a new project, and for a project whose node was removed.
   NodePtr KnownNode() const {
     const auto record = kProjectNodes.Get(store_, stack_);
     const NodePtr former = record ? store_.Get<pb::Node>(record->value()) : CommonNode();
@@ -139,12 +139,14 @@ class Project {
                            [](const ServicePtr& other) { return !IsInProject(*other); });
     }
     std::vector<NodePtr> nodes = NodesForServices(store_, ties, all);
-    for (const NodePtr& wish : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
-      KeepIfAny([&wish](const pb::Node& node) { return wish && wish->id() == node.id(); }, &nodes);
-    KeepIfAny([this](const pb::Node& node) { return Lack(node).empty(); }, &nodes);
+    for (const NodePtr& preference : {NodeOfNetwork(), FirstNodeInLabel(project::kNodeLabel)})
+      KeepIfAny([&preference](
+                    const pb::Node& node) { return preference && preference->id() == node.id(); },
+                &nodes);
+    KeepIfAny([this](const pb::Node& node) { return WhyUnfit(node).empty(); }, &nodes);
     KeepNodesWithTasks(store_, services_, "", &nodes);
-    // The stack's own tasks are not counted, so that the choice stays the node that the data plan
-    // named.
+    // The stack's own tasks are not counted, so that the result is still the node that the data
+    // plan named before they existed.
     NodePtr best;
     std::size_t least = std::numeric_limits<std::size_t>::max();
     for (const NodePtr& node : nodes) {
@@ -155,7 +157,8 @@ class Project {
     return best;
   }
 
-  // Sets `*pending` while the nodes are being asked.
+  // Returns the known node, or else chooses a node. Sets `*pending` while the probes for that
+  // choice are outstanding.
   NodePtr Node(const pb::Service& service, TieCache& cache, bool* pending) const {
     if (NodePtr known = KnownNode()) return known;
     const auto ties = cache.Find(service);
@@ -164,7 +167,7 @@ class Project {
   }
 
   // Returns why the node cannot run the whole project, or "".
-  std::string Lack(const pb::Node& node) const {
+  std::string WhyUnfit(const pb::Node& node) const {
     Demand own;
     for (const ServicePtr& service : services_) {
       const pb::ServiceSpec& spec = service->spec();
@@ -213,7 +216,8 @@ class Project {
     return nullptr;
   }
 
-  // Returns the node on which all services last ran, for a stack that predates its record.
+  // Returns the node on which all services last ran, for a stack that has no record in
+  // kProjectNodes yet.
   NodePtr CommonNode() const {
     std::set<std::string> ids;
     for (const ServicePtr& service : services_) {
@@ -222,12 +226,13 @@ class Project {
     return ids.size() == 1 ? store_.Get<pb::Node>(*ids.begin()) : nullptr;
   }
 
-  // The project stays on `former` as long as any of its data does.
+  // Returns a node that has data of the project, or null. Prefers `former` as long as any of the
+  // data is there.
   NodePtr NodeWithData(const NodePtr& former) const {
     NodePtr first;
     for (const ServicePtr& service : services_) {
       for (const VolumeMount& mount : MountsOf(service)) {
-        if (!mount.ties || IsDisposable(*service)) continue;
+        if (!mount.binds_to_node || IsDisposable(*service)) continue;
         const Copies copies = RankedCopies(store_, mount.name);
         auto copy = std::ranges::find_if(
             copies, [&](const Copy& one) { return IsClaimedBy(one, ServiceName(*service)); });
@@ -315,16 +320,17 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
                                 std::ranges::any_of(*group->second, [](const ServicePtr& other) {
                                   return IsInProject(*other);
                                 }));
-  // Without the label of a project, a service waits only for its port at 127.0.0.1.
-  const bool by_rule = project::HasNodeLabel(service->spec());
+  // Without the label swarm.project-node, a service waits for a node only if it publishes a port at
+  // 127.0.0.1.
+  const bool has_project_label = project::HasNodeLabel(service->spec());
   const bool has_port = HasLoopbackPort(*service);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
-  const bool is_named = node && (by_rule || has_port || !follows);
+  const bool is_named = node && (has_project_label || has_port || !follows);
   bool fits = true;
   if (follows && !is_named) {
     const Project project = Project::Of(store, service, cache);
     node = project.Node(*service, cache, &by_data.pending);
-    fits = node && project.Lack(*node).empty();
+    fits = node && project.WhyUnfit(*node).empty();
   }
   const TaskPtr last = LastTaskOfSlot(store, service->id(), task.slot);
   if (!node || !Allows(*task.spec, *node)) {
@@ -337,12 +343,12 @@ Affinity WithProjectNode(Affinity by_data, const Task& task, const ServicePtr& s
     if (allowed && is_ready && fits) by_data.nodes = {node->id()};
     return by_data;
   }
-  // Ignore volumes if the node is lost: a claimed volume holds the task anyway, and a forgotten
-  // volume must not hold it.
+  // Ignore volumes if the node is lost: a claimed volume makes the task wait anyway, and after
+  // `swarmctl volume forget` the task must not wait.
   const bool counts_volumes = is_named || !last || StateOfNode(store, node->id()) < Copy::DOWN;
-  const bool uses_machine =
-      by_rule ? (is_named || IsInProject(*service)) && UsesMachine(store, service, counts_volumes)
-              : has_port && is_named;
+  const bool uses_machine = has_project_label ? (is_named || IsInProject(*service)) &&
+                                                    UsesMachine(store, service, counts_volumes)
+                                              : has_port && is_named;
   // A slot's first task may go elsewhere if the scheduler finds an obstacle that the plan did not
   // foresee.
   const bool belongs = last ? last->node_id == node->id() : !is_ready;
@@ -361,8 +367,9 @@ Affinity NodeToReturnTo(const Task& task, const ServicePtr& service, const Reade
   const Project project = Project::Of(store, service, cache);
   NodePtr node = NodeInLabel(store, *service, volumes::kMachineLabel);
   if (!node) node = project.Node(*service, cache, &out.pending);
-  if (node && node->id() != task.node_id && IsReady(store, *node) && project.Lack(*node).empty() &&
-      Allows(*task.spec, *node) && constraint::Eligibility(*service, store).CanRun(*node))
+  if (node && node->id() != task.node_id && IsReady(store, *node) &&
+      project.WhyUnfit(*node).empty() && Allows(*task.spec, *node) &&
+      constraint::Eligibility(*service, store).CanRun(*node))
     out.nodes = {node->id()};
   return out;
 }
@@ -405,7 +412,7 @@ api::VolumeNotice DescribeProjectNode(const Reader& store, const Ties& ties,
     out.set_text(its_node + StateText(StateOfNode(store, node->id())) +
                  "; until it is back, services that use its files, ports or devices have to wait, "
                  "and the other services run on other nodes");
-  } else if (const std::string lack = project.Lack(*node); !lack.empty()) {
+  } else if (const std::string lack = project.WhyUnfit(*node); !lack.empty()) {
     out.set_text(its_node + lack +
                  ", so the services are spread over the cluster; they move to one node once it can "
                  "run all of them");

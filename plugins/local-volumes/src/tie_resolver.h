@@ -1,5 +1,5 @@
-// Resolves the ties of a stack (see ties.h) when placement needs them, by asking the nodes what
-// they have now.
+// Resolves the ties of a stack (see ties.h) when placement needs them, by probing the stack's
+// folders on the nodes.
 // Threading: [loop].
 #pragma once
 
@@ -28,7 +28,7 @@ class TieResolver {
 
  private:
   void Begin(const std::string& key, SteadyTime deadline);
-  bool MayLearnMore(const std::string& key, const std::vector<ServicePtr>& stored) const;
+  bool ShouldDelay(const std::string& key, const std::vector<ServicePtr>& stored) const;
   void After(const std::string& key, Duration delay, Function<void()> fn);
 
   ComponentContext& context_;

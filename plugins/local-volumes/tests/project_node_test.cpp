@@ -1,4 +1,5 @@
-// A project runs on one node, and returns to it. The real rebalancer makes the moves.
+// Tests that a Compose project runs on one node, and returns to it. The real rebalancer makes the
+// moves.
 #include "project_node.h"
 
 #include <random>
@@ -118,7 +119,7 @@ TEST_F(ProjectNodeTest, ThePlanNamesTheLeadersChoice) {
   EXPECT_EQ(Place("new_1"), "n3");
 }
 
-TEST_F(ProjectNodeTest, DataComesBeforeTheNetworkAndThatBeforeTheDeployingNode) {
+TEST_F(ProjectNodeTest, PrefersTheNodeOfTheDataThenOfTheNetworkThenOfTheClient) {
   AddNetwork("front", "proxy");
   AddNetwork("plain", "");
   Deploy("proxy_a", "n3", Joins("front"));
@@ -175,7 +176,7 @@ TEST_F(ProjectNodeTest, AnUpdatePolicyKeepsTwoTasksFromRunningAtOnce) {
   }
 }
 
-TEST_F(ProjectNodeTest, WhateverNamesTheMachineWaitsForIt) {
+TEST_F(ProjectNodeTest, ServicesThatDependOnTheMachineWaitForIt) {
   const std::vector<Edit> uses = {
       MountsProc, WithLabel("swarm.publish-address", "8080=127.0.0.1"), [](pb::ServiceSpec& spec) {
         spec.mutable_task()->mutable_container()->add_hosts("host-gateway machine");
@@ -186,7 +187,7 @@ TEST_F(ProjectNodeTest, WhateverNamesTheMachineWaitsForIt) {
   for (std::size_t i = 0; i < uses.size(); ++i) EXPECT_EQ(Place("shop_" + std::to_string(i)), "");
   EXPECT_NE(Place("shop_cache"), "");
   Deploy("shop_db", "n2", {}, {"rows"});
-  EXPECT_EQ(Place("shop_db"), "") << "a new volume would take the project away";
+  EXPECT_EQ(Place("shop_db"), "") << "a new volume on another node would move the project there";
 }
 
 TEST_F(ProjectNodeTest, StartsElsewhereOnceItsLostVolumeIsForgotten) {
@@ -253,7 +254,7 @@ TEST_F(ProjectNodeTest, ARemovedStackLeavesNoRecord) {
 // The parameter is a seed for the events, their pauses and the changes of the leader.
 class ProjectLifeTest : public ProjectNodeTest, public testing::WithParamInterface<unsigned> {};
 
-TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
+TEST_P(ProjectLifeTest, EndsUpOnOneNodeAfterAnyOrderOfEvents) {
   std::mt19937 random(GetParam());
   const bool has_data = GetParam() % 2 == 0;
   std::vector<std::string> names = {"shop_web", "shop_worker", "shop_exporter"};
@@ -288,7 +289,7 @@ TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
     if (event < 2) {
       set_away(event == 0, true);
       pause();
-      Pass();
+      AdvanceTime();
       EXPECT_THAT(world_.Running("shop_web"), testing::Not(IsEmpty()));
       EXPECT_THAT(Places("shop_exporter"), testing::Each(testing::AnyOf("", home)));
       set_away(false, false);
@@ -302,7 +303,7 @@ TEST_P(ProjectLifeTest, EndsTogetherAfterAnyOrderOfEvents) {
       pause();
       world_.RemoveNode(std::exchange(home, ""));
       AddNode("new" + std::to_string(step), "new" + std::to_string(step));
-      Pass();
+      AdvanceTime();
     }
     pause();
     EXPECT_TRUE(ServesWhileSettling("shop_web"));

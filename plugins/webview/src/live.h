@@ -20,7 +20,7 @@ class Live {
  public:
   Live(Store& store, const Clock& clock, Loop& loop);
 
-  // See TaskOrder.
+  // Returns the service's tasks in the page's order. See TaskOrder::OfService.
   const OrderedTasks& TasksOf(const std::string& service_id);
   // Streams change notifications until the caller's grant ends, and only for objects that the
   // caller may see. `grants` may be null.
@@ -43,10 +43,10 @@ class Live {
     std::shared_ptr<State> state = std::make_shared<State>();
   };
 
-  void Follow();
+  void StartWatching();
   void OnCommit(const Commit& commit);
   void Tick();
-  static void Tell(Listener& listener);
+  static void Notify(Listener& listener);
 
   Store& store_;
   const Clock& clock_;
@@ -54,7 +54,7 @@ class Live {
   std::unique_ptr<Subscription> subscription_;  // null while the page is not in use
   TaskOrder order_;
   std::vector<Listener> listeners_;
-  SteadyTime used_;
+  SteadyTime last_used_at_;
   std::unique_ptr<Timer> timer_;
   unsigned ticks_ = 0;
 };
