@@ -57,8 +57,8 @@ Async<bool> EnginesLack(Api& api, const RouteTarget& target, const std::string& 
   co_return reply.http_status == 404 || reply.http_status == 0;
 }
 
-// Returns `of_engines`, the engines' response, unless they lack the container or cannot be reached
-// for a GET. In those cases, answers for the task's container of that name.
+// Returns the engines' response, unless they lack the container or cannot be reached for a GET. In
+// those cases, answers for the task's container of that name.
 AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_engines) {
   Call call = asked;
   const bool missing =

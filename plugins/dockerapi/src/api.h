@@ -48,8 +48,8 @@ struct Api {
   // These are null on a node without their plugins.
   const privileges::Policy* policy;
   audit::Recorder* recorder;
-  // Call it before sending a response after which the node restarts all plugins. Further requests
-  // then wait for the new server.
+  // Stops accepting connections. Call it before a response after which the node restarts all
+  // plugins, so that further requests wait for the new server.
   std::function<void()> stop_accepting = {};
   // An Api for the same node without engines and attachments, for callers that are not admins.
   const Api* without_engines = nullptr;
@@ -64,7 +64,7 @@ struct Api {
   images::LocalImages* images = nullptr;
 };
 
-// One request on its route. It outlives the route's coroutine.
+// The arguments of a route's handler. The object outlives the handler's coroutine.
 struct Call {
   const Request& request;
   std::shared_ptr<Exchange> exchange;
@@ -86,7 +86,7 @@ struct Route {
   Needs needs = Needs::kManager;
   // If set, the route exists only while this function returns true.
   bool (*applies)(const Api& api) = nullptr;
-  // The handler reads the body itself, with Exchange::Read.
+  // If true, the handler reads the body itself, with Exchange::Read.
   bool streams_body = false;
 };
 

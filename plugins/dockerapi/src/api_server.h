@@ -69,7 +69,7 @@ class ApiServer {
   std::unique_ptr<Attachments> attachments_;
   std::unique_ptr<Execs> execs_;
   std::unique_ptr<Api> api_;
-  // These are empty, and make up Api::without_engines.
+  // The parts of Api::without_engines. They have no engines, tasks or attachments.
   std::unique_ptr<Engines> no_engines_;
   std::unique_ptr<NodeTasks> no_tasks_;
   std::unique_ptr<Attachments> no_attachments_;

@@ -1,4 +1,5 @@
-// Parses the query `filters`: {"label":{"a=b":true}}, or {"label":["a=b"]} from older clients.
+// Parses the query parameter `filters`: {"label":{"a=b":true}}, or {"label":["a=b"]} from older
+// clients.
 #pragma once
 
 #include <algorithm>

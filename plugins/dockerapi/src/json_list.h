@@ -10,8 +10,8 @@
 
 namespace swarm::dockerapi {
 
-// Many messages of a list have the same value in one large field, so this writer caches the JSON of
-// those values, in bounded memory. Threading: one user at a time.
+// The messages of a list often share the value of one large field, such as a task's spec. This
+// writer caches the JSON of that field's values, in bounded memory. Threading: one user at a time.
 class ListItemWriter {
  public:
   // `shared_field` is the number of the cached field. It must be a message that `shape` always
@@ -26,7 +26,7 @@ class ListItemWriter {
   const google::protobuf::Descriptor& type_;
   const Shape shape_;
   const int shared_field_;
-  std::map<std::string, std::string, std::less<>> texts_;  // by the bytes of the value
+  std::map<std::string, std::string, std::less<>> texts_;  // JSON, by the encoded value
   std::size_t remembered_bytes_ = 0;
 };
 

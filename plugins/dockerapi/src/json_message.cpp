@@ -186,7 +186,7 @@ class ValueReader {
     if (IsWrapper(*part->GetDescriptor())) {
       return ValueReader(part, FieldOf(*part, "value"), how_).All(json);
     }
-    // Clients cannot set times.
+    // The only other messages without a shape are timestamps, which clients cannot set.
     if (how_.shape.empty()) return Status::Ok();
     return InsideField(how_.json, json, Read(json, how_.shape, part));
   }

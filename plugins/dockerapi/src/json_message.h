@@ -50,8 +50,8 @@ enum class Form : unsigned char {
   kText,  // the bytes are text, not base64
 };
 
-// Maps a JSON field to a message field. Without `message` and `shape`, it is the constant
-// `missing`.
+// Maps a JSON field to a message field. If `message` and `shape` are both empty, the JSON field
+// always has the text in `missing`.
 struct Field {
   // The name in JSON. If empty, the fields of `shape` are inlined in the enclosing object.
   std::string_view json;

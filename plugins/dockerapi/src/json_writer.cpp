@@ -103,7 +103,8 @@ void AppendNumber(Number value, std::string& out) {
   out.append(text, static_cast<std::size_t>(end.ptr - text));
 }
 
-// Other clients may have stored any text as the options of a tmpfs.
+// Writes the options of a tmpfs as a list of lists. They are parsed first, because other clients
+// may have stored text that is not JSON.
 void AppendTmpfsOptions(std::string_view options, std::string& out) {
   Json list;
   for (const std::string& option : mount_options::ParseTmpfsOptions(std::string(options))) {

@@ -24,8 +24,8 @@ std::filesystem::path SocketFileOf(const base::Fd& listener) {
   return std::filesystem::canonical(address.sun_path, ignored);
 }
 
-// Looks for dockerd's program, not its socket. A stopped engine has no socket, but its clients must
-// not reach the cluster instead.
+// Looks for the dockerd executable, not its socket. A stopped engine has no socket, but its clients
+// must not reach the cluster instead.
 bool IsEngineInstalled() {
   constexpr const char* kPrograms[] = {"/usr/bin/dockerd", "/usr/sbin/dockerd",
                                        "/usr/local/bin/dockerd", "/usr/local/sbin/dockerd",

@@ -53,9 +53,9 @@ class Manager {
          });
     return reply;
   }
-  // Makes a call whose reply may stay encoded.
+  // Like Call, but does not parse the reply.
   Future<Result<Payload>> CallEncoded(std::string_view method, Payload request);
-  // Makes a call whose reply does not matter.
+  // Like Call, but returns only the status.
   template <class Message>
   Future<Status> Run(std::string_view method, Message request) {
     return RunPayload(method, Payload::Of(std::move(request)));

@@ -35,7 +35,7 @@ Result<std::optional<WallTime>> QueryTime(const Request& request, std::string_vi
 // duration before `now`.
 std::optional<WallTime> ParseFilterTime(const std::string& text, WallTime now);
 
-// Reads the query `version`, the version of the object that an update replaces.
+// Reads the query parameter `version`, the version of the object that an update replaces.
 Result<std::uint64_t> QueryObjectVersion(const Request& request);
 
 }  // namespace swarm::dockerapi

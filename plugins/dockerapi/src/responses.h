@@ -14,7 +14,8 @@ Response EmptyResponse(int status = 200);
 Response ErrorResponse(int status, const std::string& message);
 Response ErrorResponse(const Status& status);
 
-// A route returns this if it has begun a streamed response, or has passed its exchange on.
+// A route returns this if it has begun a streamed response, or has handed its Exchange to other
+// code that replies.
 inline Response Streamed() { return EmptyResponse(0); }
 
 // Adds the headers by which clients identify the server. Serve adds them to the routes' responses.

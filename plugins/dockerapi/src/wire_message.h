@@ -14,8 +14,8 @@ class WireMessage {
  public:
   struct Entry {
     int number = 0;
-    std::uint64_t value = 0;  // of a number; the bits of a float or double
-    std::string_view bytes;   // of a string or message
+    std::uint64_t value = 0;  // an integer's value, or the bits of a float or double
+    std::string_view bytes;   // the content of a string or message
   };
   using Entries = absl::InlinedVector<Entry, 20>;
 

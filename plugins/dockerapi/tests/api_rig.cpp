@@ -81,8 +81,8 @@ std::shared_ptr<Message> NewMessage(const std::string& name) {
   return nullptr;
 }
 
-// A fake control API that accepts any specification and returns it from then on. It uses reflection
-// on the names of methods and fields, so new ones need no code here.
+// A fake control API that stores any specification, and returns it in later replies. It uses
+// reflection on the names of methods and fields, so a new method needs no code here.
 class MemoryControl final : public Channel {
  public:
   void Reset() {
@@ -178,8 +178,8 @@ class MemoryControl final : public Channel {
   }
 
  private:
-  // Without a handler, this answers like a Docker Engine. The handler is called for each part, and
-  // ends the list with an empty part or an error.
+  // Without a handler, the call is Unimplemented, as on a Docker Engine. The handler is called for
+  // each part, and ends the list with an empty part or an error.
   std::shared_ptr<ClientStream> OpenParts() {
     std::unique_lock lock(mutex_);
     const CallHandler handler = handlers_["ListTasksInParts"];
@@ -187,7 +187,8 @@ class MemoryControl final : public Channel {
     return std::make_shared<PartStream>(handler);
   }
 
-  // Without a handler, this answers like a Docker Engine. The handler returns the only part.
+  // Without a handler, the call is Unimplemented, as on a Docker Engine. The handler returns the
+  // only part.
   std::shared_ptr<ClientStream> OpenLocalVolumes() {
     std::unique_lock lock(mutex_);
     const CallHandler handler = handlers_["ListLocalVolumes"];

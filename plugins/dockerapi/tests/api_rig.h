@@ -46,7 +46,7 @@ class ApiRig {
   };
   enum class Registry : unsigned char {
     kNone,  // every registry refuses at once
-    kReal,  // for a test that runs one on loopback
+    kReal,  // for a test that runs a registry on loopback
   };
   explicit ApiRig(Engine engine = Engine::kPool, Registry registry = Registry::kNone);
   ~ApiRig();
@@ -57,7 +57,7 @@ class ApiRig {
   void Stop();
 
   // Sets the node's standing. Only a manager has the cluster and the pool. Until this is called,
-  // Membership reports to init, join, leave and unlock a standing in which each can succeed.
+  // Send chooses a standing in which the request can succeed, such as kOutside for /swarm/init.
   void SetStanding(Standing standing);
   // Changes only the state that Membership reports. [any]
   void SetMembership(Membership::Now now);
@@ -69,7 +69,8 @@ class ApiRig {
   // routes. Membership's functions count as the calls "Leave" and "Unlock", and Api::stop_accepting
   // as "StopAccepting".
   void OnCall(const std::string& method, std::function<Result<Payload>(const Payload&)> handler);
-  // Returns the calls since the last time, each like `RemoveNode node_id: "web" force: true`.
+  // Returns the calls since the previous TakeCalls, each like `RemoveNode node_id: "web" force:
+  // true`.
   std::vector<std::string> TakeCalls();
   // Makes the cluster's event stream end with this status after its first event.
   void SetEndOfEvents(Status status);

@@ -39,7 +39,7 @@ constexpr const char* kSpec = R"({
                                              "PublishMode": "ingress"}]}
 })";
 
-// Removes the values that carry no information: null, and what a writer adds to an empty object.
+// Removes all null values, recursively.
 Json WithoutNulls(Json json) {
   if (!json.is_structured()) return json;
   Json out = json.is_array() ? Json::array() : Json::object();

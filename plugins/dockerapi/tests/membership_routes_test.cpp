@@ -50,10 +50,10 @@ class MembershipRoutesTest : public testing::Test {
     return std::to_string(response.status) + " " + response.body;
   }
 
-  // The routes write these two before they answer.
+  // The fake calls store their requests here, before the route answers.
   swarmd::v1::InitClusterRequest init_;
   swarmd::v1::JoinClusterRequest join_;
-  bool conflicts_ = true;  // on the loop of the routes
+  bool conflicts_ = true;  // used on the loop of the routes
   std::vector<std::string> calls_;
   ApiRig rig_;
 };

@@ -67,7 +67,7 @@ TEST_F(RoutesTest, TheOnlyEngineIsNamedIfItAnswersNonsenseOrNothing) {
   EXPECT_THAT(rig_.Ask("DELETE /containers/web").body, HasSubstr("not that of a Docker Engine"));
   rig_.SetAnswer("GET /volumes", "5");
   const auto volumes = List("/volumes");
-  EXPECT_EQ(volumes["Volumes"].size(), 1U) << "that of the cluster";
+  EXPECT_EQ(volumes["Volumes"].size(), 1U) << "only the cluster volume is listed";
   EXPECT_THAT(base::WriteJson(volumes["Warnings"]), HasSubstr(rig_.EngineAddress()));
 }
 

@@ -46,7 +46,7 @@ class EveryRouteIsTested : public testing::Environment {
 
   void TearDown() override {
     const testing::UnitTest& run = *testing::UnitTest::GetInstance();
-    // A run of chosen cases cannot reach all routes.
+    // A run with a test filter cannot reach all routes.
     if (run.test_to_run_count() < run.total_test_count()) return;
     for (const Routes routes : SwarmRoutes()) {
       for (const Route& route : routes) {

@@ -16,7 +16,7 @@ namespace swarm::engine_pool {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Describes an engine that is about to become a node.
+// Describes an engine that is about to become a node. labels.h explains hosts and claims.
 struct JoinRequest {
   std::string address;
   std::string claim;
@@ -47,7 +47,7 @@ class EngineRegistry {
   // Adds the engines in this node's own lists. `complete` says that all of the lists have been
   // read.
   virtual void Offer(const Lists& lists, bool complete) = 0;
-  // Makes this node the host of an engine, unless another node was quicker.
+  // Makes this node the host of an engine, unless another node has claimed the engine first.
   virtual void Claim(const std::string& address) = 0;
   // Sets labels on an engine's record, unless the record has them already or has changed meanwhile.
   // An empty value removes a label.

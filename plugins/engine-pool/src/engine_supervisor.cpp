@@ -113,8 +113,8 @@ void EngineSupervisor::StartWorker() {
   const auto on_loop = [this](auto fn) {
     return Bind(std::weak_ptr(dependencies_.loop), weak_from_this(), std::move(fn));
   };
-  // Route events through the blocking loop, like the newly started worker itself, so that no event
-  // arrives before the worker does.
+  // Post events through the blocking loop, on which the worker is started, so that no event is
+  // handled before `guest_` is set.
   const auto after_start = [&](auto fn) {
     return Bind(std::weak_ptr(dependencies_.blocking), std::weak_ptr(dependencies_.blocking),
                 on_loop(std::move(fn)));

@@ -31,7 +31,8 @@ Status ReportEngine(Transaction& tx, const std::string& worker,
 Status AdmitEngine(Transaction& tx, const std::string& worker,
                    const own::AdmitEngineRequest& request, const std::string& new_id,
                    std::string* node_id);
-// Frees the engine, if `worker` still hosts it in the role of a worker.
+// Removes `worker` as the engine's host. Does nothing if the engine has another host by now, or if
+// the node hosts it as a manager.
 Status FreeEngine(Transaction& tx, const std::string& worker, const std::string& record_id);
 
 }  // namespace swarm::engine_pool

@@ -19,8 +19,8 @@ namespace {
 using std::chrono::seconds;
 
 constexpr Duration kLookEach = seconds(1);
-// A worker is unreachable after this long. Its engines' nodes count as down only after fifteen
-// seconds, and by then another host has taken them over.
+// A worker counts as unreachable after this long without a call. Its engines' nodes count as down
+// only after fifteen seconds, and by then another host has taken them over.
 constexpr Duration kSilent = seconds(4);
 constexpr Duration kUnclaimedTimeout = seconds(6);
 constexpr Duration kCertificateWithin = seconds(15);
@@ -140,7 +140,8 @@ void HostService::FollowEngine(const pb::Resource& record, bool removed) {
   }
 }
 
-// Managers see an engine's worker at its host's address. Replace that by the engine's address.
+// An engine's node connects from the machine of its host, so managers record the host's address for
+// it. This function replaces that address by the engine's address.
 void HostService::FollowNode(const pb::Node& node) {
   AnswerNewcomer(node.id());
   const auto shown = shown_.find(node.id());

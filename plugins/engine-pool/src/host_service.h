@@ -22,8 +22,8 @@ class HostService final : public ComponentLogic {
  public:
   static Result<std::unique_ptr<Instance>> Create(InstanceContext& host);
 
-  // `access` is lent to workers for reaching engines. `manager` calls this manager as a client
-  // would.
+  // Workers get `access` so that they can connect to engines. `manager` calls this manager as a
+  // client would.
   HostService(ComponentContext& context, InstanceContext& host, Access access,
               std::shared_ptr<Channel> manager);
   ~HostService() override;

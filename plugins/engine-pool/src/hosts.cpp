@@ -9,7 +9,8 @@
 namespace swarm::engine_pool {
 namespace {
 
-// Nodes count as down after fifteen seconds of silence. By then another host must have taken over.
+// An engine's node counts as down after fifteen seconds without a heartbeat. Another host must have
+// taken the engine over by then.
 constexpr Duration kHostPause = std::chrono::seconds(2);
 constexpr int kLostAfter = 2;  // consecutive polls
 

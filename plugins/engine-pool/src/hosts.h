@@ -21,8 +21,8 @@ class Hosts {
   // `lost` is called periodically while any host is lost.
   Hosts(std::shared_ptr<Loop> loop, std::shared_ptr<Channel> manager, std::function<void()> lost);
 
-  // Sets the other nodes that host engines, each with whether it hosts them as a worker. They are
-  // polled as long as the map is not empty.
+  // `hosts` has the IDs of the other nodes that host engines; the value is true for a worker. These
+  // nodes are polled as long as the map is not empty.
   void Follow(const std::map<std::string, bool>& hosts);
   // Returns whether the host is lost. A manager is lost if it was demoted or no other manager
   // reaches it. A worker is lost if its node is down.
@@ -31,7 +31,7 @@ class Hosts {
  private:
   struct Host {
     bool worker = false;
-    int absences = 0;  // consecutive polls that missed the host
+    int absences = 0;  // consecutive polls in which the host seemed lost
   };
   void Look();
   void OnNodes(const pb::ListNodesResponse& nodes);

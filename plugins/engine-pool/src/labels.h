@@ -1,5 +1,6 @@
 // The cluster has one object of the kind "engine" for each engine. Its name is the engine's
-// address. Its labels say which node runs the engine's worker, and what state the engine is in.
+// address. This object is the engine's *record*. Its labels give the engine's state and its *host*,
+// the node that runs the engine's worker. A node becomes the host by writing a new *claim*.
 #pragma once
 
 #include <set>
@@ -25,7 +26,7 @@ inline constexpr const char* kNode = "node";      // the engine's node ID in the
 inline constexpr const char* kSource = "source";
 
 inline constexpr const char* kWorker = "worker";  // a value of kHostRole
-// A value of kSource. With it, `hosts` are the workers whose lists name the engine.
+// A value of kSource for an engine that workers list in their settings. kHosts names those workers.
 inline constexpr const char* kWorkersLists = "lists of its hosts";
 // The values of kState. An engine without that label is pending.
 inline constexpr const char* kPending = "pending";
@@ -44,7 +45,7 @@ void SetLabel(const char* name, const std::string& value, docker::swarmkit::v1::
 std::set<std::string> HostsOf(const docker::swarmkit::v1::Resource& record);
 void SetHosts(const std::set<std::string>& hosts, docker::swarmkit::v1::Resource* record);
 bool MayHost(const docker::swarmkit::v1::Resource& record, const std::string& node_id);
-// Takes the engine from its host.
+// Removes the engine's host, so that any permitted node can claim the engine.
 void Free(docker::swarmkit::v1::Resource* record);
 // Whether a worker may host engines.
 bool IsAllowed(const docker::swarmkit::v1::Node& node);

@@ -146,7 +146,7 @@ void ManagerRegistry::Add(const std::string& address, const Labels& labels) {
   kind.set_description(kKindText);
   Call<pb::CreateExtensionResponse>(
       "CreateExtension", std::move(kind), [this, address, labels](const Status&) {
-        // If the kind could not be registered, this call fails too.
+        // Ignore the status: if the kind "engine" is still missing, CreateResource fails too.
         pb::CreateResourceRequest record;
         record.set_kind(kKind);
         record.mutable_annotations()->set_name(address);

@@ -63,7 +63,7 @@ class ManagerRegistry final : public EngineRegistry {
   std::map<std::string, std::unique_ptr<Timer>> adding_;
   Lists lists_;
   All all_;
-  std::uint64_t generation_ = 0;  // counts the lists that were taken into all_
+  std::uint64_t generation_ = 0;  // incremented whenever all_ is replaced
   const std::shared_ptr<bool> alive_ = std::make_shared<bool>(true);
 };
 

@@ -12,7 +12,7 @@
 namespace swarm::engine_pool {
 namespace {
 
-// The first probes are spread, so that many engines do not ask for certificates at once.
+// The first probes are spread over time, so that many engines do not ask for certificates at once.
 constexpr Duration kFirstProbe = std::chrono::milliseconds(100);
 constexpr Duration kFirstProbePerEngine = std::chrono::milliseconds(5);
 constexpr Duration kWaitForOthers = std::chrono::seconds(3);

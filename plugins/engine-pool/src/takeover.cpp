@@ -15,12 +15,12 @@ TakeoverAction NextTakeover(const pb::Resource& record, const HostFacts& facts) 
     return remote && facts.trusted ? TakeoverAction::kClaim : TakeoverAction::kReportLostHost;
   }
   if (!may_host) return TakeoverAction::kNothing;
-  // The node that has an engine's socket comes first. For other engines, managers and the nodes
-  // that the record names come before the other workers.
+  // An engine with a unix socket is claimed at once by the node that has the socket. A TCP engine
+  // is claimed at once by managers and by the nodes that its record names. All other nodes wait.
   const bool preferred = facts.manager || !HostsOf(record).empty();
   if (remote ? preferred : facts.has_socket) return TakeoverAction::kClaim;
   if (!facts.waited) return TakeoverAction::kWaitForOthers;
-  // If nobody has the socket, a host is still needed to report that it is missing.
+  // If no node has the socket, the engine still needs a host, which reports the missing socket.
   return remote || preferred ? TakeoverAction::kClaim : TakeoverAction::kNothing;
 }
 

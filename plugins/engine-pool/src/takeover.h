@@ -15,10 +15,10 @@ namespace swarm::engine_pool {
 struct HostFacts {
   std::string node_id;
   bool manager = false;
-  bool host_lost = false;   // the host that the record names is gone
+  bool host_lost = false;   // EngineRegistry::IsLost for the record's host
   bool has_socket = false;  // the engine's unix socket is on this machine
-  bool trusted = false;     // this node's settings let it speak to the engine
-  bool waited = false;      // other nodes have had their time to claim the engine
+  bool trusted = false;     // this node's settings let it connect to the engine
+  bool waited = false;      // the delay that lets other nodes claim first is over
 };
 
 enum class TakeoverAction : unsigned char {
@@ -27,7 +27,7 @@ enum class TakeoverAction : unsigned char {
   kClaim,           // this node asks to become the host
   kWaitForOthers,   // this node checks again later, with `waited` set
   kRelease,         // the record's host is cleared, so that other nodes can claim the engine
-  kReportLostHost,  // no other node can host the engine; say so in its record
+  kReportLostHost,  // no other node can host the engine, so it is marked as lost
 };
 
 TakeoverAction NextTakeover(const pb::Resource& record, const HostFacts& facts);

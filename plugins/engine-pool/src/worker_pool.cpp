@@ -16,8 +16,8 @@ WorkerPool::~WorkerPool() {
   if (loop_) loop_->Stop();
 }
 
-// The arguments are the same at each call. Keep the first ones, which a stopping pool may still
-// use.
+// The arguments are the same at each call. Once `loop_` exists, keep the stored arguments, because
+// a stopping pool may still use them.
 void WorkerPool::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept {
   if (loop_) return;
   node_ = node;

@@ -29,7 +29,8 @@ class WorkerPool final : public Provides<WorkerDuty> {
   // Starts or stops the pool according to `wanted_`. Runs on loop_.
   void Settle();
   std::unique_ptr<Pool> MakePool();
-  // Removes the folder with the keys that the leader has lent. Call it only while there is no pool.
+  // Removes the folder with the TLS keys that the leader has sent. Call it only while there is no
+  // pool.
   void RemoveFolder();
   std::string Folder() const { return node_.state_dir + "/engines"; }
 

@@ -16,7 +16,8 @@ namespace {
 using std::chrono::milliseconds;
 using std::chrono::seconds;
 
-// The leader frees a worker's engines after four seconds without a call from it.
+// The call Attend is the worker's heartbeat, and returns the list of engines. The leader frees a
+// worker's engines after four seconds without such a call.
 constexpr Duration kAttendEach = seconds(1);
 constexpr Duration kAttendAgain = milliseconds(300);
 constexpr Duration kAfterChange = milliseconds(30);
@@ -33,8 +34,7 @@ own::ClaimedEngine Claimed(const std::string& address, const std::string& claim)
   return out;
 }
 
-// Writes the credentials that the leader lends to files, because engine clients read them from
-// files.
+// Writes the credentials from the leader to files, because engine clients accept only file paths.
 Result<Access> WriteCredentialFiles(const own::GetEngineAccessResponse& lent, FileSystem& files,
                                     const std::string& folder) {
   Access out;

@@ -61,7 +61,7 @@ class WorkerRegistry final : public EngineRegistry {
   std::shared_ptr<Channel> manager_;  // null until a manager is chosen
   std::unique_ptr<Timer> attend_;
   std::string revision_;
-  std::uint64_t generation_ = 0;  // counts the lists that were taken into all_
+  std::uint64_t generation_ = 0;  // incremented whenever all_ is replaced
   std::string logged_error_;
   All all_;
   std::set<std::string> claiming_;

@@ -86,7 +86,7 @@ TEST_F(HostChangesTest, ListsOfWorkersMakeAndRemoveEngines) {
 
   ASSERT_EQ(Offer("w1", {"unix:///run/docker.sock"}), Status::Ok());
   EXPECT_THAT(HostsOf(*Record(kAddress)), ElementsAre("w2"));
-  EXPECT_EQ(LabelOf(*Record(kAddress), kHost), "") << "for w2 to take";
+  EXPECT_EQ(LabelOf(*Record(kAddress), kHost), "") << "the engine is free for w2 to claim";
   ASSERT_EQ(Offer("w2", {"tcp://10.0.0.8:2376"}), Status::Ok());
   EXPECT_EQ(Record(kAddress), nullptr);
   EXPECT_NE(Record("unix:///run/docker.sock"), nullptr);
@@ -100,7 +100,7 @@ TEST_F(HostChangesTest, OnlyTheHostMaySpeakForAnEngine) {
   EXPECT_EQ(Admit("w2", "engine", "other").code(), Code::kFailedPrecondition);
 
   ASSERT_EQ(FreeFrom("w2"), Status::Ok());
-  EXPECT_EQ(LabelOf(*Record(kAddress), kHost), "w1") << "w2 has nothing to give up";
+  EXPECT_EQ(LabelOf(*Record(kAddress), kHost), "w1") << "w2 is not the host, so w1 stays";
   ASSERT_EQ(FreeFrom("w1"), Status::Ok());
   EXPECT_EQ(Claim("w2", "c").code(), Code::kPermissionDenied) << "only w1 lists it";
   ASSERT_EQ(Offer("w2", {kAddress}), Status::Ok());

@@ -19,7 +19,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration kTick = milliseconds(100);
-// A list that was lost takes ten seconds to time out, and five more until it is asked for again.
+// How long a host may keep a worker after losing its claim. A lost request for the list of engines
+// times out after ten seconds, and is repeated five seconds later.
 constexpr Duration kLongestOverlap = seconds(18);
 
 class WorkerCall final : public CallContext {
@@ -55,7 +56,7 @@ Access PlainAccess() { return {.tls = {}, .plain = true, .docker = {}}; }
 
 }  // namespace
 
-// A watch stream that reports a change as soon as its node can know of it.
+// A watch stream that reports changed records whenever its node can reach the leader.
 class PoolCluster::Watch final : public ClientStream {
  public:
   explicit Watch(const Node& of) : node(of) {}
@@ -443,7 +444,7 @@ std::vector<std::shared_ptr<PoolCluster::Worker>> PoolCluster::RunningWorkers() 
   return running;
 }
 
-// Simulates the parts of the cluster that the pools only wait for, and checks the invariants.
+// Simulates watch events, the CA and the workers' sessions, and checks the invariants.
 void PoolCluster::Tick() {
   Later(kTick, [this] { Tick(); });
   for (auto& [id, node] : nodes) {

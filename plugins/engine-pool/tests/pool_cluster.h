@@ -44,7 +44,7 @@ class PoolCluster final : private Router {
   void SetLeader(const std::string& id);
   const std::string& leader() const { return leader_; }
 
-  // These do what swarmctl does. `hosts` is the label of that name.
+  // These change the records as swarmctl does. `hosts` is the value of the label kHosts.
   void AddEngine(const std::string& address, const std::string& hosts);
   void ReleaseEngine(const std::string& address);
   void RemoveEngine(const std::string& address);
@@ -71,7 +71,7 @@ class PoolCluster final : private Router {
     std::string node_id;
     GuestEvents events;
     bool ending = false;
-    Duration superseded = {};  // how long its host could have known that the claim is void
+    Duration superseded = {};  // how long it has run without a claim while its host was connected
   };
 
   Result<std::unique_ptr<Registration>> Register(

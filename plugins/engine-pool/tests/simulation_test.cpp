@@ -148,7 +148,8 @@ TEST(PoolSimulationTest, EnginesKeepOneHostThroughFaults) {
   }
 }
 
-// Tests the registries with one message lost or late. The parameter is the engine's only host.
+// Tests ManagerRegistry and WorkerRegistry with one message lost or late. The parameter is the
+// engine's only host.
 class RegistryTest : public testing::TestWithParam<std::string> {
  protected:
   bool manager() const { return GetParam().starts_with('m'); }

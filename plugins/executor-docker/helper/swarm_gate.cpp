@@ -95,8 +95,9 @@ void WaitAt(const char* path) {
     char byte = 0;
     if (poll(&waiting, 1, -1) > 0 && read(pipe, &byte, 1) == 1) break;
     if ((waiting.revents & POLLHUP) == 0) continue;
-    // A swarmd opened the pipe and exited, so this descriptor would not block again. Reopen the
-    // pipe before closing it, so that the next swarmd always finds a reader.
+    // swarmd opened the pipe and exited without writing, so poll would no longer block on this
+    // descriptor. Open a new descriptor before closing the old one, so that the next swarmd always
+    // finds a reader.
     const int next = OpenPipe(path);
     close(pipe);
     pipe = next;

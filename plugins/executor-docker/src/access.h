@@ -22,7 +22,7 @@ struct RunningContainer {
   // container.
   bool Shows(std::int64_t process) const;
 
-  engine::Client* client = nullptr;  // outlives the pump and the calls made through it
+  engine::Client* client = nullptr;  // outlives the task_io::Pump and all calls
   engine::ClientOptions options;
   std::string id;
   int pid = 0;

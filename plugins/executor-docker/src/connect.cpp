@@ -1,4 +1,5 @@
-// Connects a running container to its task's networks before its program starts.
+// Connects a running container to its task's networks before its program starts. Until then, the
+// container waits in the *gate*, helper/swarm_gate.cpp.
 #include <utility>
 
 #include "attachment/start_gate.h"
@@ -9,7 +10,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-// The pauses between attempts to open a gate that the program has not reached yet.
+// The pauses between attempts to open a gate that does not wait at its pipe yet.
 constexpr Backoff kGatePauses(std::chrono::milliseconds(5), std::chrono::seconds(1));
 // A busy engine may report a container as running for this long after its process has exited.
 constexpr Duration kEngineLag = std::chrono::seconds(10);
@@ -36,8 +37,8 @@ bool Core::HasBegun(const Handle& handle, const ContainerView& container) const 
                                 container.started_at));
 }
 
-// Connects the container once per container start and swarmd run, even if its program is already
-// running, because the node's networks may have been restarted too.
+// Connects the container after each of its starts, and again after a restart of swarmd, even if its
+// program is already running, because the node's networks may have been restarted too.
 Async<StepResult> Core::ConnectContainer(Handle& handle, const ContainerView& container) {
   auto connected = co_await ConnectNamespace(handle, container);
   Status status = connected.status();

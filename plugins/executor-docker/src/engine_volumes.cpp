@@ -187,7 +187,7 @@ Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
   paths_.clear();
   for (const NodeVolume& volume : out) paths_[volume.name()] = volume.path();
   if (out.empty()) co_return out;
-  // The agent knows only the volumes that its own tasks use.
+  // Mark the volumes that other containers use, because the agent knows only its own tasks.
   request = engine::Request::Get("/containers/json").Within(kVolumeListTimeout);
   const auto running = co_await AskJson(std::move(request));
   if (!running.ok()) co_return running.status();
@@ -224,9 +224,10 @@ Async<Result<std::vector<ContainerRow>>> EngineVolumes::AskUsers(std::string nam
   co_return ParseContainerList(*body);
 }
 
-// Improves the kernel's list of writers with the engine's containers. The kernel cannot tell tasks
-// from other containers, and misses a container that is about to be restarted. If the engine does
-// not answer, the kernel's list is kept.
+// Corrects each probe's list of processes that write to the folder, using the engine's containers.
+// That list comes from the kernel, which cannot tell tasks from other containers, and misses a
+// container that is about to be restarted. If the engine does not answer, the kernel's list is
+// kept.
 Async<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::string> paths,
                                                           std::vector<FolderProbe> probes) {
   engine::Request request = engine::Request::Get("/containers/json").Within(kWritersTimeout);
@@ -254,7 +255,8 @@ Async<std::vector<FolderProbe>> EngineVolumes::AskWriters(std::vector<std::strin
   co_return probes;
 }
 
-// A new volume has no Mountpoint yet, because it is created only after all its files are imported.
+// Derives the volume's path from DockerRootDir. A new volume has no Mountpoint yet, because it is
+// created only after all its files are imported.
 Async<Result<EngineVolumes::ImportPlace>> EngineVolumes::AskPlace(std::string name) {
   if (!local_) co_return OnAnotherMachine(name);
   engine::Request request = engine::Request::Get("/info");
@@ -276,7 +278,7 @@ Async<Status> EngineVolumes::SendCreate(NodeVolume volume) {
 
 Async<Status> EngineVolumes::Register(NodeVolume volume) {
   const auto old = co_await AskVolume(volume.name());
-  // The agent holds back only tasks, so another container may have started meanwhile.
+  // The agent blocks only tasks during an import, so another container may have started meanwhile.
   if (old.ok() && old->in_use()) co_return UsedByContainer(volume.name());
   if (old.status().code() != Code::kNotFound) co_return old.status();
   co_return co_await SendCreate(std::move(volume));

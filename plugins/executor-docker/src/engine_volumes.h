@@ -25,8 +25,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
                 bool local, const std::string& state_dir);
 
   void SetNode(const std::string& id) { node_id_ = id; }
-  // Notes the anonymous volumes that the task mounts by name. Only such anonymous volumes are
-  // listed.
+  // Records the anonymous volumes that the task mounts by name. List omits all other anonymous
+  // volumes.
   void NoteMounts(const pb::Task& task);
   // Calls NoteFolders, in a form that a coroutine can await.
   Future<Status> AwaitNotedFolders(const std::vector<volumes::BindFolder>& folders);

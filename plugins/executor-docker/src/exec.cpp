@@ -1,4 +1,4 @@
-// Commands in containers.
+// Runs commands in containers through the engine, and attaches to a container's main command.
 #include <fcntl.h>
 
 #include <utility>
@@ -66,7 +66,8 @@ class PendingReply {
   engine::CallHandle call_;
 };
 
-// Sends one size at a time, because calls may overtake each other. Threading: [any].
+// Resizes a terminal. It sends one size at a time, because calls may overtake each other.
+// Threading: [any].
 class Resizer : public std::enable_shared_from_this<Resizer> {
  public:
   Resizer(engine::Client& client, std::string path) : client_(client), path_(std::move(path)) {}
@@ -162,7 +163,8 @@ std::optional<Result<StreamChunk>> ReadOutput(engine::RawCall& call, bool termin
   }
   if (!frame->ok()) return frame->status();
   const auto& [stream, data] = frame->value();
-  // The engine keeps the connection but reads no more, so a Send that waits must fail.
+  // After the end of the output, the engine keeps the connection but reads no more. Wake a waiting
+  // Send, so that it fails.
   if (data.empty()) waits.wake();
   return StreamChunk{std::string(data), stream >= engine::Frame::kStderr, data.empty(), 0};
 }

@@ -35,7 +35,7 @@ class FileBody final : public engine::BodySource {
     state_->file = std::move(file);
     state_->resume = std::move(resume);
   }
-  // Closing the file frees its space, which takes time.
+  // Closes the file on the disk loop, because freeing its space takes time.
   ~FileBody() override {
     disk_->Post([state = std::move(state_)] {});
   }

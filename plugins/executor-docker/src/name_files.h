@@ -8,8 +8,9 @@
 namespace swarm::executor_docker {
 
 // Adds the container's addresses to /etc/hosts, as engines do for their own networks, and sets
-// /etc/resolv.conf. It writes the engine's copies on this machine, so it works even if the program
-// is already running or may not write them. Contents that are already correct are not touched.
+// /etc/resolv.conf. It writes the engine's copies on this machine, so it works even if the
+// container is already running, or its user may not write these files. Contents that are already
+// correct are not touched.
 Status WriteNames(const ContainerView& container, const ConnectedTask& connected);
 
 }  // namespace swarm::executor_docker

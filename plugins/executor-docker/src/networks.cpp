@@ -73,7 +73,7 @@ Async<StepResult> Core::EnsureNetwork(const TaskNetwork& network) {
     made = co_await Make(std::move(make));
     if (made.ok()) break;
     if (made.engine_down()) co_return FailureOf(made, "");
-    // Another task of this node may have been faster.
+    // Another task of this node may have created the network meanwhile, so list the networks again.
   }
   if (const auto answer = made.Json(); network.unmarked && answer.ok()) {
     unmarked_networks_[network.id] = Text(At(*answer, "Id"));
@@ -118,8 +118,8 @@ Async<StepResult> Core::ConnectNetworks(Handle& handle, std::set<std::string> co
   co_return StepResult::Ok();
 }
 
-// Ignores tasks that are being removed. Otherwise tasks that are removed together would keep the
-// network for each other.
+// Returns whether a task uses the network. Ignores tasks that are being removed, or tasks that are
+// removed together would each leave the network in place for the others.
 bool Core::NeedsNetwork(const std::string& cluster_id) const {
   for (const auto& [id, handle] : handles_) {
     if (handle->removal != Removal::kNone) continue;

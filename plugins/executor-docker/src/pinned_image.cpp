@@ -13,7 +13,8 @@ namespace {
 using swarmd::v1::PinImageRequest;
 using swarmd::v1::PinImageResponse;
 
-// An image that was built on the engine has no registry digest, so its ID is used instead.
+// Describes an inspected image for the leader. An image that was built on the engine has no
+// registry digest, so its ID is used instead.
 PinImageRequest DescribeForPin(const Handle& handle, const nlohmann::json& image) {
   PinImageRequest found;
   found.set_task_id(handle.task_id);

@@ -16,8 +16,8 @@ struct Reserved {
   std::int64_t memory_bytes = 0;
 };
 
-// Returns the IDs, from a response to GET /containers/json, of the containers that are not tasks of
-// `node_id`. If `node_id` is empty, returns those that are not tasks of any node.
+// `list` is a response to GET /containers/json. Returns the IDs of its containers that are not
+// tasks of `node_id`. If `node_id` is empty, returns those that are not tasks of any node.
 std::vector<std::string> OthersIn(const nlohmann::json& list, const std::string& node_id);
 // Returns a container's limits, from a response to GET /containers/ID/json. A container without
 // limits reserves nothing.

@@ -38,10 +38,10 @@ TEST(AllowanceTest, GivesWhatItsSettingSays) {
   EXPECT_FALSE(some->Check(Asking("swarm.privileged", "true")).ok());
   EXPECT_TRUE(Allowance::Parse({"all"})->Check(Asking("swarm.privileged", "true")).ok());
   EXPECT_FALSE(Allowance::Parse({"root"}).ok());
-  EXPECT_FALSE(Allowance::Parse({"mount:/srv"}).ok()) << "it would change nothing";
+  EXPECT_FALSE(Allowance::Parse({"mount:/srv"}).ok()) << "mounts need no allowance";
 }
 
-// Services find such nodes with constraints.
+// The labels let a service select these nodes with a constraint.
 TEST(AllowanceTest, IsSeenInTheNodesLabels) {
   pb::NodeDescription node;
   Allowance().Describe(&node);

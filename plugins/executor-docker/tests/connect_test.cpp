@@ -88,7 +88,7 @@ TEST_F(ConnectTest, AProgramBeginsOnceItsNetworksAreThere) {
   EXPECT_EQ(FileOf(container, "resolv.conf"), "nameserver 127.0.0.11\n");
   ASSERT_TRUE(task.PortStatus().has_value());
   EXPECT_EQ(task.PortStatus()->ports(0).published_port(), 8080u);
-  EXPECT_TRUE(engine().networks.empty()) << "the engine has nothing to do with it";
+  EXPECT_TRUE(engine().networks.empty()) << "the engine must not create the node's network";
 
   EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
   EXPECT_FALSE(std::filesystem::exists(folder + "/nid")) << "its pipe is left behind";
@@ -159,7 +159,7 @@ TEST_F(ConnectTest, ARunningTaskIsConnectedAgainAfterARestart) {
   networks.answer = Status(Code::kFailedPrecondition, "no such interface");
   Controller& second = Control(Connected("t1"));
   const StepResult told = Run(second, &Controller::Wait);
-  EXPECT_TRUE(told.temporary) << "a program that runs is not ended for that";
+  EXPECT_TRUE(told.temporary) << "a failed connection must not stop a running program";
   EXPECT_THAT(told.status.message(), HasSubstr("no such interface"));
   networks.answer = ConnectedTask{{"10.0.1.7/24"}, "", {}};
   const Pending wait = Begin(second, &Controller::Wait);
@@ -246,7 +246,7 @@ TEST_F(ConnectTest, ARestartedContainerWhoseTaskHasFailedIsStoppedAtItsGate) {
   EXPECT_EQ(engine().OfTask("t1")->state, "running");
   rig.sim().RunFor(15s);
   EXPECT_EQ(engine().OfTask("t1")->state, "exited");
-  EXPECT_EQ(engine().OfTask("t1")->begun, 1) << "its replacement may run already";
+  EXPECT_EQ(engine().OfTask("t1")->begun, 1) << "the task's replacement may be running";
   EXPECT_TRUE(Run(task, &Controller::Remove).status.ok());
 }
 

@@ -1,4 +1,4 @@
-// Containers of a real engine on networks that the test makes: an interface in their namespace.
+// Containers of a real engine on a fake network, which only adds an interface to their namespace.
 #include <future>
 
 #include "fake_networks.h"

@@ -88,12 +88,13 @@ class EngineRig final : public conformance::ThreadedRig {
   }
   void FailToStart(pb::ContainerSpec& container) override {
     Words(container, {"/no/such/program"});
-    // An init process would start, and then fail.
+    // With an init process, the start would succeed, and the container would fail only afterwards.
     container.clear_init();
   }
 
  private:
-  // The first process of a container ignores signals it has no handler for.
+  // Sets the command. It runs under an init process, because the first process of a container
+  // ignores the signals that it has no handler for.
   static void Words(pb::ContainerSpec& container, const std::vector<std::string>& words) {
     container.set_image("busybox");
     container.mutable_init()->set_value(true);

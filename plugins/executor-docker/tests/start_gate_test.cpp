@@ -37,7 +37,8 @@ class StartGateTest : public testing::Test {
       return opened.ok() && *opened;
     });
   }
-  // Opens and closes the pipe, like a swarmd that exits before writing. Waits until the gate reads.
+  // Waits until the gate has opened the pipe. Then opens and closes the pipe, like a swarmd that
+  // exits before writing.
   void Pass() const {
     EXPECT_TRUE(Eventually([&] {
       const int pipe = open((folder_ / "pipe").c_str(), O_WRONLY | O_NONBLOCK);
@@ -63,8 +64,8 @@ TEST_F(StartGateTest, EachStartWaitsAnew) {
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(first.Wait(), 0);
   EXPECT_TRUE(attachment::WasOpened(folder_ / "pipe", "first"));
-  EXPECT_TRUE(*attachment::OpenGate(folder_ / "pipe", "first")) << "it was let through before";
-  EXPECT_FALSE(*attachment::OpenGate(folder_ / "pipe", "second")) << "nobody waits yet";
+  EXPECT_TRUE(*attachment::OpenGate(folder_ / "pipe", "first")) << "this start is already open";
+  EXPECT_FALSE(*attachment::OpenGate(folder_ / "pipe", "second")) << "no gate waits yet";
   Process second = Gate({"true"});
   EXPECT_EQ(second.Wait(200ms), -1);
   EXPECT_TRUE(Open("second"));
@@ -113,7 +114,7 @@ TEST_F(StartGateTest, NamesAreWrittenOnce) {
               "127.0.0.1\tlocalhost\n10.0.1.7\tweb.example.com web\n"
               "10.0.2.7\tweb.example.com web\n");
   }
-  EXPECT_EQ(ReadText(container.resolv_conf_path), "nameserver 192.0.2.1\n") << "the machine's";
+  EXPECT_EQ(ReadText(container.resolv_conf_path), "nameserver 192.0.2.1\n") << "unchanged";
   container.resolv_conf_path = folder_ / "none";
   EXPECT_THAT(WriteNames(container, {{}, "nameserver 127.0.0.11\n", {}}).message(),
               testing::HasSubstr("/none: No such file"));

@@ -35,7 +35,7 @@ Async<int> Double(int value) {
   co_return 2 * value;
 }
 
-// `alive` shows when the coroutine's variables are destroyed.
+// The use count of `alive` shows when the coroutine's variables are destroyed.
 Async<Status> Deliver(Future<int> input, std::shared_ptr<int> alive, std::promise<int>* out) {
   const int value = co_await input;
   try {

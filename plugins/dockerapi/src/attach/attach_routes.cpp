@@ -62,7 +62,7 @@ AsyncResponse CreateOnOverlays(Api& api, const Call& call) {
   if (overlays.empty()) co_return co_await ForwardToEngine(api, call.request);
   SWARM_CO_ASSIGN_OR_RETURN(const Json further, UseStandIns(overlays, &body));
 
-  // Clients pull a missing image after this error, and then try again.
+  // If the image is missing, the client gets the engine's 404, pulls the image and tries again.
   Engine& own = *api.engines.own();
   const Request inspect = MakeRequest("GET", "/images/" + TextIn(body, "Image") + "/json");
   SWARM_CO_ASSIGN_OR_RETURN(const Response image, co_await own.Forward(inspect));
@@ -88,8 +88,8 @@ AsyncResponse CreateOnOverlays(Api& api, const Call& call) {
   co_return created;
 }
 
-// Starts the container and connects it. The engine's start event would connect it too, but this way
-// the client learns when the container is connected, or why it is not.
+// Starts the container and connects it. The engine's start event would trigger the connection too,
+// but then the client could neither wait for the connection nor see its error.
 AsyncResponse StartOnOverlays(Api& api, const Call& call) {
   Attachments& attachments = api.attachments;
   const auto container = co_await attachments.Inspect(call.object);

@@ -15,7 +15,7 @@ namespace {
 
 // A busy engine may report a container as running for this long after its process has exited.
 constexpr Duration kEngineLag = std::chrono::seconds(10);
-// A program reaches its gate at once, unless the container is paused.
+// The gate program begins to wait at its pipe at once, unless the container is paused.
 constexpr Duration kGateTimeout = std::chrono::seconds(30);
 constexpr Backoff kProcessPolling(std::chrono::milliseconds(2), std::chrono::seconds(1));
 constexpr std::size_t kShortIdLength = 12;
@@ -43,8 +43,8 @@ ConnectRequest ConnectRequestFor(const StandaloneContainer& container,
   return out;
 }
 
-// Updates the container's /etc/hosts. Programs advertise the address of their own hostname, so the
-// hostname must not resolve to the address on the stand-in.
+// Updates the container's /etc/hosts. Applications advertise the address of their own hostname, so
+// the hostname must not resolve to the address on the stand-in.
 Status UpdateHosts(const StandaloneContainer& container, const std::vector<std::string>& before,
                    const std::vector<std::string>& now) {
   std::map<std::string, std::string> replacements;
@@ -174,7 +174,7 @@ Async<Status> Attachments::Connect(const StandaloneContainer& container,
     connection.request += " " + address.task_id;
     connection.addresses.push_back(WithoutPrefixLength(address.address()));
   }
-  Connection& known = connections_[container.id];  // only the holder of the lock removes it
+  Connection& known = connections_[container.id];  // stays valid while the lock is held
   if (known.request != connection.request) {
     known.request.clear();
     const Future<Result<ConnectedTask>> connected;

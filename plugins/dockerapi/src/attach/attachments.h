@@ -5,7 +5,8 @@
 // request, event or task that concerns the container, so nothing has to be stored here.
 //
 // A *gate* is a small program that runs before a container's command. It waits at a named pipe
-// until the container is connected.
+// until the container is connected. A *stand-in* is the engine's bridge network that represents an
+// overlay network. A *sweep* removes the stand-ins and gates that no container uses.
 #pragma once
 
 #include <functional>
@@ -73,7 +74,7 @@ class Attachments {
 
  private:
   struct Connection {
-    std::string request;                 // the last request, kept to detect changes
+    std::string request;                 // identifies the last connect, to detect changes
     std::vector<std::string> addresses;  // without the length of the prefix
   };
   struct Retry {
@@ -82,13 +83,13 @@ class Attachments {
     bool logged = false;
   };
 
-  // allocation.cpp: the managers
+  // allocation.cpp: calls to the managers
   Async<Result<pb::Network>> LookUpNetwork(const std::string& name);
   Async<Result<TaskAddress>> Attach(const std::string& container_id, const OverlayEndpoint& wanted);
   void Release(const std::string& task_id);
   Async<Status> Detach(std::string task_id);
 
-  // attachments.cpp: one container
+  // attachments.cpp: connecting one container
   Async<Status> SyncOrRetry(std::string id);
   Async<Status> Connect(const StandaloneContainer& container, const TaskAddresses& addresses);
   Async<Status> Disconnect(const StandaloneContainer& container);
@@ -96,7 +97,7 @@ class Attachments {
   Future<Status> NextChange();
   void NotifyChange();
 
-  // engine_watch.cpp: the whole engine
+  // engine_watch.cpp: the engine's events, and sweeps
   void BeginWatch();
   Async<Status> Watch();
   void OnEngineEvent(const Json& event);

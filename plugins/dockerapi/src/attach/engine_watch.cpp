@@ -16,7 +16,7 @@
 namespace swarm::dockerapi {
 namespace {
 
-// No container has this id.
+// The key under which LockContainer locks the stand-ins. No container has this id.
 constexpr const char* kStandInsLock = "";
 
 Async<Result<Json>> ListFromEngine(Engine& engine, const Request& request) {
@@ -32,7 +32,7 @@ Async<Result<Json>> ListFromEngine(Engine& engine, const Request& request) {
 Async<Attachments::Lock> Attachments::LockStandIns() {
   const std::string key = kStandInsLock;
   Lock lock = co_await LockContainer(key);
-  // The folder tells the next swarmd to watch the engine.
+  // After a restart, Start watches the engine only if this folder exists.
   std::error_code ignored;
   std::filesystem::create_directories(gates_, ignored);
   BeginWatch();

@@ -91,7 +91,8 @@ void NodeTasks::OnAgentStopped() {
 void NodeTasks::OnTask(const pb::Task& task) {
   Entry entry{task.spec().attachment().container_id(), {}};
   for (const pb::NetworkAttachment& attachment : task.networks()) {
-    // Keep an attachment even on other kinds of network, because it must be released later.
+    // Ordinary tasks are tracked only on overlay networks. A container's attachment is tracked on
+    // any network, because it must be released later.
     const bool shown = IsOverlayNetwork(attachment.network()) && !attachment.addresses().empty();
     if (!shown && entry.container_id.empty()) continue;
     entry.addresses.push_back({task.id(), attachment});

@@ -14,7 +14,8 @@
 
 namespace swarm::dockerapi {
 
-// The address of a task or an attachment on one network.
+// The address of a task or an attachment on one network. An *attachment* is a task that only holds
+// the address of a standalone container.
 struct TaskAddress {
   std::string task_id;
   pb::NetworkAttachment attachment;  // has an address
@@ -67,7 +68,7 @@ class NodeTasks final : public attachment::TaskObserver {
   std::shared_ptr<ManagerSource> managers_;
   TaskNetworks* networks_ = nullptr;
   std::map<std::string, Entry> tasks_;
-  std::multimap<std::string, std::string> attachments_;  // ids of tasks, by container
+  std::multimap<std::string, std::string> attachments_;  // task ids, by container id
 };
 
 // Lets the agent find the NodeTasks.

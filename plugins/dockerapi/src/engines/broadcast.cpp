@@ -21,7 +21,8 @@ namespace {
 constexpr Duration kUploadStall = std::chrono::seconds(60);
 constexpr std::size_t kLongestProgressLine = 1 << 20;
 
-// The pending operations on its streams own this object, so it lives until all have completed.
+// Sends one request to several engines. The callbacks of its pending reads and writes own this
+// object, so it lives until all of them have run.
 class Broadcast : public std::enable_shared_from_this<Broadcast> {
  public:
   explicit Broadcast(http::HandOver request) : request_(std::move(request)) {
@@ -55,7 +56,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     std::string input;
     std::unique_ptr<http::Parser> answer =
         http::Parser::Make(http::Parser::Kind::kResponse, kLargestEngineHead);
-    std::string error;  // from its progress lines
+    std::string error;  // the error in the engine's progress lines, if any
     bool ended = false;
   };
   struct Piece {
@@ -188,10 +189,10 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
 
   http::HandOver request_;
   std::deque<Receiver> receivers_;
-  std::size_t unfinished_ = 0;  // engines that have not ended their answer
-  std::size_t writing_ = 0;     // engines that have not taken the last bytes yet
+  std::size_t unfinished_ = 0;  // number of engines that are still responding
+  std::size_t writing_ = 0;     // number of engines with an upload in progress
   std::vector<Refusal> refusals_;
-  std::deque<Piece> pieces_;  // for the client; the first one is being written
+  std::deque<Piece> pieces_;  // queued for the client; the first is being written
   bool begun_ = false;        // whether the response has begun
 };
 

@@ -68,7 +68,7 @@ Request ListRequestFor(const EnginePtr& engine, Request request, Json filters,
   return request;
 }
 
-// Adds the name "/ENGINE/NAME". Clients show the plain name, and this one too with --no-trunc.
+// Adds the name "/ENGINE/NAME". Clients show the plain name, and with --no-trunc both names.
 void AddEngineToListed(const Engines& engines, const Engine& engine, bool name_is_unique,
                        Json* container) {
   const std::string qualified = "/" + engines.NameOf(engine) + "/" + ListedName(*container);

@@ -79,7 +79,7 @@ class CreateRequestReader {
     (*host)["NetworkMode"] = plain;
   }
 
-  // Finds the containers whose namespaces, volumes or addresses the new one uses.
+  // Finds the containers whose namespaces, volumes or addresses the new container uses.
   void ReadLinkedContainers(const Json& host) {
     auto& all = out_.requirements.containers;
     for (const char* mode : {"NetworkMode", "IpcMode", "PidMode"}) {

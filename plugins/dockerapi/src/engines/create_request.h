@@ -1,4 +1,4 @@
-// Reads what a new container asks of its engine.
+// Reads the placement requirements from a request to create a container.
 #pragma once
 
 #include <string>
@@ -18,7 +18,7 @@ struct CreateRequest {
 };
 
 // Reads the body of POST /containers/create, and removes from it what no engine understands:
-// expressions in the environment become labels, and "db7/data" becomes "data".
+// placement expressions in the environment become labels, and "db7/data" becomes "data".
 Result<CreateRequest> ReadCreateRequest(const std::vector<EnginePtr>& engines, Json* body);
 
 // Returns whether every engine has a network of this name.

@@ -15,7 +15,8 @@ namespace swarm::dockerapi {
 namespace {
 
 constexpr Duration kPullTimeout = std::chrono::minutes(30);
-// This is longer than any request needs between taking its inventory and choosing an engine.
+// How long a created container stays in PendingCreates. No request takes this long between taking
+// its inventory and choosing an engine.
 constexpr Duration kPendingCreateLifetime = std::chrono::minutes(10);
 
 Result<std::size_t> ChooseFrom(const PoolInventory& pool, const Requirements& requirements) {
@@ -203,7 +204,8 @@ AsyncResponse CreateContainer(Api& api, const Request& request) {
 AsyncResponse CreateInPool(Api& api, const Request& request) {
   SWARM_CO_ASSIGN_OR_RETURN(Json body, BodyOf(request));
   const QualifiedName wanted = SplitName(TextIn(body, "Name"));
-  // If an engine already has an object of this name, send it the request, and it will say so.
+  // If an engine already has an object of this name, choose that engine, so that it detects the
+  // duplicate.
   Requirements requirements;
   (request.path == "/networks/create" ? requirements.networks : requirements.volumes)
       .push_back(wanted.name);

@@ -59,8 +59,9 @@ class EngineDial : public std::enable_shared_from_this<EngineDial> {
     });
   }
 
-  // Clients choose among this node's API versions. An engine may lack the newest versions, which
-  // its first response shows. It may also have dropped the oldest, which only a 400 response shows.
+  // The client has chosen its API version for this node, but the engine may not support it. The
+  // first ping returns the engine's newest version. If the client's version is older, a second ping
+  // tries that version, and the status 400 means that the engine has dropped it.
   void OnAnswer() {
     if (newest_ > 0)
       return End(answer_->head.status == 400 ? std::min(newest_, kApiVersion) : version_);

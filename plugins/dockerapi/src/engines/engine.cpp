@@ -19,7 +19,7 @@ std::string EscapedPath(const std::string& path) {
   return base::Join(parts, "/");
 }
 
-// Since version 1.42, a prune removes only volumes with the label of anonymous ones, unless it has
+// Since version 1.42, a prune removes only volumes that are labelled as anonymous, unless it has
 // the filter `all`. An older engine would remove named volumes too, and refuses that filter.
 std::string PruneFiltersForOldEngine(std::string_view text) {
   const auto filters = Filters::Read(text, {"all", "label", "label!"});

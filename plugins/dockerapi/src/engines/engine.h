@@ -19,7 +19,8 @@ namespace swarm::dockerapi {
 // The timeout for slow calls, such as removing unused images.
 inline constexpr Duration kLongTimeout = std::chrono::minutes(5);
 
-// Returns a request of our own. `path` has no version and is not escaped.
+// Builds a request that this plugin sends on its own behalf. `path` has no version and is not
+// escaped.
 Request MakeRequest(std::string method, std::string path, std::string body = "");
 // Returns the escaped path and query of a request, without the version.
 std::string EscapedTarget(const Request& request);

@@ -23,7 +23,8 @@ Async<Result<Json>> ListLocalNetworks(Engines& engines, const Request& request);
 Async<Json> ListLocalVolumes(Engines& engines, const Request& request);
 
 // Sends a request like POST /networks/prune to all engines, and adds their replies to `*whole`:
-// lists are joined and numbers are summed. Fails if one refuses, or if none of them answers.
+// lists are joined and numbers are summed. Fails if any engine returns an error, or if no engine
+// answers.
 Async<Status> MergeFromEngines(Engines& engines, const Request& request, Json* whole);
 
 // Returns an object for GET /info: the whole answer of the node's engine, or the sums of a pool

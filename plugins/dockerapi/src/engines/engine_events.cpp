@@ -68,7 +68,7 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
     engine::CallHandle call;   // null while there is no stream from the engine
     std::int64_t known = 0;    // events are known up to this time, in nanoseconds; 0 at first
     bool complete = false;     // the engine is not asked again
-    bool interrupted = false;  // the client knows of the interruption, and no event has come since
+    bool interrupted = false;  // `events-lost` was sent, and no event has come since
   };
 
   std::int64_t NowInNanos() const { return engines_.clock().Now().time_since_epoch().count(); }
@@ -154,7 +154,8 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
   Function<void(Status)> done_;  // null once forwarding has stopped
   bool has_until_ = false;
   bool pooled_ = false;
-  // The server's thread subtracts what it has written.
+  // The bytes that wait for the client. The server's thread subtracts the bytes that it has
+  // written.
   const std::shared_ptr<std::atomic<std::size_t>> queued_bytes_ =
       std::make_shared<std::atomic<std::size_t>>(0);
   std::map<std::string, Subscription> subscriptions_;  // by address

@@ -45,7 +45,7 @@ ContainerInfo ReadListedContainer(const Json& listed) {
   return out;
 }
 
-// Returns the engine's node of the cluster, completed by what the engine says of itself.
+// Returns the engine's node object from `nodes`, with the description from the engine's /info.
 pb::Node NodeOfEngine(const Engine& engine, const pb::ListNodesResponse& nodes) {
   pb::Node out;
   for (const pb::Node& node : nodes.nodes()) {

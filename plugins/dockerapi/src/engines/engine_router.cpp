@@ -1,4 +1,4 @@
-// Decides which engines get a request whose body is still to come.
+// Decides which engines get a request, before its body has arrived.
 #include <algorithm>
 #include <array>
 #include <utility>

@@ -1,4 +1,5 @@
-// The routes that need the body of a request for engines, or more than one engine's answer.
+// The routes for engine requests that cannot be tunnelled, because this node has to read the body
+// or merge the responses of several engines.
 #include <utility>
 
 #include "base/json.h"
@@ -16,7 +17,7 @@ namespace {
 AsyncResponse ForwardToOwner(Engines& engines, EngineObject kind, const Request& request) {
   const std::string prefix = request.path.substr(0, request.path.find('/', 1) + 1);
   ObjectPath path = SplitPath(request, prefix);
-  // Networks and volumes have no actions, so their names may have an engine in front.
+  // The paths of networks and volumes end in no action, so a slash belongs to a name: "db7/data".
   if (kind != EngineObject::kContainer) path = {request.path.substr(prefix.size()), ""};
   SWARM_CO_ASSIGN_OR_RETURN(const Located found, co_await Locate(engines, kind, path.object));
   Request by_id = request;

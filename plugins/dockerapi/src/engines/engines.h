@@ -33,7 +33,8 @@ class Engines {
   // Whether there is a pool with engines, in whatever state.
   bool pooled() const { return pool_ != nullptr && !pool_->Engines().empty(); }
   bool any() const { return own_ || pooled(); }
-  // Whether the node's own engine is the only one, so that requests can go to it unread.
+  // Whether the node's own engine is the only one, so that requests can be tunnelled to it without
+  // being parsed.
   bool only_own() const { return own_ && !pooled(); }
 
   // Returns the engines that can be asked, this node's own first.

@@ -21,7 +21,8 @@ struct FanOutState {
 
 Async<Status> CollectReply(std::shared_ptr<FanOutState> state, std::size_t index, EnginePtr engine,
                            Duration timeout) {
-  // A second is too short for long work, so a quick call shows whether the engine is back.
+  // A slow call cannot finish within kUnresponsiveTimeout, so first check whether the engine has
+  // recovered.
   if (engine->unresponsive() && timeout == kLongTimeout) {
     const Request probe = MakeRequest("GET", "/info");
     co_await engine->Send(probe, kUnresponsiveTimeout);

@@ -40,7 +40,7 @@ Result<std::vector<Json>> ListIn(const EngineReply& reply, const char* key = "Id
 // Returns the strings in the list `name`, and skips its other entries.
 std::vector<std::string> StringListIn(const Json& object, const char* name);
 
-// Returns the error of the first engine that refuses, or OK.
+// Returns the first error response among the replies, or OK.
 Status FirstRefusal(const EngineReplies& replies);
 // Returns " (db8 does not answer)" or "". Also names the pool's lost engines, which were not asked.
 std::string UnresponsiveNote(const Engines& engines, const EngineReplies& replies);

@@ -29,7 +29,7 @@ AsyncResponse ListPoolImages(Api& api, const Call& call) {
   std::vector<std::string> failures;
   for (const EngineReply& reply : replies) {
     auto images = ListIn(reply);
-    // An engine may not know the image that a filter names.
+    // Skip an engine that fails. It may just lack the image that a filter names.
     if (!images.ok()) {
       failures.push_back(images.status().message());
       continue;

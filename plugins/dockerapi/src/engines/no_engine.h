@@ -13,8 +13,8 @@ namespace swarm::dockerapi {
 Status NeedsEngine(std::string_view what, std::string_view instead);
 // Returns the error for an engine request that matches no route.
 Status NoEngineFor(const Request& request);
-// Fails if the body describes a network or volume of `docker compose up`. Compose creates those
-// before its containers, and would leave them behind when the containers fail.
+// Fails if the body describes a network or volume of `docker compose up`. Compose creates these
+// objects first, and would leave them behind when this node then refuses its containers.
 Status CheckNotOfCompose(const Json& body);
 
 }  // namespace swarm::dockerapi

@@ -14,7 +14,7 @@ namespace swarm::dockerapi {
 struct PendingCreate {
   std::string engine;  // the engine's address
   ContainerInfo container;
-  std::optional<SteadyTime> created;  // lists requested after this time include the container
+  std::optional<SteadyTime> created;  // the engine lists the container from this time on
 };
 using PendingCreates = std::list<PendingCreate>;
 

@@ -1,5 +1,6 @@
 // Chooses the engine for a new container by the rules of the classic Docker Swarm: the least loaded
-// engine that meets the container's conditions. On a tie, the fewest containers win.
+// engine that meets the container's conditions. On a tie, the engine with the fewest containers
+// wins.
 #pragma once
 
 #include <cstdint>

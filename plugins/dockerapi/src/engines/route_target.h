@@ -21,7 +21,7 @@ struct RouteTarget {
   // The path and query to send to the engines, without the version. If empty, the client's are
   // used.
   std::string target = {};
-  // A line for the client, before the progress of several engines.
+  // A message that the client gets before the progress of several engines.
   std::string note = {};
   // If it is set, the client gets this response and the other members are ignored.
   std::optional<http::Response> refusal = {};

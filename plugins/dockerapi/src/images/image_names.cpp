@@ -25,8 +25,8 @@ struct ImageRemovals {
   }
 };
 
-// Returns whether the name is a loaded tag of the cluster. A manager would fetch it again if only
-// its own copy were removed.
+// Returns whether the name is a tag that was loaded into the cluster. Such a tag must be removed
+// through the leader, or this manager would fetch the image again.
 bool IsNameOfCluster(const Api& api, const images::ImageInfo& row) {
   return api.manager.active() && row.loaded && IsTagName(row.name);
 }
@@ -44,7 +44,7 @@ Async<Status> RemoveImageRow(Api& api, const images::ImageInfo& row, bool force,
     if (!FindStoredImage(api, row.id).ok()) out->ids.insert(row.id);
     for (const std::string& warning : everywhere->warnings()) api.logger.Warn(warning);
   }
-  // The leader may not have heard yet that this node has the name.
+  // Also remove the name locally, because the leader may not know yet that this node has it.
   const Future<Result<images::Removed>> answer;
   api.images->Remove(row.name.empty() ? row.manifest : row.name, force, answer.Callback());
   const Result<images::Removed> removed = co_await answer;

@@ -9,7 +9,7 @@ Routes ImageRoutes() {
       {"GET", "/images/{}/history", GetImageHistory, Needs::kAnyNode, ServesStoredImages},
       {"GET", "/images/get", SaveImage, Needs::kAnyNode, ServesStoredImages},
       {"GET", "/images/{}/get", SaveImage, Needs::kAnyNode, ServesStoredImages},
-      // The archive of `docker import` is refused unread.
+      // `streams_body` is set so that `docker import` is refused without buffering its archive.
       {"POST", "/images/create", PullImage, Needs::kAnyNode, ServesStoredImages, true},
       {"POST", "/images/load", LoadImages, Needs::kAnyNode, ServesStoredImages, true},
       {"POST", "/images/{}/tag", TagImage, Needs::kAnyNode, ServesStoredImages},

@@ -158,7 +158,7 @@ AsyncResponse PullImage(Api& api, const Call& call) {
 
 AsyncResponse LoadImages(Api& api, const Call& call) {
   using swarmd::v1::LoadImagesResponse;
-  // Only a manager's channel names the caller for the audit log.
+  // A call through the manager is audited under the caller's name. Other nodes need a record here.
   api.needs_record = !api.manager.active();
   Manager node = api.manager.active() ? api.manager : Manager::OfNode(api.node);
   SWARM_CO_ASSIGN_OR_RETURN(const auto stream,

@@ -40,7 +40,7 @@ Json ImageSummary(const StoredImage& image) {
           {"VirtualSize", size}};
 }
 
-// Returns Images, in the order of `all`, and LayersSize.
+// Returns the fields Images and LayersSize of GET /system/df. Images has the order of `all`.
 Json ImageUsage(const std::vector<StoredImage>& all) {
   std::map<std::string, int> users;
   std::int64_t total = 0;
@@ -109,7 +109,7 @@ Result<Response> ImageList(const Api& api, const Request& request,
       entry["RepoDigests"] = FittingReferences(image.RepoDigests(), patterns);
       if (entry["RepoTags"].empty() && entry["RepoDigests"].empty()) continue;
     }
-    // Without these, older clients print no row.
+    // Older clients do not list a dangling image without these placeholders.
     if (image.IsDangling() && ApiVersion(request) < 43) {
       entry["RepoTags"].push_back("<none>:<none>");
       entry["RepoDigests"].push_back("<none>@<none>");

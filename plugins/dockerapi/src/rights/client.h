@@ -8,15 +8,16 @@
 
 namespace swarm::dockerapi {
 
-// The identity of a connection. Every listener sets it, except the socket with all rights.
+// The identity of a connection. Every listener sets it, except the main unix socket, whose clients
+// have all rights.
 struct Client final : http::ClientIdentity {
   access::Caller caller;
   Status refusal;  // if it is an error, every request gets it
-  // closes the connection when the grant expires or is revoked
+  // Closes the connection when the grant expires or is revoked.
   std::unique_ptr<Registration> watch;
 };
 
-// Returns null for a client of the socket with all rights. [any]
+// Returns null for a client of the main unix socket. [any]
 inline const Client* ClientOf(const Request& request) {
   return static_cast<const Client*>(request.identity.get());
 }

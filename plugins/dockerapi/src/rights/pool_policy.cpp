@@ -127,7 +127,8 @@ class AskedReader {
     for (const std::string& option : Texts(host, "SecurityOpt")) {
       AddIf(!option.starts_with("no-new-privileges"), Kind::kSecurityProfile);
     }
-    // These replace the engine's own lists, so an empty one opens all of /proc and /sys.
+    // These fields replace the engine's default lists, so an empty list exposes all of /proc and
+    // /sys.
     for (const char* list : {"MaskedPaths", "ReadonlyPaths"}) {
       AddIf(!Get(host, list).is_null(), Kind::kSecurityProfile);
     }
@@ -148,7 +149,7 @@ class AskedReader {
 
   void AddDevices(const Json& host) {
     for (const Json& device : Get(host, "Devices")) {
-      // A path that may lead elsewhere needs the permission for all devices.
+      // As for a folder, a path whose target is uncertain needs the permission for all devices.
       Asked asked = privileges::AskedByFolder(Text(device, "PathOnHost"));
       asked.kind = Kind::kDevice;
       Add(std::move(asked));
@@ -223,7 +224,7 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
 
 Status CheckPoolPolicyOfHead(const Api& api, const Request& head) {
   if (!PolicyApplies(api, head)) return Status::Ok();
-  // Up to version 1.23 of the API, a start could bring a new HostConfig.
+  // Up to version 1.23 of the API, the body of a start request could contain a new HostConfig.
   const bool old_start = head.path.starts_with("/containers/") && head.path.ends_with("/start") &&
                          ApiVersion(head) < 24;
   if (old_start) {

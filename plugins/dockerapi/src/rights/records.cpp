@@ -62,7 +62,8 @@ AuditRecord RecordOf(const access::Caller& caller, const Request& request) {
   return record;
 }
 
-// An engine's errors may quote the request's variables, so only their status is recorded.
+// An engine's errors may quote the request's environment variables, so only their status is
+// recorded.
 void SetOutcome(int status, AuditRecord* record) {
   const bool refused = status == 401 || status == 403;
   const bool ok = status > 0 && status < 400;
@@ -86,7 +87,7 @@ class RecordingStream final : public http::Stream {
   void Write(std::string bytes, Function<void(const Status&)> done) override {
     constexpr std::string_view kVersion = "HTTP/1.1 ";
     if (recorder_ != nullptr) {
-      // The last head counts, because "100 Continue" may come before it.
+      // Skip an interim "100 Continue", and record the status of the final response.
       const std::size_t at = bytes.starts_with("HTTP/1.1 100") ? bytes.find("HTTP/1.", 1) : 0;
       if (at != std::string::npos && at + kVersion.size() < bytes.size()) {
         Record(std::atoi(&bytes[at + kVersion.size()]));

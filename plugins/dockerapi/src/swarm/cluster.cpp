@@ -18,7 +18,8 @@ constexpr std::uint32_t kDefaultVxlanPort = 4789;
 
 AsyncResponse InspectSwarm(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const pb::Cluster cluster, co_await GetCluster(api.manager));
-  // Docker's command line would print an empty token and succeed. Other clients read the settings.
+  // The join tokens are empty if the caller may not read them. Refuse the Docker CLI, which would
+  // print an empty token and succeed. Other clients still get the cluster's settings.
   if (cluster.root_ca().join_tokens().worker().empty() &&
       call.request.Header("user-agent").starts_with("Docker-Client/")) {
     co_return Status(

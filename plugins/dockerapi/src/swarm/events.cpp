@@ -21,7 +21,7 @@ namespace {
 constexpr Duration kReplayTimeout = std::chrono::seconds(30);
 constexpr Duration kShortestWatch = std::chrono::seconds(2);
 constexpr Duration kLongestWatch = std::chrono::years(10);
-// A watch that reaches its `until` time this much too late has fallen behind.
+// If a watch's timeout is noticed this much too late, the client has fallen behind and lost events.
 constexpr Duration kLateBy = std::chrono::seconds(2);
 constexpr Duration kRoleInterval = std::chrono::milliseconds(250);
 constexpr const char* kEventTypes[] = {"node", "service", "task", "network", "secret", "config"};
@@ -59,7 +59,7 @@ class EventFormatter {
 
   // Returns nothing once the client has all that it asked for.
   std::optional<std::string> Format(const pb::WatchMessage& message) {
-    // An empty message marks the end of the past.
+    // An empty message follows the last past event.
     if (message.events().empty() && std::exchange(in_past_, false)) {
       before_.clear();
       if (query_.until && *query_.until <= clock_.Now()) return std::nullopt;

@@ -127,8 +127,8 @@ Result<std::shared_ptr<ClientStream>> OpenLogs(Api& api, const pb::SubscribeLogs
   return api.own.tasks->OpenLogs(what);
 }
 
-// Ends the stream when the task has stopped, as a container's logs do. The log broker itself would
-// follow the task forever.
+// Ends the stream once the task has stopped and no more logs arrive, as Docker does for a
+// container. The log broker itself would follow the task forever.
 Async<Status> EndLogsWithTask(Api& api, std::string task_id, bool own,
                               std::optional<WallTime> until, ClientStream& source,
                               LogProgress& progress) {

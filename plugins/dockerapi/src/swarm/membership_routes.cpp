@@ -34,13 +34,14 @@ Status AlreadyInSwarm() {
       "join another one."};
 }
 
-// Calls the service that swarmctl uses for the same purpose.
+// Calls a method of the gRPC service Membership, as swarmctl does.
 Async<Status> CallMembership(Api& api, const char* method, Payload request) {
   Future<Status> reply;
   api.node.Call(std::string("/swarmd.v1.Membership/") + method, {}, std::move(request),
                 [done = reply.Callback()](const Result<Payload>& got) { done(got.status()); });
   const Status status = co_await reply;
-  // The node restarts its plugins, and the client's next request must reach the new instances.
+  // Aborted means that the node restarts its plugins, and the client's next request must reach the
+  // new instances.
   if (status.code() == Code::kAborted) api.stop_accepting();
   if (status.code() != Code::kFailedPrecondition) co_return status;
   co_return Status(Code::kUnavailable, status.message());

@@ -89,8 +89,8 @@ std::vector<pb::Network> OwnNetworks(Api& api) {
   return out;
 }
 
-// Returns the cluster's networks. A worker knows only the networks in use on it. Without a leader,
-// a manager falls back to those too, for the sake of monitoring agents. A filtered request gets no
+// Returns the cluster's networks. A worker returns only OwnNetworks. Without a leader, a manager
+// falls back to OwnNetworks too, so that monitoring tools keep working. A filtered request gets no
 // fallback, because a deployment would conclude that a network is missing.
 Async<Result<std::shared_ptr<const pb::ListNetworksResponse>>> ListSwarmNetworks(Api& api,
                                                                                  bool filtered) {
@@ -105,7 +105,8 @@ Async<Result<std::shared_ptr<const pb::ListNetworksResponse>>> ListSwarmNetworks
   co_return std::make_shared<const pb::ListNetworksResponse>(std::move(known));
 }
 
-// Returns an inspected network's Containers field. As in Docker, it lists only this node's.
+// Returns an inspected network's Containers field. As in Docker, it lists only this node's
+// containers.
 Json TasksOnNetwork(const Api& api, const std::string& id) {
   Json out;
   for (const TaskContainer& container : api.own.Containers()) {

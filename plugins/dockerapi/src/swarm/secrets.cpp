@@ -1,4 +1,4 @@
-// The routes of /secrets and /configs.
+// The routes of /secrets and /configs. A *payload* is a secret or a config.
 #include <set>
 #include <type_traits>
 #include <vector>
@@ -56,8 +56,9 @@ auto SendCreate(Manager& manager, const PayloadSpec<Kind>& spec) {
                                                                    std::move(create));
 }
 
-// Returns whether `wanted` has other content than `stored`. For a secret it asks the manager for a
-// check instead of trying the update, because each refused update would be audited.
+// Returns whether `wanted` has other content than `stored`. A secret's content cannot be read, so
+// this sends an update with kCheckVersion, which the manager validates but never applies. A real
+// update would be audited if it were refused.
 template <class Kind>
 Async<bool> HasOtherContent(Manager& manager, const typename Kind::Object& stored,
                             const PayloadSpec<Kind>& wanted) {

@@ -51,7 +51,8 @@ void DropUnknownPlatforms(pb::Placement* placement) {
              all->end());
 }
 
-// Clients know each version of a secret or config by its name in the stack.
+// Replaces `*name` by the stored name of the secret or config. Clients know all versions of it by
+// the one name that the stack uses.
 template <class Kind>
 Async<Status> UseStoredName(Manager& manager, const std::string& id, std::string* name) {
   const auto object = co_await Find<Kind>(manager, id);

@@ -61,7 +61,7 @@ Async<Status> ReadWantedSpec(Api& api, const Request& request, const pb::Service
   co_return Status::Ok();
 }
 
-// `spec` is that of the stored service with this ID.
+// Returns warnings about the volumes and labels of `spec`, the stored spec of the service `id`.
 Async<std::vector<std::string>> ServiceWarnings(Api& api, const std::string& id,
                                                 const pb::ServiceSpec& spec) {
   std::vector<std::string> warnings = co_await VolumeWarnings(api, id, spec);

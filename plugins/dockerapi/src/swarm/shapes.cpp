@@ -212,7 +212,7 @@ constexpr Field kService[] = {{"ID", "id", kAlways},
                               {"UpdateStatus", "update_status", kIfSet, kUpdateStatus},
                               {"JobStatus", "job_status", kIfSet, kJobStatus}};
 
-// Networks have this form inside of tasks. GET /networks has another one.
+// Networks as they appear inside a task. GET /networks uses a different form (networks.cpp).
 constexpr Field kIpamConfig[] = {{"Subnet", "subnet"}, {"Range", "range"}, {"Gateway", "gateway"}};
 constexpr Field kIpam[] = {{"Driver", "driver", kIfSet, kDriver},
                            {"Configs", "configs", kIfSet, kIpamConfig}};

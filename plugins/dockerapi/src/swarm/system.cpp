@@ -1,4 +1,4 @@
-// The routes with which every node describes itself, in a cluster or not.
+// The routes /_ping, /version and /info, which every node answers, even outside a cluster.
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
@@ -188,7 +188,8 @@ AsyncResponse GetInfo(Api& api, const Call& call) {
   co_return JsonResponse(std::move(json));
 }
 
-// Tools send these requests to every server, and `docker system prune` stops at the first error.
+// Empty responses for a node without an engine. Tools send these requests to every server, and
+// `docker system prune` stops at the first error.
 AsyncResponse ListNothing(Api&, const Call&) { co_return JsonResponse("[]"); }
 AsyncResponse PruneNothing(Api&, const Call&) { co_return JsonResponse(R"({"SpaceReclaimed":0})"); }
 

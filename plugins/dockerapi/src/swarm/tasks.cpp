@@ -13,7 +13,7 @@
 namespace swarm::dockerapi {
 namespace {
 
-// A longer list is streamed, after which the client's connection is closed.
+// A list with more bytes than this is streamed, and the client's connection is then closed.
 constexpr std::size_t kLongestWholeList = 8 << 20;
 constexpr std::size_t kPieceBytes = 64 << 10;
 
@@ -44,7 +44,7 @@ class TaskListText {
     while (!ended_ && piece.size() < bytes) {
       SWARM_CO_ASSIGN_OR_RETURN(const std::optional<Payload> part, co_await parts_.Next());
       ended_ = !part;
-      // Growing step by step would copy megabytes.
+      // Reserve the full size at once, because repeated growth would copy megabytes.
       if (part && piece.size() > kPieceBytes) piece.reserve(bytes);
       if (part) AppendPart(part->Bytes(), piece);
     }
@@ -54,7 +54,7 @@ class TaskListText {
 
  private:
   void AppendPart(const std::string& bytes, std::string& json) {
-    // The text is rarely longer than this.
+    // The JSON is rarely more than three times as long as the encoded tasks.
     json.reserve(json.size() + bytes.size() * 3);
     const WireMessage listed(bytes);
     for (const WireMessage::Entry& entry : listed.entries()) {

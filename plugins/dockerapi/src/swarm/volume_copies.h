@@ -37,7 +37,7 @@ Future<Status> RemoveCopy(Api& api, const LocalVolume& copy);
 // Returns the error that explains why a worker does not remove its copy, and how to remove it.
 Status OnlyManagersRemove(const LocalVolume& copy);
 
-// Whether the copy is in one of the engines behind this API, which answer for it themselves.
+// Whether the copy is in one of the engines behind this API. That engine then reports the volume.
 bool IsInEngines(Api& api, const LocalVolume& copy);
 // Whether a service names the volume, or anything uses this copy.
 bool IsNeeded(const LocalVolume& copy);

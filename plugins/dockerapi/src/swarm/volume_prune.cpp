@@ -109,7 +109,8 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
     if (copy.node_id() != self || IsNeeded(copy) || IsInEngines(api, copy)) continue;
     // A nightly prune must not delete a stack's data between its removal and its next deployment.
     if (!copy.claims().empty() || !copy.stack().empty()) continue;
-    // Release 0.2.0 kept no labels, so its volumes may be a stack's too.
+    // Keep an unlabelled volume with data. Release 0.2.0 stored no labels, so the volume may belong
+    // to a stack.
     const bool empty = copy.volume().has_size() && copy.volume().size().entries() == 0;
     if (copy.volume().labels().empty() && !empty) continue;
     if (!prune.Takes(CopyToJson(copy, ""))) continue;

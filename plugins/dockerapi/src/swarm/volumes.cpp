@@ -122,8 +122,8 @@ AsyncResponse ListVolumes(Api& api, const Call& call) {
   co_return JsonResponse(VolumesAsJson(*listed, local, filters));
 }
 
-// Answers with the copy's current size. Only the copy's node is asked to measure it, and only now
-// that the name is known to be a volume.
+// Answers with the copy's current size. The lookup of the name measured nothing, so this lists the
+// copy again, and asks only its node to measure it.
 AsyncResponse InspectCopy(Api& api, const Call& call, const LocalVolume& copy) {
   if (!api.manager.active()) co_return JsonResponse(base::WriteJson(CopyToJson(copy, call.object)));
   const auto fresh = co_await ListCopies(api, copy.volume().name(), copy.node_id(), true);
@@ -191,7 +191,8 @@ AsyncResponse RemoveCopyOfNode(Api& api, const LocalVolume& copy) {
   const std::string subject = "volume " + name + " on node " + copy.hostname();
   const std::string hint =
       ". To delete its data, run `swarmctl volume rm " + name + " --node " + copy.node_id() + "`";
-  // People clean one machine with `docker volume rm $(docker volume ls -q)`, so protect the rest.
+  // People clean one machine with `docker volume rm $(docker volume ls -q)`, so protect the volumes
+  // of services and of other nodes.
   if (!copy.services().empty()) {
     co_return ErrorResponse(409, subject + " is in use by service " + copy.services(0) +
                                      (copy.tasks().empty() ? hint : ". Remove the service first"));

@@ -47,7 +47,7 @@ std::string ContainerEventLine(const Api& api, const Filters& filters, own_tasks
   std::string line;
   {
     ObjectWriter out(line);
-    // Older clients read these three.
+    // Older clients read the next three fields.
     out.Text("status", action);
     out.Text("id", container.id());
     out.Text("from", image);
@@ -94,7 +94,8 @@ std::string ContainerEventLines(Api& api, const Filters& filters,
   const pb::TaskState before = (removed ? task : event.old_object().task()).status().state();
   const pb::TaskState state = task.status().state();
   const bool runs = !removed && state == pb::RUNNING;
-  // Managers never see a task as running if it exits at once, or before it is healthy.
+  // Managers never see a task as running if it exits at once, or before it is healthy. Such a task
+  // gets both events now.
   const bool brief = event.has_old_object() && before < pb::RUNNING &&
                      (state == pb::COMPLETE || state == pb::FAILED);
   if ((!brief && runs == (before == pb::RUNNING)) || !ShowsAllNodes(api)) return "";

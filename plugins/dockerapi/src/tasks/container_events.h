@@ -17,8 +17,8 @@ struct EventQuery {
   std::optional<WallTime> until;
 };
 
-// Each event comes from one of the two functions below. ShowsAllNodes decides which, event by
-// event.
+// An event comes from ContainerEventLines while ShowsAllNodes is true, and otherwise from
+// WriteOwnEvents.
 
 // Returns the `start` and `die` event lines for a change in the store.
 std::string ContainerEventLines(Api& api, const Filters& filters,

@@ -131,7 +131,8 @@ class ContainerListing {
       if (of_engines.status != 200) co_return of_engines;
     }
     const Status listed = co_await tasks;
-    // Without a leader, still list the containers of the engines.
+    // If the tasks cannot be listed, as without a leader, a node with engines still lists the
+    // engines' containers and its own tasks. An oversized list is always an error.
     if (!listed.ok() && row_bytes_ > kMostRowBytes) co_return listed;
     if (!listed.ok() && !api_.engines.any()) co_return WithAdvice(listed);
     if (!listed.ok()) {
@@ -173,7 +174,7 @@ class ContainerListing {
     for_engines_.query.emplace("filters", base::WriteJson(filters));
   }
 
-  // Words a failure of the node's only engine in the same way as for proxied requests.
+  // Returns a failure of the node's only engine with the same text that tunnelled requests get.
   Status EngineFailure(const Status& status) const {
     if (!api_.engines.only_own()) return status;
     const std::string& socket = api_.engines.own()->endpoint().address.path;
@@ -316,10 +317,10 @@ class ContainerListing {
   Request for_engines_;
   Filters filters_;
   int limit_ = 0;
-  // These are seconds since 1970.
+  // The bounds on the creation time, in seconds since 1970.
   std::int64_t before_ = std::numeric_limits<std::int64_t>::max();
   std::int64_t since_ = std::numeric_limits<std::int64_t>::min();
-  bool bounded_by_task_ = false;     // if so, the engines do not know the bound
+  bool bounded_by_task_ = false;     // a bound comes from a task, so Merge must apply it
   std::map<std::string, Row> rows_;  // the tasks' rows, by container ID
   std::size_t row_bytes_ = 0;
   std::map<std::string, ObjectPtr<Nodes>> nodes_;

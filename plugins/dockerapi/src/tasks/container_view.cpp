@@ -110,7 +110,8 @@ void WriteMounts(const pb::ContainerSpec& spec, ObjectWriter& out) {
   }
 }
 
-// A task has only the time of its last change.
+// StartedAt and FinishedAt are approximate, because a task's status has only the time of its last
+// change.
 void WriteState(const TaskContainer& container, ObjectWriter& out) {
   const pb::TaskStatus& status = container.task->status();
   const ContainerState state = container.state();

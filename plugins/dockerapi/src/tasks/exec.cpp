@@ -144,7 +144,7 @@ class AttachedExec {
         end_(exec, api.clock),
         frames_(frames) {}
 
-  // The stock client does not show the message of an error status here, so errors become output.
+  // The Docker CLI does not show the message of an HTTP error here, so errors are sent as output.
   Async<Status> Run() {
     BeginResponse();
     Status status = co_await Converse();
@@ -193,7 +193,7 @@ class AttachedExec {
 
   Async<Status> CopyInput(ClientStream& stream) {
     const Result<bool> copied = co_await CopyInputToTask(client_, stream);
-    // A terminal has no end of input, so a client that ends it has hung up.
+    // A terminal has no end of input, so a client that closes its input has disconnected.
     if (!copied.ok() || (exec_.terminal() && *copied)) {
       client_gone_ = true;
       stream.Cancel();

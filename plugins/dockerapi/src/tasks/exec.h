@@ -1,4 +1,5 @@
-// Commands in tasks. Docker's clients create an exec instance, start it, and inspect it afterwards.
+// `docker exec` in tasks. Docker's clients create an exec instance, start it, and inspect it
+// afterwards.
 #pragma once
 
 #include <cstdint>

@@ -58,7 +58,7 @@ void WriteTransfers(const swarmd::v1::UsageCounters& counters, ObjectWriter& out
   }
 }
 
-// Formats one sample. The previous sample in it is computed from the rate that the node measured.
+// Formats one sample. Its `precpu_stats` are computed from the CPU rate that the node measured.
 std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
   const pb::Resources& machine =
       (container.node ? *container.node : pb::Node::default_instance()).description().resources();
@@ -107,7 +107,7 @@ UsageRow RowOfSample(const swarm::TaskUsage& sample, WallTime now, const UsageRo
   return row;
 }
 
-// Returns the next figures, which are empty if the task is not running.
+// Returns the next sample, which is empty if the task is not running.
 Async<Result<UsageRow>> NextUsage(Api& api, const TaskContainer& container,
                                   const UsageRow& before) {
   if (container.own) {
@@ -120,12 +120,12 @@ Async<Result<UsageRow>> NextUsage(Api& api, const TaskContainer& container,
   }
   SWARM_CO_ASSIGN_OR_RETURN(const auto usage, co_await AskUsage(api, *container.task));
   if (usage->tasks().empty()) co_return UsageRow();
-  // A new leader has no figures at first.
+  // A new leader has no sample at first, so repeat the previous sample.
   co_return usage->tasks(0).has_counters() ? usage->tasks(0) : before;
 }
 
-// Returns the first figures of a task that may just have started. They are empty if it is not
-// running.
+// Returns the first sample of a task that may just have started. The sample is empty if the task is
+// not running.
 Async<Result<UsageRow>> FirstUsage(Api& api, const TaskContainer& container) {
   const UsageRow none;
   if (container.own) co_return co_await NextUsage(api, container, none);

@@ -53,15 +53,17 @@ class ShownTasks {
   std::set<std::string> engine_nodes_;
 };
 
-// Returns whether the node either has tasks to show as containers, or must report why it cannot.
+// Returns whether requests for containers have to consider tasks. This is also true if tasks may
+// run here but cannot be listed now, so that the client gets an error.
 bool ShowsTasks(const Api& api);
 // Returns whether lists and events cover the tasks of all nodes, not only of this node.
 bool ShowsAllNodes(const Api& api);
-// Returns whether this node's agent answers the caller. A grant always goes through the RPC table.
+// Returns whether this caller's requests go directly to this node's agent. The requests of a caller
+// with a grant always go through the RPC table.
 bool AsksAgent(const Api& api);
 // Fails with Unavailable if tasks may be running here but the agent cannot report them now.
 Status CheckAgentRuns(const Api& api);
-// Returns nothing unless this node has the task, and its agent answers the caller.
+// Returns nothing unless this node has the task and AsksAgent is true.
 std::optional<TaskContainer> FindOwnTask(const Api& api, const std::string& task_id);
 // On a manager, adds the version and the times of the stored task, which the agent does not keep.
 TaskContainer WithStoredMeta(const Api& api, TaskContainer own);

@@ -1,4 +1,4 @@
-// Tests of the routes for engines: the rig, with engines that answer as each test tells them.
+// The fixture for tests of the engine routes: an ApiRig whose engines' responses each test sets.
 #pragma once
 
 #include <gmock/gmock.h>
@@ -32,7 +32,8 @@ class EnginesFixture : public testing::Test {
   template <class... Arguments>
   explicit EnginesFixture(Arguments... arguments) : rig_(arguments...) {}
 
-  // Makes the engine answer a call like "GET /info" with `body`, and records the requests for Got.
+  // Makes the engine answer a call like "GET /info" with `body`, and records the requests for
+  // RequestsTo.
   void Say(FakeEngine& engine, const std::string& call, std::string body, int status = 200) {
     engine.On(call, [this, &engine, call, body = std::move(body), status](
                         FakeConnection& connection, const FakeRequest& request) {

@@ -1,4 +1,5 @@
-// Where the rules are the same, the expected results are those of the classic Docker Swarm.
+// Tests ChooseEngine. For features that the classic Docker Swarm has too, the expected results are
+// the same as there.
 #include "engines/placement.h"
 
 #include <gmock/gmock.h>

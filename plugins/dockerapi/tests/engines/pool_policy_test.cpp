@@ -90,7 +90,7 @@ TEST_F(PoolPolicyTest, EveryFieldThatOpensTheNodeIsAskedAbout) {
            "[driver:syslog]"},
           {R"("VolumesFrom":["web"])", "[mount]"}}) {
     EXPECT_EQ(RefusalOf("POST /containers/create", R"({"HostConfig":{)" + fields + "}}"), asked);
-    EXPECT_EQ(RefusalOf("POST /containers/create", "{" + fields + "}"), asked) << "beside Image";
+    EXPECT_EQ(RefusalOf("POST /containers/create", "{" + fields + "}"), asked) << "top-level field";
   }
   EXPECT_THAT(Got(db7_, "POST /containers/create"), IsEmpty());
 }

@@ -31,7 +31,7 @@ class PoolTest : public EnginesFixture {
     }
   }
 
-  // Gives the engine a container that it finds by the text `asked`.
+  // Makes the engine return this container when the name or ID `asked` is inspected.
   void Have(FakeEngine& engine, const std::string& asked, const std::string& id,
             const std::string& name) {
     Say(engine, "GET /containers/" + asked + "/json",
@@ -63,9 +63,9 @@ TEST_F(PoolTest, AListHasTheContainersOfAllEnginesTheNewestFirst) {
   ASSERT_EQ(all.size(), 3U) << all;
   EXPECT_EQ(all[0]["Names"], json::array({"/web", "/db8/web"}));
   EXPECT_EQ(all[1]["Names"], json::array({"/db7/same"}));
-  EXPECT_EQ(all[1]["Ports"][0]["IP"], "127.0.0.1") << "where others reach it";
+  EXPECT_EQ(all[1]["Ports"][0]["IP"], "127.0.0.1") << "the engine's IP replaces 0.0.0.0";
   EXPECT_EQ(all[2]["Names"], json::array({"/db8/same"}));
-  EXPECT_THAT(db7_.Asked(), Contains(HasSubstr("label"))) << "engines filter";
+  EXPECT_THAT(db7_.Asked(), Contains(HasSubstr("label"))) << "the filter is passed to the engines";
   EXPECT_EQ(AskJson("GET /containers/json?limit=1").size(), 1U);
   json of_one = AskJson(R"(GET /containers/json?filters={"node":["db7"]})");
   ASSERT_EQ(of_one.size(), 1U);
@@ -138,7 +138,7 @@ TEST_F(PoolTest, NamesLeadToTheirEngines) {
   SayAndClose(db8_, "GET /containers/" + WholeId('d') + "/logs", "the logs");
   EXPECT_EQ(rig_.Ask("GET /v1.43/containers/db8/web/logs?tail=5").body, "the logs");
   EXPECT_THAT(db8_.Asked(), Contains("GET /v1.41/containers/" + WholeId('d') + "/logs?tail=5"))
-      << "in a version that the engine has";
+      << "the API version is lowered to the engine's";
   EXPECT_EQ(rig_.Ask("POST /containers/nothing/stop").status, 404);
   SayAndClose(db8_, "DELETE /containers/" + WholeId('d'), "removed");
   EXPECT_EQ(rig_.Ask("DELETE /containers/db8/web").body, "removed");
@@ -170,7 +170,7 @@ TEST_F(PoolTest, AContainerIsNotRenamedToTheNameOfOneOnAnotherEngine) {
 TEST_F(PoolTest, ANewContainerGoesWhereItsExpressionsSay) {
   Say(db7_, "GET /containers/json", R"([{"Id":"a","Names":["/web"],"State":"running"}])");
   EXPECT_EQ(rig_.Ask("POST /containers/create", R"({"Image":"i"})").status, 201);
-  EXPECT_EQ(Created(db8_), 1U) << "it has fewer containers";
+  EXPECT_EQ(Created(db8_), 1U) << "db8 has fewer containers";
   const auto pinned = rig_.Ask(
       "POST /containers/create?name=db",
       R"({"Image":"i","Env":["A=1","constraint:node==db7","reschedule:on-node-failure"]})");

@@ -92,10 +92,11 @@ TEST_P(TaskContainersTest, AreFoundByIdPrefixAndName) {
     EXPECT_EQ(about["State"]["Running"], true);
     EXPECT_EQ(about["NetworkSettings"]["Networks"]["back"]["IPAddress"], "10.0.1.7");
     EXPECT_EQ(about["NetworkSettings"]["Ports"]["80/tcp"][0]["HostIp"], "10.0.0.9");
-    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_) << "of the task";
+    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_) << "the task's fields";
   }
   EXPECT_EQ(AskJson("GET /containers/eeeeee/json")["State"]["ExitCode"], 3);
-  // The last two are a task's own ID, and a container that its engine no longer has.
+  // `ended_` is a task ID but not a container ID. `on_db7_` is a container that its engine no
+  // longer has.
   for (const std::string& name : {std::string("rrr"), "db.1." + running_, ended_, on_db7_}) {
     EXPECT_EQ(rig_.Ask("GET /containers/" + name + "/json").status, 404) << name;
   }
