@@ -48,7 +48,8 @@ AsyncResponse RunHandler(Api& api, const Route& route, const Call& call) {
 }
 
 // Returns whether the engines lack the container. `target` is where they would route the request.
-Async<bool> EnginesLack(Api& api, const RouteTarget& target, const std::string& container) {
+Async<bool> EnginesLackContainer(Api& api, const RouteTarget& target,
+                                 const std::string& container) {
   if (target.refusal) co_return target.refusal->status == 404;
   if (!api.engines.only_own()) co_return false;
   const Request inspect = MakeRequest("GET", "/containers/" + container + "/json");
@@ -59,16 +60,16 @@ Async<bool> EnginesLack(Api& api, const RouteTarget& target, const std::string& 
 
 // Returns the engines' response, unless they lack the container or cannot be reached for a GET. In
 // those cases, answers for the task's container of that name.
-AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> of_engines) {
+AsyncResponse OrTaskContainer(Api& api, const Call& asked, Result<Response> engine_response) {
   Call call = asked;
-  const bool missing =
-      of_engines.ok() ? of_engines->status == 404 : of_engines.status().code() == Code::kNotFound;
-  const bool silent =
-      of_engines.status().code() == Code::kUnavailable && call.request.method == "GET";
+  const bool missing = engine_response.ok() ? engine_response->status == 404
+                                            : engine_response.status().code() == Code::kNotFound;
+  const bool unreachable =
+      engine_response.status().code() == Code::kUnavailable && call.request.method == "GET";
   const Route* route = FindTaskRoute(api, call.request, &call.object);
-  if (route == nullptr || (!missing && !silent)) co_return of_engines;
+  if (route == nullptr || (!missing && !unreachable)) co_return engine_response;
   const auto container = co_await FindTaskContainer(api, call.object);
-  if (!container.ok()) co_return of_engines;
+  if (!container.ok()) co_return engine_response;
   api.needs_record = false;
   co_return co_await route->handler(api, call);
 }
@@ -78,17 +79,17 @@ AsyncResponse RunRoute(Api& api, const std::shared_ptr<Exchange>& exchange) {
   const Request& sent = by_id ? *by_id : exchange->request();
   std::string object;
   const Route* route = FindRoute(api, sent, &object);
-  const bool of_task = route == nullptr;
-  if (of_task) route = FindTaskRoute(api, sent, &object);
+  const bool is_task_route = route == nullptr;
+  if (is_task_route) route = FindTaskRoute(api, sent, &object);
   const Status allowed = CheckRight(api.caller, sent, route);
   const Result<std::optional<Request>> checked =
-      allowed.ok() && !of_task ? CheckPoolPolicy(api, sent) : std::optional<Request>();
+      allowed.ok() && !is_task_route ? CheckPoolPolicy(api, sent) : std::optional<Request>();
   const Status refusal = allowed.ok() ? checked.status() : allowed;
   api.needs_record = refusal.code() == Code::kPermissionDenied;
   if (!refusal.ok()) co_return refusal;
   if (route == nullptr) co_return NoRoute(api, sent);
   const Call call{*checked ? **checked : sent, exchange, object};
-  if (of_task) co_return co_await route->handler(api, call);
+  if (is_task_route) co_return co_await route->handler(api, call);
   api.needs_record = BypassesRpcTable(sent);
   Result<Response> response = co_await RunHandler(api, *route, call);
   if (!sent.path.starts_with("/containers/")) co_return response;
@@ -169,11 +170,11 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
   Api api = ApiFor(shared, head);
   std::string object;
   if (const Route* route = FindRoute(api, head, &object)) co_return ToHandler(route->streams_body);
-  const Route* of_task = FindTaskRoute(api, head, &object);
+  const Route* task_route = FindTaskRoute(api, head, &object);
   // Do not buffer the body just to refuse the request: the body may be a whole image.
-  const bool stream_body = of_task == nullptr || of_task->streams_body;
+  const bool stream_body = task_route == nullptr || task_route->streams_body;
   const bool of_exec = head.path.starts_with("/exec/");
-  if (!api.engines.any() || (of_task != nullptr && of_exec && api.execs.Has(object))) {
+  if (!api.engines.any() || (task_route != nullptr && of_exec && api.execs.Has(object))) {
     co_return ToHandler(stream_body);
   }
   const std::optional<TaskContainer> heir = FindContainerByHostnameInPath(api, head);
@@ -185,9 +186,9 @@ Async<http::Route> RouteByHead(const Api& shared, const Request& head) {
     target.target = EscapedTarget(asked);
     co_return ToEngines(api, head, std::move(target));
   }
-  if (of_task != nullptr && !of_exec && MayNameTaskContainer(object)) {
+  if (task_route != nullptr && !of_exec && MayNameTaskContainer(object)) {
     // Ask the engines first, so that requests for their containers work without a leader.
-    const bool lacking = co_await EnginesLack(api, target, object);
+    const bool lacking = co_await EnginesLackContainer(api, target, object);
     if (lacking) {
       const auto container = co_await FindTaskContainer(api, object);
       if (container.ok()) co_return ToHandler(stream_body);

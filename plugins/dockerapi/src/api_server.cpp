@@ -54,7 +54,7 @@ Result<std::unique_ptr<ApiServer>> ApiServer::Create(Options options) {
   out->api_->without_engines = out->without_engines_.get();
   out->api_->own = {options.own, false};
   if (options.admits_viewers) out->without_engines_->own = {options.own, true};
-  out->api_->aside = [&runtime, &loop = out->aside_]() -> Loop& {
+  out->api_->aside = [&runtime, &loop = out->blocking_loop_]() -> Loop& {
     if (!loop) loop = runtime.NewLoop("docker-aside", LoopKind::kBlocking);
     return *loop;
   };
@@ -137,7 +137,7 @@ void ApiServer::Stop() {
   RunOnLoop([this] { scope_.Close(); });
   stopped_ = true;
   scope_.loop()->Stop();
-  if (aside_) aside_->Stop();
+  if (blocking_loop_) blocking_loop_->Stop();
   execs_.reset();
   attachments_.reset();
   registries_.reset();

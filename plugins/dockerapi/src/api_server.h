@@ -62,7 +62,7 @@ class ApiServer {
 
   const std::shared_ptr<Channel> node_;
   AsyncScope scope_;
-  std::shared_ptr<Loop> aside_;  // null until it is needed
+  std::shared_ptr<Loop> blocking_loop_;  // null until it is needed
   Manager manager_;
   std::unique_ptr<Engines> engines_;
   std::unique_ptr<Registries> registries_;

@@ -26,8 +26,8 @@ class ListItemWriter {
   const google::protobuf::Descriptor& type_;
   const Shape shape_;
   const int shared_field_;
-  std::map<std::string, std::string, std::less<>> texts_;  // JSON, by the encoded value
-  std::size_t remembered_bytes_ = 0;
+  std::map<std::string, std::string, std::less<>> cached_json_;  // JSON, by the encoded value
+  std::size_t cached_bytes_ = 0;
 };
 
 }  // namespace swarm::dockerapi

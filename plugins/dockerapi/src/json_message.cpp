@@ -21,7 +21,7 @@ using google::protobuf::FieldDescriptor;
 using google::protobuf::Reflection;
 
 constexpr std::int64_t kNanosPerSecond = 1'000'000'000;
-constexpr const char* kNoObject = "must be an object";
+constexpr const char* kMustBeObject = "must be an object";
 
 const FieldDescriptor& FieldOf(const Message& message, std::string_view name) {
   return *message.GetDescriptor()->FindFieldByName(std::string(name));
@@ -49,22 +49,25 @@ bool IsListOfLists(const Json& json) {
 // Reads one value into a field, or adds it to a list.
 class ValueReader {
  public:
-  ValueReader(Message* message, const FieldDescriptor& field, const Field& how)
-      : message_(message), reflection_(*message->GetReflection()), field_(field), how_(how) {}
+  ValueReader(Message* message, const FieldDescriptor& field, const Field& mapping)
+      : message_(message),
+        reflection_(*message->GetReflection()),
+        field_(field),
+        mapping_(mapping) {}
 
   Status All(const Json& json) {
     if (field_.is_map()) return Map(json);
     if (!field_.is_repeated()) return One(json);
-    if (!json.is_array()) return WrongField(how_.json, "must be a list");
+    if (!json.is_array()) return WrongField(mapping_.json, "must be a list");
     for (const Json& one : json) SWARM_RETURN_IF_ERROR(One(one));
     return Status::Ok();
   }
 
  private:
   Status Map(const Json& json) {
-    if (!json.is_object()) return WrongField(how_.json, kNoObject);
+    if (!json.is_object()) return WrongField(mapping_.json, kMustBeObject);
     for (const auto& [key, value] : json.items()) {
-      if (!value.is_string()) return WrongField(how_.json, key + " must be text");
+      if (!value.is_string()) return WrongField(mapping_.json, key + " must be text");
       Message* entry = reflection_.AddMessage(message_, &field_);
       const Reflection& of_entry = *entry->GetReflection();
       of_entry.SetString(entry, entry->GetDescriptor()->map_key(), key);
@@ -83,13 +86,13 @@ class ValueReader {
       case FieldDescriptor::CPPTYPE_ENUM:
         return Word(json);
       case FieldDescriptor::CPPTYPE_BOOL:
-        if (!json.is_boolean()) return WrongField(how_.json, "must be true or false");
+        if (!json.is_boolean()) return WrongField(mapping_.json, "must be true or false");
         reflection_.SetBool(message_, &field_, json.get<bool>());
         return Status::Ok();
       case FieldDescriptor::CPPTYPE_FLOAT:
-        if (!json.is_number()) return WrongField(how_.json, "must be a number");
+        if (!json.is_number()) return WrongField(mapping_.json, "must be a number");
         if (std::abs(json.get<double>()) > static_cast<double>(std::numeric_limits<float>::max())) {
-          return WrongField(how_.json, "is too large");
+          return WrongField(mapping_.json, "is too large");
         }
         reflection_.SetFloat(message_, &field_, json.get<float>());
         return Status::Ok();
@@ -100,17 +103,18 @@ class ValueReader {
 
   Status Text(const Json& json) {
     std::string text;
-    if (how_.form == Form::kJson) {
-      if (!IsListOfLists(json)) return WrongField(how_.json, "must be a list of lists of strings");
+    if (mapping_.form == Form::kJson) {
+      if (!IsListOfLists(json))
+        return WrongField(mapping_.json, "must be a list of lists of strings");
       text = base::WriteJson(json);
     } else if (!json.is_string()) {
-      return WrongField(how_.json, "must be text");
+      return WrongField(mapping_.json, "must be text");
     } else {
       text = json.get<std::string>();
     }
-    if (field_.type() == FieldDescriptor::TYPE_BYTES && how_.form != Form::kText) {
+    if (field_.type() == FieldDescriptor::TYPE_BYTES && mapping_.form != Form::kText) {
       auto bytes = base::DecodeBase64(text);
-      if (!bytes) return WrongField(how_.json, "must be base64");
+      if (!bytes) return WrongField(mapping_.json, "must be base64");
       text = *std::move(bytes);
     }
     if (field_.is_repeated()) {
@@ -122,9 +126,9 @@ class ValueReader {
   }
 
   Status Word(const Json& json) {
-    if (!json.is_string()) return WrongField(how_.json, "must be text");
+    if (!json.is_string()) return WrongField(mapping_.json, "must be text");
     std::string word = json.get<std::string>();
-    if (word.empty()) word = how_.missing;
+    if (word.empty()) word = mapping_.missing;
     if (word.empty()) return Status::Ok();
     const EnumValueDescriptor* value = ValueOf(*field_.enum_type(), word);
     if (value == nullptr) {
@@ -132,7 +136,7 @@ class ValueReader {
       for (int i = 0; i < field_.enum_type()->value_count(); ++i) {
         all += (i > 0 ? ", " : "") + WordOf(*field_.enum_type()->value(i));
       }
-      return WrongField(how_.json, "\"" + word + "\" is not one of " + all);
+      return WrongField(mapping_.json, "\"" + word + "\" is not one of " + all);
     }
     reflection_.SetEnum(message_, &field_, value);
     return Status::Ok();
@@ -150,7 +154,7 @@ class ValueReader {
                        std::in_range<Number>(static_cast<std::int64_t>(number));
     if (!fits && !whole) {
       return WrongField(
-          how_.json,
+          mapping_.json,
           "must be a whole number" + std::string(std::is_signed_v<Number> ? "" : ", not negative"));
     }
     *out = fits ? json.get<Number>() : static_cast<Number>(static_cast<std::int64_t>(number));
@@ -184,17 +188,17 @@ class ValueReader {
       return Status::Ok();
     }
     if (IsWrapper(*part->GetDescriptor())) {
-      return ValueReader(part, FieldOf(*part, "value"), how_).All(json);
+      return ValueReader(part, FieldOf(*part, "value"), mapping_).All(json);
     }
     // The only other messages without a shape are timestamps, which clients cannot set.
-    if (how_.shape.empty()) return Status::Ok();
-    return InsideField(how_.json, json, Read(json, how_.shape, part));
+    if (mapping_.shape.empty()) return Status::Ok();
+    return InsideField(mapping_.json, json, Read(json, mapping_.shape, part));
   }
 
   Message* const message_;
   const Reflection& reflection_;
   const FieldDescriptor& field_;
-  const Field& how_;
+  const Field& mapping_;
 };
 
 }  // namespace
@@ -278,7 +282,7 @@ Result<Json> BodyOf(const Request& request) {
 }
 
 Status Read(const Json& json, const Shape& shape, Message* out) {
-  if (!json.is_object()) return {Code::kInvalidArgument, kNoObject};
+  if (!json.is_object()) return {Code::kInvalidArgument, kMustBeObject};
   for (const Field& field : shape) {
     if (field.json.empty()) {
       const FieldDescriptor& descriptor = FieldOf(*out, field.message);

@@ -28,7 +28,7 @@ using google::protobuf::Descriptor;
 using google::protobuf::FieldDescriptor;
 
 struct CompiledField {
-  const Field* how = nullptr;
+  const Field* mapping = nullptr;
   std::string key;  // with quotes and a colon
   int number = 0;   // 0 if there is no corresponding message field
   FieldDescriptor::Type type = FieldDescriptor::TYPE_MESSAGE;
@@ -58,24 +58,24 @@ void CompileField(const FieldDescriptor& field, CompiledField* out) {
   if (part == nullptr) return;
   out->well_known = part->well_known_type();
   if (IsWrapper(*part)) {
-    out->fields.emplace_back().how = out->how;
+    out->fields.emplace_back().mapping = out->mapping;
     CompileField(*part->field(0), &out->fields.back());
   } else {
-    out->fields = CompileShape(*part, out->how->shape);
+    out->fields = CompileShape(*part, out->mapping->shape);
   }
 }
 
 std::vector<CompiledField> CompileShape(const Descriptor& type, const Shape& shape) {
   std::vector<CompiledField> out;
-  for (const Field& how : shape) {
-    if (how.presence == Presence::kHidden) continue;
+  for (const Field& mapping : shape) {
+    if (mapping.presence == Presence::kHidden) continue;
     CompiledField& field = out.emplace_back();
-    field.how = &how;
-    field.key = '"' + std::string(how.json) + "\":";
-    if (how.message.empty()) {
-      field.fields = CompileShape(type, how.shape);
+    field.mapping = &mapping;
+    field.key = '"' + std::string(mapping.json) + "\":";
+    if (mapping.message.empty()) {
+      field.fields = CompileShape(type, mapping.shape);
     } else {
-      CompileField(*type.FindFieldByName(std::string(how.message)), &field);
+      CompileField(*type.FindFieldByName(std::string(mapping.message)), &field);
     }
   }
   return out;
@@ -142,10 +142,10 @@ void AppendValue(const CompiledField& field, const WireMessage::Entry& entry, st
     case FieldDescriptor::TYPE_MESSAGE:
       return AppendMessage(field, WireMessage(entry.bytes), out);
     case FieldDescriptor::TYPE_STRING:
-      if (field.how->form == Form::kJson) return AppendTmpfsOptions(entry.bytes, out);
+      if (field.mapping->form == Form::kJson) return AppendTmpfsOptions(entry.bytes, out);
       return text::AppendString(entry.bytes, out);
     case FieldDescriptor::TYPE_BYTES:
-      if (field.how->form == Form::kText) return text::AppendString(entry.bytes, out);
+      if (field.mapping->form == Form::kText) return text::AppendString(entry.bytes, out);
       return text::AppendString(base::EncodeBase64(entry.bytes), out);
     case FieldDescriptor::TYPE_ENUM: {
       const auto number = static_cast<int>(entry.value);
@@ -184,17 +184,17 @@ void AppendMap(const WireMessage& message, int number, std::string& out) {
 }
 
 void AppendField(const WireMessage& message, const CompiledField& field, ObjectWriter& object) {
-  const Field& how = *field.how;
-  if (how.write != nullptr) return how.write(message, object);
+  const Field& mapping = *field.mapping;
+  if (mapping.write != nullptr) return mapping.write(message, object);
   if (field.number == 0) {
-    if (how.shape.empty()) return object.Text(how.json, how.missing);
+    if (mapping.shape.empty()) return object.Text(mapping.json, mapping.missing);
     return AppendMessage(field, message, object.QuotedKey(field.key));
   }
-  if (how.json.empty()) return AppendFields(message.Part(field.number), field.fields, object);
+  if (mapping.json.empty()) return AppendFields(message.Part(field.number), field.fields, object);
   const WireMessage::Entry last = message.Get(field.number);
   const bool set =
       last.number != 0 && (field.counts_if_empty || last.value != 0 || !last.bytes.empty());
-  if (!set && how.presence != Presence::kAlways) return;
+  if (!set && mapping.presence != Presence::kAlways) return;
   std::string& out = object.QuotedKey(field.key);
   if (field.is_map) return AppendMap(message, field.number, out);
   if (!field.is_list) return AppendValue(field, last, out);
@@ -239,10 +239,10 @@ void ObjectWriter::Fields(const Message& message, const Shape& shape) {
 
 void ListItemWriter::Append(const WireMessage& message, std::string& out) {
   constexpr std::size_t kMostBytes = 4 << 20;
-  constexpr std::size_t kBytesOfAnEntry = 128;
-  if (remembered_bytes_ > kMostBytes) {
-    texts_.clear();
-    remembered_bytes_ = 0;
+  constexpr std::size_t kEntryOverheadBytes = 128;
+  if (cached_bytes_ > kMostBytes) {
+    cached_json_.clear();
+    cached_bytes_ = 0;
   }
   ObjectWriter object(out);
   for (const CompiledField& field : CompiledShape(type_, shape_)) {
@@ -251,11 +251,11 @@ void ListItemWriter::Append(const WireMessage& message, std::string& out) {
       continue;
     }
     const WireMessage::Entry value = message.Get(field.number);
-    auto known = texts_.find(value.bytes);
-    if (known == texts_.end()) {
-      known = texts_.emplace(value.bytes, "").first;
+    auto known = cached_json_.find(value.bytes);
+    if (known == cached_json_.end()) {
+      known = cached_json_.emplace(value.bytes, "").first;
       AppendValue(field, value, known->second);
-      remembered_bytes_ += value.bytes.size() + known->second.size() + kBytesOfAnEntry;
+      cached_bytes_ += value.bytes.size() + known->second.size() + kEntryOverheadBytes;
     }
     object.QuotedKey(field.key) += known->second;
   }

@@ -282,7 +282,7 @@ class MemoryControl final : public Channel {
   }
 
   Result<Payload> Handle(const std::string& method, const Payload& payload) {
-    const google::protobuf::LogSilencer about_text_that_is_no_utf8;
+    const google::protobuf::LogSilencer silence_utf8_warnings;
     const auto request = NewMessage(method + "Request");
     const auto response = NewMessage(method + "Response");
     if (!request || !response) return Payload();
@@ -583,7 +583,7 @@ void ApiRig::SetEndOfEvents(Status status) { parts_->control->SetEndOfEvents(std
 
 void ApiRig::SilenceRegistries() { parts_->registries->silent = true; }
 
-void ApiRig::AwaitRegistryQuestions(std::size_t count) { parts_->registries->Await(count); }
+void ApiRig::AwaitRegistryRequests(std::size_t count) { parts_->registries->Await(count); }
 
 const std::string& ApiRig::EngineAddress() const { return parts_->db7.address(); }
 

@@ -31,7 +31,7 @@ struct Response {
   std::string head;
   std::string body;  // with the framing of its chunks
 
-  bool ended_in_order() const { return body.ends_with("\r\n0\r\n\r\n") || body == "0\r\n\r\n"; }
+  bool ended_cleanly() const { return body.ends_with("\r\n0\r\n\r\n") || body == "0\r\n\r\n"; }
   // Returns the body without the framing.
   std::string Unchunked() const;
 };
@@ -93,10 +93,10 @@ class ApiRig {
   void SetAnswer(const std::string& call, std::string answer);
   static std::string UsualAnswer(const std::string& call);
 
-  // After SilenceRegistries, registries never answer. AwaitRegistryQuestions waits until `count`
+  // After SilenceRegistries, registries never answer. AwaitRegistryRequests waits until `count`
   // requests are pending.
   void SilenceRegistries();
-  void AwaitRegistryQuestions(std::size_t count);
+  void AwaitRegistryRequests(std::size_t count);
 
   // `line` is such as "GET /services?status=1", and `headers` end with "\r\n". Send returns the
   // connection, which Receive reads and closes.

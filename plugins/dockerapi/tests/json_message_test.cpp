@@ -54,7 +54,7 @@ Json WithoutNulls(Json json) {
   return out;
 }
 
-TEST(JsonMessageTest, AServiceComesBackAsItWas) {
+TEST(JsonMessageTest, AServiceSpecSurvivesARoundTrip) {
   pb::ServiceSpec spec;
   const Status read = Read(Json::parse(kSpec), kServiceSpecShape, &spec);
   ASSERT_TRUE(read.ok()) << read;
@@ -113,7 +113,7 @@ TEST(WireMessageTest, ItEndsAtTheFirstMalformedField) {
   }
 }
 
-TEST(JsonMessageTest, NamesFitInAnyCaseAndUnknownOnesAreIgnored) {
+TEST(JsonMessageTest, FieldNamesIgnoreCaseAndUnknownFieldsAreIgnored) {
   pb::ServiceSpec spec;
   const Status read =
       Read(Json::parse(R"({"name": "a", "Color": "red", "tasktemplate": {"RestartPolicy": {}}})"),
@@ -123,7 +123,7 @@ TEST(JsonMessageTest, NamesFitInAnyCaseAndUnknownOnesAreIgnored) {
   EXPECT_EQ(spec.task().restart().condition(), pb::RestartPolicy::ANY) << "Docker's default";
 }
 
-TEST(JsonMessageTest, MistakesAreNamed) {
+TEST(JsonMessageTest, ErrorsNameTheInvalidField) {
   const auto wrong = [](const char* json) {
     pb::ServiceSpec spec;
     return Read(Json::parse(json), kServiceSpecShape, &spec).message();
@@ -142,13 +142,13 @@ TEST(JsonMessageTest, MistakesAreNamed) {
             "UpdateConfig.Order: \"last\" is not one of stop-first, start-first");
 }
 
-TEST(JsonMessageTest, ATimeThatIsNotKnownIsGosZero) {
+TEST(JsonMessageTest, AnUnsetTimeIsWrittenAsGosZeroTime) {
   std::string json;
   Append(pb::Secret(), kSecretShape, json);
   EXPECT_EQ(Json::parse(json)["CreatedAt"], "0001-01-01T00:00:00Z");
 }
 
-TEST(JsonMessageTest, WhatOtherClientsStoredIsStillJson) {
+TEST(JsonMessageTest, InfinityAndPlainTmpfsOptionsYieldValidJson) {
   pb::ServiceSpec spec;
   spec.mutable_update()->set_max_failure_ratio(std::numeric_limits<float>::infinity());
   auto* mount = spec.mutable_task()->mutable_container()->add_mounts();

@@ -24,13 +24,13 @@ class MembershipRoutesTest : public testing::Test {
  protected:
   MembershipRoutesTest() {
     // The manager stays attached, as it would be by the time that InitCluster answers.
-    Stand(Standing::kOutside);
+    SetStanding(Standing::kOutside);
     rig_.SetObject("Cluster", R"(id: "web" spec { annotations { name: "default" }
         orchestration { task_history_retention_limit: 5 } raft { election_tick: 10 }
         dispatcher { heartbeat_period { seconds: 5 } } })");
     rig_.OnCall("InitCluster", [this](const Payload& request) {
       init_ = **request.As<swarmd::v1::InitClusterRequest>();
-      Stand(Standing::kManager);
+      SetStanding(Standing::kManager);
       return Payload();
     });
     rig_.OnCall("JoinCluster", [this](const Payload& request) {
@@ -39,7 +39,7 @@ class MembershipRoutesTest : public testing::Test {
     });
   }
 
-  void Stand(Standing standing) { rig_.SetMembership({standing, "me", ""}); }
+  void SetStanding(Standing standing) { rig_.SetMembership({standing, "me", ""}); }
   void FailCall(const std::string& method, const Status& why) {
     rig_.OnCall(method, [why](const Payload&) { return why; });
   }
@@ -58,7 +58,7 @@ class MembershipRoutesTest : public testing::Test {
   ApiRig rig_;
 };
 
-TEST_F(MembershipRoutesTest, InitTakesTheStockClientsDefaultsForNothing) {
+TEST_F(MembershipRoutesTest, InitTreatsTheDockerClisDefaultsAsUnset) {
   EXPECT_EQ(Post("init", R"({"ListenAddr":"0.0.0.0:2377","AdvertiseAddr":"","DataPathPort":0,
       "Spec":{"Labels":null,"Orchestration":{},"Raft":{"ElectionTick":0,"HeartbeatTick":0},
       "EncryptionConfig":{"AutoLockManagers":false}},"DefaultAddrPool":[],"SubnetSize":24})"),
@@ -92,21 +92,21 @@ TEST_F(MembershipRoutesTest, InitMergesSettingsAndRepeatsAConflictingUpdate) {
                                    HasSubstr("heartbeat_period { nanos: 500000000 }")));
 }
 
-TEST_F(MembershipRoutesTest, InitTakesBackOnlyANewSwarmIfItsSettingsAreRefused) {
+TEST_F(MembershipRoutesTest, RefusedSettingsUndoInitOnlyForANewCluster) {
   const std::string spec = R"("Spec":{"CAConfig":{"NodeCertExpiry":1}})";
   FailCall("UpdateCluster", {Code::kInvalidArgument, "too short"});
   EXPECT_THAT(Post("init", "{" + spec + "}"),
               AllOf(StartsWith("400"), HasSubstr("too short"), HasSubstr("no swarm was created")));
   EXPECT_THAT(calls_, ElementsAre(testing::_, testing::_, testing::_, StartsWith("Leave"),
                                   StartsWith("StopAccepting")));
-  Stand(Standing::kManager);
+  SetStanding(Standing::kManager);
   EXPECT_THAT(Post("init", R"({"ForceNewCluster":true,)" + spec + "}"),
               HasSubstr("docker swarm update"));
   EXPECT_TRUE(init_.force_new_cluster());
   EXPECT_THAT(calls_.back(), StartsWith("UpdateCluster"));
 }
 
-TEST_F(MembershipRoutesTest, AFailedStartSendsTheClientToTheNextInstance) {
+TEST_F(MembershipRoutesTest, AnAbortedInitStopsAcceptingConnections) {
   FailCall("InitCluster", {Code::kAborted, "the port is taken"});
   EXPECT_THAT(Post("init", "{}"), HasSubstr("the port is taken"));
   EXPECT_THAT(calls_.back(), StartsWith("StopAccepting"));
@@ -124,22 +124,22 @@ TEST_F(MembershipRoutesTest, JoinAddsDockersPortAndListensWhereItAdvertises) {
 TEST_F(MembershipRoutesTest, LeaveStepsDownFirstAndAcceptsNothingAfterwards) {
   for (const auto& [standing, route] :
        {std::pair{Standing::kWorker, "leave"}, std::pair{Standing::kManager, "leave?force=1"}}) {
-    Stand(standing);
+    SetStanding(standing);
     EXPECT_EQ(Post(route), "200 ");
     EXPECT_THAT(calls_, ElementsAre(StartsWith("StepDown"), StartsWith("Leave"),
                                     StartsWith("StopAccepting")));
   }
 }
 
-TEST_F(MembershipRoutesTest, UnlockTellsAWrongKeyAsAnEngineDoes) {
-  Stand(Standing::kLocked);
+TEST_F(MembershipRoutesTest, UnlockReportsAWrongKeyAsAnEngineDoes) {
+  SetStanding(Standing::kLocked);
   EXPECT_EQ(Post("unlock", R"({"UnlockKey":"k"})"), "200 ");
   FailCall("Unlock", {Code::kUnauthenticated, "locked\nhint: another key"});
   EXPECT_THAT(Post("unlock", R"({"UnlockKey":"k"})"),
               AllOf(StartsWith("401"), HasSubstr("invalid key provided\\nhint: another key")));
 }
 
-TEST_F(MembershipRoutesTest, RefusalsAskNothingOfTheNode) {
+TEST_F(MembershipRoutesTest, RefusedRequestsMakeNoCalls) {
   using enum Standing;
   const std::tuple<Standing, const char*, const char*, const char*, const char*> rows[] = {
       {kWorker, "init", "{}", "503", "already part of a swarm"},
@@ -159,7 +159,7 @@ TEST_F(MembershipRoutesTest, RefusalsAskNothingOfTheNode) {
       {kOutside, "unlock", "{}", "503", "not a swarm manager"},
       {kLocked, "unlock", "{}", "400", "give the unlock key"}};
   for (const auto& [standing, route, body, status, text] : rows) {
-    Stand(standing);
+    SetStanding(standing);
     EXPECT_THAT(Post(route, body), AllOf(StartsWith(status), HasSubstr(text))) << route << body;
     EXPECT_THAT(calls_, IsEmpty()) << route << body;
   }

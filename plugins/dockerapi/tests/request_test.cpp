@@ -33,7 +33,7 @@ TEST(RequestTest, ATargetHasVersionPathAndQuery) {
   }
 }
 
-TEST(RequestTest, ErrorsAreWhatClientsRead) {
+TEST(RequestTest, ErrorResponsesHaveDockersFormat) {
   const Response answer = ErrorResponse({Code::kNotFound, "service \"x\" not found"});
   EXPECT_EQ(answer.status, 404);
   EXPECT_EQ(answer.type, "application/json") << "with a charset, clients show the JSON";
@@ -41,7 +41,7 @@ TEST(RequestTest, ErrorsAreWhatClientsRead) {
   EXPECT_EQ(ErrorResponse({Code::kUnknown, "the name is taken", Cause::kNameConflict}).status, 409);
 }
 
-TEST(FiltersTest, BothFormsAreRead) {
+TEST(FiltersTest, ReadsBothObjectsAndListsOfValues) {
   for (const char* json :
        {R"({"label":{"a=b":true,"c":true,"off":false}})", R"({"label":["a=b","c"]})"}) {
     const auto filters = Filters::Read(json, {"label"});

@@ -47,7 +47,7 @@ TEST_F(RoutesTest, OddEntriesOfAnEngineAreSkipped) {
   rig_.SetAnswer("GET /events", R"({"Actor":"x","timeNano":-5}{"Actor":{"Attributes":1}})");
   const Response events = rig_.Ask("GET /events?until=1");
   EXPECT_THAT(events.body, AllOf(HasSubstr(R"("node.name":"db7")"), Not(HasSubstr("events-lost"))));
-  EXPECT_TRUE(events.ended_in_order());
+  EXPECT_TRUE(events.ended_cleanly());
 }
 
 TEST_F(RoutesTest, TheOnlyEngineIsNamedIfItAnswersNonsenseOrNothing) {
@@ -71,7 +71,7 @@ TEST_F(RoutesTest, TheOnlyEngineIsNamedIfItAnswersNonsenseOrNothing) {
   EXPECT_THAT(base::WriteJson(volumes["Warnings"]), HasSubstr(rig_.EngineAddress()));
 }
 
-TEST_F(RoutesTest, AContainerIsDescribedInTheEnginesOrderWithItsAddress) {
+TEST_F(RoutesTest, InspectKeepsTheFieldOrderAndAddsTheEnginesAddress) {
   for (const std::string query : {"", "?size=1"}) {
     const std::string text = rig_.Ask("GET /containers/web/json" + query).body;
     EXPECT_LT(text.find(R"("Id")"), text.find(R"("HostConfig")"));
@@ -118,7 +118,7 @@ TEST_F(RoutesTest, EventsThatTheClusterDropsBreakTheStream) {
     const Response events = rig_.Ask("GET /events");
     EXPECT_THAT(events.body, AllOf(HasSubstr(R"("Action":"create")"), HasSubstr("events-lost"),
                                    HasSubstr("too slowly")));
-    EXPECT_FALSE(events.ended_in_order());
+    EXPECT_FALSE(events.ended_cleanly());
   }
 }
 
@@ -130,10 +130,10 @@ TEST_F(RoutesTest, EventsThatAnEngineLosesAreReported) {
   rig_.SetAnswer("GET /events", R"({"id":")" + std::string(9 << 20, 'x') + R"("})");
   const Response too_much = rig_.Ask("GET /events?until=1");
   EXPECT_THAT(too_much.body, HasSubstr("more than 8 MiB"));
-  EXPECT_FALSE(too_much.ended_in_order());
+  EXPECT_FALSE(too_much.ended_cleanly());
 }
 
-TEST_F(RoutesTest, ASilentRegistryHoldsUpNobodyElse) {
+TEST_F(RoutesTest, AHangingRegistryDoesNotBlockOtherRequests) {
   rig_.SilenceRegistries();
   std::vector<int> waiting;
   for (int i = 0; i < 25; ++i) {
@@ -144,7 +144,7 @@ TEST_F(RoutesTest, ASilentRegistryHoldsUpNobodyElse) {
     waiting.push_back(rig_.Send("GET /distribution/" + image + "/json"));
     waiting.push_back(rig_.Send("POST /auth", R"({"username":"a","password":"b"})"));
   }
-  rig_.AwaitRegistryQuestions(waiting.size());
+  rig_.AwaitRegistryRequests(waiting.size());
   EXPECT_EQ(rig_.Ask("GET /_ping").body, "OK");
   EXPECT_EQ(rig_.Ask("POST /services/create", R"({"Name":"other"})").status, 201);
   for (const int fd : waiting) close(fd);

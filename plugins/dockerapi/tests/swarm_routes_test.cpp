@@ -134,7 +134,7 @@ class SwarmAndEngineTest : public SwarmRoutesTest {
   }
 };
 
-TEST_F(SwarmRoutesTest, EveryNodeSaysWhatItIs) {
+TEST_F(SwarmRoutesTest, PingAndInfoReportTheNodesStanding) {
   struct Case {
     Standing standing;
     const char* ping;
@@ -182,7 +182,7 @@ TEST_F(SwarmRoutesTest, AManagerDescribesItsClusterAlsoWithoutALeader) {
   EXPECT_EQ(info["Swarm"]["Error"], "no leader");
 }
 
-TEST_F(SwarmRoutesTest, TheVersionIsDockersAndNamesOurs) {
+TEST_F(SwarmRoutesTest, TheVersionIsDockersWithSwarmdsAsASuffix) {
   json version = Get("/version");
   const std::string ours = version["Components"][0]["Version"];
   EXPECT_EQ(version["Version"], "28.2.0+swarmd." + ours);
@@ -215,7 +215,7 @@ TEST_F(SwarmRoutesTest, WithoutAnEngineThereIsNothingToListOrPrune) {
   EXPECT_THAT(Expect(503, "GET /volumes").body, HasSubstr("swarmctl init"));
 }
 
-TEST_F(SwarmRoutesTest, WhatNeedsAnEngineNamesACommandAndCreatesNothing) {
+TEST_F(SwarmRoutesTest, RequestsThatNeedAnEngineSuggestACommandAndCreateNothing) {
   for (const std::string path : {"/containers/create", "/build", "/commit", "/images/a/push",
                                  "/networks/create", "/volumes/create"}) {
     const Response response = Expect(501, "POST " + path, R"({"Name":"shop_default","Labels":
@@ -327,13 +327,13 @@ TEST_F(SwarmRoutesTest, AServiceIsCreatedWithDockersDefaultsAndTheIdsOfItsNetwor
   Expect(501, "POST /services/create", R"({"TaskTemplate":{"Runtime":"plugin"}})");
 }
 
-TEST_F(SwarmRoutesTest, OnlyClientsBeforeVersion30MakeItAskTheRegistry) {
+TEST_F(SwarmRoutesTest, ImagesArePinnedOnlyForClientsBeforeVersion30) {
   rig_.SilenceRegistries();
   Expect(201, "POST /v1.30/services/create", kAppService);
   EXPECT_THAT(rig_.TakeCalls(), ElementsAre(HasSubstr(R"(image: "registry.invalid/app:1")")));
   Expect(200, "POST /services/web/update?version=1", kAppService);
   const int old_client = rig_.Send("POST /v1.29/services/create", kAppService);
-  rig_.AwaitRegistryQuestions(1);
+  rig_.AwaitRegistryRequests(1);
   close(old_client);
 }
 
@@ -393,7 +393,7 @@ TEST_F(SwarmRoutesTest, TasksAreListedAndInspectedAlike) {
   Expect(400, R"(GET /tasks?filters={"desired-state":["happy"]})");
 }
 
-TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
+TEST_F(SwarmRoutesTest, ALongTaskListIsStreamedAndAbortedIfTheLeaderFails) {
   // With image names this long, the list has 10 MB.
   static const std::string kImage(5000, 'i');
   const auto serve = [this](int parts, const Status& end) {
@@ -412,7 +412,7 @@ TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
   };
   serve(20, Status::Ok());
   const Response whole = Expect(200, "GET /tasks");
-  ASSERT_TRUE(whole.ended_in_order());
+  ASSERT_TRUE(whole.ended_cleanly());
   const json tasks = json::parse(whole.Unchunked());
   ASSERT_EQ(tasks.size(), 2000U);
   for (std::size_t i = 0; i < tasks.size(); ++i) {
@@ -420,7 +420,7 @@ TEST_F(SwarmRoutesTest, ALongListOfTasksIsStreamedAndBreaksWithItsSource) {
     ASSERT_EQ(tasks[i]["Spec"]["ContainerSpec"]["Image"], kImage + std::to_string((i + 1) % 3));
   }
   serve(20, {Code::kUnavailable, "the leader is gone"});
-  EXPECT_FALSE(Expect(200, "GET /tasks").ended_in_order());
+  EXPECT_FALSE(Expect(200, "GET /tasks").ended_cleanly());
   serve(1, {Code::kUnavailable, "the leader is gone"});
   Expect(503, "GET /tasks");
   serve(10, Status::Ok());
@@ -443,7 +443,7 @@ TEST_F(SwarmRoutesTest, AContainerIsFoundWithoutAListOfAllTasks) {
 TEST_F(SwarmRoutesTest, LogsHaveFramesUnlessTheTaskHasATerminal) {
   const Response framed = Expect(200, "GET /services/web/logs?stdout=1&tail=5&follow=1");
   EXPECT_EQ(framed.Unchunked(), std::string("\1\0\0\0\0\0\0\4out\n", 12));
-  EXPECT_TRUE(framed.ended_in_order());
+  EXPECT_TRUE(framed.ended_cleanly());
   EXPECT_THAT(Call("SubscribeLogs"), AllOf(HasSubstr(R"(service_ids: "web")"),
                                            HasSubstr("follow: true"), HasSubstr("tail: -6")));
   rig_.SetObject("Task", R"(id: "web" spec { container { tty: true } })");
@@ -462,7 +462,7 @@ TEST_F(SwarmRoutesTest, StreamsEndWithTheirClientAndWithTheServer) {
   rig_.AwaitOpenStreams(1);
   rig_.Stop();
   rig_.AwaitOpenStreams(0);
-  EXPECT_FALSE(ApiRig::Receive(events).ended_in_order());
+  EXPECT_FALSE(ApiRig::Receive(events).ended_cleanly());
 }
 
 TEST_F(SwarmRoutesTest, SecretsAndConfigsAreWrittenAndOnlyConfigsShowTheirData) {
@@ -479,7 +479,7 @@ TEST_F(SwarmRoutesTest, SecretsAndConfigsAreWrittenAndOnlyConfigsShowTheirData) 
   }
 }
 
-TEST_F(SwarmRoutesTest, NewContentOfAStacksSecretBecomesAVersionAndUnusedOnesGo) {
+TEST_F(SwarmRoutesTest, NewContentOfAStacksSecretAddsAVersionAndRemovesUnusedVersions) {
   const std::string deploy =
       R"({"Name":"web","Labels":{"com.docker.stack.namespace":"s"},"Data":"aGk="})";
   const auto add_version = [this](const std::string& id, const std::string& deployed) {
@@ -620,7 +620,7 @@ TEST_F(SwarmRoutesTest, LocalVolumesAreCreatedAndRemoved) {
   Expect(409, "DELETE /volumes/left");
 }
 
-TEST_F(SwarmRoutesTest, APruneStaysOnItsNodeAndSparesWhatServicesName) {
+TEST_F(SwarmRoutesTest, APruneRemovesOnlyThisNodesUnneededVolumes) {
   SetCopies(kCopies);
   EXPECT_EQ(Pruned("/v1.42/volumes/prune"), R"(["anon"])");
   EXPECT_EQ(Pruned("/v1.41/volumes/prune"), R"(["anon","old"])");
@@ -649,21 +649,21 @@ TEST_F(SwarmRoutesTest, OnlyAServiceWithVolumesGetsTheirNotices) {
 }
 
 TEST_F(SwarmRoutesTest, EventsObeyTheirFilters) {
-  const auto heard = [this](const std::string& filters) {
+  const auto gets_event = [this](const std::string& filters) {
     const Response response = Expect(200, "GET /events?until=9000000000&filters=" + filters);
     return response.body.find(R"("Type":"service","Action":"create")") != std::string::npos;
   };
   rig_.SetEndOfEvents({Code::kCancelled, "the end"});
-  EXPECT_TRUE(heard(R"({"type":["service"],"service":["web"]})"));
-  EXPECT_FALSE(heard(R"({"label":["watched"]})"));
-  EXPECT_FALSE(heard(R"({"event":["remove"]})"));
-  EXPECT_FALSE(heard(R"({"container":["web"]})"));
+  EXPECT_TRUE(gets_event(R"({"type":["service"],"service":["web"]})"));
+  EXPECT_FALSE(gets_event(R"({"label":["watched"]})"));
+  EXPECT_FALSE(gets_event(R"({"event":["remove"]})"));
+  EXPECT_FALSE(gets_event(R"({"container":["web"]})"));
   Expect(400, "GET /events?since=yesterday");
 }
 
-TEST_F(SwarmRoutesTest, AWorkersListenerHearsOfTheClusterOnceTheNodeIsAManager) {
+TEST_F(SwarmRoutesTest, AnOpenEventStreamGetsClusterEventsAfterAPromotion) {
   rig_.SetStanding(Standing::kWorker);
-  EXPECT_TRUE(Expect(200, "GET /events?until=1").ended_in_order());
+  EXPECT_TRUE(Expect(200, "GET /events?until=1").ended_cleanly());
   const int events = rig_.Send("GET /events");
   char first = 0;
   ASSERT_EQ(read(events, &first, 1), 1);
@@ -693,7 +693,7 @@ TEST_F(SwarmAndEngineTest, LocalNetworksAndVolumesAnswerOnEveryNode) {
   }
 }
 
-TEST_F(SwarmAndEngineTest, ALocalNameComesBeforeAPrefixOrAStandInOfTheCluster) {
+TEST_F(SwarmAndEngineTest, ALocalNetworkWinsOverAClusterIdPrefixOrPlaceholder) {
   rig_.SetObject("Network", R"(id: "local7" spec { annotations { name: "other" } })");
   rig_.SetObject("Network", R"(id: "b1" spec { annotations { name: "bridge"
                                labels { key: "com.docker.swarm.predefined" value: "true" } } })");
@@ -719,7 +719,7 @@ TEST_F(SwarmAndEngineTest, AManagerListsItsNetworksOnceAndWhileItsEngineIsDown) 
   Expect(503, "GET /networks");
 }
 
-TEST_F(SwarmAndEngineTest, PlainNamesOfVolumesStayTheEngines) {
+TEST_F(SwarmAndEngineTest, UnqualifiedVolumeNamesReferToTheEngine) {
   SetCopies(R"(
     volumes { volume { name: "compose" executor: "docker" } node_id: "id2" hostname: "n2" }
     volumes { volume { name: "db" executor: "docker" } node_id: "id2" hostname: "n2" stack: "a" }

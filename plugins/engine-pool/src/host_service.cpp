@@ -18,14 +18,14 @@ namespace {
 
 using std::chrono::seconds;
 
-constexpr Duration kLookEach = seconds(1);
+constexpr Duration kTimeoutCheckInterval = seconds(1);
 // A worker counts as unreachable after this long without a call. Its engines' nodes count as down
 // only after fifteen seconds, and by then another host has taken them over.
-constexpr Duration kSilent = seconds(4);
+constexpr Duration kWorkerTimeout = seconds(4);
 constexpr Duration kUnclaimedTimeout = seconds(6);
-constexpr Duration kCertificateWithin = seconds(15);
+constexpr Duration kCertificateTimeout = seconds(15);
 // How long to wait for a worker to report that it has stopped a removed engine's tasks.
-constexpr Duration kEndOfTasks = seconds(20);
+constexpr Duration kTaskStopTimeout = seconds(20);
 
 // Returns a callback that replies with an empty Response, or with the error.
 template <class Response>
@@ -73,7 +73,7 @@ HostService::HostService(ComponentContext& context, InstanceContext& host, Acces
       manager_(std::move(manager)),
       files_(host.runtime().NewLoop("engine-access", LoopKind::kBlocking)),
       epoch_(context.NewId()),
-      begun_(context.SteadyNow()) {}
+      started_at_(context.SteadyNow()) {}
 
 HostService::~HostService() {
   methods_.Clear();
@@ -127,25 +127,26 @@ void HostService::FollowEngine(const pb::Resource& record, bool removed) {
   const std::string node_id = LabelOf(record, kNode);
   const bool at_worker = LabelOf(record, kHostRole) == kWorker;
   if (removed || !LabelOf(record, kHost).empty()) {
-    free_.erase(address);
+    unclaimed_since_.erase(address);
   } else {
-    free_.emplace(address, context_.SteadyNow());
+    unclaimed_since_.emplace(address, context_.SteadyNow());
   }
   if (node_id.empty()) return;
-  if (removed && at_worker) leavers_[node_id] = {LabelOf(record, kHost), context_.SteadyNow()};
+  if (removed && at_worker)
+    pending_removals_[node_id] = {LabelOf(record, kHost), context_.SteadyNow()};
   if (removed || !at_worker) {
-    shown_.erase(node_id);
+    address_by_node_.erase(node_id);
   } else if (const std::string ip = IpOf(address); !ip.empty()) {
-    shown_[node_id] = ip;
+    address_by_node_[node_id] = ip;
   }
 }
 
 // An engine's node connects from the machine of its host, so managers record the host's address for
 // it. This function replaces that address by the engine's address.
 void HostService::FollowNode(const pb::Node& node) {
-  AnswerNewcomer(node.id());
-  const auto shown = shown_.find(node.id());
-  if (shown == shown_.end() || node.status().addr().empty()) return;
+  AnswerPendingCertificate(node.id());
+  const auto shown = address_by_node_.find(node.id());
+  if (shown == address_by_node_.end() || node.status().addr().empty()) return;
   if (node.status().addr() == shown->second) return;
   context_.Update(
       [node_id = node.id(), ip = shown->second](Transaction& tx) -> Status {
@@ -160,7 +161,7 @@ void HostService::FollowNode(const pb::Node& node) {
 
 void HostService::Attend(const std::string& worker, const own::AttendRequest& request,
                          UnaryReply reply) {
-  heard_[worker] = context_.SteadyNow();
+  last_call_[worker] = context_.SteadyNow();
   own::AttendResponse response;
   response.set_revision(epoch_ + "-" + std::to_string(revision_));
   if (response.revision() != request.revision()) {
@@ -189,7 +190,7 @@ void HostService::Offer(const std::string& worker, const own::OfferEnginesReques
 
 void HostService::Claim(const std::string& worker, const own::ClaimEngineRequest& request,
                         UnaryReply reply) {
-  heard_[worker] = context_.SteadyNow();
+  last_call_[worker] = context_.SteadyNow();
   context_.Update([worker, address = request.address(), claim = context_.NewId()](
                       Transaction& tx) { return ClaimEngine(tx, worker, address, claim); },
                   Answer<own::ClaimEngineResponse>(std::move(reply)));
@@ -222,15 +223,15 @@ void HostService::Admit(const std::string& worker, const own::AdmitEngineRequest
       },
       [this, node_id, csr = request.csr(), reply = std::move(reply)](const Status& status) mutable {
         if (!status.ok()) return reply(status);
-        newcomers_[*node_id] = {csr, std::move(reply), context_.SteadyNow()};
-        AnswerNewcomer(*node_id);
+        pending_certificates_[*node_id] = {csr, std::move(reply), context_.SteadyNow()};
+        AnswerPendingCertificate(*node_id);
       });
 }
 
 // Replies once the CA has signed the certificate request that is in the store.
-void HostService::AnswerNewcomer(const std::string& node_id) {
-  const auto found = newcomers_.find(node_id);
-  if (found == newcomers_.end()) return;
+void HostService::AnswerPendingCertificate(const std::string& node_id) {
+  const auto found = pending_certificates_.find(node_id);
+  if (found == pending_certificates_.end()) return;
   const ViewPtr view = context_.Read();
   const auto node = view->Get<pb::Node>(node_id);
   const auto state = node ? node->certificate().status().state() : pb::IssuanceStatus::FAILED;
@@ -240,7 +241,7 @@ void HostService::AnswerNewcomer(const std::string& node_id) {
   UnaryReply reply = std::move(found->second.reply);
   const bool signed_now =
       node && state == pb::IssuanceStatus::ISSUED && node->certificate().csr() == found->second.csr;
-  newcomers_.erase(found);
+  pending_certificates_.erase(found);
   const auto clusters = view->Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!signed_now || !clusters.ok() || clusters->empty()) {
     const std::string why = node ? node->certificate().status().err() : "its node was removed";
@@ -255,9 +256,9 @@ void HostService::AnswerNewcomer(const std::string& node_id) {
 
 void HostService::Retire(const std::string& worker, const own::RetireNodeRequest& request,
                          UnaryReply reply) {
-  const auto leaver = leavers_.find(request.node_id());
-  if (leaver != leavers_.end() && leaver->second.host == worker) {
-    leavers_.erase(leaver);
+  const auto removal = pending_removals_.find(request.node_id());
+  if (removal != pending_removals_.end() && removal->second.host == worker) {
+    pending_removals_.erase(removal);
     RemoveNode(request.node_id());
   }
   reply(Payload::Of(own::RetireNodeResponse()));
@@ -297,14 +298,15 @@ void HostService::Free(const std::string& worker, Function<void(Status)> done) {
 }
 
 bool HostService::IsUnreachable(const std::string& worker) const {
-  const auto heard = heard_.find(worker);
+  const auto heard = last_call_.find(worker);
   // A new leader has not heard from any worker yet, so count from the start of its leadership.
-  const SteadyTime last = heard == heard_.end() ? begun_ : std::max(begun_, heard->second);
-  return context_.SteadyNow() - last > kSilent;
+  const SteadyTime last =
+      heard == last_call_.end() ? started_at_ : std::max(started_at_, heard->second);
+  return context_.SteadyNow() - last > kWorkerTimeout;
 }
 
 void HostService::CheckTimeouts() {
-  look_ = context_.loop().After(kLookEach, [this] { CheckTimeouts(); });
+  timeout_timer_ = context_.loop().After(kTimeoutCheckInterval, [this] { CheckTimeouts(); });
   const SteadyTime now = context_.SteadyNow();
   const ViewPtr view = context_.Read();
   const auto all = view->Find<pb::Resource>(By::OfKind(kKind));
@@ -312,8 +314,9 @@ void HostService::CheckTimeouts() {
   std::set<std::string> workers;
   for (const auto& record : *all) {
     if (LabelOf(*record, kHostRole) == kWorker) workers.insert(LabelOf(*record, kHost));
-    const auto since = free_.find(record->annotations().name());
-    if (since != free_.end() && now - since->second > kUnclaimedTimeout) Explain(*record);
+    const auto since = unclaimed_since_.find(record->annotations().name());
+    if (since != unclaimed_since_.end() && now - since->second > kUnclaimedTimeout)
+      RecordWhyUnclaimed(*record);
   }
   for (const std::string& worker : workers) {
     const auto node = view->Get<pb::Node>(worker);
@@ -326,16 +329,17 @@ void HostService::CheckTimeouts() {
     Free(worker, [this, worker](const Status&) { freeing_.erase(worker); });
   }
   // Erasing an entry drops its pending call, and the worker then retries.
-  std::erase_if(newcomers_,
-                [now](const auto& entry) { return now - entry.second.since > kCertificateWithin; });
-  std::erase_if(leavers_, [this, now](const auto& entry) {
-    const bool late = now - entry.second.since > kEndOfTasks;
+  std::erase_if(pending_certificates_, [now](const auto& entry) {
+    return now - entry.second.since > kCertificateTimeout;
+  });
+  std::erase_if(pending_removals_, [this, now](const auto& entry) {
+    const bool late = now - entry.second.since > kTaskStopTimeout;
     if (late) RemoveNode(entry.first);
     return late;
   });
 }
 
-void HostService::Explain(const pb::Resource& record) {
+void HostService::RecordWhyUnclaimed(const pb::Resource& record) {
   const std::string reason =
       "no eligible node has taken over this engine. Such a worker needs the plugin engine-pool in "
       "its configuration, and the label " +

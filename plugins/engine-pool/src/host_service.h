@@ -57,13 +57,13 @@ class HostService final : public ComponentLogic {
 
   void FollowEngine(const pb::Resource& record, bool removed);
   void FollowNode(const pb::Node& node);
-  void AnswerNewcomer(const std::string& node_id);
+  void AnswerPendingCertificate(const std::string& node_id);
   void CheckTimeouts();
   bool IsUnreachable(const std::string& worker) const;
   // Takes all engines from a worker.
   void Free(const std::string& worker, Function<void(Status)> done);
   // Writes into the record of an unclaimed engine why no node hosts it.
-  void Explain(const pb::Resource& record);
+  void RecordWhyUnclaimed(const pb::Resource& record);
   void RemoveNode(const std::string& node_id);
 
   ComponentContext& context_;
@@ -72,16 +72,18 @@ class HostService final : public ComponentLogic {
   const std::shared_ptr<Channel> manager_;
   const std::shared_ptr<Loop> files_;  // for reading TLS files
   const std::string epoch_;
-  const SteadyTime begun_;
+  const SteadyTime started_at_;
   kit::ServedMethods methods_{context_, host_.router(), "swarmd.v1.EngineHosts"};
-  std::unique_ptr<Timer> look_;
-  std::uint64_t revision_ = 0;                // the revision of the list of engines
-  std::map<std::string, SteadyTime> heard_;   // when each worker last called, by node ID
-  std::set<std::string> freeing_;             // workers whose engines are being taken from them
-  std::map<std::string, SteadyTime> free_;    // since when an engine has had no host, by address
-  std::map<std::string, std::string> shown_;  // addresses of engines on workers, by node ID
-  std::map<std::string, PendingCertificate> newcomers_;  // by node ID
-  std::map<std::string, PendingRemoval> leavers_;        // by node ID
+  std::unique_ptr<Timer> timeout_timer_;
+  std::uint64_t revision_ = 0;                   // the revision of the list of engines
+  std::map<std::string, SteadyTime> last_call_;  // when each worker last called, by node ID
+  std::set<std::string> freeing_;                // workers whose engines are being taken from them
+  std::map<std::string, SteadyTime>
+      unclaimed_since_;  // since when an engine has had no host, by address
+  std::map<std::string, std::string>
+      address_by_node_;  // addresses of engines on workers, by node ID
+  std::map<std::string, PendingCertificate> pending_certificates_;  // by node ID
+  std::map<std::string, PendingRemoval> pending_removals_;          // by node ID
 };
 
 }  // namespace swarm::engine_pool

@@ -11,8 +11,8 @@ namespace {
 
 // An engine's node counts as down after fifteen seconds without a heartbeat. Another host must have
 // taken the engine over by then.
-constexpr Duration kHostPause = std::chrono::seconds(2);
-constexpr int kLostAfter = 2;  // consecutive polls
+constexpr Duration kHostPollInterval = std::chrono::seconds(2);
+constexpr int kPollsUntilLost = 2;  // consecutive polls
 
 }  // namespace
 
@@ -26,21 +26,21 @@ void Hosts::Follow(const std::map<std::string, bool>& hosts) {
   if (hosts_.empty()) {
     timer_.reset();
   } else if (!timer_) {
-    timer_ = loop_->After(kHostPause, [this] { Look(); });
+    timer_ = loop_->After(kHostPollInterval, [this] { PollNodes(); });
   }
 }
 
 bool Hosts::IsLost(const std::string& node_id) const {
   const auto found = hosts_.find(node_id);
-  return found != hosts_.end() && found->second.absences >= kLostAfter;
+  return found != hosts_.end() && found->second.absences >= kPollsUntilLost;
 }
 
-void Hosts::Look() {
-  timer_ = loop_->After(kHostPause, [this] { Look(); });
+void Hosts::PollNodes() {
+  timer_ = loop_->After(kHostPollInterval, [this] { PollNodes(); });
   pb::ListNodesRequest wanted;
   for (const auto& [node_id, host] : hosts_) wanted.mutable_filters()->add_id_prefixes(node_id);
   CallOptions options;
-  options.timeout = kHostPause;
+  options.timeout = kHostPollInterval;
   CallUnary<pb::ListNodesResponse>(
       *manager_, "/docker.swarmkit.v1.Control/ListNodes", std::move(options), std::move(wanted),
       Bind(std::weak_ptr(loop_), std::weak_ptr(alive_), [this](const auto& listed) {
@@ -60,7 +60,7 @@ void Hosts::OnNodes(const pb::ListNodesResponse& nodes) {
                                     : node->second->manager_status().reachability() ==
                                           pb::RaftMemberStatus::REACHABLE);
     host.absences = there ? 0 : host.absences + 1;
-    lost = lost || host.absences >= kLostAfter;
+    lost = lost || host.absences >= kPollsUntilLost;
   }
   if (lost) lost_();
 }

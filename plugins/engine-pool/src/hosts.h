@@ -33,7 +33,7 @@ class Hosts {
     bool worker = false;
     int absences = 0;  // consecutive polls in which the host seemed lost
   };
-  void Look();
+  void PollNodes();
   void OnNodes(const pb::ListNodesResponse& nodes);
 
   const std::shared_ptr<Loop> loop_;

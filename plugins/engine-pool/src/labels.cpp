@@ -45,7 +45,7 @@ void Free(docker::swarmkit::v1::Resource* record) {
   for (const char* label : {kHost, kClaim, kHostRole}) SetLabel(label, "", record);
 }
 
-bool IsAllowed(const docker::swarmkit::v1::Node& node) {
+bool WorkerMayHostEngines(const docker::swarmkit::v1::Node& node) {
   const auto& labels = node.spec().annotations().labels();
   const auto found = labels.find(kMayHost);
   return found != labels.end() && found->second == "true";

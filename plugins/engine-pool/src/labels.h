@@ -48,6 +48,6 @@ bool MayHost(const docker::swarmkit::v1::Resource& record, const std::string& no
 // Removes the engine's host, so that any permitted node can claim the engine.
 void Free(docker::swarmkit::v1::Resource* record);
 // Whether a worker may host engines.
-bool IsAllowed(const docker::swarmkit::v1::Node& node);
+bool WorkerMayHostEngines(const docker::swarmkit::v1::Node& node);
 
 }  // namespace swarm::engine_pool

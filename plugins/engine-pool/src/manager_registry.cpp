@@ -14,8 +14,8 @@
 namespace swarm::engine_pool {
 namespace {
 
-constexpr Duration kAnswerTime = std::chrono::seconds(10);
-constexpr Duration kAgain = std::chrono::seconds(5);
+constexpr Duration kControlCallTimeout = std::chrono::seconds(10);
+constexpr Duration kControlRetryDelay = std::chrono::seconds(5);
 // Changes come in bursts, such as after a start, and one list covers them all.
 constexpr Duration kDebounce = std::chrono::milliseconds(50);
 
@@ -37,7 +37,7 @@ void ManagerRegistry::Begin() { Watch(); }
 template <class Response, class Request>
 void ManagerRegistry::Call(const char* method, Request request, std::function<void(Status)> done) {
   CallOptions options;
-  options.timeout = kAnswerTime;
+  options.timeout = kControlCallTimeout;
   CallUnary<Response>(*dependencies_.manager, std::string("/docker.swarmkit.v1.Control/") + method,
                       std::move(options), std::move(request),
                       Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
@@ -65,7 +65,8 @@ void ManagerRegistry::Read() {
                         ListSoon(kDebounce);
                         return Read();
                       }
-                      watch_again_ = dependencies_.loop->After(kAgain, [this] { Watch(); });
+                      watch_again_ =
+                          dependencies_.loop->After(kControlRetryDelay, [this] { Watch(); });
                     }));
 }
 
@@ -81,14 +82,14 @@ void ManagerRegistry::List() {
   pb::ListResourcesRequest request;
   request.mutable_filters()->set_kind(kKind);
   CallOptions options;
-  options.timeout = kAnswerTime;
+  options.timeout = kControlCallTimeout;
   CallUnary<pb::ListResourcesResponse>(
       *dependencies_.manager, "/docker.swarmkit.v1.Control/ListResources", std::move(options),
       std::move(request),
       Bind(std::weak_ptr(dependencies_.loop), std::weak_ptr(alive_),
            [this, generation = generation_](const auto& r) {
              if (!r.ok()) {  // for example, there is no leader
-               return ListSoon(kAgain);
+               return ListSoon(kControlRetryDelay);
              }
              // Another list has arrived meanwhile, and this list may be older.
              if (generation != generation_) return ListSoon(kDebounce);
@@ -156,7 +157,7 @@ void ManagerRegistry::Add(const std::string& address, const Labels& labels) {
               adding_.erase(address);
               if (status.ok() || status.code() == Code::kAlreadyExists) return;
               adding_[address] = dependencies_.loop->After(
-                  kAgain, [this, address, labels] { Add(address, labels); });
+                  kControlRetryDelay, [this, address, labels] { Add(address, labels); });
             });
       });
 }
@@ -176,14 +177,14 @@ void ManagerRegistry::Set(const std::string& address, const Labels& labels) {
   *update.mutable_resource_version() = changed.meta().version();
   *update.mutable_annotations() = changed.annotations();
   Call<pb::UpdateResourceResponse>("UpdateResource", std::move(update),
-                                   [this](const Status& status) { ListAgainUnless(status); });
+                                   [this](const Status& status) { ListAgainIfFailed(status); });
 }
 
 // Lists again after a failed write. A failed write causes no event, so nothing else would trigger
 // the listing that retries it.
-void ManagerRegistry::ListAgainUnless(const Status& written) {
+void ManagerRegistry::ListAgainIfFailed(const Status& written) {
   if (written.ok() || retry_) return;
-  retry_ = dependencies_.loop->After(kAgain, [this] {
+  retry_ = dependencies_.loop->After(kControlRetryDelay, [this] {
     const auto fired = std::move(retry_);
     ListSoon(kDebounce);
   });
@@ -195,7 +196,7 @@ void ManagerRegistry::Remove(const std::string& address) {
   pb::RemoveResourceRequest remove;
   remove.set_resource_id(record->second.id());
   Call<pb::RemoveResourceResponse>("RemoveResource", std::move(remove),
-                                   [this](const Status& status) { ListAgainUnless(status); });
+                                   [this](const Status& status) { ListAgainIfFailed(status); });
 }
 
 void ManagerRegistry::RemoveNode(const std::string& node_id) {
@@ -218,7 +219,7 @@ void ManagerRegistry::GetAccess(const std::string&, const std::string&, Answer<A
 // Fetches the join token each time, because it may have been rotated.
 void ManagerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
   CallOptions options;
-  options.timeout = kAnswerTime;
+  options.timeout = kControlCallTimeout;
   pb::ListClustersRequest clusters;
   clusters.mutable_filters()->add_names(base::kClusterName);
   CallUnary<pb::ListClustersResponse>(

@@ -45,7 +45,7 @@ class ManagerRegistry final : public EngineRegistry {
   void Watch();
   void Read();
   void ListSoon(Duration delay);
-  void ListAgainUnless(const Status& written);
+  void ListAgainIfFailed(const Status& written);
   void List();
   void OnList();
   void Add(const std::string& address, const Labels& labels);

@@ -7,7 +7,7 @@
 namespace swarm::engine_pool {
 namespace {
 
-constexpr const char* kPlain = "allow_unencrypted_root_access";
+constexpr const char* kAllowUnencryptedSetting = "allow_unencrypted_root_access";
 
 }  // namespace
 
@@ -19,7 +19,7 @@ Status CheckTrust(const std::string& address, const Access& access) {
           address +
               " without TLS gives root access to everybody who can reach it. Set tls_ca, tls_cert "
               "and tls_key of the plugin engine-pool. If the network is really closed, set " +
-              std::string(kPlain) + ": true"};
+              std::string(kAllowUnencryptedSetting) + ": true"};
 }
 
 Status CheckTrust(const Options& options) {
@@ -38,7 +38,7 @@ Result<Options> ReadOptions(const Settings& settings) {
   out.file = settings.GetString("engines_file");
   out.name = settings.GetString("engines_dns");
   out.access.docker = settings.GetStringMap("docker");
-  out.access.plain = settings.GetBool(kPlain);
+  out.access.plain = settings.GetBool(kAllowUnencryptedSetting);
   engine::TlsFiles tls{settings.GetString("tls_ca"), settings.GetString("tls_cert"),
                        settings.GetString("tls_key"), settings.GetString("tls_name")};
   if (!tls.ca.empty() || !tls.cert.empty()) out.access.tls = std::move(tls);

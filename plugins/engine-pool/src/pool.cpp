@@ -13,8 +13,8 @@ namespace swarm::engine_pool {
 namespace {
 
 // The first probes are spread over time, so that many engines do not ask for certificates at once.
-constexpr Duration kFirstProbe = std::chrono::milliseconds(100);
-constexpr Duration kFirstProbePerEngine = std::chrono::milliseconds(5);
+constexpr Duration kFirstProbeSpread = std::chrono::milliseconds(100);
+constexpr Duration kFirstProbeSpreadPerEngine = std::chrono::milliseconds(5);
 constexpr Duration kWaitForOthers = std::chrono::seconds(3);
 
 }  // namespace
@@ -42,7 +42,8 @@ Pool::Pool(InstanceContext& context, Role role, NodeInfo node, Options options, 
                     logger_,
                     node_.state_dir + "/engines",
                     [this](const std::string& address, const std::string& id) {
-                      return DuplicateOf(all_, address, id, std::bind_front(&Pool::ServedAt, this));
+                      return DuplicateOf(all_, address, id,
+                                         std::bind_front(&Pool::EngineIdAt, this));
                     },
                     [this](const std::string& address) { Report(address); }} {}
 
@@ -102,7 +103,7 @@ void Pool::OnRecords(const EngineRegistry::All& all) {
     StopSupervisor(address, *reason);
   }
   for (const auto& [address, record] : all_) Reconcile(address, record, false);
-  if (!std::exchange(swept_, true)) RemoveOldFolders();
+  if (!std::exchange(old_folders_removed_, true)) RemoveOldFolders();
 }
 
 void Pool::Reconcile(const std::string& address, const pb::Resource& record, bool waited) {
@@ -139,7 +140,8 @@ void Pool::Reconcile(const std::string& address, const pb::Resource& record, boo
 }
 
 void Pool::Supervise(const std::string& address, const pb::Resource& record) {
-  const Duration spread = kFirstProbe + kFirstProbePerEngine * static_cast<int>(all_.size());
+  const Duration spread =
+      kFirstProbeSpread + kFirstProbeSpreadPerEngine * static_cast<int>(all_.size());
   supervisors_[address] = std::make_shared<EngineSupervisor>(dependencies_, record);
   supervisors_[address]->Start(random_->Between(Duration::zero(), spread));
 }
@@ -175,7 +177,7 @@ void Pool::Report(const std::string& address) {
   if (found != supervisors_.end()) registry_->Set(address, LabelsOf(found->second->state()));
 }
 
-std::string Pool::ServedAt(const std::string& address) const {
+std::string Pool::EngineIdAt(const std::string& address) const {
   const auto found = supervisors_.find(address);
   if (found == supervisors_.end()) return "";
   const SupervisionState& state = found->second->state();

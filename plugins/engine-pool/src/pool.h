@@ -49,7 +49,7 @@ class Pool {
   void FinishIfStopped();
   void RemoveOldFolders();
   void Report(const std::string& address);
-  std::string ServedAt(const std::string& address) const;
+  std::string EngineIdAt(const std::string& address) const;
 
   Runtime& runtime_;
   const Role role_;
@@ -67,7 +67,7 @@ class Pool {
   std::map<std::string, SupervisorPtr> supervisors_;  // by address
   std::map<const EngineSupervisor*, SupervisorPtr> stopping_;
   std::unique_ptr<Timer> claim_later_;
-  bool swept_ = false;
+  bool old_folders_removed_ = false;
   Function<void()> stopped_;  // set by Stop
 };
 

@@ -9,7 +9,7 @@ namespace swarm::engine_pool {
 namespace {
 
 // A larger clock skew would make the timestamps of tasks and their logs misleading.
-constexpr std::chrono::seconds kMostOff = std::chrono::minutes(1);
+constexpr std::chrono::seconds kMaxClockSkew = std::chrono::minutes(1);
 
 std::string Text(const nlohmann::json& info, const char* name) {
   const auto found = info.find(name);
@@ -27,7 +27,7 @@ Status CheckClock(const std::string& text, WallTime now) {
   // Compare in seconds, because a time in the year 1 would overflow nanoseconds.
   const auto ahead = std::chrono::seconds(time.seconds()) -
                      std::chrono::floor<std::chrono::seconds>(now.time_since_epoch());
-  if (ahead < kMostOff && ahead > -kMostOff) return Status::Ok();
+  if (ahead < kMaxClockSkew && ahead > -kMaxClockSkew) return Status::Ok();
   const auto seconds = ahead.count();
   return {Code::kFailedPrecondition,
           "its clock is " + std::to_string(seconds < 0 ? -seconds : seconds) + " seconds " +

@@ -15,8 +15,8 @@
 namespace swarm::engine_pool {
 namespace {
 
-constexpr Duration kFileAgain = std::chrono::seconds(5);
-constexpr Duration kNameAgain = std::chrono::seconds(30);
+constexpr Duration kFileRereadInterval = std::chrono::seconds(5);
+constexpr Duration kDnsLookupInterval = std::chrono::seconds(30);
 
 }  // namespace
 
@@ -79,14 +79,14 @@ Sources::Sources(Runtime& runtime, std::shared_ptr<Loop> loop, Logger logger,
     });
   }
   if (!options.file.empty()) {
-    add(options.file, kFileAgain,
+    add(options.file, kFileRereadInterval,
         [&files = runtime.files(), path = options.file]() -> Result<Addresses> {
           SWARM_ASSIGN_OR_RETURN(std::string text, ReadFile(files, path));
           return ReadList(std::move(text));
         });
   }
   if (!options.name.empty()) {
-    add(options.name, kNameAgain, [name = options.name] { return Resolve(name); });
+    add(options.name, kDnsLookupInterval, [name = options.name] { return Resolve(name); });
   }
 }
 
@@ -108,8 +108,9 @@ void Sources::OnRead(const std::shared_ptr<Source>& source, const Result<Address
     source->timer = loop_->After(source->pause, [this, source] { Read(source); });
   }
   // A file that has become empty is more likely an accident than intended.
-  const bool nothing = engines.ok() && engines->empty() && !source->last.empty();
-  const std::string error = nothing ? "it names no engine any more" : engines.status().message();
+  const bool became_empty = engines.ok() && engines->empty() && !source->last.empty();
+  const std::string error =
+      became_empty ? "it names no engine any more" : engines.status().message();
   if (!error.empty()) {
     if (std::exchange(source->error, error) != error) {
       source->fault = logger_.Raise("a list of engines cannot be used; the known engines are kept",

@@ -11,7 +11,7 @@ namespace {
 
 constexpr Duration kProbeInterval = std::chrono::seconds(3);
 // An inspection costs the engine much more than a ping.
-constexpr int kInspectEvery = 20;
+constexpr int kProbesPerInspection = 20;
 constexpr Backoff kProbeBackoff(std::chrono::seconds(1), std::chrono::seconds(15));
 // A worker is kept for this long while probes fail. Its node counts as down after another fifteen
 // seconds, so an engine that is merely restarted keeps its tasks.
@@ -70,7 +70,7 @@ class SupervisionStepper {
 
   void AskEngine() {
     const bool inspect = state_.worker == WorkerPhase::kNone || state_.failures > 0 ||
-                         ++state_.pings >= kInspectEvery;
+                         ++state_.pings >= kProbesPerInspection;
     if (inspect) state_.pings = 0;
     Do(inspect ? kInspect : kPing);
   }
@@ -92,12 +92,12 @@ class SupervisionStepper {
   void OnFailure(const Status& why) {
     ++state_.failures;
     if (!state_.failing_since) state_.failing_since = now_;
-    if (!WorkerRuns() || now_ - *state_.failing_since >= kFailureGrace) return Lose(why);
+    if (!WorkerRuns() || now_ - *state_.failing_since >= kFailureGrace) return MarkEngineLost(why);
     SetReason(why.message());
     Wait(kProbeBackoff.At(0));
   }
 
-  void Lose(const Status& why) {
+  void MarkEngineLost(const Status& why) {
     if (state_.worker != WorkerPhase::kNone) state_.failures = 1;
     EndWorker();
     CloseProbe();
@@ -121,7 +121,7 @@ class SupervisionStepper {
 
   void OnWorkerFailed(const Status& why) {
     if (!WorkerRuns()) return;
-    if (why.code() != Code::kNotFound) return Lose(why);
+    if (why.code() != Code::kNotFound) return MarkEngineLost(why);
     // The engine's node was removed on purpose, so the engine is not probed again.
     CloseProbe();
     EndWorker();

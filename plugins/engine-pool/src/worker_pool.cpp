@@ -35,14 +35,14 @@ void WorkerPool::RemoveFolder() {
 }
 
 void WorkerPool::OnNode(const pb::Node& node) noexcept {
-  const bool allowed = IsAllowed(node);
+  const bool allowed = WorkerMayHostEngines(node);
   if (!loop_) {
     if (!allowed) return;
     loop_ = context_.runtime().NewLoop("engine-duty", LoopKind::kBlocking);
   }
   loop_->Post([this, allowed] {
     wanted_ = allowed;
-    Settle();
+    StartOrStopPool();
   });
 }
 
@@ -51,11 +51,11 @@ void WorkerPool::EndDuty(Function<void()> done) noexcept {
   loop_->Post([this, done = std::move(done)]() mutable {
     wanted_ = false;
     ended_.push_back(std::move(done));
-    Settle();
+    StartOrStopPool();
   });
 }
 
-void WorkerPool::Settle() {
+void WorkerPool::StartOrStopPool() {
   if (stopping_) return;
   if (wanted_ && !pool_) {
     pool_ = MakePool();
@@ -68,7 +68,7 @@ void WorkerPool::Settle() {
         pool_.reset();
         RemoveFolder();
         stopping_ = false;
-        Settle();
+        StartOrStopPool();
       });
     });
   }

@@ -27,7 +27,7 @@ class WorkerPool final : public Provides<WorkerDuty> {
 
  private:
   // Starts or stops the pool according to `wanted_`. Runs on loop_.
-  void Settle();
+  void StartOrStopPool();
   std::unique_ptr<Pool> MakePool();
   // Removes the folder with the TLS keys that the leader has sent. Call it only while there is no
   // pool.

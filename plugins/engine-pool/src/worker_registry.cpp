@@ -18,14 +18,14 @@ using std::chrono::seconds;
 
 // The call Attend is the worker's heartbeat, and returns the list of engines. The leader frees a
 // worker's engines after four seconds without such a call.
-constexpr Duration kAttendEach = seconds(1);
-constexpr Duration kAttendAgain = milliseconds(300);
-constexpr Duration kAfterChange = milliseconds(30);
+constexpr Duration kAttendInterval = seconds(1);
+constexpr Duration kAttendRetryDelay = milliseconds(300);
+constexpr Duration kAttendDelayAfterChange = milliseconds(30);
 // The pause if the leader does not implement these calls, or denies them to this worker.
 constexpr Duration kAttendAfterRefusal = seconds(10);
-constexpr Duration kLeaderAnswers = seconds(5);
-constexpr Duration kAttendTime = seconds(2);
-constexpr Duration kGiveUpTime = seconds(2);
+constexpr Duration kLeaderCallTimeout = seconds(5);
+constexpr Duration kAttendTimeout = seconds(2);
+constexpr Duration kGiveUpTimeout = seconds(2);
 
 own::ClaimedEngine Claimed(const std::string& address, const std::string& claim) {
   own::ClaimedEngine out;
@@ -35,22 +35,22 @@ own::ClaimedEngine Claimed(const std::string& address, const std::string& claim)
 }
 
 // Writes the credentials from the leader to files, because engine clients accept only file paths.
-Result<Access> WriteCredentialFiles(const own::GetEngineAccessResponse& lent, FileSystem& files,
-                                    const std::string& folder) {
+Result<Access> WriteCredentialFiles(const own::GetEngineAccessResponse& from_leader,
+                                    FileSystem& files, const std::string& folder) {
   Access out;
-  out.plain = lent.plain();
-  out.docker = {lent.docker().begin(), lent.docker().end()};
-  if (lent.tls_ca().empty() && lent.tls_cert().empty()) return out;
+  out.plain = from_leader.plain();
+  out.docker = {from_leader.docker().begin(), from_leader.docker().end()};
+  if (from_leader.tls_ca().empty() && from_leader.tls_cert().empty()) return out;
   SWARM_RETURN_IF_ERROR(files.CreateDirectory(folder, 0700));
   const auto write = [&](const char* name, const std::string& text, std::string* path) -> Status {
     if (text.empty()) return Status::Ok();
     *path = folder + "/" + name;
     return WriteFileAtomically(files, *path, text, 0600);
   };
-  out.tls.emplace().server_name = lent.tls_name();
-  SWARM_RETURN_IF_ERROR(write("ca.pem", lent.tls_ca(), &out.tls->ca));
-  SWARM_RETURN_IF_ERROR(write("cert.pem", lent.tls_cert(), &out.tls->cert));
-  SWARM_RETURN_IF_ERROR(write("key.pem", lent.tls_key(), &out.tls->key));
+  out.tls.emplace().server_name = from_leader.tls_name();
+  SWARM_RETURN_IF_ERROR(write("ca.pem", from_leader.tls_ca(), &out.tls->ca));
+  SWARM_RETURN_IF_ERROR(write("cert.pem", from_leader.tls_cert(), &out.tls->cert));
+  SWARM_RETURN_IF_ERROR(write("key.pem", from_leader.tls_key(), &out.tls->key));
   return out;
 }
 
@@ -91,10 +91,10 @@ void WorkerRegistry::Call(const char* method, Duration within, Request request, 
 
 // After a call to a manager has failed, the next call chooses another manager.
 void WorkerRegistry::NoteOutcome(const std::shared_ptr<Channel>& manager, const Status& status) {
-  const bool silent =
+  const bool unreachable =
       status.code() == Code::kUnavailable || status.code() == Code::kDeadlineExceeded;
-  if (!silent && status.code() != Code::kUnimplemented) return;
-  if (silent) dependencies_.managers->Report(manager, false);
+  if (!unreachable && status.code() != Code::kUnimplemented) return;
+  if (unreachable) dependencies_.managers->Report(manager, false);
   if (manager_ == manager) manager_.reset();
 }
 
@@ -114,7 +114,7 @@ void WorkerRegistry::Attend() {
   own::AttendRequest request;
   request.set_revision(revision_);
   Call<own::AttendResponse>(
-      "Attend", kAttendTime, std::move(request),
+      "Attend", kAttendTimeout, std::move(request),
       [this, asked = revision_, generation = generation_](const auto& response) {
         const Status& status = response.status();
         if (std::exchange(logged_error_, status.message()) != status.message() && !status.ok()) {
@@ -125,7 +125,9 @@ void WorkerRegistry::Attend() {
         const bool refused =
             status.code() == Code::kUnimplemented || status.code() == Code::kPermissionDenied;
         if (!attend_) {
-          AttendLater(status.ok() ? kAttendEach : refused ? kAttendAfterRefusal : kAttendAgain);
+          AttendLater(status.ok() ? kAttendInterval
+                      : refused   ? kAttendAfterRefusal
+                                  : kAttendRetryDelay);
         }
         if (!response.ok()) return;
         if (!offered_) SendOffer();
@@ -158,7 +160,7 @@ void WorkerRegistry::Offer(const Lists& lists, bool complete) {
 void WorkerRegistry::SendOffer() {
   offered_ = true;
   Call<own::OfferEnginesResponse>(
-      "OfferEngines", kLeaderAnswers, offer_, [this](const auto& response) {
+      "OfferEngines", kLeaderCallTimeout, offer_, [this](const auto& response) {
         if (!response.ok()) {
           offered_ = false;  // the offer is resent when the leader answers
           return;
@@ -169,7 +171,7 @@ void WorkerRegistry::SendOffer() {
               "a link to the socket instead, with a unique path",
               {{"engine", address}});
         }
-        AttendLater(kAfterChange);
+        AttendLater(kAttendDelayAfterChange);
       });
 }
 
@@ -177,13 +179,13 @@ void WorkerRegistry::Claim(const std::string& address) {
   if (!claiming_.insert(address).second) return;
   own::ClaimEngineRequest request;
   request.set_address(address);
-  Call<own::ClaimEngineResponse>("ClaimEngine", kLeaderAnswers, std::move(request),
+  Call<own::ClaimEngineResponse>("ClaimEngine", kLeaderCallTimeout, std::move(request),
                                  [this, address](const auto& response) {
                                    // Fetch the whole list again, to see whether another node was
                                    // quicker.
                                    if (!response.ok()) revision_.clear();
                                    claiming_.erase(address);
-                                   AttendLater(kAfterChange);
+                                   AttendLater(kAttendDelayAfterChange);
                                  });
 }
 
@@ -203,7 +205,7 @@ void WorkerRegistry::Set(const std::string& address, const Labels& labels) {
   // Update the local record, or each change of another engine would send the report again.
   SetLabel(kState, state->second, &record->second);
   SetLabel(kReason, reason->second, &record->second);
-  Call<own::ReportEngineResponse>("ReportEngine", kLeaderAnswers, std::move(request),
+  Call<own::ReportEngineResponse>("ReportEngine", kLeaderCallTimeout, std::move(request),
                                   [this](const auto& response) {
                                     // Fetch the whole list again, to see which reports must be
                                     // repeated.
@@ -215,7 +217,7 @@ void WorkerRegistry::RemoveNode(const std::string& node_id) {
   own::RetireNodeRequest request;
   request.set_node_id(node_id);
   // If this call is lost, the leader removes the node a little later.
-  Call<own::RetireNodeResponse>("RetireNode", kLeaderAnswers, std::move(request),
+  Call<own::RetireNodeResponse>("RetireNode", kLeaderCallTimeout, std::move(request),
                                 [](const auto&) {});
 }
 
@@ -224,14 +226,15 @@ void WorkerRegistry::GetAccess(const std::string& address, const std::string& cl
   own::GetEngineAccessRequest request;
   *request.mutable_engine() = Claimed(address, claim);
   Call<own::GetEngineAccessResponse>(
-      "GetEngineAccess", kLeaderAnswers, std::move(request),
+      "GetEngineAccess", kLeaderCallTimeout, std::move(request),
       [this, claim, done = std::move(done)](const auto& response) {
         if (!response.ok()) return done(response.status());
         RunBlocking<Access>(
             [&files = dependencies_.runtime.files(), own = dependencies_.options.access,
-             lent = *response,
+             from_leader = *response,
              folder = dependencies_.folder + "/" + claim + "/tls"]() -> Result<Access> {
-              SWARM_ASSIGN_OR_RETURN(Access access, WriteCredentialFiles(*lent, files, folder));
+              SWARM_ASSIGN_OR_RETURN(Access access,
+                                     WriteCredentialFiles(*from_leader, files, folder));
               if (own.tls) access.tls = own.tls;
               access.plain = access.plain || own.plain;
               for (const auto& [name, value] : own.docker) access.docker[name] = value;
@@ -249,7 +252,7 @@ void WorkerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
   request.set_engine_id(join.engine_id);
   if (csr.ok()) request.set_csr(*csr);
   Call<own::AdmitEngineResponse>(
-      "AdmitEngine", kLeaderAnswers, std::move(request),
+      "AdmitEngine", kLeaderCallTimeout, std::move(request),
       [this, key, folder = join.folder, done = std::move(done)](const auto& response) {
         if (!key.ok() || !response.ok()) return done(key.ok() ? response.status() : key.status());
         RunBlocking<Admission>(
@@ -265,7 +268,7 @@ void WorkerRegistry::Admit(const JoinRequest& join, Answer<Admission> done) {
 void WorkerRegistry::End(Function<void()> done) {
   attend_.reset();
   Call<own::GiveUpEnginesResponse>(
-      "GiveUpEngines", kGiveUpTime, own::GiveUpEnginesRequest(),
+      "GiveUpEngines", kGiveUpTimeout, own::GiveUpEnginesRequest(),
       [done = std::make_shared<Function<void()>>(std::move(done))](const auto&) { (*done)(); });
 }
 

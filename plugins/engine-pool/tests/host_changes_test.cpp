@@ -76,7 +76,7 @@ class HostChangesTest : public testing::Test {
   int ids_ = 0;
 };
 
-TEST_F(HostChangesTest, ListsOfWorkersMakeAndRemoveEngines) {
+TEST_F(HostChangesTest, OffersOfWorkersCreateAndRemoveRecords) {
   EXPECT_EQ(Offer("stranger", {kAddress}).code(), Code::kPermissionDenied);
   ASSERT_EQ(Offer("w1", {kAddress, "unix:///run/docker.sock"}), Status::Ok());
   ASSERT_EQ(Offer("w2", {kAddress, "unix:///run/docker.sock"}), Status::Ok());
@@ -92,7 +92,7 @@ TEST_F(HostChangesTest, ListsOfWorkersMakeAndRemoveEngines) {
   EXPECT_NE(Record("unix:///run/docker.sock"), nullptr);
 }
 
-TEST_F(HostChangesTest, OnlyTheHostMaySpeakForAnEngine) {
+TEST_F(HostChangesTest, OnlyTheHostMayAdmitOrFreeAnEngine) {
   ASSERT_EQ(Offer("w1", {kAddress}), Status::Ok());
   EXPECT_EQ(Claim("w2", "c").code(), Code::kFailedPrecondition);
   ASSERT_EQ(Admit("w1", "engine", "node"), Status::Ok());

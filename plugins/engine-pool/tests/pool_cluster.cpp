@@ -124,7 +124,7 @@ class PoolCluster::Engines final : public Prober {
     void Ask(bool inspect, Done done) override {
       Result<std::optional<EngineInfo>> answer =
           inspect ? std::optional(EngineInfo{"id of " + address_, "name", "28"}) : std::nullopt;
-      if (cluster_.silent_engines.contains(address_)) {
+      if (cluster_.unreachable_engines.contains(address_)) {
         ++cluster_.counters_["failed probes"];
         answer = Status(Code::kUnavailable, "connection refused");
       }
@@ -302,21 +302,21 @@ EngineRegistry::All PoolCluster::Records() {
   return all;
 }
 
-std::string PoolCluster::Unsettled() {
+std::string PoolCluster::WhyNotSettled() {
   const EngineRegistry::All records = Records();
   std::set<std::string> served;
   for (const auto& worker : RunningWorkers()) {
     const auto record = records.find(worker->address);
     if (record == records.end() || LabelOf(record->second, kClaim) != worker->claim ||
         LabelOf(record->second, kNode) != worker->node_id ||
-        silent_engines.contains(worker->address)) {
+        unreachable_engines.contains(worker->address)) {
       return worker->host->id + " runs a worker for " + worker->address + " that should not run";
     }
     served.insert(worker->address);
   }
   for (const auto& [address, record] : records) {
     const auto host = nodes.find(LabelOf(record, kHost));
-    const bool answers = !silent_engines.contains(address);
+    const bool answers = !unreachable_engines.contains(address);
     const bool good = host != nodes.end() && host->second.alive && MayHost(record, host->first) &&
                       served.contains(address) == answers &&
                       (LabelOf(record, kState) == kReady) == answers &&
@@ -352,7 +352,7 @@ Duration PoolCluster::Latency() {
 }
 
 bool PoolCluster::Delivers(const Node& node, const char* lost) {
-  if (node.cut) return false;
+  if (node.partitioned) return false;
   if (static_cast<int>(sim().random().Below(100)) >= loss_percent) return true;
   ++counters_[lost];
   return false;
@@ -449,7 +449,7 @@ void PoolCluster::Tick() {
   Later(kTick, [this] { Tick(); });
   for (auto& [id, node] : nodes) {
     if (!node.away_since) node.away_since = sim().Now();
-    if (node.alive && !node.cut) node.away_since.reset();
+    if (node.alive && !node.partitioned) node.away_since.reset();
   }
   const EngineRegistry::All records = Records();
   std::string versions;
@@ -494,7 +494,7 @@ void PoolCluster::CheckWorkers(const EngineRegistry::All& records) {
           << host.id << " keeps its worker for " << worker->address << " without a claim";
     } else {
       worker->superseded = {};
-      if (host.cut) ++counters_["ticks of cut-off workers without a claim"];
+      if (host.partitioned) ++counters_["ticks of cut-off workers without a claim"];
     }
     if (!worker->events.ready || !InContact(host)) continue;
     Write([id = worker->node_id](Transaction& tx) {

@@ -22,7 +22,7 @@ class PoolCluster final : private Router {
   struct Node {
     std::string id;
     Machine* machine = nullptr;
-    bool cut = false;
+    bool partitioned = false;
     std::optional<SteadyTime> away_since = {};
     std::shared_ptr<bool> alive = {};  // null while the process does not run
     std::unique_ptr<fakes::FakeContext> context = {};
@@ -50,10 +50,10 @@ class PoolCluster final : private Router {
   void RemoveEngine(const std::string& address);
   EngineRegistry::All Records();
   // Returns the reason why the cluster has not settled yet, or "".
-  std::string Unsettled();
+  std::string WhyNotSettled();
 
   std::map<std::string, Node> nodes;
-  std::set<std::string> silent_engines;
+  std::set<std::string> unreachable_engines;
   int loss_percent = 0;  // applied to requests, and again to answers
   // If set, it returns the delay of a method's answer, or nothing to lose the request.
   std::function<std::optional<Duration>(const std::string& method)> script;
@@ -81,7 +81,9 @@ class PoolCluster final : private Router {
 
   void Later(Duration delay, Function<void()> fn);
   Duration Latency();
-  bool InContact(const Node& node) const { return node.alive && !node.cut && !leader_.empty(); }
+  bool InContact(const Node& node) const {
+    return node.alive && !node.partitioned && !leader_.empty();
+  }
   bool Delivers(const Node& node, const char* lost);
   void Serve(const Node& from, const std::string& method, const Payload& request, UnaryReply reply);
   void Write(TransactionFn change, UnaryReply reply = [](const Result<Payload>&) {});

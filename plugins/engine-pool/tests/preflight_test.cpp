@@ -12,7 +12,7 @@ using nlohmann::json;
 // 2026-01-02T15:04:05Z
 const WallTime kNow{std::chrono::seconds(1'767'366'245)};
 
-json Good() {
+json ValidInfo() {
   return {{"ID", "a"},
           {"Name", "n"},
           {"ServerVersion", "28.5"},
@@ -23,7 +23,7 @@ json Good() {
 }
 
 TEST(PreflightTest, TakesAnEngineThatCanRunTasks) {
-  const auto found = Preflight(Good(), kNow);
+  const auto found = Preflight(ValidInfo(), kNow);
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_EQ(found->id, "a");
   EXPECT_EQ(found->name, "n");
@@ -32,7 +32,7 @@ TEST(PreflightTest, TakesAnEngineThatCanRunTasks) {
 
 TEST(PreflightTest, SaysWhatIsMissing) {
   const auto why = [](const char* field, const json& value) {
-    json info = Good();
+    json info = ValidInfo();
     info[field] = value;
     return Preflight(info, kNow).status().message();
   };

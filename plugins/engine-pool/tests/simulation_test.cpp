@@ -27,7 +27,7 @@ std::uint64_t FromEnvironment(const char* name, std::uint64_t otherwise) {
 // Expects that every reachable engine eventually gets a worker, and keeps it.
 void ExpectToSettle(PoolCluster& cluster) {
   cluster.sim().RunFor(seconds(60));
-  EXPECT_EQ(cluster.Unsettled(), "");
+  EXPECT_EQ(cluster.WhyNotSettled(), "");
 }
 
 class FaultyRun {
@@ -54,7 +54,7 @@ class FaultyRun {
   typename Map::value_type& Pick(Map& all) {
     return *std::next(all.begin(), static_cast<std::ptrdiff_t>(random_.Below(all.size())));
   }
-  static bool IsAway(const PoolCluster::Node& node) { return node.cut || !node.alive; }
+  static bool IsAway(const PoolCluster::Node& node) { return node.partitioned || !node.alive; }
 
   void AddEngine() {
     const char* hosts[] = {"", "w1,w2", "m1,w1", "m2,m3"};
@@ -64,7 +64,7 @@ class FaultyRun {
 
   void Heal() {
     for (auto& [id, node] : cluster_.nodes) {
-      node.cut = false;
+      node.partitioned = false;
       cluster_.Start(node);
     }
   }
@@ -89,7 +89,7 @@ class FaultyRun {
     }
     const std::uint64_t fault = random_.Below(3);
     ++counters_[fault == 0 ? "cuts" : fault == 1 ? "crashes" : "stops"];
-    if (fault == 0) node.cut = true;
+    if (fault == 0) node.partitioned = true;
     if (fault == 1) cluster_.Crash(node);
     if (fault == 2) cluster_.Stop(node);
     ElectIfNeeded();
@@ -105,7 +105,8 @@ class FaultyRun {
         cluster_.loss_percent = cluster_.loss_percent == 0 ? 25 : 0;
         return;
       case 2:
-        if (cluster_.silent_engines.erase(engine) == 0) cluster_.silent_engines.insert(engine);
+        if (cluster_.unreachable_engines.erase(engine) == 0)
+          cluster_.unreachable_engines.insert(engine);
         return;
       case 3:
         return cluster_.ReleaseEngine(engine);
@@ -173,16 +174,16 @@ TEST_P(RegistryTest, ALostClaimIsRepeated) {
 }
 
 TEST_P(RegistryTest, ALostReportIsRepeated) {
-  cluster_.silent_engines.insert(kFirstEngine);
+  cluster_.unreachable_engines.insert(kFirstEngine);
   cluster_.AddEngine(kFirstEngine, GetParam());
   ExpectToSettle(cluster_);
   DisturbNext(manager() ? "UpdateResource" : "ReportEngine", std::nullopt);
-  cluster_.silent_engines.clear();
+  cluster_.unreachable_engines.clear();
   ExpectToSettle(cluster_);
   EXPECT_TRUE(disturbed_);
 }
 
-TEST_P(RegistryTest, ReportsThatFailWhileAListIsAskedForRemoveNoEngine) {
+TEST_P(RegistryTest, FailedReportsDuringASlowListingRemoveNoEngine) {
   cluster_.AddEngine(kFirstEngine, GetParam());
   ExpectToSettle(cluster_);
   cluster_.script = [](const std::string& method) -> std::optional<Duration> {
@@ -190,9 +191,9 @@ TEST_P(RegistryTest, ReportsThatFailWhileAListIsAskedForRemoveNoEngine) {
     return milliseconds(1900);
   };
   for (int i = 0; i < 10; ++i) {
-    cluster_.silent_engines.insert(kFirstEngine);
+    cluster_.unreachable_engines.insert(kFirstEngine);
     cluster_.sim().RunFor(milliseconds(3700));
-    cluster_.silent_engines.clear();
+    cluster_.unreachable_engines.clear();
     cluster_.sim().RunFor(seconds(15));
   }
   cluster_.script = nullptr;
@@ -214,7 +215,7 @@ TEST_P(RegistryTest, AListThatComesLateRemovesNoEngine) {
   EXPECT_EQ(counters_["workers that removed their tasks"], 0);
 }
 
-TEST_P(RegistryTest, TheEnginesOfItsOwnListComeAndGo) {
+TEST_P(RegistryTest, RecordsFollowTheHostsConfiguredList) {
   PoolCluster::Node& host = cluster_.nodes.at(GetParam());
   for (const char* address : {kFirstEngine, "tcp://10.0.0.2:2375"}) {
     cluster_.Stop(host);

@@ -5,7 +5,7 @@
 namespace swarm::engine_pool {
 namespace {
 
-TEST(SourcesTest, AListIsReadAsPeopleSaveIt) {
+TEST(SourcesTest, AListMayHaveCommentsAnyLineEndingAndAByteOrderMark) {
   const Addresses both = {"tcp://10.0.0.1:2376", "unix:///run/docker.sock"};
   for (const std::string text : {"10.0.0.1:2376\nunix:///run/docker.sock\n",
                                  "# ours\r\n\r\n  10.0.0.1:2376 # db\r\nunix:///run/docker.sock",
@@ -26,7 +26,7 @@ TEST(SourcesTest, AWrongLineIsQuoted) {
   EXPECT_NE(read.status().message().find("http://x"), std::string::npos) << read.status();
 }
 
-TEST(SourcesTest, ANameLeadsToItsAddresses) {
+TEST(SourcesTest, ResolvesANameToEngineAddresses) {
   const auto found = Resolve("127.0.0.1:2376");
   ASSERT_TRUE(found.ok()) << found.status();
   EXPECT_EQ(*found, Addresses{"tcp://127.0.0.1:2376"});

@@ -64,7 +64,7 @@ TEST_F(SupervisionTest, EveryTwentiethProbeIsAnInspection) {
   }
 }
 
-TEST_F(SupervisionTest, ThePausesGrowWhileItNeverAnswers) {
+TEST_F(SupervisionTest, ProbesBackOffWhileTheEngineNeverAnswers) {
   for (const int pause : {2, 4, 8, 15, 15}) {
     EXPECT_THAT(Step({Event::kProbeDue}), ElementsAre(Act::kOpenProbe));
     Step({Event::kProbeOpened});

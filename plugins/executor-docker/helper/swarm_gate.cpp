@@ -32,7 +32,7 @@ constexpr int kNotFound = 127;
 // Installs handlers that exit. PID 1 of a container gets only the signals that it handles, so the
 // gate would otherwise ignore a request to stop. The program still inherits the original
 // dispositions: exec resets handlers, and ignored signals stay ignored.
-void EndOnSignals() {
+void ExitOnSignals() {
   for (int signal = 1; signal < NSIG; ++signal) {
     switch (signal) {
       case SIGKILL:
@@ -55,7 +55,7 @@ void EndOnSignals() {
   }
 }
 
-int ErrorOf(const char* path) {
+int ExecutableError(const char* path) {
   struct stat found{};
   if (stat(path, &found) != 0) return errno;
   if (S_ISDIR(found.st_mode)) return EISDIR;
@@ -65,7 +65,7 @@ int ErrorOf(const char* path) {
 // Finds a program as container runtimes do: a name without a slash is looked up in PATH.
 const char* Find(const char* program) {
   if (strchr(program, '/') != nullptr) {
-    const int error = ErrorOf(program);
+    const int error = ExecutableError(program);
     if (error == ENOENT || error == ENOTDIR) Fail(program, strerror(error), kNotFound);
     if (error != 0) Fail(program, strerror(error), kNotExecutable);
     return program;
@@ -76,7 +76,7 @@ const char* Find(const char* program) {
     const int length = static_cast<int>(strcspn(folders, ":"));
     const int size = length == 0 ? snprintf(path, sizeof path, "./%s", program)
                                  : snprintf(path, sizeof path, "%.*s/%s", length, folders, program);
-    if (size < PATH_MAX && ErrorOf(path) == 0) return path;
+    if (size < PATH_MAX && ExecutableError(path) == 0) return path;
     folders = folders[length] == ':' ? folders + length + 1 : nullptr;
   }
   Fail(program, "executable file not found in $PATH", kNotFound);
@@ -88,7 +88,7 @@ int OpenPipe(const char* path) {
   return pipe;
 }
 
-void WaitAt(const char* path) {
+void WaitForRelease(const char* path) {
   int pipe = OpenPipe(path);
   while (true) {
     pollfd waiting = {pipe, POLLIN, 0};
@@ -112,10 +112,10 @@ int main(int argc, char** argv) {
     dprintf(STDERR_FILENO, "usage: swarm-gate PIPE PROGRAM [ARGUMENT ...] (not for use by hand)\n");
     return 2;
   }
-  EndOnSignals();
+  ExitOnSignals();
   char** const program = argv + 2;
   const char* const path = Find(program[0]);
-  WaitAt(argv[1]);
+  WaitForRelease(argv[1]);
   execv(path, program);
   Fail(program[0], strerror(errno), errno == ENOENT ? kNotFound : kNotExecutable);
 }

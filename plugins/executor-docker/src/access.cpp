@@ -11,7 +11,7 @@
 namespace swarm::executor_docker {
 namespace {
 
-constexpr std::chrono::milliseconds kWhileConnecting(2);
+constexpr std::chrono::milliseconds kConnectPollInterval(2);
 
 std::uint64_t Count(const nlohmann::json& value) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(Number(value), 0));
@@ -23,7 +23,7 @@ void AddCount(const nlohmann::json& value, std::optional<std::uint64_t>* sum) {
 
 }  // namespace
 
-bool RunningContainer::Shows(std::int64_t process) const {
+bool RunningContainer::HasVisibleProcess(std::int64_t process) const {
   return !proc.empty() && process > 1 &&
          attachment::CheckProcess(proc + "/" + std::to_string(process), id).ok();
 }
@@ -94,7 +94,7 @@ std::optional<engine::Reply> BeginRawCall(engine::RawCall& call, task_io::Waits&
   std::optional<engine::Reply> reply = call.Begin();
   if (reply) return reply;
   if (call.socket() < 0) {
-    waits.For(kWhileConnecting);
+    waits.For(kConnectPollInterval);
   } else {
     waits.For(call.socket(), POLLIN);
   }

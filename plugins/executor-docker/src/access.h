@@ -20,7 +20,7 @@ struct RunningContainer {
   std::string Path(const char* rest) const { return "/containers/" + engine::Escape(id) + rest; }
   // Returns whether the engine's PID `process` is visible to this node and belongs to the
   // container.
-  bool Shows(std::int64_t process) const;
+  bool HasVisibleProcess(std::int64_t process) const;
 
   engine::Client* client = nullptr;  // outlives the task_io::Pump and all calls
   engine::ClientOptions options;

@@ -148,7 +148,7 @@ bool EngineVolumes::IsOwn(const nlohmann::json& container) const {
 
 void EngineVolumes::NoteMounts(const pb::Task& task) {
   for (const pb::Mount& mount : task.spec().container().mounts()) {
-    if (IsAnonymousVolume(mount.source())) adopted_.insert(mount.source());
+    if (IsAnonymousVolume(mount.source())) mounted_anonymous_volumes_.insert(mount.source());
   }
 }
 
@@ -170,7 +170,7 @@ Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
   engine::Request request = engine::Request::Get("/volumes").Within(kVolumeListTimeout);
   const auto body = co_await AskJson(std::move(request));
   if (!body.ok()) co_return body.status();
-  if (!std::exchange(swept_, true)) {
+  if (!std::exchange(old_imports_removed_, true)) {
     PlaceImport("", [this](const Result<ImportPlace>& place) {
       if (place.ok()) Sweep(place->parent);
     });
@@ -180,7 +180,7 @@ Async<Result<std::vector<NodeVolume>>> EngineVolumes::AskList() {
     const std::string name = Text(At(described, "Name"));
     // A restarted engine lists the temporary folder of an import as a volume.
     if (name.empty() || name.starts_with('.') ||
-        (IsAnonymousVolume(name) && !adopted_.contains(name)))
+        (IsAnonymousVolume(name) && !mounted_anonymous_volumes_.contains(name)))
       continue;
     if (At(described, "ClusterVolume").is_null()) out.push_back(Parse(described));
   }

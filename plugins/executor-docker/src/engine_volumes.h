@@ -63,9 +63,9 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Link& link_;
   const bool local_;
   std::string node_id_;
-  std::set<std::string> adopted_;             // names of anonymous volumes
-  std::map<std::string, std::string> paths_;  // the paths in the last list, by volume name
-  bool swept_ = false;
+  std::set<std::string> mounted_anonymous_volumes_;  // names of anonymous volumes
+  std::map<std::string, std::string> paths_;         // the paths in the last list, by volume name
+  bool old_imports_removed_ = false;
   std::set<std::string> ignored_options_;  // names of volumes
 };
 

@@ -16,8 +16,8 @@ namespace {
 using task_io::Waits;
 
 // The engine records a command's exit a moment after it has closed the command's output.
-constexpr std::chrono::seconds kTimeToRecordExit(30);
-constexpr std::chrono::milliseconds kBetweenLooks(50);
+constexpr std::chrono::seconds kExitCodeTimeout(30);
+constexpr std::chrono::milliseconds kExitPollInterval(50);
 
 // Kills the processes whose environment contains $0. The second round catches a command that was
 // about to start.
@@ -117,10 +117,12 @@ std::optional<int> ExitCodeOf(const nlohmann::json& exec) {
   return static_cast<int>(Number(At(exec, "ExitCode")));
 }
 
-std::string MarkOf(const RunningContainer& container) { return "SWARM_EXEC=" + container.token; }
+std::string ExecMarkerVariable(const RunningContainer& container) {
+  return "SWARM_EXEC=" + container.token;
+}
 
 void KillByShell(const RunningContainer& container, const std::string& user) {
-  const nlohmann::json body = {{"Cmd", {"sh", "-c", kKillScript, MarkOf(container)}},
+  const nlohmann::json body = {{"Cmd", {"sh", "-c", kKillScript, ExecMarkerVariable(container)}},
                                {"User", user}};
   SendDetached(*container.client, engine::Request::PostJson(container.Path("/exec"), body),
                [client = container.client](const engine::Reply& created) {
@@ -142,7 +144,7 @@ void KillCommand(const RunningContainer& container, const std::string& exec,
                  const nlohmann::json state = JsonOf(reply);
                  if (ExitCodeOf(state)) return;
                  const auto pid = static_cast<pid_t>(Number(At(state, "Pid")));
-                 if (container.Shows(pid) && getsid(pid) == pid && kill(pid, 0) == 0) {
+                 if (container.HasVisibleProcess(pid) && getsid(pid) == pid && kill(pid, 0) == 0) {
                    return base::KillSession(pid);
                  }
                  KillByShell(container, user);
@@ -242,7 +244,7 @@ class ExecChannel final : public task_io::Channel {
     body["AttachStderr"] = true;
     body["Cmd"] = options_.command;
     body["Env"] = options_.env;
-    body["Env"].push_back(MarkOf(container_));
+    body["Env"].push_back(ExecMarkerVariable(container_));
     body["User"] = options_.user;
     body["WorkingDir"] = options_.working_dir;
     return engine::Request::PostJson(container_.Path("/exec"), body);
@@ -254,7 +256,7 @@ class ExecChannel final : public task_io::Channel {
 
   std::optional<Result<StreamChunk>> AwaitExit(Waits& waits) {
     const auto now = waits.now;
-    if (!pending_.begun() && now >= next_look_) {
+    if (!pending_.begun() && now >= next_poll_) {
       pending_.Begin(*container_.client, engine::Request::Get(exec_ + "/json"), waits);
     }
     if (const std::optional<engine::Reply> reply = pending_.Take()) {
@@ -265,13 +267,13 @@ class ExecChannel final : public task_io::Channel {
       const std::optional<int> code = ExitCodeOf(JsonOf(*reply));
       exited_ = code.has_value();
       if (code) return End(*code);
-      if (now - *output_ended_ > kTimeToRecordExit) {
+      if (now - *output_ended_ > kExitCodeTimeout) {
         return Status(Code::kUnavailable,
                       "the connection to the engine ended while the command ran");
       }
-      next_look_ = now + kBetweenLooks;
+      next_poll_ = now + kExitPollInterval;
     }
-    if (!pending_.begun()) waits.For(kBetweenLooks);
+    if (!pending_.begun()) waits.For(kExitPollInterval);
     return std::nullopt;
   }
 
@@ -282,7 +284,7 @@ class ExecChannel final : public task_io::Channel {
   std::unique_ptr<engine::RawCall> call_;
   std::shared_ptr<Resizer> resizer_;
   std::optional<SteadyTime> output_ended_;
-  SteadyTime next_look_;
+  SteadyTime next_poll_;
   bool exited_ = false;
 };
 
@@ -326,7 +328,7 @@ class AttachChannel final : public task_io::Channel {
     // The output of a container that never starts may never end.
     if (outcome && !outcome->ok()) return outcome->status();
     if (outcome && output_ended_) return End(**outcome);
-    waits.For(output_ended_ ? kBetweenLooks : std::chrono::milliseconds(1000));
+    waits.For(output_ended_ ? kExitPollInterval : std::chrono::milliseconds(1000));
     return std::nullopt;
   }
 
@@ -433,7 +435,7 @@ ChannelPtr ConnectToContainer(RunningContainer container, std::uint16_t port) {
     const std::string path = container.proc + "/" + std::to_string(container.pid) + "/ns/net";
     const base::Fd network(open(path.c_str(), O_RDONLY | O_CLOEXEC));
     // Check the process after opening its namespace, because its PID may have been reused.
-    if (network && container.Shows(container.pid)) {
+    if (network && container.HasVisibleProcess(container.pid)) {
       Result<ChannelPtr> direct = task_io::PortChannel(network, port);
       if (direct.ok()) return *std::move(direct);
     }

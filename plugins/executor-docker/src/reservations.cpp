@@ -9,8 +9,8 @@
 namespace swarm::executor_docker {
 namespace {
 
-constexpr std::int64_t kCpu = 1'000'000'000;
-constexpr std::int64_t kUsualPeriod = 100'000;  // the period of a CPU quota, in microseconds
+constexpr std::int64_t kNanoCpusPerCpu = 1'000'000'000;
+constexpr std::int64_t kDefaultCpuPeriod = 100'000;  // the period of a CPU quota, in microseconds
 
 // An engine may return any number. These bounds keep sums and products from overflowing.
 constexpr std::int64_t kLargestAmount = std::int64_t{1} << 53;
@@ -26,7 +26,8 @@ std::int64_t Scale(std::int64_t value, std::int64_t percent) {
 
 }  // namespace
 
-std::vector<std::string> OthersIn(const nlohmann::json& list, const std::string& node_id) {
+std::vector<std::string> ForeignContainerIds(const nlohmann::json& list,
+                                             const std::string& node_id) {
   std::vector<std::string> ids;
   if (!list.is_array()) return ids;
   for (const nlohmann::json& row : list) {
@@ -44,7 +45,8 @@ Reserved ReservedBy(const nlohmann::json& container) {
   const std::int64_t quota = std::min(Number(At(host, "CpuQuota")), kLargestQuota);
   if (out.nano_cpus == 0 && quota > 0) {
     const std::int64_t period = Number(At(host, "CpuPeriod"));
-    out.nano_cpus = quota * (kCpu / 1000) / (period > 0 ? period : kUsualPeriod) * 1000;
+    out.nano_cpus =
+        quota * (kNanoCpusPerCpu / 1000) / (period > 0 ? period : kDefaultCpuPeriod) * 1000;
   }
   return out;
 }
@@ -65,7 +67,7 @@ Async<Reserved> Core::AskOthers() {
   const engine::Reply reply = co_await link_->Ask(std::move(list));
   const auto rows = reply.ok() ? reply.Json() : Result<nlohmann::json>(reply.status);
   if (!rows.ok()) co_return all;
-  for (const std::string& id : OthersIn(*rows, node_id_)) {
+  for (const std::string& id : ForeignContainerIds(*rows, node_id_)) {
     engine::Request inspect = engine::Request::Get("/containers/" + engine::Escape(id) + "/json");
     inspect.timeout = kDescribeTimeout;
     const engine::Reply found = co_await link_->Ask(std::move(inspect));

@@ -18,7 +18,8 @@ struct Reserved {
 
 // `list` is a response to GET /containers/json. Returns the IDs of its containers that are not
 // tasks of `node_id`. If `node_id` is empty, returns those that are not tasks of any node.
-std::vector<std::string> OthersIn(const nlohmann::json& list, const std::string& node_id);
+std::vector<std::string> ForeignContainerIds(const nlohmann::json& list,
+                                             const std::string& node_id);
 // Returns a container's limits, from a response to GET /containers/ID/json. A container without
 // limits reserves nothing.
 Reserved ReservedBy(const nlohmann::json& container);

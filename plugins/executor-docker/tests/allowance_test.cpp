@@ -9,7 +9,7 @@ namespace {
 
 using nlohmann::json;
 
-pb::Task Asking(const std::string& label, const std::string& value) {
+pb::Task TaskWithLabel(const std::string& label, const std::string& value) {
   pb::Task task;
   task.set_id("t1");
   task.mutable_spec()->mutable_container()->set_image("busybox");
@@ -17,26 +17,26 @@ pb::Task Asking(const std::string& label, const std::string& value) {
   return task;
 }
 
-TEST(AllowanceTest, GivesNothingUnlessTold) {
+TEST(AllowanceTest, DeniesAllPrivilegesByDefault) {
   const Allowance nothing;
-  EXPECT_TRUE(nothing.Check(Asking("team", "home")).ok());
-  EXPECT_EQ(nothing.Check(Asking("swarm.privileged", "true")),
+  EXPECT_TRUE(nothing.Check(TaskWithLabel("team", "home")).ok());
+  EXPECT_EQ(nothing.Check(TaskWithLabel("swarm.privileged", "true")),
             Status(Code::kPermissionDenied,
                    "this node does not allow tasks to have privileged; to change that, add "
                    "\"privileged\" to "
                    "`allow` of its executor in the YAML file"));
-  EXPECT_FALSE(nothing.Check(Asking("swarm.devices", "/dev/null")).ok());
-  EXPECT_FALSE(nothing.Check(Asking("swarm.gpus", "1")).ok());
-  EXPECT_EQ(nothing.Check(Asking("swarm.gpus", "some")).code(), Code::kInvalidArgument);
+  EXPECT_FALSE(nothing.Check(TaskWithLabel("swarm.devices", "/dev/null")).ok());
+  EXPECT_FALSE(nothing.Check(TaskWithLabel("swarm.gpus", "1")).ok());
+  EXPECT_EQ(nothing.Check(TaskWithLabel("swarm.gpus", "some")).code(), Code::kInvalidArgument);
 }
 
-TEST(AllowanceTest, GivesWhatItsSettingSays) {
+TEST(AllowanceTest, AllowsOnlyTheConfiguredPrivileges) {
   const auto some = Allowance::Parse({"device:/dev/tty*"});
   ASSERT_TRUE(some.ok()) << some.status();
-  EXPECT_TRUE(some->Check(Asking("swarm.devices", "/dev/ttyUSB0")).ok());
-  EXPECT_FALSE(some->Check(Asking("swarm.devices", "/dev/ttyUSB0,/dev/sda")).ok());
-  EXPECT_FALSE(some->Check(Asking("swarm.privileged", "true")).ok());
-  EXPECT_TRUE(Allowance::Parse({"all"})->Check(Asking("swarm.privileged", "true")).ok());
+  EXPECT_TRUE(some->Check(TaskWithLabel("swarm.devices", "/dev/ttyUSB0")).ok());
+  EXPECT_FALSE(some->Check(TaskWithLabel("swarm.devices", "/dev/ttyUSB0,/dev/sda")).ok());
+  EXPECT_FALSE(some->Check(TaskWithLabel("swarm.privileged", "true")).ok());
+  EXPECT_TRUE(Allowance::Parse({"all"})->Check(TaskWithLabel("swarm.privileged", "true")).ok());
   EXPECT_FALSE(Allowance::Parse({"root"}).ok());
   EXPECT_FALSE(Allowance::Parse({"mount:/srv"}).ok()) << "mounts need no allowance";
 }
@@ -54,8 +54,8 @@ TEST(AllowanceTest, IsSeenInTheNodesLabels) {
   EXPECT_EQ(node.engine().labels().at("swarm.allow.gpus"), "true");
 }
 
-TEST(AllowanceTest, TheEngineIsToldInItsWords) {
-  pb::Task task = Asking("swarm.devices", "/dev/ttyUSB0:/dev/tty0:rw");
+TEST(AllowanceTest, PrivilegesAreTranslatedIntoTheHostConfig) {
+  pb::Task task = TaskWithLabel("swarm.devices", "/dev/ttyUSB0:/dev/tty0:rw");
   auto& labels = *task.mutable_service_annotations()->mutable_labels();
   labels["swarm.privileged"] = "true";
   labels["swarm.gpus"] = "all";
@@ -75,7 +75,7 @@ TEST(AllowanceTest, TheEngineIsToldInItsWords) {
 
 // This needs no permission, because it exposes less than Docker Swarm does.
 TEST(AllowanceTest, PortsCanBePublishedOnOneAddress) {
-  pb::Task task = Asking("swarm.publish-address", "127.0.0.1");
+  pb::Task task = TaskWithLabel("swarm.publish-address", "127.0.0.1");
   auto* port = task.mutable_endpoint()->add_ports();
   port->set_target_port(80);
   port->set_published_port(8080);
@@ -85,14 +85,14 @@ TEST(AllowanceTest, PortsCanBePublishedOnOneAddress) {
   AddPorts(task, &body);
   EXPECT_EQ(body["HostConfig"]["PortBindings"]["80/tcp"],
             json::parse(R"([{"HostPort": "8080", "HostIp": "127.0.0.1"}])"));
-  EXPECT_FALSE(Allowance().Check(Asking("swarm.publish-address", "localhost")).ok());
+  EXPECT_FALSE(Allowance().Check(TaskWithLabel("swarm.publish-address", "localhost")).ok());
 }
 
-TEST(AllowanceTest, TheExecutorKeepsToIt) {
+TEST(AllowanceTest, TheExecutorEnforcesTheAllowance) {
   DockerRig rig({}, *Allowance::Parse({"privileged"}));
-  const auto refused = rig.executor().NewController(Asking("swarm.gpus", "all"), nullptr);
+  const auto refused = rig.executor().NewController(TaskWithLabel("swarm.gpus", "all"), nullptr);
   EXPECT_EQ(refused.status().code(), Code::kPermissionDenied);
-  auto made = rig.executor().NewController(Asking("swarm.privileged", "true"), nullptr);
+  auto made = rig.executor().NewController(TaskWithLabel("swarm.privileged", "true"), nullptr);
   ASSERT_TRUE(made.ok()) << made.status();
   std::optional<StepResult> prepared;
   (*made)->Prepare([&prepared](StepResult result) { prepared = std::move(result); });

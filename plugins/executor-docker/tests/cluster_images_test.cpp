@@ -87,7 +87,7 @@ TEST_F(ClusterImagesTest, AnEngineWithIdsOfItsOwnGetsAnImageOnce) {
   EXPECT_EQ(Calls("POST /images/load"), 1);
 }
 
-TEST_F(ClusterImagesTest, APulledImageServesOnlyIfRegistryAndEngineLackIt) {
+TEST_F(ClusterImagesTest, TheClustersPulledImageServesOnlyIfRegistryAndEngineLackIt) {
   archives_.known = images::KnownImage{"id", false};
   EXPECT_EQ(Prepare("t1", "busybox"), Status::Ok());
   engine().registry.clear();
@@ -119,7 +119,7 @@ TEST_F(ClusterImagesTest, APinnedTagIsNotPulledAgain) {
   EXPECT_EQ(engine().OfTask("t4")->body["Image"], first);
 }
 
-TEST_F(ClusterImagesTest, AContainerGetsTheHostnameOfItsSlotUnlessItAsksTheEngineItself) {
+TEST_F(ClusterImagesTest, AContainerGetsItsSlotsHostnameUnlessItMountsTheEnginesSocket) {
   for (const std::string source : {"/srv", "/var/run/docker.sock"}) {
     const std::string id = source == "/srv" ? "t1" : "t2";
     Controller& controller = Control(TaskOf(id, "forever", [&](pb::Task& task) {
@@ -133,7 +133,7 @@ TEST_F(ClusterImagesTest, AContainerGetsTheHostnameOfItsSlotUnlessItAsksTheEngin
   }
 }
 
-TEST_F(ClusterImagesTest, BothReasonsAreToldIfTheClusterFailsToo) {
+TEST_F(ClusterImagesTest, TheErrorHasBothReasonsIfPullAndClusterFail) {
   archives_.known = images::KnownImage{"id", false};
   archives_.failure = {Code::kUnavailable, "no node has it"};
   const StepResult result = Run(ControlWith("t1", "app:1"), &Controller::Prepare);

@@ -19,7 +19,7 @@ struct Surroundings {
   FakeNetworks networks;
 };
 
-DockerOptions In(const std::string& folder) {
+DockerOptions OptionsWithPayloadDir(const std::string& folder) {
   DockerOptions out;
   out.payload_dir = folder;
   out.engine.address = *engine::ParseAddress("unix:///fake");
@@ -28,7 +28,7 @@ DockerOptions In(const std::string& folder) {
 
 class ConnectTest : private Surroundings, public ControllerFixture {
  protected:
-  ConnectTest() : ControllerFixture(In(folder), &networks) {
+  ConnectTest() : ControllerFixture(OptionsWithPayloadDir(folder), &networks) {
     engine().pull_time = 1ms;
     engine().image_config = {{"Entrypoint", nullptr}, {"Cmd", {"forever"}}};
   }
@@ -108,7 +108,7 @@ TEST_F(ConnectTest, TheEngineConnectsItsOwnNetworksBesideTheNodes) {
   EXPECT_TRUE(engine().networks.empty());
 }
 
-TEST_F(ConnectTest, OtherTasksAreTheEngines) {
+TEST_F(ConnectTest, TheEngineConnectsTasksWithoutOverlayNetworks) {
   Controller& task =
       Control(TaskOf("t1", "forever", [](pb::Task& t) { AddNetwork(t, "lan", "bridge"); }));
   Launch(task);
@@ -125,11 +125,11 @@ TEST_F(ConnectTest, ARestartOfSwarmdIsHarmless) {
            static_cast<std::size_t>(container ? container->begun : 0);
   };
   bool finished = false;
-  for (std::size_t cut = 1; !finished; ++cut) {
-    SCOPED_TRACE(cut);
-    ASSERT_LT(cut, 100u);
+  for (std::size_t events_before_restart = 1; !finished; ++events_before_restart) {
+    SCOPED_TRACE(events_before_restart);
+    ASSERT_LT(events_before_restart, 100u);
     Controller& first = Control(Connected("t1"));
-    const std::size_t limit = events() + cut;
+    const std::size_t limit = events() + events_before_restart;
     const auto runs = [&](Method method) {
       const Pending step = Begin(first, method);
       EXPECT_TRUE(rig.Until([&] { return step->has_value() || events() >= limit; }));
@@ -158,9 +158,9 @@ TEST_F(ConnectTest, ARunningTaskIsConnectedAgainAfterARestart) {
   Restart(first);
   networks.answer = Status(Code::kFailedPrecondition, "no such interface");
   Controller& second = Control(Connected("t1"));
-  const StepResult told = Run(second, &Controller::Wait);
-  EXPECT_TRUE(told.temporary) << "a failed connection must not stop a running program";
-  EXPECT_THAT(told.status.message(), HasSubstr("no such interface"));
+  const StepResult result = Run(second, &Controller::Wait);
+  EXPECT_TRUE(result.temporary) << "a failed connection must not stop a running program";
+  EXPECT_THAT(result.status.message(), HasSubstr("no such interface"));
   networks.answer = ConnectedTask{{"10.0.1.7/24"}, "", {}};
   const Pending wait = Begin(second, &Controller::Wait);
   Settle();
@@ -171,13 +171,13 @@ TEST_F(ConnectTest, ARunningTaskIsConnectedAgainAfterARestart) {
   EXPECT_EQ(Await(wait).exit_code, 4);
 }
 
-TEST_F(ConnectTest, NetworksThatMayComeAreWaitedFor) {
+TEST_F(ConnectTest, UnavailableNetworksAreATemporaryFailure) {
   networks.answer = Status(Code::kUnavailable, "the node has no address yet");
   Controller& task = Control(Connected("t1"));
   ASSERT_TRUE(Run(task, &Controller::Prepare).status.ok());
-  const StepResult told = Run(task, &Controller::Start);
-  EXPECT_TRUE(told.temporary);
-  EXPECT_EQ(told.status.message(),
+  const StepResult result = Run(task, &Controller::Start);
+  EXPECT_TRUE(result.temporary);
+  EXPECT_EQ(result.status.message(),
             "connecting the container to its networks failed: the node has no address yet");
   EXPECT_EQ(engine().OfTask("t1")->state, "running");
   networks.answer = ConnectedTask{};
@@ -260,7 +260,7 @@ TEST_F(ConnectTest, ATaskEndsWithItsEngine) {
   EXPECT_EQ(Await(wait).exit_code, 255);
 }
 
-TEST_F(ConnectTest, AServerThatItsEngineStopsIsNotDone) {
+TEST_F(ConnectTest, ExitCodeZeroIsAFailureIfTheEngineShutDown) {
   for (const bool stopped : {false, true}) {
     pb::Task spec = Connected(stopped ? "t1" : "t2");
     (*spec.mutable_service_annotations()->mutable_labels())["swarm.may-complete"] = "true";
@@ -277,7 +277,7 @@ TEST_F(ConnectTest, AServerThatItsEngineStopsIsNotDone) {
 
 // --- processes that exit before their engine notices ---
 
-TEST_F(ConnectTest, AMissingProgramIsNamedIfItsProcessIsGoneAtTheFirstLook) {
+TEST_F(ConnectTest, AMissingProgramIsReportedIfItsProcessExitsBeforeConnecting) {
   Controller& task = Control(Connected("t1"));
   ASSERT_TRUE(Run(task, &Controller::Prepare).status.ok());
   engine().files = folder + "/elsewhere";

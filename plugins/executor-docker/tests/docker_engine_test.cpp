@@ -264,7 +264,7 @@ TEST_F(RealEngineTest, SecretsCanBeWrittenIntoTheContainer) {
     options.remote_secrets = allowed;
     DockerExecutor executor(*runtime, Logger(), options, ConnectTo(*runtime, options.engine), {});
     executor.Start([](const Status&) {});
-    auto made = executor.NewController(spec, std::make_shared<Given>());
+    auto made = executor.NewController(spec, std::make_shared<FixedDependencies>());
     ASSERT_TRUE(made.ok());
     Controller& task = **made;
     const StepResult prepared = Run(task, &Controller::Prepare);

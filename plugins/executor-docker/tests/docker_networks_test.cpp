@@ -28,7 +28,7 @@ class VethNetworks final : public FakeNetworks {
     const std::lock_guard lock(mutex_);
     return requests.size();
   }
-  void LetGo() {
+  void ReleaseHeldConnects() {
     const std::lock_guard lock(mutex_);
     Release();
   }
@@ -82,7 +82,7 @@ TEST_F(DockerNetworksTest, AProgramHasItsNetworksFromItsFirstInstruction) {
   const auto start = Begin(task, &Controller::Start);
   ASSERT_TRUE(test::Eventually([&] { return networks.connected() == 1; }));
   EXPECT_FALSE(start->has_value());
-  networks.LetGo();
+  networks.ReleaseHeldConnects();
   const StepResult started = Await(start);
   ASSERT_TRUE(started.status.ok()) << started.status;
   EXPECT_TRUE(Run(task, &Controller::Wait).status.ok());
@@ -166,7 +166,7 @@ TEST_F(DockerNetworksTest, HealthChecksExecAndSignalsWork) {
   EXPECT_EQ(OutputOf(task), "bye\n");
 }
 
-TEST_F(DockerNetworksTest, AContainerThatWaitsIsTakenOver) {
+TEST_F(DockerNetworksTest, AContainerAtItsGateIsAdoptedAfterARestart) {
   networks.held = true;
   const pb::Task spec = Connected("adopted", "echo begun; sleep 3600");
   Controller& first = Control(spec);
@@ -175,7 +175,7 @@ TEST_F(DockerNetworksTest, AContainerThatWaitsIsTakenOver) {
   ASSERT_TRUE(test::Eventually([&] { return networks.connected() == 1; }));
   Close(first);
   rig_.Restart();
-  networks.LetGo();
+  networks.ReleaseHeldConnects();
   Controller& second = Control(spec);
   ASSERT_TRUE(Run(second, &Controller::Prepare).status.ok());
   const StepResult started = Run(second, &Controller::Start);

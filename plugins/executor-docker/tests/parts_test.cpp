@@ -95,8 +95,9 @@ TEST(ReservationsTest, OthersLeaveTheRest) {
       {"Id": "foreign", "Labels": {}},
       {"Id": "elsewhere", "Labels": {"com.docker.swarm.node.id": "n2"}},
       {"Id": "unlabelled"}])");
-  EXPECT_EQ(OthersIn(list, "n1"), (std::vector<std::string>{"foreign", "elsewhere", "unlabelled"}));
-  EXPECT_EQ(OthersIn(list, ""), (std::vector<std::string>{"foreign", "unlabelled"}));
+  EXPECT_EQ(ForeignContainerIds(list, "n1"),
+            (std::vector<std::string>{"foreign", "elsewhere", "unlabelled"}));
+  EXPECT_EQ(ForeignContainerIds(list, ""), (std::vector<std::string>{"foreign", "unlabelled"}));
   const auto reserved = [](const char* host) {
     const Reserved found = ReservedBy({{"HostConfig", nlohmann::json::parse(host)}});
     return std::pair(found.nano_cpus, found.memory_bytes);

@@ -70,24 +70,26 @@ class EngineRig final : public conformance::ThreadedRig {
       : runtime_(MakeRuntime()), networks_(networks), client_(std::move(client)) {
     Open();
   }
-  ~EngineRig() override { Shut(); }
+  ~EngineRig() override { StopExecutor(); }
   Executor& executor() override { return *executor_; }
   DockerExecutor& docker() { return *executor_; }
   bool Restart() override {
-    Shut();
+    StopExecutor();
     Open();
     return true;
   }
-  void RunForever(pb::ContainerSpec& container) override { Words(container, {"sleep", "3600"}); }
+  void RunForever(pb::ContainerSpec& container) override {
+    SetCommand(container, {"sleep", "3600"});
+  }
   void ExitWith(pb::ContainerSpec& container, int code) override {
-    Words(container, {"sh", "-c", "exit " + std::to_string(code)});
+    SetCommand(container, {"sh", "-c", "exit " + std::to_string(code)});
   }
   void IgnoreStop(pb::ContainerSpec& container) override {
     RunForever(container);
     container.set_stop_signal("SIGWINCH");
   }
   void FailToStart(pb::ContainerSpec& container) override {
-    Words(container, {"/no/such/program"});
+    SetCommand(container, {"/no/such/program"});
     // With an init process, the start would succeed, and the container would fail only afterwards.
     container.clear_init();
   }
@@ -95,7 +97,7 @@ class EngineRig final : public conformance::ThreadedRig {
  private:
   // Sets the command. It runs under an init process, because the first process of a container
   // ignores the signals that it has no handler for.
-  static void Words(pb::ContainerSpec& container, const std::vector<std::string>& words) {
+  static void SetCommand(pb::ContainerSpec& container, const std::vector<std::string>& words) {
     container.set_image("busybox");
     container.mutable_init()->set_value(true);
     for (const std::string& word : words) container.add_args(word);
@@ -114,7 +116,7 @@ class EngineRig final : public conformance::ThreadedRig {
         *Allowance::Parse({"privileged", "device:/dev/null", "gpus"}));
     executor_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
   }
-  void Shut() {
+  void StopExecutor() {
     executor_->Stop([] {});
     executor_.reset();
   }
@@ -124,7 +126,7 @@ class EngineRig final : public conformance::ThreadedRig {
   std::unique_ptr<DockerExecutor> executor_;
 };
 
-class Given final : public Dependencies {
+class FixedDependencies final : public Dependencies {
  public:
   Result<std::shared_ptr<const pb::Secret>> Secret(std::string_view) const noexcept override {
     auto secret = std::make_shared<pb::Secret>();
@@ -156,7 +158,7 @@ class RealEngineTest : public testing::Test {
     return task;
   }
   Controller& Control(const pb::Task& task) {
-    auto made = rig_.executor().NewController(task, std::make_shared<Given>());
+    auto made = rig_.executor().NewController(task, std::make_shared<FixedDependencies>());
     EXPECT_TRUE(made.ok()) << made.status();
     controllers_.push_back(*std::move(made));
     return *controllers_.back();

@@ -39,7 +39,7 @@ class StartGateTest : public testing::Test {
   }
   // Waits until the gate has opened the pipe. Then opens and closes the pipe, like a swarmd that
   // exits before writing.
-  void Pass() const {
+  void OpenPipeWithoutWriting() const {
     EXPECT_TRUE(Eventually([&] {
       const int pipe = open((folder_ / "pipe").c_str(), O_WRONLY | O_NONBLOCK);
       return pipe >= 0 && close(pipe) == 0;
@@ -52,7 +52,7 @@ class StartGateTest : public testing::Test {
 
 TEST_F(StartGateTest, TheProgramBeginsWhenTheGateIsOpenedAndInheritsEverything) {
   Process gate = Gate({"sh", "-c", "echo $0 $* $GIVEN $$; trap 'exit 7' TERM; kill $$", "a b", ""});
-  Pass();
+  OpenPipeWithoutWriting();
   EXPECT_EQ(Log(), "");
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(gate.Wait(), 7);
@@ -72,17 +72,17 @@ TEST_F(StartGateTest, EachStartWaitsAnew) {
   EXPECT_EQ(second.Wait(), 0);
 }
 
-TEST_F(StartGateTest, ASwarmdThatEndsWhileItOpensTheGateIsFollowedByTheNext) {
+TEST_F(StartGateTest, TheGateOpensAfterEarlierAttemptsWereInterrupted) {
   Process gate = Gate({"true"});
   // The first swarmd has recorded the start, but has not opened the gate.
   WriteText(folder_ / "started", "first");
-  for (int i = 0; i < 3; ++i) Pass();
+  for (int i = 0; i < 3; ++i) OpenPipeWithoutWriting();
   EXPECT_EQ(gate.Wait(100ms), -1);
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(gate.Wait(), 0);
 }
 
-TEST_F(StartGateTest, SaysAtOnceWhatCannotRun) {
+TEST_F(StartGateTest, FailsAtOnceIfTheProgramCannotRun) {
   EXPECT_EQ(Gate({"nothing-like-this"}).Wait(), 127);
   EXPECT_EQ(Log(), "exec: \"nothing-like-this\": executable file not found in $PATH\n");
   EXPECT_EQ(Gate({"/no/such"}).Wait(), 127);
@@ -90,9 +90,9 @@ TEST_F(StartGateTest, SaysAtOnceWhatCannotRun) {
   EXPECT_EQ(Gate({"/etc"}).Wait(), 126);
 }
 
-TEST_F(StartGateTest, HeedsARequestToStop) {
+TEST_F(StartGateTest, ExitsOnATerminatingSignal) {
   Process gate = Gate({"sleep", "100"});
-  Pass();
+  OpenPipeWithoutWriting();
   gate.Signal(SIGWINCH);
   EXPECT_EQ(gate.Wait(50ms), -1);
   gate.Signal(SIGQUIT);

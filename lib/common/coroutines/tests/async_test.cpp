@@ -131,7 +131,7 @@ TEST_F(AsyncTest, ASlotFinishesOnlyTheCoroutineThatWasNeitherReplacedNorCancelle
   EXPECT_EQ(results, std::vector{3});
 }
 
-TEST_F(AsyncTest, CallsThatNeverSuspendNeedNoStack) {
+TEST_F(AsyncTest, CallsThatNeverSuspendDoNotGrowTheStack) {
   std::promise<int> result;
   OnLoop([&] { scope_.Spawn(CountTo(500'000, &result)); });
   EXPECT_EQ(result.get_future().get(), 500'000);

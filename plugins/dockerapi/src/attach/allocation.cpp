@@ -68,7 +68,7 @@ Async<Result<std::optional<pb::Network>>> Attachments::FindOverlay(const std::st
   if (!network.ok()) co_return network.status();
   if (!IsOverlayNetwork(*network)) co_return none;
   if (!network->spec().attachable()) co_return NotAttachable(name);
-  if (!parts_.tasks.active() || gates_.empty()) co_return NoOverlayNetworks();
+  if (!parts_.tasks.active() || gates_folder_.empty()) co_return NoOverlayNetworks();
   co_return std::optional(*std::move(network));
 }
 

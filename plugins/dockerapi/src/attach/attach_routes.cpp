@@ -60,7 +60,7 @@ AsyncResponse CreateOnOverlays(Api& api, const Call& call) {
     if (network) overlays[name] = *std::move(network);
   }
   if (overlays.empty()) co_return co_await ForwardToEngine(api, call.request);
-  SWARM_CO_ASSIGN_OR_RETURN(const Json further, UseStandIns(overlays, &body));
+  SWARM_CO_ASSIGN_OR_RETURN(const Json remaining_endpoints, UseStandIns(overlays, &body));
 
   // If the image is missing, the client gets the engine's 404, pulls the image and tries again.
   Engine& own = *api.engines.own();
@@ -77,7 +77,8 @@ AsyncResponse CreateOnOverlays(Api& api, const Call& call) {
   const Result<Response> created = co_await own.Forward(create);
   if (!Succeeded(created)) co_return created;
   const std::string id = TextIn(base::ParseJson(created->body), "Id");
-  for (auto endpoint = further.begin(); endpoint != further.end(); ++endpoint) {
+  for (auto endpoint = remaining_endpoints.begin(); endpoint != remaining_endpoints.end();
+       ++endpoint) {
     const Request connect = EndpointRequest(endpoint.key(), "connect", id, *endpoint);
     const Result<Response> connected = co_await own.Forward(connect);
     if (Succeeded(connected)) continue;

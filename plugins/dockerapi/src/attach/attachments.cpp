@@ -24,7 +24,7 @@ std::string ProcessFolder(const StandaloneContainer& container) {
   return "/proc/" + std::to_string(container.pid);
 }
 
-Status CheckRuns(const StandaloneContainer& container) {
+Status CheckProcessIsRunning(const StandaloneContainer& container) {
   return attachment::CheckProcess(ProcessFolder(container), container.id);
 }
 
@@ -62,22 +62,22 @@ Status UpdateHosts(const StandaloneContainer& container, const std::vector<std::
 
 Attachments::Attachments(Parts parts)
     : parts_(std::move(parts)),
-      gates_(parts_.state_dir.empty()
-                 ? ""
-                 : std::filesystem::absolute(parts_.state_dir).string() + "/gates"),
+      gates_folder_(parts_.state_dir.empty()
+                        ? ""
+                        : std::filesystem::absolute(parts_.state_dir).string() + "/gates"),
       random_(parts_.runtime.NewRandom()) {}
 
 Attachments::~Attachments() { parts_.tasks.SetListener(nullptr); }
 
 void Attachments::Start() {
-  if (!parts_.engines.own() || gates_.empty()) return;
+  if (!parts_.engines.own() || gates_folder_.empty()) return;
   parts_.tasks.SetListener(Bind(std::weak_ptr(parts_.scope.loop()), std::weak_ptr(alive_),
                                 [this](const std::string& container) {
                                   NotifyChange();
                                   if (!container.empty()) return ScheduleSync(container);
                                   if (in_use_) ScheduleSweep(true);
                                 }));
-  if (parts_.runtime.files().Exists(gates_)) BeginWatch();
+  if (parts_.runtime.files().Exists(gates_folder_)) BeginWatch();
 }
 
 Future<Status> Attachments::NextChange() {
@@ -145,7 +145,7 @@ Async<Status> Attachments::Sync(const std::string& id) {
     container.id = id;
     if (container.pid == 0) container.overlays.clear();
     if (container.overlays.empty()) break;
-    const Status runs = CheckRuns(container);
+    const Status runs = CheckProcessIsRunning(container);
     if (runs.ok()) break;
     if (parts_.runtime.clock().SteadyNow() > deadline) co_return runs;
     (void)co_await Pause(parts_.scope, polling.Next());
@@ -156,7 +156,7 @@ Async<Status> Attachments::Sync(const std::string& id) {
   } else {
     const Status connected = co_await Connect(container, addresses);
     // If the container has exited meanwhile, the engine's event triggers the next Sync.
-    if (!connected.ok()) co_return CheckRuns(container).ok() ? connected : Status();
+    if (!connected.ok()) co_return CheckProcessIsRunning(container).ok() ? connected : Status();
   }
   // Release the container's old addresses only now that it has stopped using them.
   for (const TaskAddress& held : parts_.tasks.OfContainer(id)) {
@@ -204,15 +204,15 @@ Async<Status> Attachments::Disconnect(const StandaloneContainer& container) {
 }
 
 Async<Status> Attachments::OpenGate(const StandaloneContainer& container) {
-  const std::string pipe = gates_ + "/" + container.gate + "/pipe";
-  // A task's gate is not in `gates_`, because the task's executor opens it.
+  const std::string pipe = gates_folder_ + "/" + container.gate + "/pipe";
+  // A task's gate is not in `gates_folder_`, because the task's executor opens it.
   if (container.pid == 0 || container.gate.empty() || !parts_.runtime.files().Exists(pipe)) {
     co_return Status();
   }
   const SteadyTime deadline = parts_.runtime.clock().SteadyNow() + kGateTimeout;
   for (Backoff polling = kProcessPolling; parts_.runtime.clock().SteadyNow() < deadline;) {
     // After a quick restart, a new process waits at the gate, and it is not connected yet.
-    if (!CheckRuns(container).ok()) co_return Status();
+    if (!CheckProcessIsRunning(container).ok()) co_return Status();
     SWARM_CO_ASSIGN_OR_RETURN(const bool opened, attachment::OpenGate(pipe, container.started_at));
     if (opened) co_return Status();
     (void)co_await Pause(parts_.scope, polling.Next());

@@ -105,7 +105,7 @@ class Attachments {
   Async<Status> Sweep();
 
   const Parts parts_;
-  const std::string gates_;  // the folder that has a folder for each container's pipe
+  const std::string gates_folder_;  // the folder that has a folder for each container's pipe
   const std::unique_ptr<Random> random_;
   const std::shared_ptr<int> alive_ = std::make_shared<int>();  // for callbacks of other threads
   bool in_use_ = false;

@@ -34,7 +34,7 @@ Async<Attachments::Lock> Attachments::LockStandIns() {
   Lock lock = co_await LockContainer(key);
   // After a restart, Start watches the engine only if this folder exists.
   std::error_code ignored;
-  std::filesystem::create_directories(gates_, ignored);
+  std::filesystem::create_directories(gates_folder_, ignored);
   BeginWatch();
   ScheduleSweep(false);
   co_return lock;
@@ -62,7 +62,7 @@ Async<Status> Attachments::CreateStandIn(const pb::Network& network) {
 Status Attachments::AddGate(const Json& image, Json* body) {
   SWARM_ASSIGN_OR_RETURN(const std::string program,
                          companion::FindProgram(parts_.runtime.files(), "swarm-gate", ""));
-  const std::string folder = gates_ + "/" + NewId(*random_);
+  const std::string folder = gates_folder_ + "/" + NewId(*random_);
   const std::string pipe = folder + "/pipe";
   // The container's program may run as any user.
   if (mkdir(folder.c_str(), 0711) != 0 || mkfifo(pipe.c_str(), 0) != 0 ||
@@ -137,7 +137,7 @@ Async<Status> Attachments::Sweep() {
   }
   std::set<std::string> used_networks;
   std::set<std::string> used_gates;
-  std::vector<std::string> concerned = parts_.tasks.AttachedContainers();
+  std::vector<std::string> containers_to_sync = parts_.tasks.AttachedContainers();
   for (const Json& container : *containers) {
     if (!FieldAt(container, "Labels", kTaskIdLabel).is_null()) continue;
     const std::string gate = MountedGate(container);
@@ -147,13 +147,13 @@ Async<Status> Attachments::Sweep() {
       used_networks.insert(endpoint.key());
       ours |= stand_ins.contains(endpoint.key());
     }
-    if (ours) concerned.push_back(TextIn(container, "Id"));
+    if (ours) containers_to_sync.push_back(TextIn(container, "Id"));
   }
-  for (const std::string& id : concerned) {
+  for (const std::string& id : containers_to_sync) {
     if (sync_all && !id.empty()) ScheduleSync(id);
   }
   std::error_code ignored;
-  for (const auto& gate : std::filesystem::directory_iterator(gates_, ignored)) {
+  for (const auto& gate : std::filesystem::directory_iterator(gates_folder_, ignored)) {
     if (!used_gates.contains(gate.path().filename())) std::filesystem::remove_all(gate, ignored);
   }
   for (const auto& [name, id] : stand_ins) {

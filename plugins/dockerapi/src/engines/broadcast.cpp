@@ -32,9 +32,9 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
 
   void Begin(const RouteTarget& target) {
     writing_ = unfinished_ = target.engines.size();
-    if (!target.note.empty()) Tell(Line({{"status", target.note}}));
+    if (!target.note.empty()) SendToClient(Line({{"status", target.note}}));
     for (const RouteTarget::Engine& engine : target.engines) {
-      Receiver& to = receivers_.emplace_back();
+      EngineConnection& to = connections_.emplace_back();
       to.name = engine.name;
       to.stream = DialEngine(request_.io, engine.endpoint, request_.head,
                              [this, self = shared_from_this(), &to](const Result<int>& version) {
@@ -49,10 +49,10 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   }
 
  private:
-  struct Receiver {
+  struct EngineConnection {
     std::string name;
     std::shared_ptr<http::Stream> stream;
-    std::unique_ptr<Timer> stall;
+    std::unique_ptr<Timer> stall_timer;
     std::string input;
     std::unique_ptr<http::Parser> answer =
         http::Parser::Make(http::Parser::Kind::kResponse, kLargestEngineHead);
@@ -66,12 +66,12 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
 
   static std::string Line(const Json& object) { return base::WriteJson(object) + "\r\n"; }
 
-  void Upload(Receiver& to, std::string bytes) {
-    to.stall =
+  void Upload(EngineConnection& to, std::string bytes) {
+    to.stall_timer =
         request_.io.After(kUploadStall, [this, &to] { End(to, "it accepts no more data", 0); });
     // Ignore a write error: the engine's response will give the reason.
     to.stream->Write(std::move(bytes), [this, self = shared_from_this(), &to](const Status&) {
-      to.stall.reset();
+      to.stall_timer.reset();
       OnUploaded();
     });
   }
@@ -82,7 +82,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     request_.client->Read([this, self = shared_from_this()](const Result<std::string_view>& bytes) {
       // Clients keep the connection open until they have the response, so EOF means an abort.
       if (!bytes.ok() || bytes->empty()) return Close();
-      for (Receiver& to : receivers_) {
+      for (EngineConnection& to : connections_) {
         if (to.ended) continue;
         ++writing_;
         Upload(to, std::string(*bytes));
@@ -90,7 +90,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     });
   }
 
-  void ReadProgress(Receiver& from) {
+  void ReadProgress(EngineConnection& from) {
     from.stream->Read([this, self = shared_from_this(),
                        &from](const Result<std::string_view>& bytes) {
       if (from.ended) return;
@@ -100,7 +100,7 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     });
   }
 
-  void OnProgress(Receiver& from, http::Parser::State state) {
+  void OnProgress(EngineConnection& from, http::Parser::State state) {
     using State = http::Parser::State;
     const bool over = state != State::kInHead && state != State::kInBody;
     const int status = from.answer->head.status;
@@ -118,19 +118,20 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     std::string lines;
     std::size_t begin = 0;
     for (std::size_t end = 0; (end = body.find('\n', begin)) != body.npos; begin = end + 1) {
-      lines += NamedLine(std::string_view(body).substr(begin, end - begin), from.name, &from.error);
+      lines += PrefixWithEngineName(std::string_view(body).substr(begin, end - begin), from.name,
+                                    &from.error);
     }
     body.erase(0, begin);
     if (over && state != State::kDone && from.error.empty()) from.error = "the connection broke";
     const auto next = [this, &from, over] {
       over ? End(from, from.error, 200) : ReadProgress(from);
     };
-    lines.empty() ? next() : Tell(lines, next);
+    lines.empty() ? next() : SendToClient(lines, next);
   }
 
   // Finishes with one engine. `why` is empty on success. `status` is the engine's HTTP status, or 0
   // if it has not responded.
-  void End(Receiver& engine, const std::string& why, int status) {
+  void End(EngineConnection& engine, const std::string& why, int status) {
     engine.stream->Close();
     if (std::exchange(engine.ended, true)) return;
     if (!why.empty()) refusals_.push_back({engine.name, status, why});
@@ -141,9 +142,9 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     std::vector<Refusal> answered;
     std::copy_if(refusals_.begin(), refusals_.end(), std::back_inserter(answered),
                  [](const Refusal& refusal) { return refusal.status != 0; });
-    const bool all_failed = refusals_.size() == receivers_.size();
+    const bool all_failed = refusals_.size() == connections_.size();
     const std::vector<Refusal>& errors = all_failed && answered.empty() ? refusals_ : answered;
-    if (all_failed && !begun_) {
+    if (all_failed && !response_started_) {
       const int status = answered.empty() ? 503 : answered.front().status;
       return http::ReplyAndClose(
           request_.client,
@@ -152,18 +153,18 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
     // Unreachable engines are reported, but are not an error if the others have succeeded.
     for (const Refusal& refusal : refusals_) {
       if (refusal.status != 0 || all_failed) continue;
-      Tell(Line({{"status", refusal.engine + ": left out: " + refusal.why}}));
+      SendToClient(Line({{"status", refusal.engine + ": left out: " + refusal.why}}));
     }
     if (!errors.empty()) {
       const std::string words = FormatRefusals(errors);
-      Tell(Line({{"errorDetail", {{"message", words}}}, {"error", words}}));
+      SendToClient(Line({{"errorDetail", {{"message", words}}}, {"error", words}}));
     }
-    Tell("", [this] { request_.client->Finish(); });
+    SendToClient("", [this] { request_.client->Finish(); });
   }
 
-  void Tell(const std::string& lines, Function<void()> next = nullptr) {
+  void SendToClient(const std::string& lines, Function<void()> next = nullptr) {
     std::string bytes;
-    if (!std::exchange(begun_, true)) {
+    if (!std::exchange(response_started_, true)) {
       bytes = http::FormatResponseHead({200, "", "application/json"}, {}, {});
     }
     pieces_.push_back({bytes + http::FormatChunk(lines), std::move(next)});
@@ -182,18 +183,18 @@ class Broadcast : public std::enable_shared_from_this<Broadcast> {
   }
 
   void Close() {
-    for (const Receiver& engine : receivers_) engine.stream->Close();
+    for (const EngineConnection& engine : connections_) engine.stream->Close();
     // If all engines have finished, ending the response closes the connection gracefully.
     if (unfinished_ > 0) request_.client->Close();
   }
 
   http::HandOver request_;
-  std::deque<Receiver> receivers_;
+  std::deque<EngineConnection> connections_;
   std::size_t unfinished_ = 0;  // number of engines that are still responding
   std::size_t writing_ = 0;     // number of engines with an upload in progress
   std::vector<Refusal> refusals_;
-  std::deque<Piece> pieces_;  // queued for the client; the first is being written
-  bool begun_ = false;        // whether the response has begun
+  std::deque<Piece> pieces_;       // queued for the client; the first is being written
+  bool response_started_ = false;  // whether the response has begun
 };
 
 }  // namespace

@@ -118,7 +118,7 @@ Result<Response> MergeContainerLists(const Engines& engines, const Request& requ
 
 // Replaces the host IP 0.0.0.0 by `ip`. It edits the JSON text to keep the engine's field order.
 // Engines write JSON without spaces, and put the actual ports after the configured ports.
-std::string WithPortsAt(std::string_view json, const std::string& ip) {
+std::string WithPublishedIp(std::string_view json, const std::string& ip) {
   constexpr std::string_view kAny = R"("HostIp":"0.0.0.0")";
   std::string out;
   std::size_t copied = 0;
@@ -176,7 +176,8 @@ AsyncResponse InspectPoolContainer(Engines& engines, const Request& request,
                      {"IP", ip}};
   // The text is a non-empty object, so replace its closing brace by one more field.
   found.json.resize(found.json.rfind('}'));
-  co_return JsonResponse(WithPortsAt(found.json, ip) + R"(,"Node":)" + base::WriteJson(node) + "}");
+  co_return JsonResponse(WithPublishedIp(found.json, ip) + R"(,"Node":)" + base::WriteJson(node) +
+                         "}");
 }
 
 }  // namespace swarm::dockerapi

@@ -65,10 +65,10 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
  private:
   struct Subscription {
     EnginePtr engine;
-    engine::CallHandle call;   // null while there is no stream from the engine
-    std::int64_t known = 0;    // events are known up to this time, in nanoseconds; 0 at first
-    bool complete = false;     // the engine is not asked again
-    bool interrupted = false;  // `events-lost` was sent, and no event has come since
+    engine::CallHandle call;      // null while there is no stream from the engine
+    std::int64_t seen_until = 0;  // in nanoseconds since 1970; 0 at first
+    bool complete = false;        // the engine is not asked again
+    bool interrupted = false;     // `events-lost` was sent, and no event has come since
   };
 
   std::int64_t NowInNanos() const { return engines_.clock().Now().time_since_epoch().count(); }
@@ -76,11 +76,11 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
   // Subscriptions are never removed, so the callbacks may refer to them.
   void Subscribe(Subscription& subscription) {
     Request request = exchange_->request();
-    if (subscription.known != 0) {
+    if (subscription.seen_until != 0) {
       request.query.erase("since");
-      request.query.emplace("since", FormatSince(subscription.known + 1));
+      request.query.emplace("since", FormatSince(subscription.seen_until + 1));
     } else {
-      subscription.known = NowInNanos();
+      subscription.seen_until = NowInNanos();
     }
     const std::weak_ptr<Loop> loop = engines_.scope().loop();
     engine::JsonStream stream;
@@ -96,7 +96,7 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
   void OnEvent(Subscription& subscription, Json* event) {
     if (!done_) return;
     subscription.interrupted = false;
-    if (const auto time = NumberIn(*event, "timeNano"); time > 0) subscription.known = time;
+    if (const auto time = NumberIn(*event, "timeNano"); time > 0) subscription.seen_until = time;
     const Engine& engine = *subscription.engine;
     if (pooled_) AddEngineToEvent(engine, engines_.NameOf(engine), event);
     std::string line = base::WriteJson(*event) + "\n";
@@ -106,7 +106,7 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
       return exchange_->Write(std::move(line),
                               [queued = queued_bytes_, size](bool) { *queued -= size; });
     }
-    WriteLoss(engine, "the client reads too slowly: more than 8 MiB of events wait for it");
+    WriteEventsLost(engine, "the client reads too slowly: more than 8 MiB of events wait for it");
     exchange_->Abort();
     Stop();
   }
@@ -117,20 +117,20 @@ class EngineEventWriter : public std::enable_shared_from_this<EngineEventWriter>
     // A 4xx status means that the engine does not know a filter, so none of its events would match.
     const bool refused = reply.http_status / 100 == 4;
     if (!refused && !(has_until_ && reply.ok()) && !std::exchange(subscription.interrupted, true)) {
-      WriteLoss(*subscription.engine,
-                reply.ok() ? "the engine has ended the stream" : reply.status.message());
+      WriteEventsLost(*subscription.engine,
+                      reply.ok() ? "the engine has ended the stream" : reply.status.message());
     }
     subscription.call = nullptr;
     // An incomplete subscription is retried, and then asks for the events that it has missed.
     subscription.complete = has_until_ || refused;
     // Skip ahead, or the engine would send the same unreadable event again.
     if (reply.failure == Failure::kGarbage || reply.failure == Failure::kTooLarge) {
-      subscription.known = NowInNanos();
+      subscription.seen_until = NowInNanos();
     }
     FinishIfComplete();
   }
 
-  void WriteLoss(const Engine& engine, const std::string& why) {
+  void WriteEventsLost(const Engine& engine, const std::string& why) {
     exchange_->Write(
         LossLine(engine.node_id(), engines_.NameOf(engine), why, engines_.clock().Now()),
         [](bool) {});

@@ -94,13 +94,15 @@ AsyncResponse ForwardToEngine(Api& api, const Request& request) {
 Routes EngineRoutes() {
   constexpr auto kAny = [](const Api& api) { return api.engines.any(); };
   constexpr auto kPooled = [](const Api& api) { return api.engines.pooled(); };
-  constexpr auto kPoliced = [](const Api& api) { return api.policy && api.engines.pooled(); };
+  constexpr auto kPooledWithPolicy = [](const Api& api) {
+    return api.policy && api.engines.pooled();
+  };
   static constexpr Route kRoutes[] = {
       {"POST", "/containers/create", ForwardCall, Needs::kAnyNode, kAny},
       {"GET", "/containers/json", ForwardCall, Needs::kAnyNode, kPooled},
       {"GET", "/containers/{}/json", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/containers/{}/rename", ForwardCall, Needs::kAnyNode, kPooled},
-      {"POST", "/containers/{}/exec", ForwardCall, Needs::kAnyNode, kPoliced},
+      {"POST", "/containers/{}/exec", ForwardCall, Needs::kAnyNode, kPooledWithPolicy},
       {"POST", "/networks/{}/connect", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/networks/{}/disconnect", ForwardCall, Needs::kAnyNode, kPooled},
       {"POST", "/containers/prune", PrunePool, Needs::kAnyNode, kPooled},

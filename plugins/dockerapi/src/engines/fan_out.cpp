@@ -15,7 +15,7 @@ struct FanOutState {
   Request request;
   std::function<bool(const EngineReply&)> suffices;
   EngineReplies replies;
-  std::size_t missing = 0;
+  std::size_t outstanding = 0;
   Function<void(EngineReplies)> done;
 };
 
@@ -29,11 +29,11 @@ Async<Status> CollectReply(std::shared_ptr<FanOutState> state, std::size_t index
   }
   if (engine->unresponsive()) timeout = kUnresponsiveTimeout;
   engine::Reply reply = co_await engine->Send(state->request, timeout);
-  if (state->missing == 0) co_return Status::Ok();
+  if (state->outstanding == 0) co_return Status::Ok();
   state->replies[index].reply = std::move(reply);
-  --state->missing;
-  if (state->suffices && state->suffices(state->replies[index])) state->missing = 0;
-  if (state->missing == 0) state->done(std::move(state->replies));
+  --state->outstanding;
+  if (state->suffices && state->suffices(state->replies[index])) state->outstanding = 0;
+  if (state->outstanding == 0) state->done(std::move(state->replies));
   co_return Status::Ok();
 }
 

@@ -57,7 +57,7 @@ Status NoEngineFor(const Request& request) {
                                .message()};
 }
 
-Status CheckNotOfCompose(const Json& body) {
+Status CheckNotFromCompose(const Json& body) {
   const Json* labels = FindField(body, "Labels");
   if (labels == nullptr || !labels->contains("com.docker.compose.version")) return Status::Ok();
   const std::string project = TextIn(*labels, "com.docker.compose.project");

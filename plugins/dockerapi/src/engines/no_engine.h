@@ -15,6 +15,6 @@ Status NeedsEngine(std::string_view what, std::string_view instead);
 Status NoEngineFor(const Request& request);
 // Fails if the body describes a network or volume of `docker compose up`. Compose creates these
 // objects first, and would leave them behind when this node then refuses its containers.
-Status CheckNotOfCompose(const Json& body);
+Status CheckNotFromCompose(const Json& body);
 
 }  // namespace swarm::dockerapi

@@ -10,7 +10,7 @@ namespace swarm::dockerapi {
 namespace {
 
 // An engine's resources may be overcommitted by this many percent.
-constexpr std::int64_t kOvercommit = 5;
+constexpr std::int64_t kOvercommitPercent = 5;
 
 bool IsAnyAddress(const std::string& ip) { return ip.empty() || ip == "0.0.0.0" || ip == "::"; }
 
@@ -39,7 +39,7 @@ bool AffinityMatches(const classic::Expression& wanted, const EngineInventory& e
                      });
 }
 
-std::size_t CountUnended(const EngineInventory& engine) {
+std::size_t CountActiveContainers(const EngineInventory& engine) {
   return static_cast<std::size_t>(
       std::count_if(engine.containers.begin(), engine.containers.end(),
                     [](const ContainerInfo& container) { return !container.ended; }));
@@ -54,9 +54,9 @@ struct ResourceLoad {
   void Add(std::int64_t more) { used = std::min(used + more, std::int64_t{1} << 55); }
 
   // Returns the load in percent after adding `more`, or nothing if `more` does not fit.
-  std::optional<std::int64_t> With(std::int64_t more) const {
+  std::optional<std::int64_t> PercentWith(std::int64_t more) const {
     if (more <= 0) return 100;
-    const std::int64_t most = total + total * kOvercommit / 100;
+    const std::int64_t most = total + total * kOvercommitPercent / 100;
     if (most <= 0 || used + more > most) return std::nullopt;
     return (used + more) * 100 / most;
   }
@@ -67,17 +67,17 @@ class EngineChooser {
   EngineChooser(const Requirements& requirements, const std::vector<EngineInventory>& engines)
       : requirements_(requirements), engines_(engines) {}
 
-  // With `soft_too`, conditions that only express a preference must hold as well.
-  std::optional<std::size_t> Choose(bool soft_too) {
+  // With `require_soft`, conditions that only express a preference must hold as well.
+  std::optional<std::size_t> Choose(bool require_soft) {
     reasons_.clear();
     std::optional<std::size_t> best;
     std::tuple<std::int64_t, std::size_t> lowest;
     for (std::size_t i = 0; i < engines_.size(); ++i) {
       const EngineInventory& engine = engines_[i];
-      std::string reason = WhyNot(engine, soft_too);
+      std::string reason = RejectionReason(engine, require_soft);
       if (reason.empty()) {
         const auto weight = WeightOf(engine, &reason);
-        const std::tuple cost(weight.value_or(0), CountUnended(engine));
+        const std::tuple cost(weight.value_or(0), CountActiveContainers(engine));
         if (weight && (!best || cost < lowest)) {
           best = i;
           lowest = cost;
@@ -101,15 +101,17 @@ class EngineChooser {
   }
 
  private:
-  static std::string Missed(const char* kind, const classic::Judgement& judgement, bool soft_too) {
-    const bool fits = judgement.fit == Fit::kYes || (judgement.fit == Fit::kIfNeeded && !soft_too);
+  static std::string UnmetConditionReason(const char* kind, const classic::Judgement& judgement,
+                                          bool require_soft) {
+    const bool fits =
+        judgement.fit == Fit::kYes || (judgement.fit == Fit::kIfNeeded && !require_soft);
     return fits ? "" : std::string(kind) + " " + judgement.missed->text + " is not satisfied";
   }
 
   // Returns a reason if one of the wanted objects exists, but only on other engines.
-  std::string Elsewhere(const char* kind, const std::vector<std::string>& wanted,
-                        const EngineInventory& engine,
-                        std::set<std::string> EngineInventory::* objects) const {
+  std::string MissingObjectReason(const char* kind, const std::vector<std::string>& wanted,
+                                  const EngineInventory& engine,
+                                  std::set<std::string> EngineInventory::* objects) const {
     for (const std::string& name : wanted) {
       const auto has = [&](const EngineInventory& one) { return (one.*objects).contains(name); };
       if (!name.empty() && !has(engine) && std::ranges::any_of(engines_, has)) {
@@ -119,7 +121,7 @@ class EngineChooser {
     return "";
   }
 
-  std::string WhyNot(const EngineInventory& engine, bool soft_too) const {
+  std::string RejectionReason(const EngineInventory& engine, bool require_soft) const {
     if (engine.node.spec().availability() != classic::pb::NodeSpec::ACTIVE) {
       return "not available for new containers";
     }
@@ -133,29 +135,29 @@ class EngineChooser {
       }
     }
     const auto slots = classic::SlotsOf(engine.node);
-    if (slots && CountUnended(engine) >= *slots) return "all container slots are taken";
-    if (std::string reason = WhyNotLinked(engine); !reason.empty()) return reason;
+    if (slots && CountActiveContainers(engine) >= *slots) return "all container slots are taken";
+    if (std::string reason = MissingDependencyReason(engine); !reason.empty()) return reason;
     const auto& wishes = requirements_.wishes;
-    std::string missed =
-        Missed("affinity",
-               classic::Judge(
-                   wishes.affinities,
-                   [&](std::size_t i) { return AffinityMatches(wishes.affinities[i], engine); }),
-               soft_too);
+    std::string missed = UnmetConditionReason(
+        "affinity",
+        classic::Judge(
+            wishes.affinities,
+            [&](std::size_t i) { return AffinityMatches(wishes.affinities[i], engine); }),
+        require_soft);
     if (!missed.empty()) return missed;
-    missed =
-        Missed("constraint",
-               classic::Judge(wishes.constraints,
-                              [&](std::size_t i) {
-                                return classic::MatchesNode(wishes.constraints[i], engine.node);
-                              }),
-               soft_too);
+    missed = UnmetConditionReason("constraint",
+                                  classic::Judge(wishes.constraints,
+                                                 [&](std::size_t i) {
+                                                   return classic::MatchesNode(
+                                                       wishes.constraints[i], engine.node);
+                                                 }),
+                                  require_soft);
     if (!missed.empty()) return missed;
     return classic::IsListed(wishes.whitelists, engine.node) ? ""
                                                              : "the whitelist is not satisfied";
   }
 
-  std::string WhyNotLinked(const EngineInventory& engine) const {
+  std::string MissingDependencyReason(const EngineInventory& engine) const {
     for (const std::string& name : requirements_.containers) {
       const bool there =
           std::any_of(engine.containers.begin(), engine.containers.end(),
@@ -163,11 +165,13 @@ class EngineChooser {
       if (!there) return "container " + name + " is not";
     }
     std::string reason =
-        Elsewhere("network", requirements_.networks, engine, &EngineInventory::networks);
+        MissingObjectReason("network", requirements_.networks, engine, &EngineInventory::networks);
     if (reason.empty())
-      reason = Elsewhere("volume", requirements_.volumes, engine, &EngineInventory::volumes);
+      reason =
+          MissingObjectReason("volume", requirements_.volumes, engine, &EngineInventory::volumes);
     if (reason.empty())
-      reason = Elsewhere("project", {requirements_.project}, engine, &EngineInventory::projects);
+      reason = MissingObjectReason("project", {requirements_.project}, engine,
+                                   &EngineInventory::projects);
     return reason;
   }
 
@@ -180,8 +184,8 @@ class EngineChooser {
       cpus.Add(container.nano_cpus);
       memory.Add(container.memory);
     }
-    const auto cpu_weight = cpus.With(requirements_.nano_cpus);
-    const auto memory_weight = memory.With(requirements_.memory);
+    const auto cpu_weight = cpus.PercentWith(requirements_.nano_cpus);
+    const auto memory_weight = memory.PercentWith(requirements_.memory);
     if (cpu_weight && memory_weight) return *cpu_weight + *memory_weight;
     *reason = cpu_weight ? "not enough memory" : "not enough CPUs";
     return std::nullopt;

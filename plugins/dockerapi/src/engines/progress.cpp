@@ -7,7 +7,8 @@
 
 namespace swarm::dockerapi {
 
-std::string NamedLine(std::string_view line, const std::string& engine, std::string* error) {
+std::string PrefixWithEngineName(std::string_view line, const std::string& engine,
+                                 std::string* error) {
   Json object = base::ParseJson(line);
   if (!object.is_object()) return "";
   if (std::string text = TextIn(object, "error"); !text.empty()) {

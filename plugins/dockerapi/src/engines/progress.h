@@ -9,7 +9,8 @@ namespace swarm::dockerapi {
 
 // Returns the progress line with the engine's name prefixed to the text that clients print. An
 // error is stored in `*error` instead, because clients stop at the first error.
-std::string NamedLine(std::string_view line, const std::string& engine, std::string* error);
+std::string PrefixWithEngineName(std::string_view line, const std::string& engine,
+                                 std::string* error);
 
 struct Refusal {
   std::string engine;

@@ -27,13 +27,13 @@ struct ImageRemovals {
 
 // Returns whether the name is a tag that was loaded into the cluster. Such a tag must be removed
 // through the leader, or this manager would fetch the image again.
-bool IsNameOfCluster(const Api& api, const images::ImageInfo& row) {
+bool IsClusterTag(const Api& api, const images::ImageInfo& row) {
   return api.manager.active() && row.loaded && IsTagName(row.name);
 }
 
 Async<Status> RemoveImageRow(Api& api, const images::ImageInfo& row, bool force,
                              ImageRemovals* out) {
-  if (IsNameOfCluster(api, row)) {
+  if (IsClusterTag(api, row)) {
     swarmd::v1::RemoveImageRequest remove;
     remove.set_image(row.name);
     remove.set_force(force);
@@ -91,11 +91,11 @@ AsyncResponse TagImage(Api& api, const Call& call) {
   const std::string name = ReferenceInQuery(call.request, "repo");
   SWARM_CO_ASSIGN_OR_RETURN(const StoredImage image, FindStoredImage(api, call.object));
   // Leave a pulled tag as it is, so that it keeps following its registry.
-  const auto is_pulled_as_that = [familiar =
-                                      FamiliarReference(name)](const images::ImageInfo& row) {
+  const auto is_same_pulled_tag = [familiar =
+                                       FamiliarReference(name)](const images::ImageInfo& row) {
     return !row.loaded && IsTagName(row.name) && FamiliarReference(row.name) == familiar;
   };
-  if (std::ranges::any_of(image.rows, is_pulled_as_that)) co_return EmptyResponse(201);
+  if (std::ranges::any_of(image.rows, is_same_pulled_tag)) co_return EmptyResponse(201);
   const Future<Status> tagged;
   api.images->Tag(image.rows.front(), name, tagged.Callback());
   SWARM_CO_RETURN_IF_ERROR(co_await tagged);
@@ -141,7 +141,7 @@ AsyncResponse PruneStoredImages(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const auto all, co_await ReadStoredImages(api));
   // Loaded images are never pruned, because no registry could restore them.
   const auto stays = [&](const images::ImageInfo& row) {
-    return row.tasks > 0 || row.loaded_here || IsNameOfCluster(api, row) ||
+    return row.tasks > 0 || row.loaded_here || IsClusterTag(api, row) ||
            kept.contains(row.digest) || kept.contains(row.manifest) ||
            kept.contains(FamiliarReference(row.name));
   };

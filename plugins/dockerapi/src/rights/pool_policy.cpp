@@ -26,7 +26,7 @@ std::string FoldedKey(const std::string& key) {
 }
 
 // Collects the privileges that a request asks for, reading its fields as an engine does.
-class AskedReader {
+class RequestedPrivilegesReader {
  public:
   // Returns null for a missing field. An engine would merge several spellings of one field, so they
   // are an error.
@@ -194,15 +194,15 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
   const std::optional<Request> unchanged;
   if (!PolicyApplies(api, request)) return unchanged;
   const std::string& path = request.path;
-  const bool of_exec = path.starts_with("/containers/") && path.ends_with("/exec");
-  if (!of_exec && path != "/containers/create" && path != "/volumes/create") {
+  const bool is_exec = path.starts_with("/containers/") && path.ends_with("/exec");
+  if (!is_exec && path != "/containers/create" && path != "/volumes/create") {
     SWARM_RETURN_IF_ERROR(CheckPoolPolicyOfHead(api, request));
     return unchanged;
   }
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
-  AskedReader reader;
+  RequestedPrivilegesReader reader;
   pb::Annotations subject;
-  if (of_exec) {
+  if (is_exec) {
     reader.AddIf(reader.Get(body, "Privileged") == true, Kind::kPrivileged);
     subject.set_name(base::Split(path, '/').end()[-2]);
   } else if (path == "/volumes/create") {
@@ -213,7 +213,7 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
     reader.AddContainer(body);
     subject.set_name(std::string(request.Query("name")));
   }
-  if (!of_exec) reader.ReadMap(body, "Labels", subject.mutable_labels());
+  if (!is_exec) reader.ReadMap(body, "Labels", subject.mutable_labels());
   SWARM_RETURN_IF_ERROR(reader.Check(api, subject));
   // Send the re-serialized body: of two fields with identical names, our parser keeps the last, but
   // an engine would merge both.
@@ -233,7 +233,7 @@ Status CheckPoolPolicyOfHead(const Api& api, const Request& head) {
             "version 1.24 or a later one"};
   }
   if (head.path != "/build") return Status::Ok();
-  AskedReader reader;
+  RequestedPrivilegesReader reader;
   const auto [begin, end] = head.query.equal_range("networkmode");
   for (auto mode = begin; mode != end; ++mode) reader.AddNetwork(mode->second);
   return reader.Check(api, pb::Annotations());

@@ -22,8 +22,8 @@ constexpr Duration kReplayTimeout = std::chrono::seconds(30);
 constexpr Duration kShortestWatch = std::chrono::seconds(2);
 constexpr Duration kLongestWatch = std::chrono::years(10);
 // If a watch's timeout is noticed this much too late, the client has fallen behind and lost events.
-constexpr Duration kLateBy = std::chrono::seconds(2);
-constexpr Duration kRoleInterval = std::chrono::milliseconds(250);
+constexpr Duration kAllowedWatchLag = std::chrono::seconds(2);
+constexpr Duration kRolePollInterval = std::chrono::milliseconds(250);
 constexpr const char* kEventTypes[] = {"node", "service", "task", "network", "secret", "config"};
 
 bool FitsChange(const Filters& filters, const changes::Change& change) {
@@ -53,23 +53,23 @@ Result<EventQuery> ReadEventQuery(const Request& request) {
 class EventFormatter {
  public:
   EventFormatter(const EventQuery& query, Api& api)
-      : query_(query), api_(api), clock_(api.clock), in_past_(query.since.has_value()) {}
+      : query_(query), api_(api), clock_(api.clock), replaying_(query.since.has_value()) {}
 
-  bool in_past() const { return in_past_; }
+  bool replaying() const { return replaying_; }
 
   // Returns nothing once the client has all that it asked for.
   std::optional<std::string> Format(const pb::WatchMessage& message) {
     // An empty message follows the last past event.
-    if (message.events().empty() && std::exchange(in_past_, false)) {
-      before_.clear();
+    if (message.events().empty() && std::exchange(replaying_, false)) {
+      previous_objects_.clear();
       if (query_.until && *query_.until <= clock_.Now()) return std::nullopt;
     }
     std::string out;
     for (pb::WatchMessage::Event event : message.events()) {
-      if (in_past_) Remember(&event);
-      const WallTime when = in_past_ ? last_ : clock_.Now();
+      if (replaying_) CompletePastEvent(&event);
+      const WallTime when = replaying_ ? last_event_time_ : clock_.Now();
       const auto object = changes::Describe(event);
-      if ((in_past_ && when < *query_.since) || (query_.until && when > *query_.until)) continue;
+      if ((replaying_ && when < *query_.since) || (query_.until && when > *query_.until)) continue;
       if (object && FitsChange(query_.filters, *object)) out += EventLine(*object, when);
       out += ContainerEventLines(api_, query_.filters, event, when);
     }
@@ -79,10 +79,10 @@ class EventFormatter {
  private:
   // Completes a past event. The log has neither the time of a change nor the previous object. The
   // time is taken from the changed object, or for a removal from the changes before it.
-  void Remember(pb::WatchMessage::Event* event) {
+  void CompletePastEvent(pb::WatchMessage::Event* event) {
     const auto id_and_time = [this](const auto& object) {
       if (object.meta().has_updated_at()) {
-        last_ = std::max(last_, ToWallTime(object.meta().updated_at()));
+        last_event_time_ = std::max(last_event_time_, ToWallTime(object.meta().updated_at()));
       }
       return object.id();
     };
@@ -93,7 +93,7 @@ class EventFormatter {
                            : now.has_network() ? id_and_time(now.network())
                            : now.has_secret()  ? id_and_time(now.secret())
                                                : id_and_time(now.config());
-    auto [before, is_new] = before_.try_emplace(id, now);
+    auto [before, is_new] = previous_objects_.try_emplace(id, now);
     if (!is_new) {
       *event->mutable_old_object() = std::move(before->second);
       before->second = now;
@@ -101,16 +101,17 @@ class EventFormatter {
     if (event->action() == pb::WATCH_ACTION_REMOVE) {
       // The log has only the ID of a removed object.
       if (event->has_old_object()) *event->mutable_object() = event->old_object();
-      before_.erase(before);
+      previous_objects_.erase(before);
     }
   }
 
   const EventQuery& query_;
   Api& api_;
   const Clock& clock_;
-  bool in_past_;
-  WallTime last_;
-  std::map<std::string, pb::Object> before_;  // the latest objects by ID, while replaying the past
+  bool replaying_;
+  WallTime last_event_time_;
+  std::map<std::string, pb::Object>
+      previous_objects_;  // the latest objects by ID, while replaying the past
 };
 
 Result<std::shared_ptr<ClientStream>> OpenWatch(Manager& manager, bool with_past,
@@ -139,7 +140,7 @@ Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) 
     query.since = query.since.value_or(WallTime());
     timeout = kReplayTimeout;
   }
-  const SteadyTime late = api.clock.SteadyNow() + timeout.value_or(Duration()) + kLateBy;
+  const SteadyTime late = api.clock.SteadyNow() + timeout.value_or(Duration()) + kAllowedWatchLag;
   SWARM_CO_ASSIGN_OR_RETURN(const auto watch,
                             OpenWatch(api.manager, query.since.has_value(), timeout));
   EventFormatter formatter(query, api);
@@ -156,7 +157,7 @@ Async<Status> WriteClusterEvents(Api& api, Exchange& client, EventQuery& query) 
     if (!written) co_return Status::Ok();
   }
   const bool on_time = failure.code() == Code::kDeadlineExceeded && api.clock.SteadyNow() < late;
-  if (on_time && !formatter.in_past()) co_return Status::Ok();
+  if (on_time && !formatter.replaying()) co_return Status::Ok();
   // If the manager stops, just break the connection as an engine does. Report other failures.
   if (failure.code() != Code::kCancelled && failure.code() != Code::kUnavailable) {
     const NodeInfo& self = api.manager.self();
@@ -177,7 +178,7 @@ Async<Status> WriteAllEvents(Api& api, const Call& call, EventQuery& query) {
     const WallTime now = api.clock.Now();
     if (query.until && *query.until <= now) break;
     if (!has_since) query.since = now;
-    SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kRoleInterval));
+    SWARM_CO_RETURN_IF_ERROR(co_await Pause(api.scope, kRolePollInterval));
   }
   if (api.manager.active()) {
     SWARM_CO_RETURN_IF_ERROR(co_await WriteClusterEvents(api, *call.exchange, query));

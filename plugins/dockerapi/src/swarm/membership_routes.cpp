@@ -155,11 +155,12 @@ AsyncResponse InitSwarm(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Json settings, ClusterSettingsIn(body));
   SWARM_CO_ASSIGN_OR_RETURN(auto init, InitRequestIn(body));
   const Standing standing = api.membership.Look().standing;
-  const bool founds = standing == Standing::kOutside;
-  if (!founds && !init.force_new_cluster()) co_return AlreadyInSwarm();
-  if (!founds && standing != Standing::kManager) co_return NotManager(api);
+  const bool creates_cluster = standing == Standing::kOutside;
+  if (!creates_cluster && !init.force_new_cluster()) co_return AlreadyInSwarm();
+  if (!creates_cluster && standing != Standing::kManager) co_return NotManager(api);
   const Json* encryption = FindField(settings, "EncryptionConfig");
-  init.set_auto_lock(founds && encryption != nullptr && FlagIn(*encryption, "AutoLockManagers"));
+  init.set_auto_lock(creates_cluster && encryption != nullptr &&
+                     FlagIn(*encryption, "AutoLockManagers"));
   const Payload request = Payload::Of(std::move(init));
   SWARM_CO_RETURN_IF_ERROR(co_await CallMembership(api, "InitCluster", request));
   Status applied;
@@ -167,7 +168,7 @@ AsyncResponse InitSwarm(Api& api, const Call& call) {
   if (applied.ok()) co_return JsonResponse(base::WriteJson(Json(api.membership.Look().node_id)));
   // Only a manager can validate the settings, so if they are bad, leave the new cluster again.
   Status left = applied;
-  if (founds) left = co_await LeaveCluster(api);
+  if (creates_cluster) left = co_await LeaveCluster(api);
   const char* hint = left.ok()
                          ? "no swarm was created; correct that and try again"
                          : "the swarm runs without these settings; use \"docker swarm update\"";

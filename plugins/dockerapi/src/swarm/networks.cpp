@@ -16,7 +16,7 @@
 namespace swarm::dockerapi {
 namespace {
 
-constexpr Duration kLeaderPatience = std::chrono::seconds(5);
+constexpr Duration kLeaderTimeoutWithFallback = std::chrono::seconds(5);
 constexpr int kRemoveAttempts = 100;
 constexpr Duration kRemoveInterval = std::chrono::milliseconds(100);
 
@@ -95,10 +95,11 @@ std::vector<pb::Network> OwnNetworks(Api& api) {
 Async<Result<std::shared_ptr<const pb::ListNetworksResponse>>> ListSwarmNetworks(Api& api,
                                                                                  bool filtered) {
   if (api.manager.active()) {
-    const bool own_will_do = !filtered && !ShowsAllNodes(api);
-    Manager manager = own_will_do ? api.manager.WithTimeout(kLeaderPatience) : api.manager;
+    const bool may_fall_back = !filtered && !ShowsAllNodes(api);
+    Manager manager =
+        may_fall_back ? api.manager.WithTimeout(kLeaderTimeoutWithFallback) : api.manager;
     auto all = co_await ListAll<Networks>(manager);
-    if (all.ok() || !own_will_do) co_return all;
+    if (all.ok() || !may_fall_back) co_return all;
   }
   pb::ListNetworksResponse known;
   for (pb::Network& network : OwnNetworks(api)) *known.add_networks() = std::move(network);
@@ -233,32 +234,33 @@ AsyncResponse InspectNetwork(Api& api, const Call& call) {
 
 constexpr Field kIpamDriver[] = {{"Driver", "name"}, {"Options", "options"}};
 constexpr Field kIpamRange[] = {{"Subnet", "subnet"}, {"IPRange", "range"}, {"Gateway", "gateway"}};
-constexpr Field kIpamWanted[] = {{"", "driver", Presence::kIfSet, kIpamDriver},
-                                 {"Config", "configs", Presence::kIfSet, kIpamRange}};
+constexpr Field kIpamRequestFields[] = {{"", "driver", Presence::kIfSet, kIpamDriver},
+                                        {"Config", "configs", Presence::kIfSet, kIpamRange}};
 constexpr Field kNetworkDriver[] = {{"Driver", "name"}, {"Options", "options"}};
 constexpr Field kNetworkNames[] = {{"Name", "name"}, {"Labels", "labels"}};
-constexpr Field kNetworkWanted[] = {{"", "annotations", Presence::kIfSet, kNetworkNames},
-                                    {"", "driver_config", Presence::kIfSet, kNetworkDriver},
-                                    {"IPAM", "ipam", Presence::kIfSet, kIpamWanted},
-                                    {"EnableIPv6", "ipv6_enabled"},
-                                    {"Internal", "internal"},
-                                    {"Attachable", "attachable"},
-                                    {"Ingress", "ingress"}};
+constexpr Field kNetworkRequestFields[] = {{"", "annotations", Presence::kIfSet, kNetworkNames},
+                                           {"", "driver_config", Presence::kIfSet, kNetworkDriver},
+                                           {"IPAM", "ipam", Presence::kIfSet, kIpamRequestFields},
+                                           {"EnableIPv6", "ipv6_enabled"},
+                                           {"Internal", "internal"},
+                                           {"Attachable", "attachable"},
+                                           {"Ingress", "ingress"}};
 
 AsyncResponse CreateNetwork(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const Json body, BodyOf(call.request));
   const std::string name = TextIn(body, "Name");
   const std::string driver = TextIn(body, "Driver");
-  const bool of_swarm = TextIn(body, "Scope") == "swarm" || driver == "overlay" || driver == "cni";
-  if (!of_swarm && api.engines.any()) co_return co_await ForwardToEngine(api, call.request);
-  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotOfCompose(body));
-  if (!of_swarm && !api.manager.active() && CheckRoleIsKnown(api).ok()) {
+  const bool is_swarm_network =
+      TextIn(body, "Scope") == "swarm" || driver == "overlay" || driver == "cni";
+  if (!is_swarm_network && api.engines.any()) co_return co_await ForwardToEngine(api, call.request);
+  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotFromCompose(body));
+  if (!is_swarm_network && !api.manager.active() && CheckRoleIsKnown(api).ok()) {
     co_return NeedsEngine(
         "a local network",
         "For services, run `docker network create --driver overlay " + name + "` on a manager");
   }
   if (!api.manager.active()) co_return NotManager(api);
-  if (!of_swarm && driver == "bridge") {
+  if (!is_swarm_network && driver == "bridge") {
     co_return Status(Code::kInvalidArgument,
                      "network " + name +
                          ": a bridge belongs to one engine, and this is a cluster. Add --driver "
@@ -266,7 +268,7 @@ AsyncResponse CreateNetwork(Api& api, const Call& call) {
   }
   pb::CreateNetworkRequest create;
   pb::NetworkSpec* spec = create.mutable_spec();
-  SWARM_CO_RETURN_IF_ERROR(Read(body, kNetworkWanted, spec));
+  SWARM_CO_RETURN_IF_ERROR(Read(body, kNetworkRequestFields, spec));
   if (driver.empty()) spec->mutable_driver_config()->set_name("overlay");
   if (spec->ipam().driver().name().empty()) {
     spec->mutable_ipam()->mutable_driver()->set_name("default");

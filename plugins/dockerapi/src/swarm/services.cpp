@@ -24,14 +24,14 @@ constexpr int kClientsResolveImages = 30;
 
 // Returns a name of two words and a number, which is easy to say and to tell apart.
 std::string MakeServiceName(WallTime now) {
-  constexpr std::array<const char*, 16> kHow = {"able",  "bold",  "calm",  "eager", "fair", "glad",
-                                                "keen",  "kind",  "light", "merry", "neat", "proud",
-                                                "quick", "sharp", "swift", "wise"};
-  constexpr std::array<const char*, 16> kWho = {"bee",   "crab",  "crane", "finch", "fox",   "gull",
-                                                "heron", "koala", "lynx",  "mole",  "otter", "owl",
-                                                "seal",  "swan",  "tiger", "whale"};
+  constexpr std::array<const char*, 16> kAdjectives = {
+      "able",  "bold",  "calm", "eager", "fair",  "glad",  "keen",  "kind",
+      "light", "merry", "neat", "proud", "quick", "sharp", "swift", "wise"};
+  constexpr std::array<const char*, 16> kAnimals = {
+      "bee",  "crab", "crane", "finch", "fox",  "gull", "heron", "koala",
+      "lynx", "mole", "otter", "owl",   "seal", "swan", "tiger", "whale"};
   const std::size_t hash = std::hash<std::string>()(std::to_string(now.time_since_epoch().count()));
-  return std::string(kHow[hash % 16]) + "_" + kWho[hash / 16 % 16] +
+  return std::string(kAdjectives[hash % 16]) + "_" + kAnimals[hash / 16 % 16] +
          std::to_string(hash / 256 % 1000);
 }
 
@@ -121,17 +121,18 @@ AsyncResponse UpdateService(Api& api, const Call& call) {
     SWARM_CO_RETURN_IF_ERROR(
         co_await ReadWantedSpec(api, call.request, *stored, update.mutable_spec()));
   }
-  std::vector<std::string> of_write;
+  std::vector<std::string> update_warnings;
   if (rollback || !IsUnchangedJob(update.spec(), stored->spec())) {
     SWARM_CO_ASSIGN_OR_RETURN(
         const auto updated,
         co_await api.manager.Call<pb::UpdateServiceResponse>("UpdateService", update));
-    if (!rollback) of_write = access::LeftOutAliases(update.spec(), updated->service().spec());
-    for (const auto& text : admission::WarningsIn(*updated)) of_write.push_back(text);
+    if (!rollback)
+      update_warnings = access::LeftOutAliases(update.spec(), updated->service().spec());
+    for (const auto& text : admission::WarningsIn(*updated)) update_warnings.push_back(text);
   }
   const pb::ServiceSpec& spec = rollback ? stored->previous_spec() : update.spec();
   auto warnings = co_await ServiceWarnings(api, stored->id(), spec);
-  warnings.insert(warnings.end(), of_write.begin(), of_write.end());
+  warnings.insert(warnings.end(), update_warnings.begin(), update_warnings.end());
   Json answer;
   answer["Warnings"] = nullptr;
   if (!warnings.empty()) answer["Warnings"] = warnings;

@@ -158,9 +158,9 @@ void CountOwnContainers(const Api& api, Json& info) {
   }
 }
 
-Json NodeInfoJson(const Api& api, const Json& of_engines) {
+Json NodeInfoJson(const Api& api, const Json& engine_info) {
   Json info = MachineInfo(api.clock.Now());
-  if (of_engines.is_object()) info.update(of_engines);
+  if (engine_info.is_object()) info.update(engine_info);
   if (ServesStoredImages(api)) info["Images"] = StoredImages(api).size();
   info.erase("Swarm");
   info["ServerVersion"] = kServerVersion;
@@ -174,8 +174,8 @@ Json NodeInfoJson(const Api& api, const Json& of_engines) {
 }
 
 AsyncResponse GetInfo(Api& api, const Call& call) {
-  const Json of_engines = co_await EngineInfo(api.engines, call.request);
-  const Json info = NodeInfoJson(api, of_engines);
+  const Json engine_info = co_await EngineInfo(api.engines, call.request);
+  const Json info = NodeInfoJson(api, engine_info);
   std::string json;
   {
     ObjectWriter out(json);

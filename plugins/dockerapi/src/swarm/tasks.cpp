@@ -14,7 +14,7 @@ namespace swarm::dockerapi {
 namespace {
 
 // A list with more bytes than this is streamed, and the client's connection is then closed.
-constexpr std::size_t kLongestWholeList = 8 << 20;
+constexpr std::size_t kMaxBufferedListBytes = 8 << 20;
 constexpr std::size_t kPieceBytes = 64 << 10;
 
 Result<Filters> TaskFilters(const Request& request) {
@@ -109,7 +109,7 @@ AsyncResponse ListTasks(Api& api, const Call& call) {
   if (!filters.Has("runtime")) wanted->add_runtimes("container");
   wanted->set_up_to_date(filters.Has("_up-to-date"));
   TaskListText text(api.manager, std::move(list), filters);
-  SWARM_CO_ASSIGN_OR_RETURN(std::string first, co_await text.NextPiece(kLongestWholeList));
+  SWARM_CO_ASSIGN_OR_RETURN(std::string first, co_await text.NextPiece(kMaxBufferedListBytes));
   if (text.ended()) co_return JsonResponse(std::move(first));
   const std::string type = "application/json";
   Async<Status> writer = WriteTaskList(text, std::move(first), *call.exchange);

@@ -213,7 +213,7 @@ Future<Status> RemoveCopy(Api& api, const LocalVolume& copy) {
       .Run("/swarmd.v1.LocalVolumes/RemoveLocalVolume", std::move(remove));
 }
 
-Status OnlyManagersRemove(const LocalVolume& copy) {
+Status ManagerOnlyRemovalError(const LocalVolume& copy) {
   const std::string& name = copy.volume().name();
   return {Code::kUnavailable,
           "This node is not a swarm manager, so it does not know whether a service needs volume " +
@@ -275,9 +275,9 @@ void MergeCopies(Api& api, const std::vector<LocalVolume>& copies, const Filters
                  Json* volumes) {
   if (copies.empty()) return;
   if (!volumes->is_array()) *volumes = Json::array();
-  std::multimap<std::string, std::size_t> of_engines;
+  std::multimap<std::string, std::size_t> index_by_name;
   for (std::size_t i = 0; i < volumes->size(); ++i)
-    of_engines.emplace(TextIn((*volumes)[i], "Name"), i);
+    index_by_name.emplace(TextIn((*volumes)[i], "Name"), i);
   const bool has_engines = api.engines.any();
   const std::vector<EnginePtr> engines = api.engines.Ready();
   const std::vector<std::string> names = NamesOfCopies(copies, has_engines);
@@ -285,9 +285,9 @@ void MergeCopies(Api& api, const std::vector<LocalVolume>& copies, const Filters
     const LocalVolume& copy = copies[i];
     if (const Engine* engine = EngineOfCopy(engines, copy)) {
       std::string name = api.engines.NameOf(*engine) + "/" + copy.volume().name();
-      if (!of_engines.contains(name)) name = copy.volume().name();
-      if (of_engines.count(name) == 1)
-        AddCopyStatus(copy, &(*volumes)[of_engines.find(name)->second]);
+      if (!index_by_name.contains(name)) name = copy.volume().name();
+      if (index_by_name.count(name) == 1)
+        AddCopyStatus(copy, &(*volumes)[index_by_name.find(name)->second]);
       continue;
     }
     // Hide other engines' standalone volumes, or Compose would take them for those of its project.

@@ -35,7 +35,7 @@ Async<Result<LocalVolume>> FindCopy(Api& api, const std::string& text);
 AsyncResponse CreateCopy(Api& api, const Json& body);
 Future<Status> RemoveCopy(Api& api, const LocalVolume& copy);
 // Returns the error that explains why a worker does not remove its copy, and how to remove it.
-Status OnlyManagersRemove(const LocalVolume& copy);
+Status ManagerOnlyRemovalError(const LocalVolume& copy);
 
 // Whether the copy is in one of the engines behind this API. That engine then reports the volume.
 bool IsInEngines(Api& api, const LocalVolume& copy);

@@ -25,7 +25,7 @@ struct VolumePrune {
 
   // Applies Docker's prune rule to an unused volume. A volume with a driver or options is kept,
   // because its data lies elsewhere.
-  bool Takes(const Json& volume) const {
+  bool ShouldRemove(const Json& volume) const {
     const Json* options = FindField(volume, "Options");
     if (TextIn(volume, "Driver") != "local" || (options != nullptr && !options->empty()))
       return false;
@@ -37,7 +37,7 @@ struct VolumePrune {
     return !spared && filters.FitsLabels(labels) && (all || labels.contains(kAnonymousVolumeLabel));
   }
 
-  void Count(const std::string& name, const LocalVolume& copy) {
+  void AddToReport(const std::string& name, const LocalVolume& copy) {
     report["VolumesDeleted"].push_back(name);
     report["SpaceReclaimed"] = static_cast<std::uint64_t>(AmountIn(report, "SpaceReclaimed")) +
                                copy.volume().size().disk_bytes();
@@ -75,10 +75,10 @@ Async<Status> PruneEnginesByName(Api& api, const std::vector<LocalVolume>& copie
       const auto found = known.find(reply.engine->node_id() + "/" + name);
       const LocalVolume& copy =
           found != known.end() ? *found->second : LocalVolume::default_instance();
-      if (IsNeeded(copy) || !prune->Takes(volume)) continue;
+      if (IsNeeded(copy) || !prune->ShouldRemove(volume)) continue;
       const Request remove = MakeRequest("DELETE", "/volumes/" + name);
       const engine::Reply removed = co_await reply.engine->Send(remove, kLongTimeout);
-      if (removed.ok()) prune->Count(name, copy);
+      if (removed.ok()) prune->AddToReport(name, copy);
     }
   }
   if (failures.size() < replies.size()) co_return Status::Ok();
@@ -113,11 +113,11 @@ AsyncResponse PruneVolumes(Api& api, const Call& call) {
     // to a stack.
     const bool empty = copy.volume().has_size() && copy.volume().size().entries() == 0;
     if (copy.volume().labels().empty() && !empty) continue;
-    if (!prune.Takes(CopyToJson(copy, ""))) continue;
-    if (!api.manager.active()) co_return OnlyManagersRemove(copy);
+    if (!prune.ShouldRemove(CopyToJson(copy, ""))) continue;
+    if (!api.manager.active()) co_return ManagerOnlyRemovalError(copy);
     const Status removed = co_await RemoveCopy(api, copy);
     if (removed.ok()) {
-      prune.Count(copy.volume().name(), copy);
+      prune.AddToReport(copy.volume().name(), copy);
     } else if (removed.code() != Code::kFailedPrecondition && removed.code() != Code::kNotFound) {
       co_return removed;
     }

@@ -139,9 +139,9 @@ AsyncResponse InspectVolume(Api& api, const Call& call) {
   const bool exact = IsVolumeCalled(volume, call.object);
   auto other = co_await AnswerUnlessInCluster(api, call, volume.status(), exact);
   if (copy.ok() && other && other->ok() && (*other)->status == 200) {
-    Json of_engine = base::ParseJson((*other)->body);
-    AddCopyStatus(*copy, &of_engine);
-    if (of_engine.is_object()) co_return JsonResponse(base::WriteJson(of_engine));
+    Json engine_volume = base::ParseJson((*other)->body);
+    AddCopyStatus(*copy, &engine_volume);
+    if (engine_volume.is_object()) co_return JsonResponse(base::WriteJson(engine_volume));
   }
   if (other) co_return *std::move(other);
   co_return VolumeResponse(**volume, 200);
@@ -153,7 +153,7 @@ AsyncResponse CreateVolume(Api& api, const Call& call) {
   if (of_cluster == nullptr && api.engines.any()) {
     co_return co_await ForwardToEngine(api, call.request);
   }
-  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotOfCompose(body));
+  if (!api.engines.any()) SWARM_CO_RETURN_IF_ERROR(CheckNotFromCompose(body));
   if (!api.manager.active()) co_return NotManager(api);
   if (of_cluster == nullptr) co_return co_await CreateCopy(api, body);
   pb::CreateVolumeRequest create;
@@ -186,7 +186,7 @@ bool IsNewAndEmpty(const LocalVolume& copy) {
 }
 
 AsyncResponse RemoveCopyOfNode(Api& api, const LocalVolume& copy) {
-  if (!api.manager.active()) co_return OnlyManagersRemove(copy);
+  if (!api.manager.active()) co_return ManagerOnlyRemovalError(copy);
   const std::string& name = copy.volume().name();
   const std::string subject = "volume " + name + " on node " + copy.hostname();
   const std::string hint =
@@ -220,10 +220,10 @@ AsyncResponse RemoveVolume(Api& api, const Call& call) {
   if (removed && copy.ok() && api.engines.only_own() && copy->volume().name() == call.object &&
       copy->volume().executor() == "docker") {
     // Tell the leader, or it would consider the volume lost and hold back its tasks.
-    const Status told = co_await RemoveCopy(api, *copy);
-    if (!told.ok())
+    const Status notified = co_await RemoveCopy(api, *copy);
+    if (!notified.ok())
       api.logger.Warn("the leader still lists a removed volume",
-                      {{"volume", call.object}, {"reason", told.message()}});
+                      {{"volume", call.object}, {"reason", notified.message()}});
   }
   if (other) co_return *std::move(other);
   SWARM_CO_RETURN_IF_ERROR(

@@ -33,15 +33,15 @@ std::string ContainerEventLine(const Api& api, const Filters& filters, own_tasks
   if (action == "die")
     attributes["exitCode"] = std::to_string(container.task->status().container().exit_code());
   if (action == "kill") attributes["signal"] = std::to_string(event.signal);
-  const auto names_it = [&container](const std::string& text) {
+  const auto matches_container = [&container](const std::string& text) {
     return container.id().starts_with(text) || container.Name().starts_with(text);
   };
-  const bool fits =
-      (filters.Fits("event", action) ||
-       filters.Fits("event", action.substr(0, action.find(':')))) &&
-      filters.Fits("scope", "local") && filters.FitsLabels(attributes) &&
-      filters.Fits("image", image.substr(0, image.find('@'))) &&
-      (!filters.Has("container") || std::ranges::any_of(filters.Of("container"), names_it));
+  const bool fits = (filters.Fits("event", action) ||
+                     filters.Fits("event", action.substr(0, action.find(':')))) &&
+                    filters.Fits("scope", "local") && filters.FitsLabels(attributes) &&
+                    filters.Fits("image", image.substr(0, image.find('@'))) &&
+                    (!filters.Has("container") ||
+                     std::ranges::any_of(filters.Of("container"), matches_container));
   if (!fits) return "";
 
   std::string line;
@@ -66,18 +66,18 @@ std::string ContainerEventLine(const Api& api, const Filters& filters, own_tasks
 }
 
 std::string OwnEventLines(const Api& api, const EventQuery& query, own_tasks::Events& read,
-                          bool in_past) {
+                          bool replaying) {
   std::string lines;
   if (ShowsAllNodes(api)) return lines;
   // When replaying the past, dropped events matter only if `since` asks for them.
-  const bool missed =
-      !in_past || (query.since && !read.events.empty() && *query.since < read.events.front().time);
+  const bool missed = !replaying || (query.since && !read.events.empty() &&
+                                     *query.since < read.events.front().time);
   if (const auto node = api.own.node(); node && read.lost && missed) {
     lines = LossLine(node->id(), node->description().hostname(),
                      "the node no longer has these events of its containers", api.clock.Now());
   }
   for (own_tasks::Event& event : read.events) {
-    if ((in_past && event.time < query.since) || (query.until && event.time > query.until))
+    if ((replaying && event.time < query.since) || (query.until && event.time > query.until))
       continue;
     lines += ContainerEventLine(api, query.filters, std::move(event));
   }
@@ -96,11 +96,11 @@ std::string ContainerEventLines(Api& api, const Filters& filters,
   const bool runs = !removed && state == pb::RUNNING;
   // Managers never see a task as running if it exits at once, or before it is healthy. Such a task
   // gets both events now.
-  const bool brief = event.has_old_object() && before < pb::RUNNING &&
-                     (state == pb::COMPLETE || state == pb::FAILED);
-  if ((!brief && runs == (before == pb::RUNNING)) || !ShowsAllNodes(api)) return "";
+  const bool ended_before_running = event.has_old_object() && before < pb::RUNNING &&
+                                    (state == pb::COMPLETE || state == pb::FAILED);
+  if ((!ended_before_running && runs == (before == pb::RUNNING)) || !ShowsAllNodes(api)) return "";
   std::string lines;
-  if (runs || brief) lines = ContainerEventLine(api, filters, {"start", when, task});
+  if (runs || ended_before_running) lines = ContainerEventLine(api, filters, {"start", when, task});
   if (!runs) lines += ContainerEventLine(api, filters, {"die", when, task});
   return lines;
 }
@@ -108,21 +108,21 @@ std::string ContainerEventLines(Api& api, const Filters& filters,
 Async<Status> WriteOwnEvents(Api& api, Exchange& client, EventQuery query) {
   if (!AsksAgent(api) || !AsksForContainers(query.filters)) co_return Status::Ok();
   const WallTime until = query.until.value_or(WallTime::max());
-  bool in_past = query.since || until <= api.clock.Now();
-  for (std::uint64_t next = in_past ? 0 : UINT64_MAX;;) {
-    const Future<bool> news;
-    const auto wake = [done = news.Callback()] { done(true); };
+  bool replaying = query.since || until <= api.clock.Now();
+  for (std::uint64_t next = replaying ? 0 : UINT64_MAX;;) {
+    const Future<bool> new_events;
+    const auto wake = [done = new_events.Callback()] { done(true); };
     const std::shared_ptr<void> watch = api.own.tasks->Watch(wake);
     const WallTime now = api.clock.Now();
     own_tasks::Events read = api.own.tasks->ReadEvents(next);
     next = read.next;
     if (read.events.empty()) {
       if (until <= now) co_return Status::Ok();
-      in_past = query.since > now;
+      replaying = query.since > now;
       const auto timer =
           api.scope.loop()->After(std::min<Duration>(until - now, std::chrono::hours(1)), wake);
-      (void)co_await news;
-    } else if (std::string lines = OwnEventLines(api, query, read, in_past); !lines.empty()) {
+      (void)co_await new_events;
+    } else if (std::string lines = OwnEventLines(api, query, read, replaying); !lines.empty()) {
       const bool written = co_await WritePiece(client, std::move(lines));
       if (!written) co_return Status::Ok();
     }

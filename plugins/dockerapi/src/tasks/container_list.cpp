@@ -112,23 +112,23 @@ class ContainerFilter {
 class ContainerListing {
  public:
   ContainerListing(Api& api, const Call& call)
-      : api_(api), call_(call), for_engines_(call.request) {
+      : api_(api), call_(call), engine_request_(call.request) {
     if (!absl::SimpleAtoi(std::string(call.request.Query("limit")), &limit_)) limit_ = 0;
   }
 
   AsyncResponse Run() {
     SWARM_CO_RETURN_IF_ERROR(ReadFilters());
-    SWARM_CO_RETURN_IF_ERROR(co_await ReadAges());
+    SWARM_CO_RETURN_IF_ERROR(co_await ReadAgeBounds());
     Async<Status> tasks = AddTasks();
     tasks.Start(api_.scope);
-    Response of_engines = JsonResponse("[]");
+    Response engine_response = JsonResponse("[]");
     if (AsksEngines()) {
-      const Call call{for_engines_, call_.exchange, ""};
+      const Call call{engine_request_, call_.exchange, ""};
       const Route& self = ContainerListRoutes().front();
       Result<Response> answer = co_await PassToRouteAfter(api_, call, self);
       if (!answer.ok()) co_return EngineFailure(answer.status());
-      of_engines = *std::move(answer);
-      if (of_engines.status != 200) co_return of_engines;
+      engine_response = *std::move(answer);
+      if (engine_response.status != 200) co_return engine_response;
     }
     const Status listed = co_await tasks;
     // If the tasks cannot be listed, as without a leader, a node with engines still lists the
@@ -139,8 +139,8 @@ class ContainerListing {
       rows_.clear();
       if (AsksAgent(api_)) (void)AddOwnTasks();
     }
-    if (rows_.empty() && !bounded_by_task_) co_return of_engines;
-    co_return Merge(base::ParseJson(of_engines.body));
+    if (rows_.empty() && !bounded_by_task_) co_return engine_response;
+    co_return Merge(base::ParseJson(engine_response.body));
   }
 
  private:
@@ -168,10 +168,10 @@ class ContainerListing {
   }
 
   void HideFromEngines(const char* key) {
-    Json filters = base::ParseJson(for_engines_.Query("filters"));
+    Json filters = base::ParseJson(engine_request_.Query("filters"));
     filters.erase(key);
-    for_engines_.query.erase("filters");
-    for_engines_.query.emplace("filters", base::WriteJson(filters));
+    engine_request_.query.erase("filters");
+    engine_request_.query.emplace("filters", base::WriteJson(filters));
   }
 
   // Returns a failure of the node's only engine with the same text that tunnelled requests get.
@@ -210,7 +210,7 @@ class ContainerListing {
   }
 
   // Reads the filters `before` and `since`, which name a container of a task or of an engine.
-  Async<Status> ReadAges() {
+  Async<Status> ReadAgeBounds() {
     for (int round = 0; round < 2; ++round) {
       const char* key = round == 0 ? "before" : "since";
       if (!filters_.Has(key)) continue;
@@ -228,9 +228,9 @@ class ContainerListing {
       bound = task->task->meta().created_at().seconds();
       bounded_by_task_ = true;
       HideFromEngines(key);
-      if (for_engines_.query.erase("limit") > 0 && limit_ > 0) {
-        for_engines_.query.erase("all");
-        for_engines_.query.emplace("all", "1");
+      if (engine_request_.query.erase("limit") > 0 && limit_ > 0) {
+        engine_request_.query.erase("all");
+        engine_request_.query.emplace("all", "1");
       }
     }
     co_return Status::Ok();
@@ -291,9 +291,9 @@ class ContainerListing {
             "tasks with `docker service ps`"};
   }
 
-  Response Merge(const Json& of_engines) {
+  Response Merge(const Json& engine_response) {
     std::vector<Row> rows;
-    for (const Json& container : of_engines) {
+    for (const Json& container : engine_response) {
       // Several nodes may use one engine.
       rows_.erase(TextIn(container, "Id"));
       const std::int64_t created = NumberIn(container, "Created");
@@ -314,7 +314,7 @@ class ContainerListing {
 
   Api& api_;
   const Call& call_;
-  Request for_engines_;
+  Request engine_request_;
   Filters filters_;
   int limit_ = 0;
   // The bounds on the creation time, in seconds since 1970.

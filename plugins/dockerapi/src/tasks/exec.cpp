@@ -19,7 +19,7 @@ namespace swarm::dockerapi {
 
 struct ExecInstance {
   std::string owner;
-  SteadyTime used;  // when the instance was created, or when its command exited
+  SteadyTime last_used;  // when the instance was created, or when its command exited
   std::string container_id;
   TaskStreamRequest first;
   bool wants_stdout = false;
@@ -35,7 +35,7 @@ struct ExecInstance {
 namespace {
 
 constexpr std::size_t kMostExecsOfCaller = 1024;
-constexpr std::size_t kLargestExec = std::size_t{128} << 10;
+constexpr std::size_t kMaxExecRequestBytes = std::size_t{128} << 10;
 constexpr Duration kExecLifetime = std::chrono::minutes(5);
 constexpr int kCannotRun = 126;
 constexpr int kKilled = 137;
@@ -87,21 +87,21 @@ Result<ExecPtr> ReadExec(const Json& body, const TaskContainer& container) {
   ReadConsoleSize(body, exec.get());
   exec->wants_stdout = FlagIn(body, "AttachStdout");
   exec->wants_stderr = FlagIn(body, "AttachStderr");
-  if (exec->first.ByteSizeLong() > kLargestExec) {
+  if (exec->first.ByteSizeLong() > kMaxExecRequestBytes) {
     return Status(Code::kInvalidArgument, "the command and its variables have more than 128 KiB");
   }
   return exec;
 }
 
 // On destruction, sets an exit code if the command has none yet, as when its client disconnects.
-class ExecEnd {
+class ExecExitGuard {
  public:
-  ExecEnd(ExecPtr exec, const Clock& clock) : exec_(std::move(exec)), clock_(clock) {}
-  ExecEnd(const ExecEnd&) = delete;
-  ExecEnd& operator=(const ExecEnd&) = delete;
-  ~ExecEnd() {
+  ExecExitGuard(ExecPtr exec, const Clock& clock) : exec_(std::move(exec)), clock_(clock) {}
+  ExecExitGuard(const ExecExitGuard&) = delete;
+  ExecExitGuard& operator=(const ExecExitGuard&) = delete;
+  ~ExecExitGuard() {
     exec_->exit_code = exec_->exit_code.value_or(kKilled);
-    exec_->used = clock_.SteadyNow();
+    exec_->last_used = clock_.SteadyNow();
   }
 
  private:
@@ -110,7 +110,7 @@ class ExecEnd {
 };
 
 Async<Status> DropOutput(ExecPtr exec, std::shared_ptr<ClientStream> stream, const Clock& clock) {
-  const ExecEnd end(exec, clock);
+  const ExecExitGuard end(exec, clock);
   for (;;) {
     const TaskStreamReply reply = co_await ReadTaskStream(*stream);
     if (!reply.ok()) co_return Status::Ok();
@@ -147,7 +147,7 @@ class AttachedExec {
   // The Docker CLI does not show the message of an HTTP error here, so errors are sent as output.
   Async<Status> Run() {
     BeginResponse();
-    Status status = co_await Converse();
+    Status status = co_await RunAndRelayOutput();
     if (!status.ok() && !client_gone_) {
       exec_.exit_code = kCannotRun;
       const std::string line = status.message() + (exec_.terminal() ? "\r\n" : "\n");
@@ -170,7 +170,7 @@ class AttachedExec {
     client_.BeginDuplex(WithApiHeaders(std::move(head)));
   }
 
-  Async<Status> Converse() {
+  Async<Status> RunAndRelayOutput() {
     if (request_.Header("user-agent").starts_with("docker-sdk-python")) {
       SWARM_CO_RETURN_IF_ERROR(co_await Pause(api_.scope, kPauseForPython));
     }
@@ -210,7 +210,7 @@ class AttachedExec {
   const Request& request_;
   Exchange& client_;
   ExecInstance& exec_;
-  const ExecEnd end_;
+  const ExecExitGuard end_;
   const bool frames_;
   bool client_gone_ = false;
 };
@@ -220,9 +220,9 @@ class AttachedExec {
 Result<std::string> Execs::Add(const access::Caller& owner, std::shared_ptr<ExecInstance> exec,
                                SteadyTime now) {
   exec->owner = OwnerKey(owner);
-  exec->used = now;
+  exec->last_used = now;
   std::erase_if(all_, [now](const auto& entry) {
-    return !entry.second->running() && entry.second->used + kExecLifetime < now;
+    return !entry.second->running() && entry.second->last_used + kExecLifetime < now;
   });
   std::size_t count = 0;
   auto oldest = all_.end();
@@ -230,7 +230,8 @@ Result<std::string> Execs::Add(const access::Caller& owner, std::shared_ptr<Exec
     if (other->second->owner != exec->owner) continue;
     ++count;
     if (other->second->running()) continue;
-    if (oldest == all_.end() || other->second->used < oldest->second->used) oldest = other;
+    if (oldest == all_.end() || other->second->last_used < oldest->second->last_used)
+      oldest = other;
   }
   if (count >= kMostExecsOfCaller) {
     if (oldest == all_.end()) {

@@ -38,7 +38,7 @@ bool ReplaceHostnameWithId(const Api& api, std::string_view prefix, Json* value)
   return heir.has_value();
 }
 
-bool NameHeirsInHostConfig(const Api& api, Json* config) {
+bool ReplaceHostnamesInHostConfig(const Api& api, Json* config) {
   bool changed = false;
   for (const char* key : {"NetworkMode", "PidMode", "IpcMode"}) {
     if (config->contains(key))
@@ -69,8 +69,8 @@ std::optional<Request> WithIdsForHostnames(const Api& api, const Request& reques
     return std::nullopt;
   Json body = base::ParseJson(request.body);
   const auto found = body.find(creates ? "HostConfig" : "Container");
-  if (found == body.end() ||
-      !(creates ? NameHeirsInHostConfig(api, &*found) : ReplaceHostnameWithId(api, "", &*found)))
+  if (found == body.end() || !(creates ? ReplaceHostnamesInHostConfig(api, &*found)
+                                       : ReplaceHostnameWithId(api, "", &*found)))
     return std::nullopt;
   Request by_id = request;
   by_id.body = base::WriteJson(body);

@@ -28,7 +28,7 @@ constexpr Duration kKillPoll = std::chrono::milliseconds(20);
 constexpr unsigned kPseudoTerminalMajor = 136;
 
 // Reads at most 4 KiB of /proc/PID/NAME.
-std::string ReadOfProcess(int pid, const char* name) {
+std::string ReadProcFile(int pid, const char* name) {
   const std::string path = "/proc/" + std::to_string(pid) + "/" + name;
   const base::Fd file(open(path.c_str(), O_RDONLY | O_CLOEXEC));
   std::array<char, 4096> bytes{};
@@ -45,7 +45,7 @@ std::string PercentText(std::int64_t part, std::int64_t whole) {
   return std::to_string(tenths / 10) + "." + std::to_string(tenths % 10);
 }
 
-std::string StartText(std::time_t now, std::int64_t age) {
+std::string StartTimeText(std::time_t now, std::int64_t age) {
   constexpr std::int64_t kDay = 86'400;
   const std::time_t start = now - age;
   std::tm parts{};
@@ -56,8 +56,8 @@ std::string StartText(std::time_t now, std::int64_t age) {
 
 // Returns the columns of ps(1) by their titles, or nothing if the process has exited.
 std::map<std::string, std::string> DescribeProcess(int pid, std::time_t now) {
-  const std::string stat = ReadOfProcess(pid, "stat");
-  const std::string status = ReadOfProcess(pid, "status");
+  const std::string stat = ReadProcFile(pid, "stat");
+  const std::string status = ReadProcFile(pid, "status");
   // The name may have spaces and parentheses.
   const std::size_t name_at = stat.find('(') + 1;
   const std::size_t name_end = stat.rfind(')');
@@ -76,7 +76,7 @@ std::map<std::string, std::string> DescribeProcess(int pid, std::time_t now) {
   const std::int64_t seconds = (field(14) + field(15)) / tick_rate;
   const std::int64_t resident = field(24) * sysconf(_SC_PAGESIZE);
   const auto terminal = static_cast<dev_t>(field(7));
-  std::string command(base::Trim(base::Join(base::Split(ReadOfProcess(pid, "cmdline"), 0), " ")));
+  std::string command(base::Trim(base::Join(base::Split(ReadProcFile(pid, "cmdline"), 0), " ")));
   if (command.empty()) command = "[" + stat.substr(name_at, name_end - name_at) + "]";
   // A container must not send escape sequences to the operator's terminal.
   std::ranges::replace_if(command, [](unsigned char c) { return c < ' '; }, ' ');
@@ -94,7 +94,7 @@ std::map<std::string, std::string> DescribeProcess(int pid, std::time_t now) {
   out["RSS"] = std::to_string(resident / 1024);
   out["TTY"] =
       major(terminal) == kPseudoTerminalMajor ? "pts/" + std::to_string(minor(terminal)) : "?";
-  out["STIME"] = out["START"] = StartText(now, age / tick_rate);
+  out["STIME"] = out["START"] = StartTimeText(now, age / tick_rate);
   out["TIME"] = TwoDigits(seconds / 3600) + ":" + TwoDigits(seconds / 60 % 60) + ":" +
                 TwoDigits(seconds % 60);
   out["CMD"] = out["COMMAND"] = command;

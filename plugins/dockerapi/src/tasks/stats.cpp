@@ -33,12 +33,12 @@ Future<Result<std::shared_ptr<const GetUsageResponse>>> AskUsage(Api& api, const
 
 // Clients divide the increase in the task's CPU time by the increase for all CPUs of its machine.
 void WriteCpuStats(std::string_view name, std::uint64_t task_nanos, Duration age,
-                   std::uint64_t processors, ObjectWriter& out) {
+                   std::uint64_t cpu_count, ObjectWriter& out) {
   ObjectWriter cpu(out.Key(name));
   ObjectWriter(cpu.Key("cpu_usage")).Number("total_usage", task_nanos);
   cpu.Number("system_cpu_usage",
-             static_cast<std::uint64_t>(std::max(age, Duration()).count()) * processors);
-  cpu.Number("online_cpus", processors);
+             static_cast<std::uint64_t>(std::max(age, Duration()).count()) * cpu_count);
+  cpu.Number("online_cpus", cpu_count);
 }
 
 void WriteTransfers(const swarmd::v1::UsageCounters& counters, ObjectWriter& out) {
@@ -62,7 +62,7 @@ void WriteTransfers(const swarmd::v1::UsageCounters& counters, ObjectWriter& out
 std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
   const pb::Resources& machine =
       (container.node ? *container.node : pb::Node::default_instance()).description().resources();
-  const std::uint64_t processors =
+  const std::uint64_t cpu_count =
       std::max<std::uint64_t>(static_cast<std::uint64_t>(machine.nano_cpus()) / kNanosPerSecond, 1);
   const std::uint64_t total = row.counters().cpu_nanoseconds();
   const double last_second = std::clamp(row.usage().cpus() * 1e9, 0.0, static_cast<double>(total));
@@ -78,9 +78,9 @@ std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
     out.Key("preread") += QuotedTime(before);
     ObjectWriter(out.Key("pids_stats")).Number("current", row.counters().processes());
     const Duration age = read - ToWallTime(container.task->meta().created_at()) + kStatsInterval;
-    WriteCpuStats("cpu_stats", total, age, processors, out);
+    WriteCpuStats("cpu_stats", total, age, cpu_count, out);
     WriteCpuStats("precpu_stats", total - static_cast<std::uint64_t>(last_second),
-                  age - kStatsInterval, processors, out);
+                  age - kStatsInterval, cpu_count, out);
     WriteTransfers(row.counters(), out);
     ObjectWriter memory(out.Key("memory_stats"));
     memory.Number("usage", row.usage().memory_bytes());

@@ -14,7 +14,7 @@ using testing::ElementsAre;
 using testing::HasSubstr;
 using testing::IsEmpty;
 
-pb::Network Shared() {
+pb::Network SharedNetwork() {
   pb::Network network;
   network.set_id("id1");
   network.mutable_spec()->mutable_annotations()->set_name("shared");
@@ -26,7 +26,7 @@ pb::Task TaskAt(const std::string& id, const std::string& address, const std::st
   pb::Task task;
   task.set_id(id);
   if (!container.empty()) task.mutable_spec()->mutable_attachment()->set_container_id(container);
-  *task.add_networks()->mutable_network() = Shared();
+  *task.add_networks()->mutable_network() = SharedNetwork();
   task.mutable_networks(0)->add_addresses(address);
   return task;
 }
@@ -46,11 +46,11 @@ TEST(ContainerJsonTest, FindsTheNetworksThatABodyNames) {
   }
 }
 
-TEST(ContainerJsonTest, AnIdBecomesTheStandInAndOtherNetworksFollow) {
+TEST(ContainerJsonTest, ReplacesAnOverlayIdByItsStandInAndReturnsOtherEndpoints) {
   Json body = ParseJson(R"({"HostConfig":{"NetworkMode":"shared"},"NetworkingConfig":{
       "EndpointsConfig":{"local":{"Aliases":["l"]},
       "id1":{"Aliases":["db"],"NetworkID":"id1","IPAMConfig":{"IPv4Address":"10.0.1.9"}}}}})");
-  const auto further = UseStandIns({{"id1", Shared()}, {"shared", Shared()}}, &body);
+  const auto further = UseStandIns({{"id1", SharedNetwork()}, {"shared", SharedNetwork()}}, &body);
   ASSERT_TRUE(further.ok()) << further.status();
   EXPECT_EQ(*further, ParseJson(R"({"local":{"Aliases":["l"]}})"));
   EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"], ParseJson(R"({"shared":{
@@ -58,9 +58,9 @@ TEST(ContainerJsonTest, AnIdBecomesTheStandInAndOtherNetworksFollow) {
       "DriverOpts":{"swarm.overlay":"id1","swarm.overlay.address":"10.0.1.9"}}})"));
 }
 
-TEST(ContainerJsonTest, TheModeAloneNamesANetwork) {
+TEST(ContainerJsonTest, NetworkModeAloneSelectsAnOverlay) {
   Json body = ParseJson(R"({"HostConfig":{"NetworkMode":"id1"}})");
-  ASSERT_TRUE(UseStandIns({{"id1", Shared()}}, &body).ok());
+  ASSERT_TRUE(UseStandIns({{"id1", SharedNetwork()}}, &body).ok());
   EXPECT_EQ(body["HostConfig"]["NetworkMode"], "shared");
   EXPECT_EQ(body["NetworkingConfig"]["EndpointsConfig"]["shared"]["DriverOpts"][kOverlayKey],
             "id1");
@@ -70,13 +70,13 @@ TEST(ContainerJsonTest, RefusesAddressesThatTheNetworkCannotGive) {
   for (const char* config : {R"({"IPv4Address":"10.0.2.9"})", R"({"IPv4Address":"db"})",
                              R"({"IPv6Address":"fd00::1"})"}) {
     const auto endpoint =
-        StandInEndpoint(Shared(), Json::object({{"IPAMConfig", ParseJson(config)}}));
+        StandInEndpoint(SharedNetwork(), Json::object({{"IPAMConfig", ParseJson(config)}}));
     EXPECT_EQ(endpoint.status().code(), Code::kInvalidArgument) << config;
     EXPECT_THAT(endpoint.status().message(), HasSubstr("network shared"));
   }
 }
 
-TEST(ContainerJsonTest, TheGateComesBeforeWhatTheEngineWouldRun) {
+TEST(ContainerJsonTest, TheGateIsPrependedToTheEffectiveCommand) {
   const Json image = ParseJson(R"({"Config":{"Entrypoint":["init"],"Cmd":["serve"]}})");
   const std::pair<const char*, const char*> cases[] = {
       {"{}", R"(["init","serve"])"},
@@ -108,7 +108,7 @@ constexpr const char* kInspected = R"({"Id":"c1","Name":"/db","Path":"/.swarm/ga
       "shared":{"IPAddress":"172.18.0.2","NetworkID":"bridge1","Aliases":["a"],
         "DriverOpts":{"swarm.overlay":"id1","swarm.overlay.address":"10.0.1.9"}}}}})";
 
-TEST(ContainerJsonTest, TheEngineKeepsWhatAContainerWants) {
+TEST(ContainerJsonTest, ReadsOverlaysAndGateFromAnInspectedContainer) {
   const StandaloneContainer container = ReadStandaloneContainer(ParseJson(kInspected));
   EXPECT_EQ(container.name, "db");
   EXPECT_EQ(container.gate, "g1");
@@ -143,7 +143,7 @@ TEST(ContainerJsonTest, AListedTaskShowsItsNetworksInPlaceOfNone) {
 }
 
 // Each field in turn gets a value of each other type.
-TEST(ContainerJsonTest, NoShapeOfAnAnswerOrBodyThrows) {
+TEST(ContainerJsonTest, WrongJsonTypesNeverThrow) {
   Json whole = ParseJson(kInspected);
   whole["NetworkingConfig"]["EndpointsConfig"] = whole["NetworkSettings"]["Networks"];
   whole["HostConfig"]["NetworkMode"] = "shared";
@@ -159,7 +159,7 @@ TEST(ContainerJsonTest, NoShapeOfAnAnswerOrBodyThrows) {
           ReadStandaloneContainer(shown);
           ShowOverlays(At("10.0.1.3/24"), &shown);
           const auto named = NamedNetworks(changed);
-          if (!named.empty()) (void)UseStandIns({{named[0], Shared()}}, &changed);
+          if (!named.empty()) (void)UseStandIns({{named[0], SharedNetwork()}}, &changed);
           AddStartGate(shown, "gate", "pipe", &changed);
         }) << at.to_string()
            << " = " << odd;
@@ -174,20 +174,20 @@ TEST(ContainerJsonTest, ReplacesWholeAddressesInHosts) {
             "10.0.1.9\tdb\n172.18.0.22\tx\n");
 }
 
-TEST(NodeTasksTest, TellsOfAttachmentsOnceAndOnlyRemembersOtherTasks) {
+TEST(NodeTasksTest, NotifiesOncePerAttachmentAndNeverForOtherTasks) {
   NodeTasks tasks;
-  std::vector<std::string> told;
-  tasks.SetListener([&told](const std::string& container) { told.push_back(container); });
+  std::vector<std::string> notified;
+  tasks.SetListener([&notified](const std::string& container) { notified.push_back(container); });
   tasks.OnTask(TaskAt("web", "10.0.1.3/24", ""));
   tasks.OnTask(TaskAt("z", "10.0.1.4/24", "c1"));
   tasks.OnTask(TaskAt("z", "10.0.1.4/24", "c1"));
   tasks.OnTask(TaskAt("a", "10.0.1.5/24", "c1"));
-  EXPECT_THAT(told, ElementsAre("c1", "c1"));
+  EXPECT_THAT(notified, ElementsAre("c1", "c1"));
   EXPECT_EQ(tasks.OfTask("web").at(0).address(), "10.0.1.3/24");
   EXPECT_EQ(tasks.OfContainer("c1").at(0).task_id, "z") << "the oldest comes first";
   EXPECT_EQ(tasks.Networks().size(), 1U);
   for (const char* id : {"web", "z", "a", "unknown"}) tasks.OnTaskEnded(id);
-  EXPECT_EQ(told.size(), 4U);
+  EXPECT_EQ(notified.size(), 4U);
   EXPECT_TRUE(tasks.empty());
   EXPECT_THAT(tasks.AttachedContainers(), IsEmpty());
 }

@@ -34,23 +34,24 @@ class EnginesFixture : public testing::Test {
 
   // Makes the engine answer a call like "GET /info" with `body`, and records the requests for
   // RequestsTo.
-  void Say(FakeEngine& engine, const std::string& call, std::string body, int status = 200) {
+  void SetResponse(FakeEngine& engine, const std::string& call, std::string body,
+                   int status = 200) {
     engine.On(call, [this, &engine, call, body = std::move(body), status](
                         FakeConnection& connection, const FakeRequest& request) {
       {
         const std::lock_guard lock(mutex_);
-        got_[{&engine, call}].push_back(request);
+        requests_[{&engine, call}].push_back(request);
       }
       connection.Answer(status, body);
     });
   }
-  std::vector<FakeRequest> Got(const FakeEngine& engine, const std::string& call) {
+  std::vector<FakeRequest> RequestsTo(const FakeEngine& engine, const std::string& call) {
     const std::lock_guard lock(mutex_);
-    return got_[{&engine, call}];
+    return requests_[{&engine, call}];
   }
   // Returns the body of the last such request, or null if there was none.
   json LastBody(const FakeEngine& engine, const std::string& call) {
-    const auto all = Got(engine, call);
+    const auto all = RequestsTo(engine, call);
     return all.empty() ? json() : base::ParseJson(all.back().body);
   }
   // Returns the body of a response that must be a success.
@@ -68,7 +69,7 @@ class EnginesFixture : public testing::Test {
  private:
   std::mutex mutex_;
   // guarded by mutex_
-  std::map<std::pair<const FakeEngine*, std::string>, std::vector<FakeRequest>> got_;
+  std::map<std::pair<const FakeEngine*, std::string>, std::vector<FakeRequest>> requests_;
 
  protected:
   ApiRig rig_;

@@ -30,8 +30,8 @@ INSTANTIATE_TEST_SUITE_P(Roles, EveryNodeTest,
                          testing::Values(Standing::kManager, Standing::kWorker,
                                          Standing::kOutside));
 
-TEST_P(EveryNodeTest, ANetworkWithoutADriverIsTheEngines) {
-  Say(db7_, "POST /networks/create", R"({"Id":"n1"})", 201);
+TEST_P(EveryNodeTest, NonSwarmNetworksAreCreatedOnTheEngine) {
+  SetResponse(db7_, "POST /networks/create", R"({"Id":"n1"})", 201);
   EXPECT_EQ(AskJson("POST /networks/create", R"({"Name":"shop_default"})")["Id"], "n1");
   EXPECT_EQ(AskJson("POST /networks/create", R"({"Name":"a","Driver":"macvlan"})")["Id"], "n1");
   for (const char* body : {R"({"Name":"b","Driver":"overlay"})",
@@ -39,8 +39,8 @@ TEST_P(EveryNodeTest, ANetworkWithoutADriverIsTheEngines) {
     EXPECT_EQ(rig_.Ask("POST /networks/create", body).status,
               GetParam() == Standing::kManager ? 201 : 503);
   }
-  EXPECT_EQ(Got(db7_, "POST /networks/create").size(), 2U);
-  Say(db7_, "POST /networks/create", R"({"message":"only one is allowed"})", 403);
+  EXPECT_EQ(RequestsTo(db7_, "POST /networks/create").size(), 2U);
+  SetResponse(db7_, "POST /networks/create", R"({"message":"only one is allowed"})", 403);
   const auto refused = rig_.Ask("POST /networks/create", R"({"Name":"d","Driver":"host"})");
   EXPECT_EQ(refused.status, 403);
   EXPECT_THAT(refused.body, HasSubstr("only one is allowed"));
@@ -48,27 +48,28 @@ TEST_P(EveryNodeTest, ANetworkWithoutADriverIsTheEngines) {
 
 TEST_P(EveryNodeTest, LocalNetworksAreListedInspectedAndRemoved) {
   const std::string network = R"({"Id":"n1","Name":"a b","Scope":"local"})";
-  Say(db7_, "GET /networks", R"([{"Id":"n0","Name":"bridge","Scope":"local"},)" + network + "]");
+  SetResponse(db7_, "GET /networks",
+              R"([{"Id":"n0","Name":"bridge","Scope":"local"},)" + network + "]");
   EXPECT_THAT(NamesIn(AskJson("GET /networks")), testing::IsSupersetOf({"bridge", "a b"}));
-  Say(db7_, "GET /networks/a%20b", network);
-  Say(db7_, "DELETE /networks/a%20b", "", 204);
-  Say(db7_, "POST /networks/prune", R"({"NetworksDeleted":["old"]})");
+  SetResponse(db7_, "GET /networks/a%20b", network);
+  SetResponse(db7_, "DELETE /networks/a%20b", "", 204);
+  SetResponse(db7_, "POST /networks/prune", R"({"NetworksDeleted":["old"]})");
   EXPECT_EQ(AskJson("GET /networks/a%20b?scope=local")["Id"], "n1");
   EXPECT_THAT(db7_.Asked(), Contains("GET /v1.41/networks/a%20b?scope=local"));
   EXPECT_EQ(rig_.Ask("GET /networks/none").status, 404);
   EXPECT_EQ(rig_.Ask("DELETE /networks/a%20b").status, 204);
   EXPECT_THAT(rig_.Ask("POST /networks/prune").body, HasSubstr(R"("old")"));
   for (const std::string call : {"POST /networks/n1/connect", "POST /networks/n1/disconnect"}) {
-    Say(db7_, call, "");
+    SetResponse(db7_, call, "");
     EXPECT_EQ(rig_.Ask(call, R"({"Container":"web"})").status, 200);
     EXPECT_EQ(LastBody(db7_, call)["Container"], "web");
   }
 }
 
-TEST_P(EveryNodeTest, VolumesAndDiskUsageAreTheEngines) {
-  Say(db7_, "POST /volumes/create", R"({"Name":"local"})", 201);
-  Say(db7_, "DELETE /volumes/local", "", 204);
-  Say(db7_, "POST /volumes/prune", R"({"VolumesDeleted":["old"],"SpaceReclaimed":7})");
+TEST_P(EveryNodeTest, VolumesAndDiskUsageComeFromTheEngine) {
+  SetResponse(db7_, "POST /volumes/create", R"({"Name":"local"})", 201);
+  SetResponse(db7_, "DELETE /volumes/local", "", 204);
+  SetResponse(db7_, "POST /volumes/prune", R"({"VolumesDeleted":["old"],"SpaceReclaimed":7})");
   EXPECT_EQ(AskJson("POST /volumes/create", R"({"Name":"local"})")["Name"], "local");
   EXPECT_THAT(NamesIn(AskJson("GET /volumes")["Volumes"]), Contains("local"));
   EXPECT_EQ(AskJson("GET /volumes/local")["Name"], "local");
@@ -77,8 +78,9 @@ TEST_P(EveryNodeTest, VolumesAndDiskUsageAreTheEngines) {
   EXPECT_EQ(AskJson("GET /system/df")["LayersSize"], 1);
 }
 
-TEST_P(EveryNodeTest, InfoIsTheEnginesWithOurSwarm) {
-  Say(db7_, "GET /info",
+TEST_P(EveryNodeTest, InfoComesFromTheEngineExceptForSwarm) {
+  SetResponse(
+      db7_, "GET /info",
       R"({"Name":"db7","Images":3,"NCPU":77,"DockerRootDir":"/data","SecurityOptions":["a"],)"
       R"("Swarm":{"LocalNodeState":"of the engine"}})");
   json info = AskJson("GET /info");
@@ -93,10 +95,10 @@ TEST_P(EveryNodeTest, InfoIsTheEnginesWithOurSwarm) {
 TEST_P(EveryNodeTest, EventsOfTheEngineArePassedOn) {
   const auto events = rig_.Ask("GET /events?until=1");
   EXPECT_THAT(events.body, AllOf(HasSubstr(R"("from":"web")"), Not(HasSubstr("node.name"))));
-  EXPECT_TRUE(events.ended_in_order());
+  EXPECT_TRUE(events.ended_cleanly());
 }
 
-TEST_P(EveryNodeTest, AnEngineThatIsDownIsNamed) {
+TEST_P(EveryNodeTest, ErrorsNameAnEngineThatIsDown) {
   db7_.Stop();
   EXPECT_THAT(base::WriteJson(AskJson("GET /info")["Warnings"]), HasSubstr(db7_.address()));
   EXPECT_THAT(base::WriteJson(AskJson("GET /volumes")["Warnings"]), HasSubstr(db7_.address()));
@@ -144,10 +146,10 @@ TEST_F(OwnEngineTest, RequestsKeepTheVersionOfTheClientIfTheEngineHasIt) {
 
 TEST_F(OwnEngineTest, AnOldEngineKeepsNamedVolumesIfANewClientPrunes) {
   const std::string call = "POST /volumes/prune";
-  Say(db7_, call, "{}");
+  SetResponse(db7_, call, "{}");
   const auto sent = [&](const std::string& line) {
     AskJson(line);
-    return Got(db7_, call).back().target;
+    return RequestsTo(db7_, call).back().target;
   };
   EXPECT_THAT(sent(R"(POST /v1.42/volumes/prune?filters={"label":{"mine":true}})"),
               AllOf(HasSubstr("com.docker.volume.anonymous"), HasSubstr("mine")));
@@ -157,12 +159,12 @@ TEST_F(OwnEngineTest, AnOldEngineKeepsNamedVolumesIfANewClientPrunes) {
 }
 
 TEST_F(OwnEngineTest, AnOldEngineRefusesASecondNetworkOfOneName) {
-  Say(db7_, "POST /networks/create", "{}", 201);
+  SetResponse(db7_, "POST /networks/create", "{}", 201);
   AskJson("POST /v1.44/networks/create", R"({"Name":"a"})");
   EXPECT_EQ(LastBody(db7_, "POST /networks/create")["CheckDuplicate"], true);
 }
 
-TEST_F(OwnEngineTest, AnOldEngineIsToldOfFurtherNetworksAfterTheCreation) {
+TEST_F(OwnEngineTest, AnOldEngineConnectsFurtherNetworksAfterTheCreation) {
   db7_.On("POST /containers/create", [](FakeConnection& connection, const FakeRequest& request) {
     const bool both = request.body.find("alias") != std::string::npos;
     connection.Answer(both ? 400 : 201,
@@ -171,16 +173,16 @@ TEST_F(OwnEngineTest, AnOldEngineIsToldOfFurtherNetworksAfterTheCreation) {
   });
   const std::string body = R"({"HostConfig":{"NetworkMode":"front"},"NetworkingConfig":)"
                            R"({"EndpointsConfig":{"back":{"Aliases":["alias"]},"front":{}}}})";
-  Say(db7_, "POST /networks/back/connect", "");
-  Say(db7_, "DELETE /containers/new", "", 204);
+  SetResponse(db7_, "POST /networks/back/connect", "");
+  SetResponse(db7_, "DELETE /containers/new", "", 204);
   EXPECT_EQ(rig_.Ask("POST /v1.43/containers/create", body).status, 400);
   EXPECT_EQ(AskJson("POST /v1.44/containers/create", body)["Id"], "new");
   EXPECT_EQ(LastBody(db7_, "POST /networks/back/connect"),
             base::ParseJson(R"({"Container":"new","EndpointConfig":{"Aliases":["alias"]}})"));
-  EXPECT_THAT(Got(db7_, "DELETE /containers/new"), IsEmpty());
-  Say(db7_, "POST /networks/back/connect", R"({"message":"network back not found"})", 404);
+  EXPECT_THAT(RequestsTo(db7_, "DELETE /containers/new"), IsEmpty());
+  SetResponse(db7_, "POST /networks/back/connect", R"({"message":"network back not found"})", 404);
   EXPECT_EQ(rig_.Ask("POST /v1.44/containers/create", body).status, 404);
-  EXPECT_EQ(Got(db7_, "DELETE /containers/new").size(), 1U);
+  EXPECT_EQ(RequestsTo(db7_, "DELETE /containers/new").size(), 1U);
 }
 
 }  // namespace

@@ -35,11 +35,14 @@ class PlacementTest : public testing::Test {
   void Label(std::size_t engine, const std::string& key, const std::string& value) {
     (*engines_[engine].node.mutable_description()->mutable_engine()->mutable_labels())[key] = value;
   }
-  void Wish(std::vector<classic::Expression> classic::Wishes::* kind, const std::string& text) {
+  void AddExpression(std::vector<classic::Expression> classic::Wishes::* kind,
+                     const std::string& text) {
     (requirements_.wishes.*kind).push_back(classic::ParseExpression(text).value());
   }
-  void Constrain(const std::string& text) { Wish(&classic::Wishes::constraints, text); }
-  void Attract(const std::string& text) { Wish(&classic::Wishes::affinities, text); }
+  void AddConstraint(const std::string& text) {
+    AddExpression(&classic::Wishes::constraints, text);
+  }
+  void AddAffinity(const std::string& text) { AddExpression(&classic::Wishes::affinities, text); }
   // Returns the name of the chosen engine, or the error.
   std::string Chosen() const {
     const auto place = ChooseEngine(requirements_, engines_);
@@ -66,7 +69,7 @@ class PlacementTest : public testing::Test {
   Requirements requirements_;
 };
 
-TEST_F(PlacementTest, TheFewestContainersComeFirst) {
+TEST_F(PlacementTest, PrefersTheEngineWithTheFewestContainers) {
   engines_[0].containers = {Container("a")};
   engines_[1].containers = {Container("b"), Container("c")};
   engines_[2].containers = {Container("d"), Container("e")};
@@ -84,7 +87,7 @@ TEST_F(PlacementTest, ContainersSpread) {
   EXPECT_EQ(Fill(60), (std::vector<std::size_t>{20, 40}));
 }
 
-TEST_F(PlacementTest, AnEnginePromisesFivePercentMoreThanItHas) {
+TEST_F(PlacementTest, ResourcesAreOvercommittedByFivePercent) {
   engines_ = {MakeInventory("n1", 1, 100 * kGiB)};
   requirements_.memory = 105 * kGiB;
   EXPECT_EQ(Chosen(), "n1");
@@ -98,19 +101,19 @@ TEST_F(PlacementTest, AnEnginePromisesFivePercentMoreThanItHas) {
 TEST_F(PlacementTest, ConstraintsNameEnginesAndLabels) {
   Label(1, "storagedriver", "overlay2");
   Label(2, "storagedriver", "btrfs");
-  Constrain("node==n2");
+  AddConstraint("node==n2");
   EXPECT_EQ(Chosen(), "n2");
   requirements_.wishes = {};
-  Constrain("storagedriver==btr*");
+  AddConstraint("storagedriver==btr*");
   EXPECT_EQ(Chosen(), "n3");
-  Constrain("node!=/n[23]/");
+  AddConstraint("node!=/n[23]/");
   EXPECT_EQ(Chosen(),
             "no engine can take it: constraint node!=/n[23]/ is not satisfied on 1 engine; "
             "constraint storagedriver==btr* is not satisfied on 2 engines");
 }
 
-TEST_F(PlacementTest, AWishGivesWay) {
-  Constrain("node==~n3");
+TEST_F(PlacementTest, ASoftConstraintIsDroppedIfNoEngineFits) {
+  AddConstraint("node==~n3");
   EXPECT_EQ(Chosen(), "n3");
   engines_[2].node.mutable_spec()->set_availability(classic::pb::NodeSpec::DRAIN);
   EXPECT_EQ(Chosen(), "n1");
@@ -118,7 +121,7 @@ TEST_F(PlacementTest, AWishGivesWay) {
   engines_ = {MakeInventory("n1", 4, kGiB), MakeInventory("n2")};
   Label(0, "group", "1");
   requirements_.wishes = {};
-  Constrain("group==~1");
+  AddConstraint("group==~1");
   requirements_.memory = 2 * kGiB;
   EXPECT_EQ(Chosen(), "n2");
 }
@@ -130,19 +133,19 @@ TEST_F(PlacementTest, AffinitiesLookAtContainersImagesAndLabels) {
   engines_[2].images = {"sha256:99", "reg:5000/app:1.2"};
   for (const char* text : {"container==db", "container==db0123456789abcdef", "tier==back"}) {
     requirements_.wishes = {};
-    Attract(text);
+    AddAffinity(text);
     EXPECT_EQ(Chosen(), "n2") << text;
   }
   for (const char* text : {"image==reg:5000/app", "image==*app:1.2", "image==sha256:99"}) {
     requirements_.wishes = {};
-    Attract(text);
+    AddAffinity(text);
     EXPECT_EQ(Chosen(), "n3") << text;
   }
-  Attract("container!=web*");
+  AddAffinity("container!=web*");
   EXPECT_THAT(Chosen(), HasSubstr("affinity container!=web* is not satisfied on 1 engine"));
 }
 
-TEST_F(PlacementTest, PublishedPortsAreTakenOnce) {
+TEST_F(PlacementTest, CollidingPublishedPortsExcludeAnEngine) {
   struct Case {
     PublishedPort taken;
     PublishedPort wanted;
@@ -184,7 +187,7 @@ TEST_F(PlacementTest, WhitelistsIntersect) {
   EXPECT_EQ(Chosen(), "n2");
 }
 
-TEST_F(PlacementTest, WhatAContainerUsesTiesIt) {
+TEST_F(PlacementTest, AContainerGoesToTheEngineOfItsDependencies) {
   engines_[1].networks = {"shop_default"};
   engines_[1].volumes = {"shop_data"};
   engines_[1].containers = {Container("db")};

@@ -50,7 +50,7 @@ class PoolPolicyTest : public EnginesFixture {
     rig_.api().policy = &policy_;
     rig_.api().recorder = &records_;
     rig_.SetEngines(1);
-    Say(db7_, "POST /containers/create", R"({"Id":"new"})", 201);
+    SetResponse(db7_, "POST /containers/create", R"({"Id":"new"})", 201);
   }
   ~PoolPolicyTest() override { rig_.Stop(); }
 
@@ -64,7 +64,7 @@ class PoolPolicyTest : public EnginesFixture {
   ListedRecords records_;
 };
 
-TEST_F(PoolPolicyTest, EveryFieldThatOpensTheNodeIsAskedAbout) {
+TEST_F(PoolPolicyTest, EveryPrivilegedFieldIsCheckedByThePolicy) {
   for (
       const auto& [fields, asked] : std::vector<std::pair<std::string, std::string>>{
           {R"("Privileged":true)", "[privileged]"},
@@ -92,7 +92,7 @@ TEST_F(PoolPolicyTest, EveryFieldThatOpensTheNodeIsAskedAbout) {
     EXPECT_EQ(RefusalOf("POST /containers/create", R"({"HostConfig":{)" + fields + "}}"), asked);
     EXPECT_EQ(RefusalOf("POST /containers/create", "{" + fields + "}"), asked) << "top-level field";
   }
-  EXPECT_THAT(Got(db7_, "POST /containers/create"), IsEmpty());
+  EXPECT_THAT(RequestsTo(db7_, "POST /containers/create"), IsEmpty());
 }
 
 TEST_F(PoolPolicyTest, AnEngineReadsOnlyWhatWasChecked) {
@@ -100,15 +100,15 @@ TEST_F(PoolPolicyTest, AnEngineReadsOnlyWhatWasChecked) {
   EXPECT_EQ(rig_.Ask("POST /containers/create", both).status, 400);
   AskJson("POST /containers/create",
           R"({"Image":"web","HostConfig":{"Privileged":true},"HostConfig":{}})");
-  ASSERT_EQ(Got(db7_, "POST /containers/create").size(), 1U);
-  EXPECT_THAT(Got(db7_, "POST /containers/create")[0].body, Not(HasSubstr("Privileged")));
+  ASSERT_EQ(RequestsTo(db7_, "POST /containers/create").size(), 1U);
+  EXPECT_THAT(RequestsTo(db7_, "POST /containers/create")[0].body, Not(HasSubstr("Privileged")));
   AskJson("POST /containers/create?name=trusted",
           R"({"Image":"web","HostConfig":{"Privileged":true}})");
   EXPECT_EQ(LastBody(db7_, "POST /containers/create")["HostConfig"]["Privileged"], true);
 }
 
 TEST_F(PoolPolicyTest, ExecsVolumesBuildsAndOldStartsAreCheckedToo) {
-  Say(db7_, "POST /containers/web/exec", R"({"Id":"e"})", 201);
+  SetResponse(db7_, "POST /containers/web/exec", R"({"Id":"e"})", 201);
   EXPECT_EQ(RefusalOf("POST /containers/web/exec", R"({"privileged":true})"), "[privileged]");
   EXPECT_EQ(AskJson("POST /containers/web/exec", R"({"Cmd":["id"]})")["Id"], "e");
   EXPECT_EQ(RefusalOf("POST /volumes/create", R"({"DriverOpts":{"o":"bind","device":"/etc"}})"),
@@ -124,8 +124,8 @@ TEST_F(PoolPolicyTest, WithoutThePolicyEverythingPasses) {
 }
 
 TEST_F(PoolPolicyTest, ChangesOfEnginesAndRefusalsAreRecordedWithoutValues) {
-  Say(db7_, "POST /containers/web/stop", "{}");
-  Say(db7_, "DELETE /containers/web", R"({"message":"KEY=hunter2"})", 409);
+  SetResponse(db7_, "POST /containers/web/stop", "{}");
+  SetResponse(db7_, "DELETE /containers/web", R"({"message":"KEY=hunter2"})", 409);
   AskJson("POST /containers/create?name=app", R"({"Image":"web","Env":["KEY=hunter2"]})");
   RefusalOf("POST /containers/create", R"({"Privileged":true})");
   AskJson("POST /containers/web/stop");

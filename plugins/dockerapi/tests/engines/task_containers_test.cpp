@@ -61,7 +61,7 @@ TEST_P(TaskContainersTest, AreListedByAgeWithThoseOfEngines) {
   EXPECT_THAT(Listed(""), ElementsAre("web", "old"));
 }
 
-TEST_P(TaskContainersTest, FitDockersFilters) {
+TEST_P(TaskContainersTest, AreSelectedByDockersFilters) {
   rig_.SetAnswer("GET /containers/json", "[]");
   const auto filtered = [this](const std::string& key, const std::string& value) {
     return Listed(R"(?all=1&filters={")" + key + R"(":[")" + value + R"("]})");
@@ -102,7 +102,7 @@ TEST_P(TaskContainersTest, AreFoundByIdPrefixAndName) {
   }
 }
 
-TEST_P(TaskContainersTest, WhatCannotBeDoneIsSaid) {
+TEST_P(TaskContainersTest, UnsupportedRequestsAreRefusedWithAReason) {
   const auto expect = [this](const std::string& line, int status, const std::string& words) {
     const auto response = rig_.Ask(line, R"({"Cmd":["sh"]})");
     EXPECT_EQ(response.status, status) << line;

@@ -42,7 +42,7 @@ class HandOverTest : public testing::Test {
                   [&reply](Result<http::Reply> got) { reply.set_value(std::move(got)); });
     return reply.get_future().get().value();
   }
-  static void TellSize(Connection& connection, const Asked& request) {
+  static void ReplyWithBodySize(Connection& connection, const Asked& request) {
     connection.Answer(200, R"({"status":")" + std::to_string(request.body.size()) + "\"}\n");
   }
   static void Refuse(Connection& connection, const Asked&) {
@@ -68,7 +68,7 @@ TEST_F(HandOverTest, OneEngineGetsABodyOfAnySizeInItsOwnVersion) {
       "a",
       [](Connection& connection, const Asked& request) {
         EXPECT_EQ(request.headers.at("connection"), "close");
-        TellSize(connection, request);
+        ReplyWithBodySize(connection, request);
       },
       Fake::Kind::kTcp);
   EXPECT_EQ(Load(std::string(5'000'000, 'x')).body, "{\"status\":\"5000000\"}\n");
@@ -89,17 +89,17 @@ TEST_F(HandOverTest, OnlyAVersionThatTheEngineHasDroppedIsRaised) {
   EXPECT_EQ(fake.Asked().back(), "POST /v1.44/load?q=1");
 }
 
-TEST_F(HandOverTest, AnEngineThatIsAwayIsNamed) {
-  AddEngine("a", TellSize).Stop();
+TEST_F(HandOverTest, TheErrorNamesAnUnreachableEngine) {
+  AddEngine("a", ReplyWithBodySize).Stop();
   const http::Reply reply = Load();
   EXPECT_EQ(reply.status, 503);
   EXPECT_THAT(reply.body, testing::ContainsRegex("the engine at /.* does not answer"));
 }
 
-TEST_F(HandOverTest, SeveralEnginesGetTheBodyAndOneThatIsAwayIsLeftOut) {
-  AddEngine("a", TellSize);
-  AddEngine("b", TellSize);
-  AddEngine("c", TellSize).Stop();
+TEST_F(HandOverTest, SeveralEnginesGetTheBodyAndAnUnreachableEngineIsSkipped) {
+  AddEngine("a", ReplyWithBodySize);
+  AddEngine("b", ReplyWithBodySize);
+  AddEngine("c", ReplyWithBodySize).Stop();
   const http::Reply reply = Load(std::string(1'000'000, 'x'));
   EXPECT_EQ(reply.status, 200);
   for (const char* part :
@@ -109,13 +109,13 @@ TEST_F(HandOverTest, SeveralEnginesGetTheBodyAndOneThatIsAwayIsLeftOut) {
   EXPECT_THAT(reply.body, testing::Not(testing::HasSubstr("errorDetail")));
 }
 
-TEST_F(HandOverTest, ARefusalIsTheStatusOnlyIfAllEnginesRefuse) {
+TEST_F(HandOverTest, TheHttpStatusIsAnErrorOnlyIfAllEnginesRefuse) {
   AddEngine("a", Refuse);
   AddEngine("b", Refuse);
   const http::Reply all = Load();
   EXPECT_EQ(all.status, 404);
   EXPECT_EQ(all.body, "no such image\n");
-  AddEngine("c", TellSize);
+  AddEngine("c", ReplyWithBodySize);
   const http::Reply some = Load();
   EXPECT_EQ(some.status, 200);
   EXPECT_THAT(some.body, testing::HasSubstr(R"("errorDetail":{"message":"no such image"})"));
