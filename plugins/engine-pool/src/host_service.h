@@ -78,10 +78,10 @@ class HostService final : public ComponentLogic {
   std::uint64_t revision_ = 0;                   // the revision of the list of engines
   std::map<std::string, SteadyTime> last_call_;  // when each worker last called, by node ID
   std::set<std::string> freeing_;                // workers whose engines are being taken from them
-  std::map<std::string, SteadyTime>
-      unclaimed_since_;  // since when an engine has had no host, by address
-  std::map<std::string, std::string>
-      address_by_node_;  // addresses of engines on workers, by node ID
+  // Since when each engine has had no host, by address.
+  std::map<std::string, SteadyTime> unclaimed_since_;
+  // The IP addresses of the engines that workers host.
+  std::map<std::string, std::string> address_by_node_;
   std::map<std::string, PendingCertificate> pending_certificates_;  // by node ID
   std::map<std::string, PendingRemoval> pending_removals_;          // by node ID
 };

@@ -110,8 +110,8 @@ class EventFormatter {
   const Clock& clock_;
   bool replaying_;
   WallTime last_event_time_;
-  std::map<std::string, pb::Object>
-      previous_objects_;  // the latest objects by ID, while replaying the past
+  // The latest version of each object by ID, while past events are replayed.
+  std::map<std::string, pb::Object> previous_objects_;
 };
 
 Result<std::shared_ptr<ClientStream>> OpenWatch(Manager& manager, bool with_past,
