@@ -62,14 +62,14 @@ class ApiServer {
 
   const std::shared_ptr<Channel> node_;
   AsyncScope scope_;
-  std::shared_ptr<Loop> aside_;  // null until it is needed
+  std::shared_ptr<Loop> blocking_loop_;  // null until it is needed
   Manager manager_;
   std::unique_ptr<Engines> engines_;
   std::unique_ptr<Registries> registries_;
   std::unique_ptr<Attachments> attachments_;
   std::unique_ptr<Execs> execs_;
   std::unique_ptr<Api> api_;
-  // These are empty, and make up Api::without_engines.
+  // The parts of Api::without_engines. They have no engines, tasks or attachments.
   std::unique_ptr<Engines> no_engines_;
   std::unique_ptr<NodeTasks> no_tasks_;
   std::unique_ptr<Attachments> no_attachments_;

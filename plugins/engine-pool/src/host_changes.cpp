@@ -71,7 +71,7 @@ Status OfferOne(Transaction& tx, const std::string& worker, const std::string& a
     taken->push_back(address);
     return Status::Ok();
   }
-  // Leave the hosts of a record alone unless it came from the workers' lists.
+  // Add the worker to `hosts` only if the record came from the lists of workers.
   if (LabelOf(*record, kSource) != kWorkersLists) return Status::Ok();
   hosts.insert(worker);
   auto changed = std::make_shared<pb::Resource>(*record);
@@ -104,7 +104,7 @@ Status CreateNode(Transaction& tx, const std::string& id, const std::string& csr
 
 Status CheckWorker(const Reader& reader, const std::string& worker) {
   const auto node = reader.Get<pb::Node>(worker);
-  if (node && node->role() == pb::WORKER && IsAllowed(*node)) return Status::Ok();
+  if (node && node->role() == pb::WORKER && WorkerMayHostEngines(*node)) return Status::Ok();
   return {Code::kPermissionDenied, "node " + worker +
                                        " may not host engines: it is not a worker with the label " +
                                        std::string(kMayHost) + "=true"};

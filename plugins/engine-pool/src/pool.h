@@ -42,14 +42,14 @@ class Pool {
 
   void OnSource(const std::string& source, const Addresses& engines);
   void OnRecords(const EngineRegistry::All& all);
-  // `waited` is as in HostFacts.
+  // See HostFacts::waited for `waited`.
   void Reconcile(const std::string& address, const pb::Resource& record, bool waited);
   void Supervise(const std::string& address, const pb::Resource& record);
   void StopSupervisor(const std::string& address, StopReason reason);
   void FinishIfStopped();
   void RemoveOldFolders();
   void Report(const std::string& address);
-  std::string ServedAt(const std::string& address) const;
+  std::string EngineIdAt(const std::string& address) const;
 
   Runtime& runtime_;
   const Role role_;
@@ -67,7 +67,7 @@ class Pool {
   std::map<std::string, SupervisorPtr> supervisors_;  // by address
   std::map<const EngineSupervisor*, SupervisorPtr> stopping_;
   std::unique_ptr<Timer> claim_later_;
-  bool swept_ = false;
+  bool old_folders_removed_ = false;
   Function<void()> stopped_;  // set by Stop
 };
 

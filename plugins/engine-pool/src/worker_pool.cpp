@@ -16,8 +16,8 @@ WorkerPool::~WorkerPool() {
   if (loop_) loop_->Stop();
 }
 
-// The arguments are the same at each call. Keep the first ones, which a stopping pool may still
-// use.
+// The arguments are the same at each call. Once `loop_` exists, keep the stored arguments, because
+// a stopping pool may still use them.
 void WorkerPool::BeginDuty(const NodeInfo& node, std::shared_ptr<ManagerSource> managers) noexcept {
   if (loop_) return;
   node_ = node;
@@ -35,14 +35,14 @@ void WorkerPool::RemoveFolder() {
 }
 
 void WorkerPool::OnNode(const pb::Node& node) noexcept {
-  const bool allowed = IsAllowed(node);
+  const bool allowed = WorkerMayHostEngines(node);
   if (!loop_) {
     if (!allowed) return;
     loop_ = context_.runtime().NewLoop("engine-duty", LoopKind::kBlocking);
   }
   loop_->Post([this, allowed] {
     wanted_ = allowed;
-    Settle();
+    StartOrStopPool();
   });
 }
 
@@ -51,11 +51,11 @@ void WorkerPool::EndDuty(Function<void()> done) noexcept {
   loop_->Post([this, done = std::move(done)]() mutable {
     wanted_ = false;
     ended_.push_back(std::move(done));
-    Settle();
+    StartOrStopPool();
   });
 }
 
-void WorkerPool::Settle() {
+void WorkerPool::StartOrStopPool() {
   if (stopping_) return;
   if (wanted_ && !pool_) {
     pool_ = MakePool();
@@ -68,7 +68,7 @@ void WorkerPool::Settle() {
         pool_.reset();
         RemoveFolder();
         stopping_ = false;
-        Settle();
+        StartOrStopPool();
       });
     });
   }

@@ -19,7 +19,8 @@ using std::chrono::milliseconds;
 using std::chrono::seconds;
 
 constexpr Duration kTick = milliseconds(100);
-// A list that was lost takes ten seconds to time out, and five more until it is asked for again.
+// How long a host may keep a worker after losing its claim. A lost request for the list of engines
+// times out after ten seconds, and is repeated five seconds later.
 constexpr Duration kLongestOverlap = seconds(18);
 
 class WorkerCall final : public CallContext {
@@ -55,7 +56,7 @@ Access PlainAccess() { return {.tls = {}, .plain = true, .docker = {}}; }
 
 }  // namespace
 
-// A watch stream that reports a change as soon as its node can know of it.
+// A watch stream that reports changed records whenever its node can reach the leader.
 class PoolCluster::Watch final : public ClientStream {
  public:
   explicit Watch(const Node& of) : node(of) {}
@@ -123,7 +124,7 @@ class PoolCluster::Engines final : public Prober {
     void Ask(bool inspect, Done done) override {
       Result<std::optional<EngineInfo>> answer =
           inspect ? std::optional(EngineInfo{"id of " + address_, "name", "28"}) : std::nullopt;
-      if (cluster_.silent_engines.contains(address_)) {
+      if (cluster_.unreachable_engines.contains(address_)) {
         ++cluster_.counters_["failed probes"];
         answer = Status(Code::kUnavailable, "connection refused");
       }
@@ -301,21 +302,21 @@ EngineRegistry::All PoolCluster::Records() {
   return all;
 }
 
-std::string PoolCluster::Unsettled() {
+std::string PoolCluster::WhyNotSettled() {
   const EngineRegistry::All records = Records();
   std::set<std::string> served;
   for (const auto& worker : RunningWorkers()) {
     const auto record = records.find(worker->address);
     if (record == records.end() || LabelOf(record->second, kClaim) != worker->claim ||
         LabelOf(record->second, kNode) != worker->node_id ||
-        silent_engines.contains(worker->address)) {
+        unreachable_engines.contains(worker->address)) {
       return worker->host->id + " runs a worker for " + worker->address + " that should not run";
     }
     served.insert(worker->address);
   }
   for (const auto& [address, record] : records) {
     const auto host = nodes.find(LabelOf(record, kHost));
-    const bool answers = !silent_engines.contains(address);
+    const bool answers = !unreachable_engines.contains(address);
     const bool good = host != nodes.end() && host->second.alive && MayHost(record, host->first) &&
                       served.contains(address) == answers &&
                       (LabelOf(record, kState) == kReady) == answers &&
@@ -351,7 +352,7 @@ Duration PoolCluster::Latency() {
 }
 
 bool PoolCluster::Delivers(const Node& node, const char* lost) {
-  if (node.cut) return false;
+  if (node.partitioned) return false;
   if (static_cast<int>(sim().random().Below(100)) >= loss_percent) return true;
   ++counters_[lost];
   return false;
@@ -443,12 +444,12 @@ std::vector<std::shared_ptr<PoolCluster::Worker>> PoolCluster::RunningWorkers() 
   return running;
 }
 
-// Simulates the parts of the cluster that the pools only wait for, and checks the invariants.
+// Simulates watch events, the CA and the workers' sessions, and checks the invariants.
 void PoolCluster::Tick() {
   Later(kTick, [this] { Tick(); });
   for (auto& [id, node] : nodes) {
     if (!node.away_since) node.away_since = sim().Now();
-    if (node.alive && !node.cut) node.away_since.reset();
+    if (node.alive && !node.partitioned) node.away_since.reset();
   }
   const EngineRegistry::All records = Records();
   std::string versions;
@@ -493,7 +494,7 @@ void PoolCluster::CheckWorkers(const EngineRegistry::All& records) {
           << host.id << " keeps its worker for " << worker->address << " without a claim";
     } else {
       worker->superseded = {};
-      if (host.cut) ++counters_["ticks of cut-off workers without a claim"];
+      if (host.partitioned) ++counters_["ticks of cut-off workers without a claim"];
     }
     if (!worker->events.ready || !InContact(host)) continue;
     Write([id = worker->node_id](Transaction& tx) {

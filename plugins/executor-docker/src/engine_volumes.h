@@ -25,8 +25,8 @@ class EngineVolumes final : public volumes::DiskVolumes {
                 bool local, const std::string& state_dir);
 
   void SetNode(const std::string& id) { node_id_ = id; }
-  // Notes the anonymous volumes that the task mounts by name. Only such anonymous volumes are
-  // listed.
+  // Records the anonymous volumes that the task mounts by name. List omits all other anonymous
+  // volumes.
   void NoteMounts(const pb::Task& task);
   // Calls NoteFolders, in a form that a coroutine can await.
   Future<Status> AwaitNotedFolders(const std::vector<volumes::BindFolder>& folders);
@@ -63,9 +63,9 @@ class EngineVolumes final : public volumes::DiskVolumes {
   Link& link_;
   const bool local_;
   std::string node_id_;
-  std::set<std::string> adopted_;             // names of anonymous volumes
-  std::map<std::string, std::string> paths_;  // the paths in the last list, by volume name
-  bool swept_ = false;
+  std::set<std::string> mounted_anonymous_volumes_;  // names of anonymous volumes
+  std::map<std::string, std::string> paths_;         // the paths in the last list, by volume name
+  bool old_imports_removed_ = false;
   std::set<std::string> ignored_options_;  // names of volumes
 };
 

@@ -37,8 +37,9 @@ class StartGateTest : public testing::Test {
       return opened.ok() && *opened;
     });
   }
-  // Opens and closes the pipe, like a swarmd that exits before writing. Waits until the gate reads.
-  void Pass() const {
+  // Waits until the gate has opened the pipe. Then opens and closes the pipe, like a swarmd that
+  // exits before writing.
+  void OpenPipeWithoutWriting() const {
     EXPECT_TRUE(Eventually([&] {
       const int pipe = open((folder_ / "pipe").c_str(), O_WRONLY | O_NONBLOCK);
       return pipe >= 0 && close(pipe) == 0;
@@ -51,7 +52,7 @@ class StartGateTest : public testing::Test {
 
 TEST_F(StartGateTest, TheProgramBeginsWhenTheGateIsOpenedAndInheritsEverything) {
   Process gate = Gate({"sh", "-c", "echo $0 $* $GIVEN $$; trap 'exit 7' TERM; kill $$", "a b", ""});
-  Pass();
+  OpenPipeWithoutWriting();
   EXPECT_EQ(Log(), "");
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(gate.Wait(), 7);
@@ -63,25 +64,25 @@ TEST_F(StartGateTest, EachStartWaitsAnew) {
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(first.Wait(), 0);
   EXPECT_TRUE(attachment::WasOpened(folder_ / "pipe", "first"));
-  EXPECT_TRUE(*attachment::OpenGate(folder_ / "pipe", "first")) << "it was let through before";
-  EXPECT_FALSE(*attachment::OpenGate(folder_ / "pipe", "second")) << "nobody waits yet";
+  EXPECT_TRUE(*attachment::OpenGate(folder_ / "pipe", "first")) << "this start is already open";
+  EXPECT_FALSE(*attachment::OpenGate(folder_ / "pipe", "second")) << "no gate waits yet";
   Process second = Gate({"true"});
   EXPECT_EQ(second.Wait(200ms), -1);
   EXPECT_TRUE(Open("second"));
   EXPECT_EQ(second.Wait(), 0);
 }
 
-TEST_F(StartGateTest, ASwarmdThatEndsWhileItOpensTheGateIsFollowedByTheNext) {
+TEST_F(StartGateTest, TheGateOpensAfterEarlierAttemptsWereInterrupted) {
   Process gate = Gate({"true"});
   // The first swarmd has recorded the start, but has not opened the gate.
   WriteText(folder_ / "started", "first");
-  for (int i = 0; i < 3; ++i) Pass();
+  for (int i = 0; i < 3; ++i) OpenPipeWithoutWriting();
   EXPECT_EQ(gate.Wait(100ms), -1);
   EXPECT_TRUE(Open("first"));
   EXPECT_EQ(gate.Wait(), 0);
 }
 
-TEST_F(StartGateTest, SaysAtOnceWhatCannotRun) {
+TEST_F(StartGateTest, FailsAtOnceIfTheProgramCannotRun) {
   EXPECT_EQ(Gate({"nothing-like-this"}).Wait(), 127);
   EXPECT_EQ(Log(), "exec: \"nothing-like-this\": executable file not found in $PATH\n");
   EXPECT_EQ(Gate({"/no/such"}).Wait(), 127);
@@ -89,9 +90,9 @@ TEST_F(StartGateTest, SaysAtOnceWhatCannotRun) {
   EXPECT_EQ(Gate({"/etc"}).Wait(), 126);
 }
 
-TEST_F(StartGateTest, HeedsARequestToStop) {
+TEST_F(StartGateTest, ExitsOnATerminatingSignal) {
   Process gate = Gate({"sleep", "100"});
-  Pass();
+  OpenPipeWithoutWriting();
   gate.Signal(SIGWINCH);
   EXPECT_EQ(gate.Wait(50ms), -1);
   gate.Signal(SIGQUIT);
@@ -113,7 +114,7 @@ TEST_F(StartGateTest, NamesAreWrittenOnce) {
               "127.0.0.1\tlocalhost\n10.0.1.7\tweb.example.com web\n"
               "10.0.2.7\tweb.example.com web\n");
   }
-  EXPECT_EQ(ReadText(container.resolv_conf_path), "nameserver 192.0.2.1\n") << "the machine's";
+  EXPECT_EQ(ReadText(container.resolv_conf_path), "nameserver 192.0.2.1\n") << "unchanged";
   container.resolv_conf_path = folder_ / "none";
   EXPECT_THAT(WriteNames(container, {{}, "nameserver 127.0.0.11\n", {}}).message(),
               testing::HasSubstr("/none: No such file"));

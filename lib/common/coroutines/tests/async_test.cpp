@@ -35,7 +35,7 @@ Async<int> Double(int value) {
   co_return 2 * value;
 }
 
-// `alive` shows when the coroutine's variables are destroyed.
+// The use count of `alive` shows when the coroutine's variables are destroyed.
 Async<Status> Deliver(Future<int> input, std::shared_ptr<int> alive, std::promise<int>* out) {
   const int value = co_await input;
   try {
@@ -131,7 +131,7 @@ TEST_F(AsyncTest, ASlotFinishesOnlyTheCoroutineThatWasNeitherReplacedNorCancelle
   EXPECT_EQ(results, std::vector{3});
 }
 
-TEST_F(AsyncTest, CallsThatNeverSuspendNeedNoStack) {
+TEST_F(AsyncTest, CallsThatNeverSuspendDoNotGrowTheStack) {
   std::promise<int> result;
   OnLoop([&] { scope_.Spawn(CountTo(500'000, &result)); });
   EXPECT_EQ(result.get_future().get(), 500'000);

@@ -15,24 +15,25 @@ struct FanOutState {
   Request request;
   std::function<bool(const EngineReply&)> suffices;
   EngineReplies replies;
-  std::size_t missing = 0;
+  std::size_t outstanding = 0;
   Function<void(EngineReplies)> done;
 };
 
 Async<Status> CollectReply(std::shared_ptr<FanOutState> state, std::size_t index, EnginePtr engine,
                            Duration timeout) {
-  // A second is too short for long work, so a quick call shows whether the engine is back.
+  // A slow call cannot finish within kUnresponsiveTimeout, so first check whether the engine has
+  // recovered.
   if (engine->unresponsive() && timeout == kLongTimeout) {
     const Request probe = MakeRequest("GET", "/info");
     co_await engine->Send(probe, kUnresponsiveTimeout);
   }
   if (engine->unresponsive()) timeout = kUnresponsiveTimeout;
   engine::Reply reply = co_await engine->Send(state->request, timeout);
-  if (state->missing == 0) co_return Status::Ok();
+  if (state->outstanding == 0) co_return Status::Ok();
   state->replies[index].reply = std::move(reply);
-  --state->missing;
-  if (state->suffices && state->suffices(state->replies[index])) state->missing = 0;
-  if (state->missing == 0) state->done(std::move(state->replies));
+  --state->outstanding;
+  if (state->suffices && state->suffices(state->replies[index])) state->outstanding = 0;
+  if (state->outstanding == 0) state->done(std::move(state->replies));
   co_return Status::Ok();
 }
 

@@ -25,15 +25,15 @@ struct ImageRemovals {
   }
 };
 
-// Returns whether the name is a loaded tag of the cluster. A manager would fetch it again if only
-// its own copy were removed.
-bool IsNameOfCluster(const Api& api, const images::ImageInfo& row) {
+// Returns whether the name is a tag that was loaded into the cluster. Such a tag must be removed
+// through the leader, or this manager would fetch the image again.
+bool IsClusterTag(const Api& api, const images::ImageInfo& row) {
   return api.manager.active() && row.loaded && IsTagName(row.name);
 }
 
 Async<Status> RemoveImageRow(Api& api, const images::ImageInfo& row, bool force,
                              ImageRemovals* out) {
-  if (IsNameOfCluster(api, row)) {
+  if (IsClusterTag(api, row)) {
     swarmd::v1::RemoveImageRequest remove;
     remove.set_image(row.name);
     remove.set_force(force);
@@ -44,7 +44,7 @@ Async<Status> RemoveImageRow(Api& api, const images::ImageInfo& row, bool force,
     if (!FindStoredImage(api, row.id).ok()) out->ids.insert(row.id);
     for (const std::string& warning : everywhere->warnings()) api.logger.Warn(warning);
   }
-  // The leader may not have heard yet that this node has the name.
+  // Also remove the name locally, because the leader may not know yet that this node has it.
   const Future<Result<images::Removed>> answer;
   api.images->Remove(row.name.empty() ? row.manifest : row.name, force, answer.Callback());
   const Result<images::Removed> removed = co_await answer;
@@ -91,11 +91,11 @@ AsyncResponse TagImage(Api& api, const Call& call) {
   const std::string name = ReferenceInQuery(call.request, "repo");
   SWARM_CO_ASSIGN_OR_RETURN(const StoredImage image, FindStoredImage(api, call.object));
   // Leave a pulled tag as it is, so that it keeps following its registry.
-  const auto is_pulled_as_that = [familiar =
-                                      FamiliarReference(name)](const images::ImageInfo& row) {
+  const auto is_same_pulled_tag = [familiar =
+                                       FamiliarReference(name)](const images::ImageInfo& row) {
     return !row.loaded && IsTagName(row.name) && FamiliarReference(row.name) == familiar;
   };
-  if (std::ranges::any_of(image.rows, is_pulled_as_that)) co_return EmptyResponse(201);
+  if (std::ranges::any_of(image.rows, is_same_pulled_tag)) co_return EmptyResponse(201);
   const Future<Status> tagged;
   api.images->Tag(image.rows.front(), name, tagged.Callback());
   SWARM_CO_RETURN_IF_ERROR(co_await tagged);
@@ -141,7 +141,7 @@ AsyncResponse PruneStoredImages(Api& api, const Call& call) {
   SWARM_CO_ASSIGN_OR_RETURN(const auto all, co_await ReadStoredImages(api));
   // Loaded images are never pruned, because no registry could restore them.
   const auto stays = [&](const images::ImageInfo& row) {
-    return row.tasks > 0 || row.loaded_here || IsNameOfCluster(api, row) ||
+    return row.tasks > 0 || row.loaded_here || IsClusterTag(api, row) ||
            kept.contains(row.digest) || kept.contains(row.manifest) ||
            kept.contains(FamiliarReference(row.name));
   };

@@ -26,7 +26,7 @@ std::string FoldedKey(const std::string& key) {
 }
 
 // Collects the privileges that a request asks for, reading its fields as an engine does.
-class AskedReader {
+class RequestedPrivilegesReader {
  public:
   // Returns null for a missing field. An engine would merge several spellings of one field, so they
   // are an error.
@@ -127,7 +127,8 @@ class AskedReader {
     for (const std::string& option : Texts(host, "SecurityOpt")) {
       AddIf(!option.starts_with("no-new-privileges"), Kind::kSecurityProfile);
     }
-    // These replace the engine's own lists, so an empty one opens all of /proc and /sys.
+    // These fields replace the engine's default lists, so an empty list exposes all of /proc and
+    // /sys.
     for (const char* list : {"MaskedPaths", "ReadonlyPaths"}) {
       AddIf(!Get(host, list).is_null(), Kind::kSecurityProfile);
     }
@@ -148,7 +149,7 @@ class AskedReader {
 
   void AddDevices(const Json& host) {
     for (const Json& device : Get(host, "Devices")) {
-      // A path that may lead elsewhere needs the permission for all devices.
+      // As for a folder, a path whose target is uncertain needs the permission for all devices.
       Asked asked = privileges::AskedByFolder(Text(device, "PathOnHost"));
       asked.kind = Kind::kDevice;
       Add(std::move(asked));
@@ -193,15 +194,15 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
   const std::optional<Request> unchanged;
   if (!PolicyApplies(api, request)) return unchanged;
   const std::string& path = request.path;
-  const bool of_exec = path.starts_with("/containers/") && path.ends_with("/exec");
-  if (!of_exec && path != "/containers/create" && path != "/volumes/create") {
+  const bool is_exec = path.starts_with("/containers/") && path.ends_with("/exec");
+  if (!is_exec && path != "/containers/create" && path != "/volumes/create") {
     SWARM_RETURN_IF_ERROR(CheckPoolPolicyOfHead(api, request));
     return unchanged;
   }
   SWARM_ASSIGN_OR_RETURN(const Json body, BodyOf(request));
-  AskedReader reader;
+  RequestedPrivilegesReader reader;
   pb::Annotations subject;
-  if (of_exec) {
+  if (is_exec) {
     reader.AddIf(reader.Get(body, "Privileged") == true, Kind::kPrivileged);
     subject.set_name(base::Split(path, '/').end()[-2]);
   } else if (path == "/volumes/create") {
@@ -212,7 +213,7 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
     reader.AddContainer(body);
     subject.set_name(std::string(request.Query("name")));
   }
-  if (!of_exec) reader.ReadMap(body, "Labels", subject.mutable_labels());
+  if (!is_exec) reader.ReadMap(body, "Labels", subject.mutable_labels());
   SWARM_RETURN_IF_ERROR(reader.Check(api, subject));
   // Send the re-serialized body: of two fields with identical names, our parser keeps the last, but
   // an engine would merge both.
@@ -223,7 +224,7 @@ Result<std::optional<Request>> CheckPoolPolicy(const Api& api, const Request& re
 
 Status CheckPoolPolicyOfHead(const Api& api, const Request& head) {
   if (!PolicyApplies(api, head)) return Status::Ok();
-  // Up to version 1.23 of the API, a start could bring a new HostConfig.
+  // Up to version 1.23 of the API, the body of a start request could contain a new HostConfig.
   const bool old_start = head.path.starts_with("/containers/") && head.path.ends_with("/start") &&
                          ApiVersion(head) < 24;
   if (old_start) {
@@ -232,7 +233,7 @@ Status CheckPoolPolicyOfHead(const Api& api, const Request& head) {
             "version 1.24 or a later one"};
   }
   if (head.path != "/build") return Status::Ok();
-  AskedReader reader;
+  RequestedPrivilegesReader reader;
   const auto [begin, end] = head.query.equal_range("networkmode");
   for (auto mode = begin; mode != end; ++mode) reader.AddNetwork(mode->second);
   return reader.Check(api, pb::Annotations());

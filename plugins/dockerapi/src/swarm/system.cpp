@@ -1,4 +1,4 @@
-// The routes with which every node describes itself, in a cluster or not.
+// The routes /_ping, /version and /info, which every node answers, even outside a cluster.
 #include <sys/sysinfo.h>
 #include <sys/utsname.h>
 
@@ -158,9 +158,9 @@ void CountOwnContainers(const Api& api, Json& info) {
   }
 }
 
-Json NodeInfoJson(const Api& api, const Json& of_engines) {
+Json NodeInfoJson(const Api& api, const Json& engine_info) {
   Json info = MachineInfo(api.clock.Now());
-  if (of_engines.is_object()) info.update(of_engines);
+  if (engine_info.is_object()) info.update(engine_info);
   if (ServesStoredImages(api)) info["Images"] = StoredImages(api).size();
   info.erase("Swarm");
   info["ServerVersion"] = kServerVersion;
@@ -174,8 +174,8 @@ Json NodeInfoJson(const Api& api, const Json& of_engines) {
 }
 
 AsyncResponse GetInfo(Api& api, const Call& call) {
-  const Json of_engines = co_await EngineInfo(api.engines, call.request);
-  const Json info = NodeInfoJson(api, of_engines);
+  const Json engine_info = co_await EngineInfo(api.engines, call.request);
+  const Json info = NodeInfoJson(api, engine_info);
   std::string json;
   {
     ObjectWriter out(json);
@@ -188,7 +188,8 @@ AsyncResponse GetInfo(Api& api, const Call& call) {
   co_return JsonResponse(std::move(json));
 }
 
-// Tools send these requests to every server, and `docker system prune` stops at the first error.
+// Empty responses for a node without an engine. Tools send these requests to every server, and
+// `docker system prune` stops at the first error.
 AsyncResponse ListNothing(Api&, const Call&) { co_return JsonResponse("[]"); }
 AsyncResponse PruneNothing(Api&, const Call&) { co_return JsonResponse(R"({"SpaceReclaimed":0})"); }
 

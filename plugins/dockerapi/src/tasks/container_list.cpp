@@ -112,34 +112,35 @@ class ContainerFilter {
 class ContainerListing {
  public:
   ContainerListing(Api& api, const Call& call)
-      : api_(api), call_(call), for_engines_(call.request) {
+      : api_(api), call_(call), engine_request_(call.request) {
     if (!absl::SimpleAtoi(std::string(call.request.Query("limit")), &limit_)) limit_ = 0;
   }
 
   AsyncResponse Run() {
     SWARM_CO_RETURN_IF_ERROR(ReadFilters());
-    SWARM_CO_RETURN_IF_ERROR(co_await ReadAges());
+    SWARM_CO_RETURN_IF_ERROR(co_await ReadAgeBounds());
     Async<Status> tasks = AddTasks();
     tasks.Start(api_.scope);
-    Response of_engines = JsonResponse("[]");
+    Response engine_response = JsonResponse("[]");
     if (AsksEngines()) {
-      const Call call{for_engines_, call_.exchange, ""};
+      const Call call{engine_request_, call_.exchange, ""};
       const Route& self = ContainerListRoutes().front();
       Result<Response> answer = co_await PassToRouteAfter(api_, call, self);
       if (!answer.ok()) co_return EngineFailure(answer.status());
-      of_engines = *std::move(answer);
-      if (of_engines.status != 200) co_return of_engines;
+      engine_response = *std::move(answer);
+      if (engine_response.status != 200) co_return engine_response;
     }
     const Status listed = co_await tasks;
-    // Without a leader, still list the containers of the engines.
+    // If the tasks cannot be listed, as without a leader, a node with engines still lists the
+    // engines' containers and its own tasks. An oversized list is always an error.
     if (!listed.ok() && row_bytes_ > kMostRowBytes) co_return listed;
     if (!listed.ok() && !api_.engines.any()) co_return WithAdvice(listed);
     if (!listed.ok()) {
       rows_.clear();
       if (AsksAgent(api_)) (void)AddOwnTasks();
     }
-    if (rows_.empty() && !bounded_by_task_) co_return of_engines;
-    co_return Merge(base::ParseJson(of_engines.body));
+    if (rows_.empty() && !bounded_by_task_) co_return engine_response;
+    co_return Merge(base::ParseJson(engine_response.body));
   }
 
  private:
@@ -167,13 +168,13 @@ class ContainerListing {
   }
 
   void HideFromEngines(const char* key) {
-    Json filters = base::ParseJson(for_engines_.Query("filters"));
+    Json filters = base::ParseJson(engine_request_.Query("filters"));
     filters.erase(key);
-    for_engines_.query.erase("filters");
-    for_engines_.query.emplace("filters", base::WriteJson(filters));
+    engine_request_.query.erase("filters");
+    engine_request_.query.emplace("filters", base::WriteJson(filters));
   }
 
-  // Words a failure of the node's only engine in the same way as for proxied requests.
+  // Returns a failure of the node's only engine with the same text that tunnelled requests get.
   Status EngineFailure(const Status& status) const {
     if (!api_.engines.only_own()) return status;
     const std::string& socket = api_.engines.own()->endpoint().address.path;
@@ -209,7 +210,7 @@ class ContainerListing {
   }
 
   // Reads the filters `before` and `since`, which name a container of a task or of an engine.
-  Async<Status> ReadAges() {
+  Async<Status> ReadAgeBounds() {
     for (int round = 0; round < 2; ++round) {
       const char* key = round == 0 ? "before" : "since";
       if (!filters_.Has(key)) continue;
@@ -227,9 +228,9 @@ class ContainerListing {
       bound = task->task->meta().created_at().seconds();
       bounded_by_task_ = true;
       HideFromEngines(key);
-      if (for_engines_.query.erase("limit") > 0 && limit_ > 0) {
-        for_engines_.query.erase("all");
-        for_engines_.query.emplace("all", "1");
+      if (engine_request_.query.erase("limit") > 0 && limit_ > 0) {
+        engine_request_.query.erase("all");
+        engine_request_.query.emplace("all", "1");
       }
     }
     co_return Status::Ok();
@@ -290,9 +291,9 @@ class ContainerListing {
             "tasks with `docker service ps`"};
   }
 
-  Response Merge(const Json& of_engines) {
+  Response Merge(const Json& engine_response) {
     std::vector<Row> rows;
-    for (const Json& container : of_engines) {
+    for (const Json& container : engine_response) {
       // Several nodes may use one engine.
       rows_.erase(TextIn(container, "Id"));
       const std::int64_t created = NumberIn(container, "Created");
@@ -313,13 +314,13 @@ class ContainerListing {
 
   Api& api_;
   const Call& call_;
-  Request for_engines_;
+  Request engine_request_;
   Filters filters_;
   int limit_ = 0;
-  // These are seconds since 1970.
+  // The bounds on the creation time, in seconds since 1970.
   std::int64_t before_ = std::numeric_limits<std::int64_t>::max();
   std::int64_t since_ = std::numeric_limits<std::int64_t>::min();
-  bool bounded_by_task_ = false;     // if so, the engines do not know the bound
+  bool bounded_by_task_ = false;     // a bound comes from a task, so Merge must apply it
   std::map<std::string, Row> rows_;  // the tasks' rows, by container ID
   std::size_t row_bytes_ = 0;
   std::map<std::string, ObjectPtr<Nodes>> nodes_;

@@ -33,12 +33,12 @@ Future<Result<std::shared_ptr<const GetUsageResponse>>> AskUsage(Api& api, const
 
 // Clients divide the increase in the task's CPU time by the increase for all CPUs of its machine.
 void WriteCpuStats(std::string_view name, std::uint64_t task_nanos, Duration age,
-                   std::uint64_t processors, ObjectWriter& out) {
+                   std::uint64_t cpu_count, ObjectWriter& out) {
   ObjectWriter cpu(out.Key(name));
   ObjectWriter(cpu.Key("cpu_usage")).Number("total_usage", task_nanos);
   cpu.Number("system_cpu_usage",
-             static_cast<std::uint64_t>(std::max(age, Duration()).count()) * processors);
-  cpu.Number("online_cpus", processors);
+             static_cast<std::uint64_t>(std::max(age, Duration()).count()) * cpu_count);
+  cpu.Number("online_cpus", cpu_count);
 }
 
 void WriteTransfers(const swarmd::v1::UsageCounters& counters, ObjectWriter& out) {
@@ -58,11 +58,11 @@ void WriteTransfers(const swarmd::v1::UsageCounters& counters, ObjectWriter& out
   }
 }
 
-// Formats one sample. The previous sample in it is computed from the rate that the node measured.
+// Formats one sample. Its `precpu_stats` are computed from the CPU rate that the node measured.
 std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
   const pb::Resources& machine =
       (container.node ? *container.node : pb::Node::default_instance()).description().resources();
-  const std::uint64_t processors =
+  const std::uint64_t cpu_count =
       std::max<std::uint64_t>(static_cast<std::uint64_t>(machine.nano_cpus()) / kNanosPerSecond, 1);
   const std::uint64_t total = row.counters().cpu_nanoseconds();
   const double last_second = std::clamp(row.usage().cpus() * 1e9, 0.0, static_cast<double>(total));
@@ -78,9 +78,9 @@ std::string StatsLine(const TaskContainer& container, const UsageRow& row) {
     out.Key("preread") += QuotedTime(before);
     ObjectWriter(out.Key("pids_stats")).Number("current", row.counters().processes());
     const Duration age = read - ToWallTime(container.task->meta().created_at()) + kStatsInterval;
-    WriteCpuStats("cpu_stats", total, age, processors, out);
+    WriteCpuStats("cpu_stats", total, age, cpu_count, out);
     WriteCpuStats("precpu_stats", total - static_cast<std::uint64_t>(last_second),
-                  age - kStatsInterval, processors, out);
+                  age - kStatsInterval, cpu_count, out);
     WriteTransfers(row.counters(), out);
     ObjectWriter memory(out.Key("memory_stats"));
     memory.Number("usage", row.usage().memory_bytes());
@@ -107,7 +107,7 @@ UsageRow RowOfSample(const swarm::TaskUsage& sample, WallTime now, const UsageRo
   return row;
 }
 
-// Returns the next figures, which are empty if the task is not running.
+// Returns the next sample, which is empty if the task is not running.
 Async<Result<UsageRow>> NextUsage(Api& api, const TaskContainer& container,
                                   const UsageRow& before) {
   if (container.own) {
@@ -120,12 +120,12 @@ Async<Result<UsageRow>> NextUsage(Api& api, const TaskContainer& container,
   }
   SWARM_CO_ASSIGN_OR_RETURN(const auto usage, co_await AskUsage(api, *container.task));
   if (usage->tasks().empty()) co_return UsageRow();
-  // A new leader has no figures at first.
+  // A new leader has no sample at first, so repeat the previous sample.
   co_return usage->tasks(0).has_counters() ? usage->tasks(0) : before;
 }
 
-// Returns the first figures of a task that may just have started. They are empty if it is not
-// running.
+// Returns the first sample of a task that may just have started. The sample is empty if the task is
+// not running.
 Async<Result<UsageRow>> FirstUsage(Api& api, const TaskContainer& container) {
   const UsageRow none;
   if (container.own) co_return co_await NextUsage(api, container, none);

@@ -61,7 +61,7 @@ TEST_P(TaskContainersTest, AreListedByAgeWithThoseOfEngines) {
   EXPECT_THAT(Listed(""), ElementsAre("web", "old"));
 }
 
-TEST_P(TaskContainersTest, FitDockersFilters) {
+TEST_P(TaskContainersTest, AreSelectedByDockersFilters) {
   rig_.SetAnswer("GET /containers/json", "[]");
   const auto filtered = [this](const std::string& key, const std::string& value) {
     return Listed(R"(?all=1&filters={")" + key + R"(":[")" + value + R"("]})");
@@ -92,16 +92,17 @@ TEST_P(TaskContainersTest, AreFoundByIdPrefixAndName) {
     EXPECT_EQ(about["State"]["Running"], true);
     EXPECT_EQ(about["NetworkSettings"]["Networks"]["back"]["IPAddress"], "10.0.1.7");
     EXPECT_EQ(about["NetworkSettings"]["Ports"]["80/tcp"][0]["HostIp"], "10.0.0.9");
-    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_) << "of the task";
+    EXPECT_EQ(about["Status"]["ContainerStatus"]["ContainerID"], running_) << "the task's fields";
   }
   EXPECT_EQ(AskJson("GET /containers/eeeeee/json")["State"]["ExitCode"], 3);
-  // The last two are a task's own ID, and a container that its engine no longer has.
+  // `ended_` is a task ID but not a container ID. `on_db7_` is a container that its engine no
+  // longer has.
   for (const std::string& name : {std::string("rrr"), "db.1." + running_, ended_, on_db7_}) {
     EXPECT_EQ(rig_.Ask("GET /containers/" + name + "/json").status, 404) << name;
   }
 }
 
-TEST_P(TaskContainersTest, WhatCannotBeDoneIsSaid) {
+TEST_P(TaskContainersTest, UnsupportedRequestsAreRefusedWithAReason) {
   const auto expect = [this](const std::string& line, int status, const std::string& words) {
     const auto response = rig_.Ask(line, R"({"Cmd":["sh"]})");
     EXPECT_EQ(response.status, status) << line;
