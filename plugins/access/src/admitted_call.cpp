@@ -7,6 +7,7 @@
 
 namespace swarm::access {
 
+// A cancellation callback. Both the inner context and Abort may trigger it, but it runs only once.
 class AdmittedContext::Callback {
  public:
   explicit Callback(Function<void()> fn) : fn_(std::move(fn)) {}

@@ -1,4 +1,5 @@
-// Wraps the context and the stream of a restricted call before its handler gets them.
+// Wraps the context and the stream of a restricted call (by a grant, or by a task with a viewer's
+// socket) before its handler gets them.
 #pragma once
 
 #include <functional>
@@ -46,7 +47,7 @@ class AdmittedContext final : public CallContext {
 class AdmittedStream final : public ServerStream,
                              public std::enable_shared_from_this<AdmittedStream> {
  public:
-  // `loop` runs the callbacks that the inner stream does not.
+  // `loop` runs the callbacks of reads and sends that never reach the inner stream.
   AdmittedStream(ServerStreamPtr inner, const Caller& caller, std::shared_ptr<Loop> loop);
 
   const CallContextPtr& context() const noexcept override { return context_; }
@@ -58,9 +59,12 @@ class AdmittedStream final : public ServerStream,
   void Abort(Status why);
 
   std::optional<Payload> first;  // was read for the check; Read returns it to the handler
+  // Checks each message of the client after the first. May be null.
   Status (*check_later)(Payload* message) = nullptr;
   std::function<Status(const Payload&)> count;  // counts each later message against a quota
+  // Returns the part of an outgoing message that the caller may see, or nullopt to drop it.
   std::function<Result<std::optional<Payload>>(const Payload&)> filter;
+  // Keeps the callback registered that aborts the stream when its grant ends.
   std::unique_ptr<Registration> until_revoked;
 
  private:

@@ -91,6 +91,7 @@ struct RefusedValues {
     }
     refused.emplace(std::pair(key.empty() ? path : path + "[" + key + "]", std::move(value)), cure);
   }
+  // Refuses the value unless the grant has the permission `asked`. The remedy begins with `first`.
   void Need(const privileges::Asked& asked, std::string value, const std::string& key = "",
             const std::string& first = "") {
     if (Permits(asked)) return;
@@ -163,8 +164,8 @@ std::string FilesOf(const pb::Driver& driver, const pb::Mount& mount, const Refu
   return files + '\n' + read_by_templates.ShortDebugString();
 }
 
-// Write access is recorded as a separate value, so a deployer can make a stored mount read-only,
-// but cannot make it writable.
+// Requires the permission `asked` for a mount of `files`. Write access is recorded as a separate
+// value, so a deployer can make a stored mount read-only, but cannot make it writable.
 void NeedFiles(const privileges::Asked& asked, const std::string& files, const pb::Mount& mount,
                RefusedValues& out, const std::string& first) {
   out.Need(asked, "read " + files, "", first);
@@ -414,6 +415,7 @@ void Domains(const pb::ServiceSpec& service, RefusedValues& out) {
   }
 }
 
+// Checks the value of a field of `owner`. On adapts a check that takes a concrete message type.
 using Bound = void (*)(const Message& owner, RefusedValues& out);
 
 template <class Owner, void (*Check)(const Owner&, RefusedValues&)>
@@ -421,9 +423,10 @@ void On(const Message& owner, RefusedValues& out) {
   Check(static_cast<const Owner&>(owner), out);
 }
 
+// Who may set a field.
 enum class Right {
-  kFree,        // for a message, its own fields decide
-  kChangeable,  // free, even on a service with privileges from an administrator
+  kFree,        // any deployer; for a message, the rows of its own fields decide
+  kChangeable,  // any deployer, even on a service with privileges from an administrator
   kPermission,  // CheckReach, CheckAliases or the check of the request decides
   kAdmin,
 };
@@ -565,6 +568,7 @@ std::string ValueOf(const Message& owner, const FieldDescriptor& field) {
   return all;
 }
 
+// Checks all set fields of `message` recursively against kRows.
 void Walk(const Message& message, const std::string& prefix, RefusedValues& out) {
   const auto& reflection = *message.GetReflection();
   const auto& unknown = reflection.GetUnknownFields(message);

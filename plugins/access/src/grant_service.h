@@ -47,12 +47,14 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   // with an error instead.
   void AskForGrant(const CallPtr& call, const std::string& name,
                    Function<void(const pb::Resource&)> found);
-  // Changes a grant, and returns the call's answer. After a conflict it runs again.
+  // An EditFn changes a grant, and returns the call's answer. Edit runs it again after a write
+  // conflict.
   using EditFn = std::function<Result<Payload>(api::Grant&)>;
   Status Edit(const CallPtr& call, const std::string& name, const EditFn& edit);
   // Gives the grant new credentials, and returns the response that contains them.
   Result<Payload> Issue(const CallPtr& call, const api::CreateGrantRequest& request,
                         api::Grant& grant);
+  // One attempt of Edit: applies `edit` to the grant in `resource`, and stores the result.
   Status Change(const CallPtr& call, const std::string& name, const EditFn& edit,
                 const pb::Resource& resource);
   void Save(const CallPtr& call, const api::Grant& grant, const Payload& answer);

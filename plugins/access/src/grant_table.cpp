@@ -23,7 +23,8 @@ Status Ended(const std::string& name, std::string_view how) {
                                       "`swarmctl access renew` or `grant`"};
 }
 
-// Returns nullopt if role and stacks do not fit together: the resource may be written by hand.
+// Returns nullopt if the grant's role and stacks contradict each other, which can happen if the
+// resource was written by hand.
 std::optional<Role> RoleOf(const api::Grant& grant) {
   if (grant.role() == api::Grant::VIEWER) return Role::kViewer;
   if (grant.role() == api::Grant::DEPLOYER && !grant.stacks().empty()) return Role::kDeployer;
@@ -90,7 +91,7 @@ class GrantTable::Waiting final : public Registration {
   ~Waiting() override {
     const auto table = table_.lock();
     if (!table) return;
-    std::map<std::uint64_t, Waiter>::node_type gone;  // destroyed after the lock
+    std::map<std::uint64_t, Waiter>::node_type gone;  // destroyed after the lock is released
     const std::lock_guard lock(table->mutex_);
     gone = table->waiters_.extract(id_);
   }
@@ -216,7 +217,7 @@ void GrantTable::EndWaiters() {
     const std::lock_guard lock(mutex_);
     for (const auto& [id, waiter] : waiters_) callers.emplace(id, waiter.caller);
   }
-  std::map<std::string, Status> verdicts;  // a grant may have thousands of streams
+  std::map<std::string, Status> verdicts;  // cached: a grant may have thousands of streams
   for (const auto& [id, caller] : callers) {
     const auto [verdict, fresh] = verdicts.try_emplace(caller.name + ":" + caller.serial);
     if (fresh) verdict->second = Check(caller);
@@ -248,7 +249,8 @@ Result<std::shared_ptr<const Credentials>> GrantTable::ServerCredentials(
   {
     const std::lock_guard lock(mutex_);
     const auto known = servers_.find(names);
-    // A certificate that was signed while the clock was ahead is not valid yet.
+    // Do not reuse a certificate whose renewal is too far away: it was signed while the clock was
+    // ahead, so it is not valid yet.
     if (known != servers_.end() && now < known->second.renew_at &&
         known->second.renew_at - now < kServerLifetime / 2 + std::chrono::minutes(1) &&
         known->second.credentials->roots_pem == cluster->root_ca().ca_cert()) {

@@ -87,7 +87,7 @@ class GrantTable final : public Authenticator, public std::enable_shared_from_th
   mutable std::shared_mutex store_mutex_;  // held while a view is taken, so that Detach waits
   Store* store_ = nullptr;
 
-  std::mutex mutex_;  // guards the rest, and is held across no call
+  std::mutex mutex_;  // guards the rest, and is never held during a call
   std::uint64_t next_waiter_ = 0;
   std::map<std::uint64_t, Waiter> waiters_;
   bool ticking_ = false;

@@ -133,7 +133,7 @@ void Guard::Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& s
   const auto view = table_->Read();
   if (!view.ok()) return done(view.status());
   const auto grant = FindGrant(**view, permit.caller.name);
-  if (!grant) return done(Status::Ok());  // the stream is being ended
+  if (!grant) return done(Status::Ok());  // just revoked, which aborts the stream
   if (EntersTask(permit.method) || permit.method.starts_with("/swarmd.v1.LocalVolumes/")) {
     auto counter = streams_->Open(*grant);
     if (counter.ok()) stream->count = *counter;

@@ -38,7 +38,7 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   // The rule that applies to one caller and one method.
   struct Permit {
     Caller caller;
-    Rule rule;  // without the parts that are not for this caller
+    Rule rule;  // the checks and the filter are null unless they apply to this caller
     std::string method;
   };
   struct Inspection;
@@ -48,7 +48,8 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   // [loop] Checks a request. `done` runs on the loop, and gets the request to pass on.
   void Inspect(const Permit& permit, Payload request, Function<void(Result<Payload>)> done);
   void Continue(const std::shared_ptr<Inspection>& inspection);
-  // [loop] Runs `write` once all earlier writes with this key have released their `turn`.
+  // [loop] Serializes the writes that have the same key. `turn` works like a lock: the next write
+  // runs once all copies of `turn` are destroyed.
   void InTurn(const std::string& key, Function<void(std::shared_ptr<void> turn)> write);
   void NextTurn(const std::string& key);
   // [loop] Makes a stream count towards its grant's limits. `done` runs on the loop.

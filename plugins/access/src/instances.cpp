@@ -37,7 +37,8 @@ class QuotaAdmission final : public Provides<Admission> {
   void Start(Function<void(Status)> done) noexcept override { done(Status::Ok()); }
   void Stop(Function<void()> done) noexcept override { done(); }
   Status Check(const ServiceRequest& request) noexcept override {
-    // Skip other calls, such as validations, whose writes the guard has already counted.
+    // Check only the calls of the control API. The guard has already counted the writes of other
+    // calls, such as validations.
     if (request.caller == nullptr || request.objects == nullptr ||
         !request.caller->method().starts_with("/docker.swarmkit.v1.Control/")) {
       return Status::Ok();

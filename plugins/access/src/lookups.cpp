@@ -32,7 +32,7 @@ void Get(Channel& own, const std::string& method, std::string* (Request::*id_fie
 
 void Fetch(Channel& own, const ObjectKey& key, Function<void(Result<MessagePtr>)> done) {
   const auto& [table, id] = key;
-  if (id.empty()) return done(MessagePtr());  // Lookups::Yield
+  if (id.empty()) return done(MessagePtr());  // the dummy key of Lookups::Yield
   switch (table) {
     case Table::kService:
       return Get(own, "GetService", &pb::GetServiceRequest::mutable_service_id, id,

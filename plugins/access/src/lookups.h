@@ -45,8 +45,8 @@ class Lookups {
     return Current<Object>(id);
   }
 
-  // Makes the check run again after the other waiting calls. The check may keep its state in
-  // `progress`.
+  // Makes the check run again after the other waiting calls, by recording a dummy key as missing.
+  // The check may keep its state in `progress`.
   void Yield() { missing.emplace(Table::kService, ""); }
 
   const Viewpoint from;
@@ -66,8 +66,8 @@ class Lookups {
   }
 };
 
-// Asks the leader for a service, task, network, secret or config. `done` gets null if there is
-// none.
+// Asks the leader for a service, task, network, secret or config. `done` gets null if the object
+// does not exist.
 void Fetch(Channel& own, const ObjectKey& key, Function<void(Result<MessagePtr>)> done);
 
 }  // namespace swarm::access

@@ -258,8 +258,9 @@ void OwnerClaims::Begin(const Viewpoint& before, std::string_view method, const 
   const Viewpoint from{before.caller, nullptr, *view};
   NewOwners wanted;
   Status read;
-  // The guard's check saw a state between `before` and `from`. A name that another stack has taken
-  // since then must be claimed too, so that the claim fails.
+  // The guard's check saw a state between `before` and `from`, so collect the names for both
+  // states. If another stack has taken a name in between, only `before` yields that name, and
+  // claiming it then fails the call.
   for (const Viewpoint* state : {&from, &before}) {
     const Ownership names(*state);
     wanted.names = &names;

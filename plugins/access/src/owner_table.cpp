@@ -103,8 +103,8 @@ void AddVolumeUser(const std::string& volume, const std::string& stack, SharedNa
 }
 
 void AddMounts(const Reader& store, SharedNames& shared, OwnerTable* table) {
-  // The first user of a volume is the stack in its name, if that stack writes to it. Otherwise it
-  // is the oldest service.
+  // The first user of a volume decides its owner. So sort the uses: services that write to a volume
+  // named after their own stack come first, and otherwise older services.
   std::vector<std::tuple<bool, WallTime, std::string, std::string>> uses;
   for (const auto& service : All<pb::Service>(store, By::All())) {
     const pb::Annotations& annotations = service->spec().annotations();

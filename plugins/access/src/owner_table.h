@@ -28,8 +28,9 @@ struct OwnerEntry {
 
 struct OwnerTable {
   std::map<std::string, OwnerEntry> owners;  // by Owner::name
-  // The names that have data, and the volumes that a service mounts. A pattern is also present
-  // while a service's previous spec has it, because a rollback restores that spec unchecked.
+  // The names of the volumes or images that exist, and of the volumes that a service mounts. A
+  // pattern is also present while a service's previous spec has it, because a rollback restores
+  // that spec unchecked.
   std::set<std::string> present;
 };
 
@@ -44,7 +45,9 @@ bool MountsVolume(const pb::Mount& mount);
 // Returns the Owner::name of the volume, or pattern of volumes, that this mount source can refer
 // to. `service` is the service's name.
 std::string VolumeNameOf(std::string_view source, std::string_view service);
-// A pattern is an Owner::name that stands for many volumes. Its fixed part is their common prefix.
+// A pattern is an Owner::name that stands for the many volumes of a templated mount source. It
+// consists of their common prefix (the fixed part), followed by `*` for any text or by `#` for any
+// text without `_`.
 bool IsPattern(std::string_view volume);
 std::string_view FixedPart(std::string_view volume);
 bool MayBeSameVolume(std::string_view a, std::string_view b);

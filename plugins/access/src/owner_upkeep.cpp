@@ -23,8 +23,8 @@ bool HasRecords(const Reader& store) {
   return records.ok() && !records->empty();
 }
 
-// A Docker Engine does not report its volumes, and while an Engine leads, no node's data is
-// recorded.
+// Returns whether the store lists the volumes of all nodes. It does not if any node is a Docker
+// Engine: an Engine reports no volumes, and records none while it leads.
 bool KnowsAllData(const Reader& store) {
   const auto nodes = store.Find<pb::Node>(By::All());
   return nodes.ok() && std::ranges::all_of(*nodes, [](const auto& node) {
@@ -43,8 +43,8 @@ std::vector<Owner> OwnersOnlyBy(const OwnerTable& table, const std::string& patt
     if (IsPattern(*at) || at->size() > kLongestName || !MayBeSameVolume(pattern, *at)) continue;
     const auto known = table.owners.find(*at);
     if (known == table.owners.end()) {
-      // The data's owner is unknown. With a further `_`, the name may begin with another stack's
-      // name.
+      // The volume inherits the pattern's owner, unless its name has a further `_`. Such a name may
+      // begin with another stack's name, so no stack gets it.
       const bool doubtful = at->find('_', fixed.size()) != std::string::npos;
       owners.push_back({kOwnedVolume, *at, doubtful ? "" : table.owners.at(pattern).stack});
     } else if (!known->second.record) {
@@ -118,7 +118,8 @@ void OwnerUpkeep::Wait() {
   });
 }
 
-// A write also fails if another manager has been quicker. The next round finds what is left.
+// A failed write ends the round, and the next round finds the remaining changes. Failures are
+// normal, because another manager may have made the same write first.
 void OwnerUpkeep::WriteNext() {
   const auto view = table_->Read();
   if (!view.ok() || (due_.missing.empty() && due_.obsolete.empty())) return Wait();

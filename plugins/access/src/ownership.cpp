@@ -170,8 +170,8 @@ std::string Ownership::StackOfImage(const std::string& image) const {
   if (const auto found = images().owners.find(name); found != images().owners.end()) {
     return from_.caller.Sees(found->second.stack) ? found->second.stack : "";
   }
-  // A loaded image takes precedence over a registry's, so its name must not be one that other teams
-  // pull.
+  // A loaded image takes precedence over a registry's, so a deployer must not load an image under a
+  // name that other teams may pull.
   if (reference->registry != registry::kDockerHub || images_in_use().of_others.contains(name) ||
       IsWellKnownImage(name)) {
     return "";
@@ -212,8 +212,9 @@ bool Ownership::OthersLoad(const std::string& image, std::string_view stack) con
     return reference->digest.empty() && !owner.empty() && !from_.caller.Sees(owner) &&
            std::ranges::any_of(patterns(), covers);
   }
-  // Running the image now would keep the stack in its prefix from loading it later. On Docker Hub,
-  // only the few official images have names without a slash.
+  // The name has no owner yet. If it begins with another team's stack, running it now would keep
+  // that team from loading it later. Names that are probably pulled from Docker Hub are exempt:
+  // names with a slash, and official images.
   if (name.find('/') != std::string::npos || IsWellKnownImage(name)) return false;
   for (std::size_t at = name.find_first_of("_-", 1); at != std::string::npos;
        at = name.find_first_of("_-", at + 1)) {

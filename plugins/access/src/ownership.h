@@ -1,7 +1,7 @@
 // Decides which objects belong to a caller, and which new names it may take. An existing volume or
 // image has a stored owner. A new name is reserved for the longest stack name that it begins with:
 // "shop_eu_data" is reserved for shop_eu if that stack exists or another grant covers it, and
-// otherwise for shop.
+// otherwise for shop. A "team" means the stacks that one grant covers.
 #pragma once
 
 #include <memory>
@@ -53,7 +53,8 @@ class Ownership {
   const OwnerTable& images() const;
 
  private:
-  // Returns the caller's stack for which a name without an owner is reserved, or empty.
+  // Returns the caller's stack for which a name without an owner is reserved, or "". If several
+  // stacks qualify, `asking` (the requesting stack) is preferred.
   std::string StackForNew(std::string_view name, const std::string& asking,
                           std::string_view separators) const;
   bool MayMatchOtherStack(std::string_view beginning, std::string_view stack) const;

@@ -10,7 +10,8 @@
 
 namespace swarm::access {
 
-// The permissions that are stored with a grant, together with the rules of the manager's file.
+// The permissions that are stored with a grant, together with the rules of the plugin
+// admission-policy.
 // Threading: [any].
 class GrantPolicy final : public privileges::Policy {
  public:

@@ -46,7 +46,7 @@ Write WithoutContent(const Write& write) {
   return out;
 }
 
-// How far the check of one validation has come.
+// Checks the writes of one validation request one by one, and keeps the progress between runs.
 class PlanInspection {
  public:
   PlanInspection(const Viewpoint& from, validation::Request request)
@@ -57,8 +57,8 @@ class PlanInspection {
   // Checks the next write, unless objects must first be fetched from the leader. Leaves
   // `outer.missing` non-empty until all writes are checked.
   void Continue(Lookups& outer) {
-    // Only the lookups that found nothing stay in `outer`, so only they count against the guard's
-    // limit.
+    // Take over the fetched objects. Only the lookups that found nothing stay in `outer`, so that
+    // only they count against kMaxFetches in guard.cpp.
     for (const auto& [key, object] : outer.fetched) lookups_.fetched.emplace(key, object);
     std::erase_if(outer.fetched, [](const auto& entry) { return entry.second != nullptr; });
     if (next_ == request_.writes_size()) return;
@@ -101,7 +101,7 @@ class PlanInspection {
     SWARM_CHECK(rule && rule->least == Role::kDeployer && rule->check != nullptr,
                 "only the methods of deployers can be planned");
     SWARM_RETURN_IF_ERROR(rule->check(lookups_, checked));
-    // The view has the earlier writes, so their use counts too.
+    // `view_` includes the plan's earlier writes, so they count against the quota too.
     const pb::ServiceSpec* spec = SpecAfter(*write);
     return spec == nullptr ? Status::Ok() : CheckQuota(lookups_.from.caller, *view_, *spec);
   }

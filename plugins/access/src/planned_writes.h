@@ -1,4 +1,5 @@
-// Checks a validation request: each planned write is checked like a real call of its method.
+// Checks a ValidateDeployment request: each planned write is checked like a real call of its
+// method.
 #pragma once
 
 #include "lookups.h"

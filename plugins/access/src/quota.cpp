@@ -57,7 +57,8 @@ const Resource* Named(std::string_view name) {
   return found == kResources.end() ? nullptr : found;
 }
 
-// `whole` is what a percentage refers to. Returns nothing if the text is no limit.
+// Parses a limit. `whole` is the total to which a percentage refers. Returns nullopt if the text is
+// not a valid limit.
 std::optional<double> Parse(const Resource& resource, std::string_view text, double whole) {
   const bool share = resource.takes_share && text.ends_with('%');
   if (share) text.remove_suffix(1);
@@ -119,7 +120,8 @@ class Account {
     (*sum)[{"cpus", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.nano_cpus()));
     (*sum)[{"memory", ""}] += tasks * std::max(0.0, static_cast<double>(reserved.memory_bytes()));
     const double own = spec.endpoint().mode() == pb::EndpointSpec::VIP ? 1 : 0;
-    // All teams share the routing mesh's ports, and no other limit counts them.
+    // Each domain target takes one of the routing mesh's ports, which all grants share. Ports have
+    // no limit of their own, so each target after the first counts as an ingress address.
     if (const auto ports = domains::TargetsOf(spec).size(); ports > 1 && !Ingress().empty()) {
       (*sum)[{"addresses", Ingress()}] += static_cast<double>(ports - 1);
     }
@@ -136,7 +138,7 @@ class Account {
     const auto text = grant_.limits().find(key.first);
     if (text == grant_.limits().end()) return std::nullopt;
     if (text->second.ends_with('%') && whole_[key] <= 0) return std::nullopt;
-    // A limit that was written by hand and cannot be read admits nothing.
+    // An unparsable limit, which can only have been written by hand, counts as 0.
     return Parse(*Named(key.first), text->second, whole_[key]).value_or(0);
   }
 
@@ -196,7 +198,7 @@ class Account {
     return ingress_.emplace(std::move(name));
   }
 
-  // Notes the number of the network's IPv4 addresses, and returns its name.
+  // Stores the number of the network's IPv4 addresses in `whole_`, and returns the network's name.
   const std::string& Measure(const pb::Network& network) {
     double size = 0;
     for (const pb::IPAMConfig& config : network.ipam().configs()) {
@@ -213,7 +215,7 @@ class Account {
   const Reader& objects_;
   Caller holder_;
   std::vector<std::shared_ptr<const pb::Node>> nodes_;
-  Amounts whole_;
+  Amounts whole_;  // the totals to which percentages refer
   std::optional<std::string> ingress_;
 };
 

@@ -91,7 +91,7 @@ std::string LabelOf(const pb::Annotations& object, const char* key) {
 }
 
 // The version labels decide which object a stack gets when it asks for a secret or config by name.
-// Older clients trust them without a check. `stored` is empty for a new object.
+// Older clients trust them blindly, so they are checked here. `stored` is empty for a new object.
 template <class Object>
 Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
                           const pb::Annotations& object, const pb::Annotations& stored) {
@@ -156,7 +156,7 @@ Status CheckStackOfMounts(const Lookups& lookups, const pb::ServiceSpec& spec) {
   return Status::Ok();
 }
 
-// `stored` may be null. `writes` is false for a request that only checks.
+// `stored` may be null. `writes` is false for a dry run (see IsCheck).
 Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
                         const pb::ServiceSpec* stored, bool writes) {
   SWARM_RETURN_IF_ERROR(CheckSize(spec));
@@ -172,8 +172,8 @@ Status CheckServiceSpec(Lookups& lookups, const pb::ServiceSpec& spec,
   SWARM_RETURN_IF_ERROR(CheckStackOfMounts(lookups, spec));
   SWARM_RETURN_IF_ERROR(CheckServiceFields(lookups.from, spec, stored));
   SWARM_RETURN_IF_ERROR(CheckNearLabel(lookups, spec, stored));
-  // Managers store a service without checking that its networks exist. A request that only checks
-  // may name a network that is merely planned.
+  // Managers store a service without checking that its networks exist. So check that here, except
+  // in a dry run, which may name a network that is only planned.
   for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
     if (writes && !lookups.Find<pb::Network>(attachment->target())) {
       return {Code::kNotFound, "network " + attachment->target() + " not found"};
@@ -321,7 +321,8 @@ Status Check(Lookups& lookups, const pb::RemoveConfigRequest& request, Payload* 
 
 Status Check(Lookups& lookups, const pb::SubscribeLogsRequest& request, Payload* /*payload*/) {
   const pb::LogSelector& selector = request.selector();
-  // The logs of removed tasks record their stack, which the nodes compare with the grant.
+  // Service names in the query need no check here. They select the retained logs of removed tasks,
+  // and the nodes compare the stack of those logs with the grant.
   const auto query = task_output::Attached<task_output::LogQuery>(request.options());
   if (!selector.node_ids().empty() ||
       (selector.service_ids().empty() && selector.task_ids().empty() &&
@@ -338,8 +339,8 @@ Status Check(Lookups& lookups, const pb::SubscribeLogsRequest& request, Payload*
   return Status::Ok();
 }
 
-// A caller who enters a task gains all the task's access, so the task is checked like a new
-// service.
+// A caller who enters a task (exec, cp or port-forward) gains all the task's access, so the task is
+// checked like a new service.
 Status Check(Lookups& lookups, const swarmd::v1::TaskStreamRequest& request, Payload* /*payload*/) {
   const auto task = lookups.Find<pb::Task>(request.task_id());
   SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "task", request.task_id(), task));
@@ -380,7 +381,8 @@ Status Check(Lookups& lookups, const swarmd::v1::LoadImagesRequest& request, Pay
 }
 
 Status Check(Lookups& lookups, const swarmd::v1::RemoveImageRequest& request, Payload* payload) {
-  // Without a tag, a name such as "db" also matches every image whose ID has that prefix.
+  // Add the default tag, because a bare name such as "db" also matches every image whose ID has
+  // that prefix.
   swarmd::v1::RemoveImageRequest tagged = request;
   if (request.image().find(':') == std::string::npos) tagged.set_image(request.image() + ":latest");
   *payload = Payload::Of(std::move(tagged));
@@ -423,7 +425,8 @@ Status Check(Lookups& lookups, const swarmd::v1::CopyLocalVolumeRequest& request
   return CheckOwnVolume(lookups, request.target_name());
 }
 
-// The answer reveals every volume that services of these names mount or have mounted.
+// The services must be the caller's, because the answer reveals every volume that services of these
+// names mount or have mounted.
 Status Check(Lookups& lookups, const swarmd::v1::DataPlanRequest& request, Payload* /*payload*/) {
   SWARM_RETURN_IF_ERROR(CheckOwnStack(lookups, request.stack()));
   if (request.services_size() > validation::kMaxWrites)

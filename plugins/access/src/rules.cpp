@@ -15,6 +15,8 @@ using google::protobuf::Message;
 
 bool IsOfSwarmKit(const Descriptor& type) { return type.file()->package() == "docker.swarmkit.v1"; }
 
+// Returns whether the type, or a type nested in it, may need a check or redaction: it has a field
+// with the option `secret` or `stack`, or it is a SwarmKit message.
 bool HasMarks(const Descriptor& type, std::set<const Descriptor*>* seen) {
   if (!seen->insert(&type).second) return false;
   for (int i = 0; i < type.field_count(); ++i) {
@@ -116,8 +118,8 @@ std::optional<Rule> RuleFor(std::string_view path) {
   }
   if (std::set<const Descriptor*> seen; !deploys && HasMarks(*method->input_type(), &seen))
     rule.check = CheckMarkedStacks;
-  // The leader may run a later version of a third-party plugin, with field marks that are unknown
-  // here. So answers of such plugins are always redacted.
+  // The leader may run a later version of a third-party plugin, with `secret` or `stack` options
+  // that are unknown here. So answers of such plugins are always redacted.
   const bool shipped =
       method->file()->package() == "swarmd.v1" || method->file()->name().starts_with("sdk/v1/");
   if (std::set<const Descriptor*> seen; !shipped || HasMarks(*method->output_type(), &seen))

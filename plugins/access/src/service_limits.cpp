@@ -68,7 +68,8 @@ class ForeignUses {
     if (const auto object = lookups_.Find<Object>(id)) Add(kind, object->spec().annotations());
   }
 
-  // Returns whether the volume belongs to a slot. No spec contains the name of such a volume.
+  // Returns whether the volume belongs to one slot of a service. Its name is generated, so a spec
+  // that mounts it by name needs a permission.
   bool IsOfSlot(const std::string& volume) const {
     return std::ranges::any_of(
         volumes::StoredCopies(*lookups_.from.view, volume),
@@ -136,8 +137,9 @@ pb::ServiceSpec WithoutChangeable(pb::ServiceSpec spec, bool templates_read_labe
   return spec;
 }
 
-// A template can read the labels without naming them, as {{.}} does, or through another secret or
-// config. So every templated payload counts, except for a project's empty file.
+// Returns whether the secret or config is a template that may read the service's labels. A template
+// can do so without naming them, as {{.}} does, or through another secret or config. So every
+// template counts, except {{""}}, which stands for an empty file of a Compose project.
 template <class Object>
 bool IsTemplate(Lookups& lookups, const std::string& id) {
   const auto object = lookups.Find<Object>(id);
@@ -163,7 +165,8 @@ bool ChangesOnlyChangeable(Lookups& lookups, const pb::ServiceSpec& spec,
       WithoutChangeable(spec, reads_labels), WithoutChangeable(stored, reads_labels));
 }
 
-// `given` is the spec whose privileges the service may keep if it runs the same program, or null.
+// `given` is the spec whose privileges the service may keep if it runs the same image and command,
+// or null.
 Status CheckPrivilegesAndForeignUses(Lookups& lookups, const pb::ServiceSpec& spec,
                                      const pb::ServiceSpec* given) {
   const Viewpoint& from = lookups.from;

@@ -7,13 +7,14 @@
 
 namespace swarm::access {
 
-// Returns InvalidArgument if the spec is so large that the other checks would take too long. They
-// share one thread for all grants.
+// Returns InvalidArgument if the spec is so large that the other checks would take too long. One
+// thread runs the checks of all grants.
 Status CheckSize(const pb::ServiceSpec& spec);
 
-// Returns PermissionDenied if the tasks of `spec` reach the node or the objects of other stacks,
-// and no rule permits it. As long as they run the same program as `stored`, they keep the
-// privileges that an administrator gave them. `stored` may be null.
+// Returns PermissionDenied if the tasks of `spec` would get access to the node or to objects of
+// other stacks, and the grant has no permission for that. As long as the tasks run the same image
+// and command as `stored`, they keep the privileges that an administrator gave them. `stored` may
+// be null.
 Status CheckReach(Lookups& lookups, const pb::ServiceSpec& spec, const pb::ServiceSpec* stored);
 
 // Returns PermissionDenied if an image loaded under this name would run in a service with

@@ -39,7 +39,7 @@ class StreamQuota : public std::enable_shared_from_this<StreamQuota> {
   std::map<std::string, Use> uses_;  // by the grant's name
 };
 
-// Asks for the size of the loaded images that belong to the caller, without the one that is named
+// Asks for the size of the loaded images that belong to the caller, except the image named
 // `replaced`. `done` runs on any thread.
 void MeasureImages(Channel& own, Viewpoint from, std::string replaced,
                    Function<void(Result<double>)> done);

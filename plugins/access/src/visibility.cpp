@@ -80,7 +80,7 @@ bool Show(const Viewpoint& /*from*/, const pb::Cluster& cluster, pb::Cluster* ou
 bool Show(const Viewpoint& from, const pb::Service& service, pb::Service* out) {
   if (!from.Owns(service.spec().annotations())) return false;
   *out = service;
-  // An administrator may have moved the service here from another stack.
+  // Hide the previous spec if an administrator has moved the service here from another stack.
   if (!from.Owns(service.previous_spec().annotations())) out->clear_previous_spec();
   if (!IsViewer(from)) return true;
   HideValues(out->mutable_spec());
@@ -141,7 +141,8 @@ bool Show(const Viewpoint& from, const pb::Volume& volume, pb::Volume* out) {
   return true;
 }
 
-// Resources hold keys and grants, so they and their extensions are for admins.
+// Resource and Extension objects are never shown, because resources hold keys and grants. Only
+// admins see them.
 bool Show(const Viewpoint& from, const pb::Object& object, pb::Object* out) {
   if (object.has_node()) return Show(from, object.node(), out->mutable_node());
   if (object.has_cluster()) return Show(from, object.cluster(), out->mutable_cluster());
@@ -281,6 +282,7 @@ Status Fill(const Viewpoint& from, const v1::ListImagesResponse& in, v1::ListIma
   return Status::Ok();
 }
 
+// A copy is a local volume as it exists on one node.
 bool SeesCopy(const Viewpoint& from, const Ownership& names, const v1::LocalVolume& copy) {
   const v1::NodeVolume& volume = copy.volume();
   if (volume.kind() == v1::NodeVolume::SLOT) {

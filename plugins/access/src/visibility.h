@@ -19,14 +19,14 @@ struct Viewpoint {
   Caller caller;
   const privileges::Policy* policy = nullptr;  // null without admission-policy
   ViewPtr view;
-  const google::protobuf::MethodDescriptor* method = nullptr;  // of the call
+  const google::protobuf::MethodDescriptor* method = nullptr;  // the called method
 
   bool Owns(const pb::Annotations& object) const { return caller.Sees(StackOf(object)); }
   // A task keeps the labels that its service had at the task's creation, so the service's current
   // labels take precedence.
   bool Owns(const pb::Task& task) const;
-  // Returns whether a rule that names the grant permits `asked`. A null `service` means any
-  // service.
+  // Returns whether the caller is a deployer whose grant is permitted `asked`. A null `service`
+  // means any service.
   bool Permits(const privileges::Asked& asked, const pb::Annotations* service) const;
 };
 

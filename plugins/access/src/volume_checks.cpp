@@ -39,7 +39,7 @@ Status CheckVolumeOptions(const Viewpoint& from, const NodeVolume& volume) {
       from.caller.name, "volume");
 }
 
-// A slot's volume belongs to one task, so using it is like entering that task.
+// A slot's volume belongs to one task, so using it needs the same rights as an exec into that task.
 Status CheckSlotVolume(Lookups& lookups, const NodeVolume& volume) {
   const auto service = lookups.Find<pb::Service>(volume.slot().service_id());
   if (!service || !lookups.from.Owns(service->spec().annotations())) {

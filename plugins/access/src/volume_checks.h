@@ -8,7 +8,8 @@
 
 namespace swarm::access {
 
-// Returns PermissionDenied unless the caller may read, replace and delete every copy of this name.
+// Returns PermissionDenied unless the caller may read, replace and delete the volume of this name
+// on every node that has it.
 Status CheckOwnVolume(Lookups& lookups, const std::string& name);
 // Like CheckOwnVolume, and also refuses options and labels that reach beyond the caller's stacks.
 Status CheckNewVolume(Lookups& lookups, const swarmd::v1::CreateLocalVolumeRequest& request);

@@ -1,4 +1,4 @@
-// What keeps a deployer inside its stacks.
+// Tests the checks that confine a deployer to its stacks.
 #include <gmock/gmock.h>
 
 #include "access/checks.h"

@@ -206,7 +206,7 @@ class GuardTest : public testing::Test {
   const std::shared_ptr<Guard> guard_ = std::make_shared<Guard>(loop_, table_, own_, &policy_);
   std::unique_ptr<Registration> filter_;
 
-  std::vector<MessagePtr> known_;  // what the leader has; the store may lack some
+  std::vector<MessagePtr> known_;  // the leader's objects; `store_` may lack some
   std::optional<Caller> caller_;   // of the last call that reached a handler, if not the socket
   std::vector<std::shared_ptr<ClientStream>> streams_;
   ServerStreamPtr served_;  // the last served stream; it stays open

@@ -1,4 +1,5 @@
-// Stored owners, and the property that one deployer's calls change nothing for another team.
+// Tests the stored owners of volumes and images, and that one deployer's calls change nothing for
+// another team (the holder of another grant).
 #include <gmock/gmock.h>
 
 #include <iostream>
@@ -437,7 +438,7 @@ TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
   Upkeep(std::chrono::minutes(1));
   EXPECT_THAT(Records(), ElementsAre("volume shop_my_data: shop", "volume shop_plain: shop",
                                      "volume shop_who_knows: "));
-  Grant("eu2", api::Grant::DEPLOYER, {"shop_eu"});  // the first has expired
+  Grant("eu2", api::Grant::DEPLOYER, {"shop_eu"});  // the grant "eu" has expired
   EXPECT_EQ(Send("eu2", "CreateLocalVolume", "name: 'shop_eu_data'"), "allowed");
 }
 
@@ -499,7 +500,8 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
   const std::string& Pick(const std::vector<std::string>& choices) {
     return choices[random_() % choices.size()];
   }
-  // A request with many doubtful parts would always be refused, and so show nothing.
+  // Returns whether the next part of a request should be one that may be refused. That is rare,
+  // because a request with many such parts would always be refused, and so test nothing.
   bool Doubtful() { return random_() % 6 == 0; }
   std::string Stack() {
     return Doubtful() ? Pick({teams_.other_stack, teams_.other_stack, teams_.stack + "x"})
@@ -613,7 +615,7 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
     const std::string name = stack + (next ? "_new" : "_key");
     for (const char* method : {"CreateNetwork", "CreateSecret", "CreateConfig"}) {
       send(method, "spec { annotations " + Annotated(name, stack) + "}");
-      // The guard does not look for names that are in use.
+      // The guard does not check whether a name is already taken, so check that here.
       if (next &&
           !(All<pb::Network>(By::Name(name)).empty() && All<pb::Secret>(By::Name(name)).empty() &&
             All<pb::Config>(By::Name(name)).empty() && All<pb::Service>(By::Name(name)).empty())) {

@@ -1,4 +1,4 @@
-// How the guard treats the writes of a validation.
+// Tests how the guard checks the writes in a ValidateDeployment request.
 #include <gmock/gmock.h>
 
 #include "guard_fixture.h"
@@ -10,7 +10,7 @@ namespace {
 
 class PlannedWritesTest : public GuardTest {
  protected:
-  // Keeps what the guard passes on.
+  // A fake leader that records the request that the guard passes on.
   struct Leader final : UnaryHandler {
     void Handle(CallContextPtr /*context*/, Payload request, UnaryReply reply) noexcept override {
       got = *request.As<validation::Request>().value();

@@ -1,4 +1,5 @@
-// Every method of the rpc table, with every role, for the caller's stack and for another.
+// Calls every method of the RPC table with every role, for the caller's stack and for another
+// stack.
 #include <gmock/gmock.h>
 
 #include "access/task_error.h"
@@ -395,7 +396,7 @@ TEST_F(RulesTest, OpenStreamsEndWithTheirGrantForClientAndHandler) {
   }
 }
 
-// Sees what an audit log would.
+// Records the calls and refusals that an audit log would see.
 class Observer final : public CallFilter {
  public:
   bool Wants(std::string_view method) const noexcept override {

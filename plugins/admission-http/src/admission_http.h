@@ -13,8 +13,8 @@
 
 namespace swarm::admission_http {
 
-// Threading: [main] for creation, Start and Stop; [any] as a client. The private functions run on
-// its loop.
+// Threading: [main] for creation, Start and Stop; [any] for Ask and Close. The private functions
+// run on its loop.
 class AdmissionHttp final : public Provides<admission::Client> {
  public:
   static Result<std::unique_ptr<AdmissionHttp>> Create(InstanceContext& context);

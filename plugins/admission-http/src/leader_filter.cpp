@@ -19,6 +19,8 @@ std::string ServiceIn(const Payload& request) {
   return parsed.ok() ? (*parsed)->spec().annotations().name().substr(0, kLongestName) : "";
 }
 
+// Handles a write for a leader that consults no server: applies each server's `on_failure` setting,
+// which either refuses the write or adds a warning.
 void PassUnasked(const std::vector<admission::Server>& servers, CallContextPtr context,
                  Payload request, UnaryReply reply, UnaryHandler& next) {
   const std::string service = context->method() == kCreateService

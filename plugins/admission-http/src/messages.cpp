@@ -43,8 +43,9 @@ json ReplicasOf(const pb::ServiceSpec& spec) {
   return nullptr;
 }
 
-// The fields that most rules need are top-level keys that are always present. The key `spec` is
-// null if the spec has a value that JSON cannot hold, such as a duration of over 10,000 years.
+// Returns the JSON object for a service. The fields that most admission servers need are top-level
+// keys that are always present. The key `spec` is null if the spec has a value that JSON cannot
+// hold, such as a duration of over 10,000 years.
 json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
   access::HideValues(&spec);
   json labels = json::object();

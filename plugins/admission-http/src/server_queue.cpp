@@ -51,7 +51,8 @@ admission::Answer ServerQueue::Overloaded() const {
 }
 
 void ServerQueue::TimeOut(std::uint64_t number, bool has_waited) {
-  // A question that waited in the queue did not give the server its full timeout.
+  // A question that waited in the queue did not give the server its full timeout, so blame the
+  // overload, unless the server is already known not to answer.
   if (has_waited && !silent_) return End(number, Overloaded());
   silent_ = true;
   const std::string why = "no answer within " + gotext::FormatDuration(timeout_);

@@ -1,5 +1,5 @@
-// The queue of questions for one admission server. A few are in flight, a bounded number wait, and
-// each is resolved within the server's timeout.
+// The queue of questions (requests to approve a service) for one admission server. A few are in
+// flight, a bounded number wait, and each is answered or fails within the server's timeout.
 #pragma once
 
 #include <cstdint>
@@ -56,7 +56,7 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   std::map<std::uint64_t, Entry> entries_;  // by ascending question number
   std::uint64_t last_number_ = 0;
   std::uint64_t last_sent_ = 0;
-  // Also counts requests whose questions have timed out.
+  // The number of HTTP requests in flight, including those whose questions have timed out.
   std::size_t under_way_ = 0;
   bool silent_ = false;  // the server did not answer the last question
 };

@@ -17,7 +17,8 @@ privileges::Asker AskerOf(const CallContext* call) {
   asker.at_socket = caller.kind == Kind::kSocket;
   if (caller.kind == Kind::kGrant) asker.grant = caller.name;
   if (caller.kind == Kind::kCertificate) asker.certificate = caller.name;
-  // The clients of a gateway come with the identity of its node, but are not that node.
+  // Set the node only for its own calls. A gateway's clients, such as those of dockerapi, arrive
+  // with the identity of the gateway's node, but must not get its rights.
   if (asker.at_socket || caller.kind == Kind::kNode) asker.node = call->caller();
   return asker;
 }

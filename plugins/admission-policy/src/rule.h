@@ -43,7 +43,7 @@ class Rule {
 
   std::string text_;
   std::string service_ = "*";
-  std::vector<std::pair<std::string, std::string>> labels_;  // name, pattern; all are needed
+  std::vector<std::pair<std::string, std::string>> labels_;  // name, pattern; all must match
   From from_ = From::kAnybody;
   std::string who_;  // the node's id, the role or the name
   std::vector<privileges::Grant> grants_;

@@ -116,7 +116,7 @@ TEST(Policy, RulesNameCallers) {
   EXPECT_TRUE(Check(socket, spec, at_leader).ok());
   EXPECT_TRUE(Check(socket, spec, at_other).ok());
   EXPECT_FALSE(Check(socket, spec, manager).ok());
-  EXPECT_FALSE(Check(socket, spec, worker).ok()) << "it may say what it likes";
+  EXPECT_FALSE(Check(socket, spec, worker).ok()) << "a worker's metadata is not trusted";
   EXPECT_FALSE(socket.Check({spec, nullptr, nullptr}).ok());
   const Policy node = Parsed({"from=node:other allow=privileged"});
   EXPECT_TRUE(Check(node, spec, at_other).ok());

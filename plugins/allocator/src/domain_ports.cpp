@@ -42,7 +42,8 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   const bool is_open = protections_.at(service.id()).IsOpen();
   for (const std::uint16_t target : targets) {
     if (held.contains(target)) continue;
-    // A protected service reuses no port of its tasks: a proxy may know it from when it was open.
+    // A service with protected domains reuses no port of its tasks: a proxy may still have an
+    // unprotected route to that port.
     std::uint16_t number = is_open ? TakeOfTasks(service.id(), target) : 0;
     if (number == 0) number = TakeUnused(service, target);
     if (number == 0) return NoMeshPortIsFree();
@@ -51,8 +52,9 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   return held;
 }
 
-// See domains::ProtectionOfPorts. A service that is open again returns to the ports of its older
-// tasks, so that a rollback need not replace them.
+// Moves the service to new ports if its domains need more protection than its present ports had
+// (see domains::ProtectionOfPorts). A service that becomes unprotected again returns to the ports
+// of its older tasks, so that a rollback need not replace them.
 Status DomainPorts::FollowProtection(const pb::Service& service, domains::MeshPorts* held) {
   const domains::Protection wanted = domains::ProtectionOf(service.spec());
   domains::Protection& known = protections_.try_emplace(service.id(), wanted).first->second;
@@ -78,11 +80,11 @@ std::uint16_t DomainPorts::TakeOfTasks(const std::string& service_id, std::uint1
 }
 
 std::uint16_t DomainPorts::TakeUnused(const pb::Service& service, std::uint16_t target) {
-  // A leading Docker Engine drops the mesh ports from services and tasks, while nodes still
-  // announce them. So the search begins at a number that every leader computes alike.
+  // A leading Docker Engine drops the mesh ports from services and tasks, while nodes still route
+  // them. So the search begins at a number that every leader computes alike.
   constexpr std::size_t kCount = kLastMeshPort - kFirstMeshPort + 1;
   std::string seed = service.id() + std::to_string(target);
-  // A protected service must not get back a port that it had while it was open.
+  // A protected service must not get back a port that it had while it was unprotected.
   if (!domains::ProtectionOf(service.spec()).IsOpen())
     seed += "/" + std::to_string(service.spec_version().index());
   const std::size_t start = std::hash<std::string>()(seed) % kCount;
@@ -101,7 +103,8 @@ void DomainPorts::Restore(const pb::Service& service) {
   if (ports.empty()) return;
   held_[service.id()] = std::move(ports);
   routes_[service.id()] = domains::RoutesOf(service.spec());
-  // An upgrade restarts nothing, so the ports that an earlier release has chosen stay.
+  // An earlier release recorded no protection for its ports. Assume the spec's protection, so that
+  // the ports stay and an upgrade restarts no task.
   protections_[service.id()] = domains::ProtectionOfPorts(service.endpoint())
                                    .value_or(domains::ProtectionOf(service.spec()));
 }

@@ -1,5 +1,6 @@
 // The internal ports of the routing mesh, through which the proxies reach services with a domain.
-// They share their numbers with the published TCP ports. Pure.
+// These mesh ports come from the same pool as the published TCP ports. A target is the container
+// port to which a domain leads. This class does no I/O.
 #pragma once
 
 #include <cstdint>
@@ -32,8 +33,9 @@ class DomainPorts {
   // Returns whether the service had any ports.
   bool FreeService(const std::string& id);
 
-  // A task announces its ports until it exits, even if its service has freed them. No other service
-  // gets the ports meanwhile, because its requests would reach that task.
+  // Records a task's mesh ports. The task receives traffic on them until it exits, even if its
+  // service has freed them. No other service gets the ports meanwhile, because its requests would
+  // reach that task.
   void NoteTask(const std::string& id, const std::string& service_id, const pb::Endpoint& endpoint);
   void FreeTask(const std::string& id) { SetUses(id, {}); }
 
@@ -44,7 +46,8 @@ class DomainPorts {
   void NoteHostPorts(const pb::Service& service);
   void SetUses(const std::string& user, std::vector<Use> uses);
   Status FollowProtection(const pb::Service& service, domains::MeshPorts* held);
-  // Both return 0 if no such number is free.
+  // Both allocate a port number, or return 0 if none is free. TakeOfTasks reuses a number that the
+  // service's tasks have for this target. TakeUnused takes a number that nothing uses.
   std::uint16_t TakeOfTasks(const std::string& service_id, std::uint16_t target);
   std::uint16_t TakeUnused(const pb::Service& service, std::uint16_t target);
 

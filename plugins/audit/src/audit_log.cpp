@@ -92,7 +92,8 @@ void AuditLog::Add(Entry entry) {
     Queue& queue = queues_[series];
     const bool full = queue.bytes + bytes > kMostQueuedBytes;
     const bool fits = !full && (series == kDone || rejections_.Take(clock.SteadyNow()));
-    // While one caller uses up the common limits, each other caller still has its reserve.
+    // Each caller also has a small allowance of its own, so that its entries are kept while another
+    // caller exhausts the common limits.
     const bool reserved = (full || series == kRejected) && TakeReserve(entry) &&
                           bytes <= kLargestReservedEntry && queue.bytes < 2 * kMostQueuedBytes;
     if (!fits && !reserved) {

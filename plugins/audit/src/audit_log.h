@@ -75,11 +75,13 @@ class AuditLog {
   };
   using UnwrittenLines = std::array<std::string, kSeriesCount>;  // at most one line per series
 
-  // Returns whether the entry's caller has made few entries lately. Needs `mutex_`.
+  // Takes a token from the caller's own bucket in `reserves_`. Returns false if the caller has made
+  // too many entries lately. `mutex_` must be held.
   bool TakeReserve(const Entry& entry);
   // [disk]
   void WriteAndPause();
-  // Returns whether there was something to write.
+  // Returns whether there was something to write. With `all_losses`, lost records are reported at
+  // once, instead of at most once a second.
   bool WriteQueued(bool all_losses);
   // Sets the record's time and node.
   void Append(api::AuditRecord& record, WallTime time, std::string* lines) const;
@@ -108,7 +110,7 @@ class AuditLog {
   int searches_ = 0;
 
   std::array<Output, kSeriesCount> outputs_;
-  std::unordered_map<std::string, SteadyTime> token_readers_;  // when each was last recorded
+  std::unordered_map<std::string, SteadyTime> token_readers_;  // time of each caller's last record
   TokenBucket log_lines_{10, 100};
   std::uint64_t unlogged_ = 0;
   std::unique_ptr<Timer> pause_;

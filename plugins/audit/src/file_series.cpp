@@ -150,7 +150,7 @@ Status FileSeries::MakeRoomBefore(std::uint64_t number) {
   return Status::Ok();
 }
 
-// The file is replaced as a whole, so a search or a crash finds either the old or the new one.
+// The file is replaced as a whole, so a search or a crash finds either its old or its new content.
 Status FileSeries::RemoveLines(std::uint64_t number, BytesByCaller removed) {
   const std::string path = PathOf(folder_, name_, number);
   const std::string temporary = absl::StrCat(folder_, "/", name_, ".tmp");
@@ -186,7 +186,7 @@ Status FileSeries::BeginFile(std::uint64_t number) {
       auto file, files_.Open(PathOf(folder_, name_, number), {OpenMode::kCreate, 0600, false}));
   SWARM_ASSIGN_OR_RETURN(size_, file->Size());
   if (size_ > 0) {
-    // A crash may have left half a line, which must not spoil the next one.
+    // A crash may have left half a line, so end that line before appending the next.
     SWARM_ASSIGN_OR_RETURN(const std::string last, file->Read(size_ - 1, 1));
     if (last != "\n") SWARM_RETURN_IF_ERROR(file->Write(size_++, "\n"));
   }

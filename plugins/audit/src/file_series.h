@@ -43,7 +43,7 @@ class FileSeries {
 };
 
 // Calls `visit` with each complete line of a series, the newest first, until it returns false. It
-// may run beside Append.
+// may run concurrently with Append.
 Status ReadBackwards(FileSystem& files, const std::string& folder, const std::string& name,
                      Function<bool(std::string_view line)> visit);
 

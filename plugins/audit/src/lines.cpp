@@ -53,7 +53,8 @@ bool AppendChange(const api::FieldChange& change, bool first, std::size_t longes
   return false;
 }
 
-// Only a value that is too long for a line of its own is cut.
+// Appends a change for which IsEssential holds. Its values are truncated only if they do not fit
+// even as the first change of a line.
 bool AppendEssential(const api::FieldChange& change, bool first, std::size_t limit,
                      std::string* out) {
   for (std::size_t longest = kLongestEssentialValue; longest > 0; longest /= 2) {
@@ -80,7 +81,8 @@ void EscapeInPlace(std::string* value) {
   *value = quoted.substr(1, quoted.size() - 2);
 }
 
-// Returns the size that `out` may have before the line's end.
+// Appends the record's fields other than its changes. Returns the size up to which `out` may grow
+// before the line must be closed.
 std::size_t BeginLine(const api::AuditRecord& record, std::string_view message, std::string* out) {
   const std::size_t limit = out->size() + kLongestLine - kRoomForEnd;
   out->append(R"({"time":)");
@@ -193,8 +195,8 @@ bool LineFilter::Matches(std::string_view line) const {
   return wanted_.visible_stacks().empty() || IsVisible(line);
 }
 
-// An image belongs to no stack, but the name of a grant's image begins with a stack's name. The
-// plugin `access` removes the records of other grants.
+// An image belongs to no stack, but the name of a grant's image begins with a stack's name. This
+// match may be too wide, so the plugin `access` later removes the records of other grants.
 bool LineFilter::IsVisible(std::string_view line) const {
   const std::string_view stack = RawValue(line, R"("stack":")");
   const bool image = stack.empty() && RawValue(line, R"("kind":")") == "image" &&

@@ -179,6 +179,7 @@ void AddEssentials(const pb::ServiceSpec& spec, api::AuditRecord* record) {
   AddChanges(nullptr, essentials, "task.container.", record);
 }
 
+// The functions from here to kDescribers are the values of Describer::describe.
 bool Created(const ParsedCall& parsed, api::AuditRecord* record) {
   const Message* made = Child(parsed.response, record->kind());
   SetObject(made != nullptr ? made : parsed.request, record);
@@ -262,7 +263,8 @@ bool ClusterUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* request = static_cast<const pb::UpdateClusterRequest*>(parsed.request);
   if (request == nullptr) return true;
   AddUpdate(parsed, "spec", record);
-  // Clients never see the CA's key and certificate, so their absence from a request is no change.
+  // Clients never see the CA's key and certificate, so their absence from a request is not a
+  // change. Drop those differences, and record only the values that the request sets.
   auto& changes = *record->mutable_changes();
   changes.erase(std::remove_if(changes.begin(), changes.end(),
                                [](const api::FieldChange& change) {
@@ -375,7 +377,8 @@ bool GrantChanged(const ParsedCall& parsed, api::AuditRecord* record) {
 bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
   if (response == nullptr) {
-    // The rule does not parse the request, because its bytes would count as a secret value.
+    // Parse the request only here. If kDescribers asked for it, ErrorText would take the archive's
+    // bytes for a secret value, and leave out the error.
     if (const auto first = parsed.call.request.As<api::LoadImagesRequest>(); first.ok())
       record->set_name((*first)->name());
     return true;
@@ -394,8 +397,8 @@ std::string HostnameOf(const FinishedCall& call, const std::string& node_id) {
   return node && !node->description().hostname().empty() ? node->description().hostname() : node_id;
 }
 
-// Returns the copy that a request names, as it was before the call. If that is not known, the
-// result has only the node of the request.
+// Returns the copy (a local volume on one node) that a request names, as it was before the call. If
+// that is not known, the result has only the node of the request.
 api::LocalVolume RequestedCopy(const ParsedCall& parsed) {
   const std::string node = TextField(parsed.request, "node_id");
   std::vector<api::LocalVolume> copies;
@@ -461,8 +464,8 @@ void SetPlannedObject(const FinishedCall& call, const validation::Write& write,
   }
 }
 
-// A validation changes nothing. It is recorded only if the caller lacks a right, with the first
-// write that needs one.
+// A validation changes nothing. So it is recorded only if the caller lacks a right, and the record
+// names the first write that was refused for that reason.
 bool Validated(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* request = static_cast<const validation::Request*>(parsed.request);
   const auto* response = static_cast<const validation::Response*>(parsed.response);

@@ -34,8 +34,9 @@ Result<std::string> LinesAfter(FileSystem& files, const std::string& folder,
   return out;
 }
 
-// The text of `last` marks the position, because a clock can be set back. Its time is used only if
-// that line was removed to free space, or if the caller's copy is longer than this copy.
+// Returns the next lines after the line `last`. That line is found by its text, because a clock can
+// be set back. Its time is used only if that line was removed to free space, or if the caller's
+// copy is longer than this copy.
 Result<std::string> MissingLines(FileSystem& files, const std::string& folder,
                                  const std::string& last) {
   bool found = false;

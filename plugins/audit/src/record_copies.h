@@ -16,13 +16,15 @@ namespace swarm::audit {
 class RecordCopies {
  public:
   struct Options {
-    std::string folder;  // of this node's own records
+    std::string folder;  // holds this node's own records
     std::string cluster_id;
     std::string node_id;
-    std::uint64_t max_bytes;  // of each copy
+    std::uint64_t max_bytes;  // the size limit of each copy
   };
   RecordCopies(FileSystem& files, const Clock& clock, Options options);
 
+  // A manager sends Request(), which has the last line of each of its copies, to another manager.
+  // That manager replies with Answer(), the next lines of one node, which Add() then stores.
   api::CopyRecordsRequest Request() const;
   Result<api::CopyRecordsResponse> Answer(const api::CopyRecordsRequest& request) const;
   // Ignores an answer if another answer has advanced the copy since `request` was made.

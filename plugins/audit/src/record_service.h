@@ -39,6 +39,7 @@ class RecordService : public std::enable_shared_from_this<RecordService> {
   void AddUnread(Search& search, const std::string& node_id, const Status& why) const;
   // Searches the copied records of former managers and of managers that have not answered.
   void SearchCopies(std::uint64_t id);
+  // Notes that one source of records has answered, and replies once all have.
   void OnPart(std::uint64_t id);
 
   const std::shared_ptr<Loop> loop_;

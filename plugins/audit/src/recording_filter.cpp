@@ -90,7 +90,7 @@ class RecordedStream final : public ServerStream {
       inner->Finish(status);
     };
     if (!loop_ || has_read_ || !IsRefusal(status)) return end();
-    // The pair destroys the timer before its loop.
+    // The pair keeps the loop alive until the timer is destroyed.
     auto deadline = std::pair(loop_, loop_->After(kWaitForRefusedRequest, end));
     Read([end, deadline = std::move(deadline)](const std::optional<Payload>&) mutable {
       end();

@@ -13,8 +13,8 @@ namespace swarm::audit {
 
 using BytesByCaller = std::map<std::string, std::uint64_t, std::less<>>;
 
-// Returns the share that a record counts against. All nodes have one share together, as do all
-// tasks, so that nobody gains space by creating more nodes or tasks.
+// Returns the name of the account (share) whose space a record uses. All nodes have one share
+// together, as do all tasks, so that nobody gains space by creating more nodes or tasks.
 std::string ShareOf(std::string_view user_kind, std::string_view user);
 
 // `files` says what each file holds, oldest first. Returns for each file how many bytes of each

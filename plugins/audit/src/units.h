@@ -12,7 +12,7 @@ namespace swarm::audit {
 Result<std::unique_ptr<Instance>> CreateNodeUnit(InstanceContext& context);
 // Provides base::PluginChanges.
 Result<std::unique_ptr<Instance>> CreatePluginChanges(InstanceContext& context);
-// Lends the store and the list of managers to the node's unit.
+// Gives the node's unit access to the store and the list of managers, through a ManagerLink.
 Result<std::unique_ptr<Instance>> CreateManagerUnit(InstanceContext& context);
 
 }  // namespace swarm::audit

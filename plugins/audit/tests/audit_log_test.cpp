@@ -1,4 +1,4 @@
-// The log on a virtual disk, behind a real rpc table.
+// Tests the audit log on a virtual disk, behind a real RPC table.
 #include "audit_log.h"
 
 #include <gmock/gmock.h>
@@ -158,7 +158,7 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
     Add("lost");
     sim_.RunFor(5s);
   }
-  ASSERT_EQ(Find().size(), 2U) << "the loss is told while the disk is still full";
+  ASSERT_EQ(Find().size(), 2U) << "the loss is reported while the disk is still full";
   EXPECT_THAT(Find()[0].message(), testing::StartsWith("3 records of changes are missing"));
   machine_.disk().SetCapacity(kMaxBytes);
   sim_.RunFor(5s);

@@ -10,7 +10,8 @@
 namespace swarm::audit {
 namespace {
 
-// Managers come and go, restart, set their clocks back, and get answers late.
+// Tests the copying of audit records while managers come and go, restart, set their clocks back,
+// and get answers late.
 TEST(RecordCopiesTest, TheLastManagerHasEachRecordOfItsPredecessorsOnce) {
   constexpr std::uint64_t kRoom = 1 << 20;
   for (unsigned seed = 0; seed < 5; ++seed) {

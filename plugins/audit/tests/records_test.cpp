@@ -1,4 +1,4 @@
-// What a call's record says, and what it must not say.
+// Tests what a call's audit record contains, and that it contains no secrets.
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
@@ -289,7 +289,7 @@ TEST(LinesTest, AnyRecordIsOneBoundedLineThatCanBeReadAndFound) {
     request.set_user(record.user());
     EXPECT_TRUE(LineFilter(request).Matches(line));
     request.add_visible_stacks("*");
-    EXPECT_FALSE(LineFilter(request).Matches(line)) << "no text can pass for a stack";
+    EXPECT_FALSE(LineFilter(request).Matches(line)) << "text inside a value must not match as the stack";
     line.resize(random() % (line.size() - 1));
     EXPECT_FALSE(LineFilter(request).Matches(line));
     EXPECT_FALSE(line.size() > 1 && ParseLine(line)) << line;

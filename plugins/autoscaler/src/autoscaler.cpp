@@ -18,7 +18,7 @@ using automation::UpdateStateOf;
 constexpr int kMostSlowAtOnce = 2;
 constexpr Duration kAfterRefusal = std::chrono::minutes(1);
 
-// Zero replicas although the labels ask for more means that a user has stopped the service.
+// If a service has no replicas although its minimum is higher, a user has stopped it.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
   return service.spec().replicated().replicas() == 0 && scaling.min > 0;
 }
@@ -177,7 +177,7 @@ void Autoscaler::Consider(const Question& question, const MetricsServer::Answers
     }
   }
   Complain(question.service_id, complaint);
-  // Without data, it is also unknown whether fewer replicas would suffice.
+  // If any metric has no data, mark the result as incomplete, which prevents a decrease.
   Recommendation wish = highest.value_or(Recommendation{present.replicas, false});
   wish.complete &= complaint.empty();
   Memory& memory = known_[question.service_id].memory;

@@ -42,7 +42,7 @@ class Autoscaler final : public ComponentLogic {
   void OnCommit(const Commit&) override {}
 
  private:
-  // What was asked for one service.
+  // A request for the metrics of one service, with the settings that its labels had at that time.
   struct Question {
     std::string service_id;
     Scaling scaling;
@@ -51,7 +51,7 @@ class Autoscaler final : public ComponentLogic {
   struct Known {
     Memory memory;
     UsageWindow usage;
-    std::string complaint;
+    std::string complaint;  // the last logged reason why the service cannot be scaled
     RaisedFault fault;
     Status unanswered;  // the first error of the current series of failed queries
     // The service version for which admission refused the scaling, and when to retry.
@@ -63,7 +63,8 @@ class Autoscaler final : public ComponentLogic {
   void Later();
   void AskAll();
   void AskSlow();
-  // Returns whether there was something to ask.
+  // Starts to fetch the service's metrics. Returns false if the service is not to be scaled now.
+  // `slow` says that the service comes from `slow_`.
   bool Ask(const std::string& service_id, bool slow);
   void AskServer(Question question, bool slow);
   void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);

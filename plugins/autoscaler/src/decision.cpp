@@ -55,7 +55,7 @@ Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const 
   } else {
     SWARM_ASSIGN_OR_RETURN(load, TheOne(metric, answer));
   }
-  // Prometheus yields NaN for a missing series.
+  // NaN means that there is no data: Prometheus yields it for a missing series.
   if (std::isnan(load)) return NoNumbers(metric);
   if (!std::isfinite(load) || load < 0) {
     return Status(Code::kInvalidArgument, metric.label + ": the query's result is " +

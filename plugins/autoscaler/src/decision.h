@@ -35,8 +35,8 @@ struct Recommendation {
 Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const Present& present,
                               double tolerance);
 
-// Remembers the recent wishes. An increase takes effect at once, but a decrease only goes down to
-// the highest wish of the cool-down period.
+// Remembers the recent recommendations. An increase takes effect at once, but a decrease only goes
+// down to the highest recommendation of the cool-down period.
 class Memory {
  public:
   // Returns the number of replicas that the service should have now.
@@ -46,8 +46,8 @@ class Memory {
   void Raised(SteadyTime until) { raised_until_ = until; }
 
  private:
-  std::optional<SteadyTime> since_;
-  std::deque<std::pair<SteadyTime, std::uint64_t>> wishes_;  // falling; the first is the highest
+  std::optional<SteadyTime> since_;  // the time of the first decision
+  std::deque<std::pair<SteadyTime, std::uint64_t>> wishes_;  // by falling count
   SteadyTime raised_until_;
 };
 

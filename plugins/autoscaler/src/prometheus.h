@@ -24,7 +24,7 @@ std::string UrlToShow(std::string_view url);
 struct PrometheusOptions {
   std::string url;   // "http://prometheus:9090"
   Duration timeout;  // of one query
-  Duration window;   // older numbers do not count
+  Duration window;   // older samples are ignored
 };
 std::unique_ptr<MetricsServer> MakePrometheus(Runtime& runtime, PrometheusOptions options);
 

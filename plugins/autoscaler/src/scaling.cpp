@@ -31,7 +31,8 @@ std::optional<double> Share(std::string_view text, double whole) {
   return share > 0 ? std::optional(share) : std::nullopt;
 }
 
-// "400MB" is refused, because it means one size to Docker and another to Prometheus.
+// "400MB" is refused, because it is ambiguous: Docker reads MB as 2^20 bytes, but Prometheus users
+// as 10^6.
 std::optional<double> Bytes(std::string_view text) {
   if (!text.ends_with("iB")) return Positive(text);
   const std::int64_t bytes = base::ParseSize(text, base::SizeSyntax::kConfig).value_or(0);

@@ -14,7 +14,7 @@ void UsageWindow::Add(const std::vector<usage::TaskSample>& samples, Duration wi
     // A counter that has decreased was reset.
     if (!points.empty() && points.back().cpu_seconds > sample.cpu_seconds) points.clear();
     points.push_back({sample.time, sample.cpu_seconds, sample.memory_bytes});
-    // A rate takes two points, however short the window is.
+    // Keep at least two points however short the window is, because a rate needs two.
     while (points.size() > 2 && points.front().time < sample.time - window) {
       points.erase(points.begin());
     }

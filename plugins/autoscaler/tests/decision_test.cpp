@@ -51,8 +51,8 @@ TEST(WishTest, CountsOnlyTasksThatRun) {
   EXPECT_EQ(all->replicas, 4u);
   EXPECT_TRUE(all->complete);
   EXPECT_FALSE(WishOf(kCpu, answer, {3, {"a", "b", "new"}}, kTolerance)->complete);
-  EXPECT_FALSE(WishOf(kCpu, answer, {3, {"a", "b"}}, kTolerance)->complete) << "one is starting";
-  EXPECT_FALSE(WishOf(kCpu, answer, {2, {"a", "b"}, false}, kTolerance)->complete) << "too young";
+  EXPECT_FALSE(WishOf(kCpu, answer, {3, {"a", "b"}}, kTolerance)->complete) << "the third task is still starting";
+  EXPECT_FALSE(WishOf(kCpu, answer, {2, {"a", "b"}, false}, kTolerance)->complete) << "the tasks have not run for the whole window";
   EXPECT_FALSE(WishOf(kCpu, answer, {1, {"c"}}, kTolerance).ok());
 }
 
@@ -93,7 +93,7 @@ TEST_F(MemoryTest, DecreasesToWhatSufficedAllTheTime) {
 
 TEST_F(MemoryTest, WhatIsNotKnownKeepsTheNumber) {
   for (int i = 0; i < 20; ++i) EXPECT_EQ(After(30s, 1, i % 8 != 7), 4u);
-  EXPECT_EQ(After(30s, 6, false), 6u) << "but more load is more load";
+  EXPECT_EQ(After(30s, 6, false), 6u) << "incomplete samples still allow an increase";
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Services in a cluster, scaled by numbers that the test makes up.
+// Tests the autoscaler in a simulated cluster, with a fake metrics server.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -97,7 +97,8 @@ TEST_F(AutoscalerTest, FollowsTheLoad) {
   EXPECT_EQ(ReplicasAfter(2min), 1u);
 }
 
-// So the orchestrator replaces no existing task, and a rollback leads to the user's last version.
+// The spec version must stay, so that the orchestrator replaces no existing task, and a rollback
+// leads to the user's last version.
 TEST_F(AutoscalerTest, ChangesNothingButTheNumber) {
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->set_image("new");
@@ -184,10 +185,10 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
   world_.sim().RunFor(1min);
   numbers_.by_query["queue"] = 50;
   EXPECT_EQ(ReplicasAfter(16s), 10u);
-  EXPECT_EQ(numbers_.waiting.size(), 10u) << "none is asked twice at a time";
+  EXPECT_EQ(numbers_.waiting.size(), 10u) << "each service has at most one pending query";
   time_out();
   world_.sim().RunFor(1min);
-  EXPECT_EQ(numbers_.waiting.size(), 2u) << "they leave connections for the others";
+  EXPECT_EQ(numbers_.waiting.size(), 2u) << "at most two slow queries run at once";
   world_.UpdateService("heavy9", [](pb::ServiceSpec& spec) {
     (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.query"] = "queue";
   });
@@ -195,7 +196,7 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
     time_out();
     world_.sim().RunFor(16s);
   }
-  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "each has its turn";
+  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "every slow service is queried eventually";
   EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
 }
 
@@ -218,7 +219,7 @@ TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinut
     });
   };
   set_least("6");
-  EXPECT_EQ(ReplicasAfter(1min), 6U) << "earlier defaults only warn";
+  EXPECT_EQ(ReplicasAfter(1min), 6U) << "before defaults 3, a refusal is only a warning";
   world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
   set_least("20");
   EXPECT_EQ(ReplicasAfter(10min), 6U);

@@ -1,4 +1,4 @@
-// Questions to a real HTTP server on this machine.
+// Tests the Prometheus client against a fake HTTP server on this machine.
 #include <gtest/gtest.h>
 
 #include <chrono>

@@ -29,7 +29,7 @@ TEST(UsageWindowTest, AveragesOverTheWindow) {
   add(90s, 130, 40);
   EXPECT_EQ(average(Resource::kCpu), 0);
   add(120s, 1, 40);
-  EXPECT_EQ(average(Resource::kCpu), -1) << "the count has begun anew";
+  EXPECT_EQ(average(Resource::kCpu), -1) << "the CPU counter was reset";
   window.Add({}, 1min);
   EXPECT_EQ(average(Resource::kMemory), -1) << "the task is not measured any more";
 }

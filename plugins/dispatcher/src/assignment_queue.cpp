@@ -9,16 +9,18 @@
 namespace swarm::dispatcher {
 namespace {
 
-// A burst may use up the rate of this much time.
+// Unused rate is saved for at most this long, and can then be spent in a burst.
 constexpr Duration kBurst = std::chrono::seconds(1);
 constexpr Duration kServeInterval = std::chrono::milliseconds(10);
-// A busy manager lengthens the interval by this many times the delay of its timer, up to a limit.
+// On a busy manager the timer fires late. The interval grows by this multiple of that delay, up to
+// kLongestServeInterval.
 constexpr int kIntervalPerDelay = 8;
 constexpr Duration kLongestServeInterval = 4 * kServeInterval;
 // The most tasks that were sent and whose reports are not written yet. Beyond this, large services
 // wait, so that they do not fill the queues to the agents and back.
 constexpr std::size_t kMostUnderWay = 1000;
-// A node that takes longer to report is lost, or its tasks are slow to stop.
+// After this time without a report, a node's tasks no longer count as under way. Such a node is
+// unreachable, or its tasks are slow to stop.
 constexpr Duration kLongestAnswer = std::chrono::seconds(1);
 
 }  // namespace

@@ -34,7 +34,8 @@ class AssignmentQueue {
   // Sends what may be sent now, and the rest later.
   void Serve();
   void OnSent(const std::string& node_id, std::size_t tasks);
-  // Any report shows that the node has processed its last message.
+  // Call it for any status report of the node, which shows that the node has processed its last
+  // message.
   void OnReport(const std::string& node_id);
   void Stop() { timer_.reset(); }
 
@@ -56,11 +57,11 @@ class AssignmentQueue {
   std::unordered_map<std::string, Unanswered> unanswered_;  // by node
   std::deque<std::pair<SteadyTime, std::string>> unanswered_order_;
   std::size_t unanswered_tasks_ = 0;
-  // The messages sent for large services since the timer last fired. They get the quota of one
-  // interval, however late the timer fires. So a busy manager sends fewer and fuller messages,
-  // which cost less per task.
+  // The messages sent for large services since the timer last fired. Their limit is the rate of one
+  // kServeInterval, however late the timer fires. So a busy manager sends fewer and fuller
+  // messages, which cost less per task.
   std::int64_t large_messages_ = 0;
-  Duration timer_delay_{};  // a moving average
+  Duration timer_delay_{};  // a moving average of how late the timer fires
   std::unique_ptr<Timer> timer_;
 };
 

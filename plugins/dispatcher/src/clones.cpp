@@ -1,6 +1,6 @@
-// Handles two machines with the identity of one node. The first machine is served until an operator
-// chooses the second. The refused machine has different data, so an outage of the first does not
-// change the choice.
+// Handles clones: two machines that have the identity of one node. The first machine is served
+// until an operator chooses the second. The refused machine has different data, so an outage of the
+// first does not change the choice.
 //
 // An address proves nothing, because it may change or belong to a NAT. So a machine is refused only
 // if another agent has resumed the node's session after that machine asked for a session.
@@ -19,16 +19,18 @@
 namespace swarm::dispatcher {
 namespace {
 
-// An agent resumes its session within 100 ms, and waits 5 s for a new session.
+// How long the present agent has to resume its session. An agent does so within 100 ms, and the
+// other agent waits 5 s for its new session.
 constexpr Duration kProbeTimeout = std::chrono::seconds(2);
-// A refused agent asks again within 8 s.
+// A clone that has not asked for this long counts as gone. A refused agent asks again within 8 s.
 constexpr Duration kCloneGoneAfter = std::chrono::seconds(30);
 // A node's label with two addresses, "OLD/NEW": the refused machine at NEW replaces the machine at
 // OLD.
 constexpr char kReplaceMachineLabel[] = "swarm.replace-machine";
 
-// The agent of an engine that is known by its address moves between hosts, and the old and new
-// agents may overlap. All engines of a host move at once, so one search fills `known` for all.
+// Returns whether the node is a Docker Engine whose agent runs in engine-pool. Such an agent moves
+// between hosts, and the old and new agents may overlap without being clones. All engines of a host
+// move at once, so one search caches all their node IDs in `known`.
 bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<std::string>* known) {
   if (known->contains(node_id)) return true;
   const auto engines = store.Find<pb::Resource>(By::OfKind("engine"));
@@ -41,14 +43,15 @@ bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<st
   return known->contains(node_id);
 }
 
-// Docker Engines and earlier agents would keep their tasks running after a refusal.
+// Returns false for Docker Engines and the agents of earlier releases, which would keep their tasks
+// running after a refusal.
 bool UnderstandsRefusal(const pb::SessionRequest& request) {
   pb::Node node;
   *node.mutable_description() = request.description();
   return request.description().has_engine() && !constraint::PredatesDefaults(node);
 }
 
-// Both addresses are empty if nobody has chosen.
+// Returns the addresses OLD and NEW of kReplaceMachineLabel. Both are empty without the label.
 std::pair<std::string, std::string> ReplacementOf(const pb::Node& node) {
   const auto& labels = node.spec().annotations().labels();
   const auto label = labels.find(kReplaceMachineLabel);
@@ -81,8 +84,9 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
     stream->Finish({Code::kUnavailable, "another session of this node is being opened"});
     return true;
   }
-  // A clone behind the same address is at first taken for a restart. The displaced agent then gets
-  // the node back, and the clone reveals itself by trying to get it back too.
+  // A clone behind the same address is at first taken for a restart. The displaced agent then
+  // retakes the node. If the second agent also tries to retake it, both are alive, so one is a
+  // clone.
   const bool suspect =
       record->WasDisplaced(request.session_id()) ? record->retaken : address != served;
   if (!suspect || record->sessions.empty() || !UnderstandsRefusal(request) ||
@@ -109,7 +113,8 @@ void Hub::RefuseContender(NodeRecord* record) {
 void Hub::RefuseClone(const pb::Node& node, ServerStream& stream) {
   const std::string& served = node.status().addr();
   const std::string refused = AddressOf(*stream.context());
-  // If the clone of a manager left the cluster, that would demote the original too.
+  // Do not advise `swarmctl leave` for a manager's clone, because that would demote the original
+  // too.
   const char* cure = node.role() == pb::MANAGER
                          ? "switch the refused machine off, then restart swarmd on the other one"
                          : "run `swarmctl leave` and `swarmctl join` on the refused machine";

@@ -1,5 +1,6 @@
-// Tracks the nodes whose networked tasks have all been given up. Until they are told so, other
-// nodes keep their routes to a machine that runs without its swarmd.
+// Tracks the nodes that are given up: removed, or down with no task on a network that should still
+// run. A label lists their addresses for the other nodes, which would otherwise keep their routes
+// to a machine that still runs without its swarmd.
 // Threading: [loop].
 #pragma once
 

@@ -13,6 +13,7 @@ namespace {
 // The time for the orchestrator to withdraw the standbys of the last node that has returned.
 constexpr Duration kStandbysWithdrawn = std::chrono::seconds(3);
 
+// Counts nodes, and how many of them are unreachable.
 struct Silence {
   std::size_t all = 0;
   std::size_t silent = 0;
@@ -39,7 +40,9 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   const SteadyTime horizon =
       parts_.runtime.clock().SteadyNow() + silence_timeout_ +
       period_ * std::max(parts_.options.grace_multiplier, parts_.options.unknown_grace_multiplier);
-  // The deadline of a session may be later too, because its period has a random part.
+  // After a restore, nodes get a deadline beyond the usual horizon. Only nodes without a session
+  // are meant: a session's deadline may exceed the horizon too, because its period has a random
+  // part.
   const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
   return record.id != parts_.node.node_id && !awaited_after_restore && !record.IsBeingDemoted() &&
          !constraint::IsShuttingDown(record.node->description());
@@ -57,7 +60,8 @@ std::vector<NodeRecord*> Hub::FindMassLoss(
     if (record->node->role() == pb::WORKER) workers.Count(silent);
     if (silent) found.push_back(record.get());
   }
-  // With a single peer, no third node can show that this manager's own link works.
+  // Losing the only other node also counts as a mass loss, because no third node can show that this
+  // manager's own network works.
   const bool only_peer = others.all == 1 && others.silent == 1 && RunsTasks(found.front()->id);
   if (!only_peer && !others.IsOfMost() && !workers.IsOfMost()) found.clear();
   return found;
@@ -97,7 +101,8 @@ void Hub::MarkUnreachableDown() {
   writes_->SetPaused(false);
 }
 
-// Without this handling, the first node to return would get the tasks of all other nodes.
+// Delays marking a returning node as ready until the other nodes of the mass loss have had time to
+// return. Otherwise the first node to return would get the tasks of all other nodes.
 void Hub::OnReturn(const std::string& node_id, bool was_cut_off) {
   if (!mass_lost_.contains(node_id)) return;
   const ViewPtr view = parts_.store.Read();

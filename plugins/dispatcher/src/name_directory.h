@@ -1,5 +1,5 @@
 // The names and virtual IPs of all services, as the lists of attachment/service_names.h. A list is
-// encoded once for all nodes. Pure.
+// encoded once for all nodes. This code does no I/O.
 #pragma once
 
 #include <cstddef>
@@ -15,7 +15,8 @@
 
 namespace swarm::dispatcher {
 
-// Bounds what a change of a service costs for each node on its network.
+// The size limit of a list, in bytes. Each change of a service sends the whole list to each node on
+// its network.
 inline constexpr std::size_t kLongestNameList = 32 << 10;
 
 // The ID of a network, and a stack. Services outside of stacks have the stack "".

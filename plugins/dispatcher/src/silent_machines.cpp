@@ -31,7 +31,8 @@ void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
 
 void Hub::MarkSilentMachinesDown() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
-  // A confirmation takes about this long by itself.
+  // Other nodes take about this long to confirm that a machine is unreachable, so a shorter timeout
+  // has already passed.
   constexpr Duration kConfirmation = std::chrono::seconds(5);
   const Duration allowed = std::max(period_, silence_timeout_);
   for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
@@ -40,7 +41,8 @@ void Hub::MarkSilentMachinesDown() {
         silent_.contains(id) || !IsSilenceUnexplained(*record)) {
       continue;
     }
-    // The node's heartbeats may take a different path than the probes.
+    // Also wait for a missed heartbeat, because heartbeats may take a different path than the
+    // probes.
     const bool overdue = record->session_id.empty() || now > record->next_heartbeat + period_ / 10;
     // A mass loss is ruled out only when enough other nodes have been heard since.
     const auto unheard = [from = since](const NodeRecord& other) { return other.heard <= from; };

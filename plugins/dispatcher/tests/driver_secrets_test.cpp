@@ -1,4 +1,4 @@
-// Secrets whose values come from a Docker plugin, which the test plays.
+// Tests secrets whose values come from a Docker plugin. A fake server stands in for the plugin.
 #include <gmock/gmock.h>
 
 #include "fake_engine.h"
@@ -78,7 +78,7 @@ TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
   const std::size_t asked = plugin_.Asked().size();
   Listen();
   EXPECT_THAT(Told(), ElementsAre(Names{"+secret:s1", "+task:t1", "+task:t2"}));
-  EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "for what does not run yet alone";
+  EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "one activation, and no request for the running task";
 }
 
 TEST_F(DriverSecretsTest, AValueForOneTaskGoesWithIt) {

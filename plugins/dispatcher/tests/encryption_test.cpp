@@ -1,4 +1,5 @@
-// The cluster's setting that encrypts all traffic: what nodes are told, and which are refused.
+// Tests the cluster setting that encrypts all traffic: which value nodes get, and which nodes are
+// refused.
 #include "network_report/encryption.h"
 
 #include <gmock/gmock.h>

@@ -1,4 +1,4 @@
-// Machines that shut down, clones behind one address, and nodes after a restore.
+// Tests machines that shut down, clones behind one address, and nodes after a restore.
 #include <gmock/gmock.h>
 
 #include "backup/restore_record.h"
@@ -133,7 +133,7 @@ TEST_F(MachinesTest, APersonCanChooseTheRefusedMachine) {
   // A further clone behind the chosen address.
   EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end);
 
-  // The replaced machine was never refused, and returns while the chosen one is away.
+  // The replaced machine was never refused, and returns while the chosen machine is away.
   original.reset();
   rig.sim.RunFor(1min);
   choose("10.0.0.9", here + "/10.0.0.9");

@@ -1,5 +1,5 @@
-// Very many tasks and nodes: messages are shared, small services pass large ones, and no node is
-// marked down because the manager is busy.
+// Tests the dispatcher with very many tasks and nodes: changes share messages, small services
+// overtake large services, and no node is marked down because the manager is busy.
 #include <span>
 
 #include "rig.h"
@@ -191,7 +191,7 @@ TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {
   EXPECT_EQ(rig.NodeStatus("n0").state(), pb::NodeStatus::READY) << "it may be connecting again";
   rig.Session("n0");
   rig.sim.RunFor(2s);
-  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN) << "a node counts only once";
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN) << "a node's second session does not extend the wait";
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
 }
 

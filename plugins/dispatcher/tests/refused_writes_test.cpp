@@ -111,7 +111,7 @@ TEST_F(RefusedWritesTest, ANodeThatRegistersAsItsTimeRunsOutIsReady) {
   rig_.store.consensus().Hold();
   auto session = rig_.Session("n1");
   rig_.sim.RunFor(500ms);
-  EXPECT_TRUE(session->messages.empty()) << "it is still being written down";
+  EXPECT_TRUE(session->messages.empty()) << "the registration is not stored yet";
   rig_.store.consensus().StopHolding();
   rig_.sim.Settle();
   ASSERT_FALSE(session->messages.empty());

@@ -1,4 +1,4 @@
-// Which node gets the names of which services.
+// Tests which node gets the names of which services.
 #include "attachment/service_names.h"
 
 #include "constraint/defaults.h"

@@ -28,7 +28,7 @@ void Alerts::See(Alert alert, SteadyTime now) {
   if (const auto ended = ended_.extract(alert.key)) {
     open.returns = std::min<int>(ended.mapped().returns + 1, kResolveDelays.size() - 1);
   }
-  // Short failures add up, unless there is a calm time between them.
+  // Short failures add up, unless the problem is absent for its resolve delay between them.
   if (open.seen_at) open.seen_for += now - *open.seen_at;
   open.seen_at = now;
   open.absent_since.reset();

@@ -16,8 +16,8 @@
 
 namespace swarm::notify {
 
-// Alerts that are not urgent can fill only half of this limit, which leaves space for urgent
-// alerts.
+// The most alerts that are tracked at once. Alerts that are not urgent can fill only half of this
+// limit, which leaves space for urgent alerts.
 inline constexpr std::size_t kMaxAlerts = 4000;
 
 // The texts are safe to send: any user input in them has been escaped by Literal.
@@ -40,8 +40,8 @@ struct Findings {
   std::vector<Alert> alerts;
   // "KIND/ID" of the objects whose health is undecided at present. Their alerts keep firing.
   std::set<std::string, std::less<>> undecided;
-  // If true, this leader may lack a plugin's check. Alerts from plugins that only an earlier leader
-  // has seen then keep firing too.
+  // True if this leader may lack a plugin that checks for problems. It then cannot tell whether a
+  // plugin's alert from an earlier leader has ended, so such alerts keep firing.
   bool may_lack_checks = false;
 };
 
@@ -54,6 +54,7 @@ class Alerts {
   // Takes over an alert that an earlier leader reported. It fires until its problem is seen to be
   // gone.
   void Resume(const std::string& key);
+  // Takes the result of one check, and returns the alerts that are firing now.
   Firing Step(Findings findings, SteadyTime now);
 
  private:

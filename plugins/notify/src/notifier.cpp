@@ -104,7 +104,7 @@ void Notifier::WriteAndAnswer(TransactionFn write, api::Receiver answer, UnaryRe
   context_.Update(std::move(write), [this, answer = std::move(answer),
                                      reply = std::move(reply)](const Status& written) mutable {
     if (!written.ok()) return reply(written);
-    // The client's next call may come before the commit's event.
+    // Reload now, because the client's next call may come before the commit's event.
     LoadReceivers();
     reply(Payload::Of(std::move(answer)));
   });
@@ -187,7 +187,8 @@ void Notifier::Tick() {
 void Notifier::OnProblems(ProblemList list) {
   watching_->timer = context_.loop().After(kLookEvery, [this] { Tick(); });
   const ViewPtr view = context_.Read();
-  // A cluster on standby sends nothing, because the chat belongs to the live cluster.
+  // A cluster that was recovered from a backup sends nothing while on standby, because the original
+  // cluster may still use the same webhooks.
   if (kit::IsOnStandby(*view)) return;
   Findings findings{{}, std::move(list.undecided), list.may_lack_checks};
   for (const Problem& problem : list.problems) findings.alerts.push_back(AlertOf(problem));

@@ -5,7 +5,7 @@
 namespace swarm::notify {
 namespace {
 
-// Problems with one cause are seen within moments, and should share a message.
+// How long to wait before sending, so that problems with one cause share a message.
 constexpr Duration kGather = std::chrono::seconds(2);
 // After so long without news, the pauses between messages are short again.
 constexpr Duration kQuiet = std::chrono::minutes(5);

@@ -1,4 +1,4 @@
-// The component with the real orchestrator and the real verdicts, in virtual time.
+// Tests the Notifier with the real orchestrator and the real problem checks, in virtual time.
 #include "notifier.h"
 
 #include <gmock/gmock.h>

@@ -21,7 +21,7 @@ Alert Failing(const std::string& id) {
 
 class StepsTest : public testing::Test {
  protected:
-  // `look` gets the time since the call.
+  // Steps every 2 s for `how_long`. `look` gets the elapsed time, and returns the findings.
   void Run(Duration how_long, const std::function<Findings(Duration)>& look) {
     for (Duration passed{}; passed < how_long; passed += 2s, now_ += 2s) {
       const auto news = outbox_.Step(alerts_.Step(look(passed), now_), now_);

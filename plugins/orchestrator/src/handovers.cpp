@@ -19,7 +19,7 @@ enum class HandoverStep : unsigned char {
   kWait,
   kStartNext,
   kStopOld,
-  kDropNext,  // the successor is no better than the task that serves
+  kDropNext,  // the old task is up to date, or the successor is not
   kOver,
 };
 
@@ -28,6 +28,7 @@ bool IsOnDrainedNode(const Task& task, const Reader& reader) {
   return node && node->spec().availability() == pb::NodeSpec::DRAIN;
 }
 
+// Whether the node still has the label of a forced drain, although it is no longer drained.
 bool IsForceLeftOver(const pb::Node& node) {
   return constraint::IsDrainForced(node) && node.spec().availability() != pb::NodeSpec::DRAIN;
 }
@@ -55,13 +56,14 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
   const bool held = next->desired_state == pb::READY;
   const bool drain = IsOnDrainedNode(*old, reader);
   if (!drain) {
-    // The updater stops the old task once the new task runs.
+    // The successor has been started, so the updater takes over: it stops the old task once the
+    // successor runs.
     if (!held) return kOver;
     if (IsUpToDate(*service, *old, reader) || !IsUpToDate(*service, *next, reader))
       return kDropNext;
   }
   const bool patient = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
-  // The restart supervisor makes another successor.
+  // The successor has exited. Usually wait, because the restart supervisor creates another.
   if (IsTerminal(state)) return drain && !patient && HasFailed(*next) ? kStopOld : kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
@@ -71,7 +73,7 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
       (only_moves || constraint::StartsFirst(*service)) && !constraint::NeedsEndOf(*next, *old);
   if (state < pb::ASSIGNED && !next->status.err.empty()) {
     // If a network has no free address, the successor can only proceed once the old task frees its
-    // own.
+    // address.
     const bool lacks_address =
         state == pb::NEW && !overlaps && old->extras && !old->extras->networks.empty();
     const bool gives_way = !patient && (drain || !overlaps);
@@ -132,7 +134,8 @@ void Handovers::Forget(const std::string& next_id) {
 void Handovers::OnNode(const pb::Node& node) {
   ReviewAll(node.id());
   if (!IsForceLeftOver(node)) return;
-  // Whichever client has ended the forced drain, the next drain must wait for successors again.
+  // Remove the label of the forced drain, which a client may have left behind, so that the next
+  // drain waits for successors again.
   context_.Update(
       [id = node.id()](Transaction& tx) {
         const NodePtr current = tx.Get<pb::Node>(id);

@@ -21,7 +21,7 @@ class Handovers {
  public:
   // Callbacks for the work that other components do when a handover ends.
   struct Callbacks {
-    // Starts the held successor once its predecessor has stopped.
+    // Starts the held successor (desired state READY) once its predecessor has stopped.
     Function<void(const Task& next, const TaskPtr& old)> start_after;
     // Replaces a task on a drained node that has lost its successor.
     Function<void(const Task& old)> replace;

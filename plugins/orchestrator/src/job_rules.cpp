@@ -9,7 +9,8 @@
 namespace swarm::orchestrator {
 namespace {
 
-// Orders tasks by creation. Of tasks created at the same time, only the last is wanted.
+// Orders tasks by creation. Among tasks created at the same time, the wanted task counts as the
+// latest.
 bool Before(const TaskPtr& a, const TaskPtr& b) {
   return std::tuple(a->created_at, IsWanted(*a), TaskTimestamp(*a)) <
          std::tuple(b->created_at, IsWanted(*b), TaskTimestamp(*b));

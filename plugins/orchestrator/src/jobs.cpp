@@ -102,7 +102,8 @@ void Jobs::PlanNode(const pb::Node& node, bool eligible, const JobSlot& slot, Pl
   const Task& task = *slot.wanted;
   const bool ended = IsTerminal(task.status.state);
   if (eligible) {
-    // No other node can run this task, so an absent node continues with it when it returns.
+    // No other node can run this task. So if its node is down, leave the task until the node
+    // returns.
     if (ended && node.status().state() == pb::NodeStatus::READY) plan.restart.push_back(task.id);
     return;
   }

@@ -1,5 +1,6 @@
 // Scaling down deletes the tasks of a slot, but not its data. A record for each such service keeps
-// the hostnames of the removed slots, so that they find their data when they return.
+// the hostnames of the removed slots, so that their tasks get the same hostnames, and find their
+// data, if the service is scaled up again.
 // Threading: [any].
 #pragma once
 

@@ -12,9 +12,11 @@ namespace {
 // This many starting tasks keep the allocator and the scheduler busy, yet pass through both in a
 // fraction of a second.
 constexpr std::size_t kMostUnderWay = 1000;
-// A task that takes longer is blocked by something that reports no error, such as a plugin.
+// After this time, a starting task no longer counts against kMostUnderWay. It is blocked by
+// something that reports no error, such as a plugin.
 constexpr Duration kLongestStart = std::chrono::seconds(2);
-// Commits queue behind a turn of the loop, so a turn ends when it reaches either of these limits.
+// Commits wait while Run occupies the loop, so one call of Run (a turn) ends at either of these
+// limits.
 constexpr std::uint64_t kWorkOfTurn = 2000;
 constexpr Duration kTimeOfTurn = std::chrono::milliseconds(5);
 

@@ -134,7 +134,9 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 
-// If the leader reaches no other node, a standby on its own machine may well serve no clients.
+// Returns whether the kept task may be stopped in favour of its standby. In a mass loss, that
+// requires the leader to reach some other node. Otherwise the leader itself may be cut off, and a
+// standby on its machine would serve no clients.
 bool StandbyRules::MayGiveUp(const Task& kept) {
   if (!reversible_ || !constraint::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
   if (!hears_others_.has_value()) {
@@ -149,7 +151,8 @@ bool StandbyRules::MayGiveUp(const Task& kept) {
 bool StandbyRules::HasEligibleNode() {
   if (!has_eligible_node_.has_value()) {
     const constraint::Eligibility eligibility(service_, view_);
-    // Only the scheduler could tell whether another node has the service's data.
+    // A service with stored data counts as having no eligible node, because only the scheduler
+    // could tell whether another node has that data.
     const bool is_tied = reversible_ && volumes::HasStoredData(view_, service_.spec());
     has_eligible_node_ = !is_tied && AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
       return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
@@ -159,8 +162,11 @@ bool StandbyRules::HasEligibleNode() {
   return *has_eligible_node_;
 }
 
+// Returns whether `time` has passed since `since`. If not, sets `deadline_` so that Next is called
+// again.
 bool StandbyRules::HasPassed(WallTime since, Duration time) {
-  // The clock may have been set back, or `since` may come from another leader's clock.
+  // A `since` in the future counts as passed: the clock may have been set back, or `since` may come
+  // from another leader's clock.
   const WallTime now = tools_.context.Now();
   if (since > now || now - since >= time) return true;
   const WallTime due = now + std::min<Duration>(time - (now - since), std::chrono::hours(1));

@@ -1,4 +1,5 @@
-// Decides the next step for a task that is kept on an unreachable node, and for its standby.
+// Decides the next step for a kept task and its standby. A kept task may still run on an
+// unreachable node. Its standby is the replacement, which takes over the slot only once it serves.
 // Threading: [loop].
 #pragma once
 
@@ -43,7 +44,7 @@ class StandbyRules {
   StandbyStep::Kind Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot);
   // Returns when to call Next again even if nothing changes.
   std::optional<WallTime> deadline() const { return deadline_; }
-  // Whether a node that becomes ready may change an answer.
+  // Whether Next may decide differently once another node becomes ready.
   bool awaits_nodes() const { return hears_others_ == false || has_eligible_node_ == false; }
 
  private:
@@ -60,7 +61,7 @@ class StandbyRules {
   const View& view_;
   const bool reversible_;
   std::optional<WallTime> deadline_;
-  // Both read all nodes, so they are filled in when they are first needed.
+  // Computing either value reads all nodes, so each is computed when it is first needed.
   std::optional<bool> hears_others_;
   std::optional<bool> has_eligible_node_;
 };

@@ -70,7 +70,7 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
   const ViewPtr view = tools_.context.Read();
   const ServicePtr service = view->Get<pb::Service>(service_id);
   awaiting_nodes_.erase(service_id);
-  // No other node can take the task of a global service.
+  // Global services get no standbys, because no other node can take their tasks.
   if (!service ||
       (ModeOf(*service) != Mode::kReplicated && ModeOf(*service) != Mode::kReplicatedJob)) {
     services_.erase(service_id);

@@ -61,8 +61,9 @@ bool KeepsItsVersion(const pb::Service& service, const Task& task, const Reader&
   if (IsUpToDate(service, running, reader) || !HasItsObjects(*task.spec, reader)) return false;
   if (IsUpdateUnfinished(service) || HasUpToDateRival(service, task, reader)) return true;
   if (service.has_update_status()) return false;
-  // The update has yet to begin, unless only the constraints differ. In that case the task's node
-  // met them when they were added, and no update was needed.
+  // The service has no update status, so its update has yet to begin, and the task keeps its
+  // version. The exception is a task that differs only in its placement: its node met the new
+  // constraints, so no update was needed.
   auto spec = std::make_shared<pb::TaskSpec>(*task.spec);
   *spec->mutable_placement() = service.spec().task().placement();
   running.spec = std::move(spec);

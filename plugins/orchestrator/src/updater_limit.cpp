@@ -15,8 +15,10 @@
 namespace swarm::orchestrator {
 namespace {
 
-// Polling is needed, because no task event shows that a lost node has been drained.
+// How often to check whether a lost node still blocks the update. Polling is needed, because no
+// task event shows that a lost node has been drained.
 constexpr Duration kLookForLostNodes = std::chrono::seconds(5);
+// See RestOfProbation.
 constexpr Duration kProbation = std::chrono::seconds(1);
 
 }  // namespace
@@ -71,9 +73,9 @@ void Updater::ReviewSlot(const SlotKey& key) {
   if (was_restarting && !restarting_.contains(key)) Later(Duration::zero(), &Updater::Fill);
 }
 
-// No other node can take over the slot of a global service, so the update skips a lost node. It
-// must not do so before the new version has served anywhere, or a broken version could stop the
-// last replica.
+// Counts the slots of a global service whose old task was replaced while the new version has not
+// served anywhere yet. They count towards the parallelism even if their node is lost. The update
+// normally skips a lost node, but with a broken version it could then stop the last replica.
 std::size_t Updater::SlotsOnTrial() {
   if (version_runs_ || ToleratesFailures() || ModeOf(*service_) != Mode::kGlobal) return 0;
   const ViewPtr view = tools_.context.Read();
@@ -96,7 +98,8 @@ std::size_t Updater::SlotsOnTrial() {
   });
 }
 
-// Without a health check, a program that exits at its start is reported as running first.
+// Returns how long to wait after the first updated slot before going on. Without a health check, a
+// task that crashes at its start is briefly reported as running.
 Duration Updater::RestOfProbation() {
   if (pending_.empty() || ToleratesFailures() ||
       constraint::HasHealthCheck(service_->spec().task()) ||

@@ -66,7 +66,7 @@ class JobsTest : public testing::Test {
     world_.Stop();
     StartOrchestrator(world_);
   }
-  // The task is on the node and runs there.
+  // Assigns the task to the node, and marks it as running.
   void RunOn(const std::string& task_id, const std::string& node) {
     world_.EditTask(task_id, [&](Task& task) {
       task.node_id = node;
@@ -148,7 +148,7 @@ TEST_F(JobsTest, TasksThatExistAreCounted) {
   for (const char* id : {"one", "more", "each"}) add(id, 5, pb::COMPLETE, pb::RUNNING);
   world_.SetState("runs", pb::COMPLETE);
   world_.sim().RunFor(5s);
-  EXPECT_THAT(Slots(), ElementsAre(0, 1, 2, 3, 5)) << "one task a slot";
+  EXPECT_THAT(Slots(), ElementsAre(0, 1, 2, 3, 5)) << "each slot keeps only one task";
 }
 
 TEST_F(JobsTest, AFailedTaskIsStartedAgainInItsSlot) {
@@ -162,7 +162,7 @@ TEST_F(JobsTest, AFailedTaskIsStartedAgainInItsSlot) {
   world_.sim().RunFor(200ms);
   EXPECT_EQ(Wanted()[0]->desired_state, pb::COMPLETE);
   world_.SetState(Wanted()[0]->id, pb::COMPLETE);
-  EXPECT_THAT(Slots(), ElementsAre(0, 1)) << "what has completed is not started again";
+  EXPECT_THAT(Slots(), ElementsAre(0, 1)) << "a completed slot is not restarted";
 }
 
 // As in SwarmKit, except that SwarmKit restarts such tasks whenever it reconciles the service.
@@ -300,7 +300,7 @@ TEST_P(DrainedJobTest, ItsTaskMovesOnceItHasStoppedUnlessItHasCompleted) {
   world_.sim().RunFor(3s);
   ChangeLeader();
   world_.sim().RunFor(3s);
-  EXPECT_EQ(world_.GetTask(next)->desired_state, pb::READY) << "the old one still runs";
+  EXPECT_EQ(world_.GetTask(next)->desired_state, pb::READY) << "the old task still runs";
   world_.SetState(old, GetParam());
   const bool done = GetParam() == pb::COMPLETE;
   EXPECT_EQ(world_.GetTask(next)->desired_state, done ? pb::SHUTDOWN : pb::COMPLETE);
@@ -308,7 +308,7 @@ TEST_P(DrainedJobTest, ItsTaskMovesOnceItHasStoppedUnlessItHasCompleted) {
 
 INSTANTIATE_TEST_SUITE_P(, DrainedJobTest, testing::Values(pb::SHUTDOWN, pb::COMPLETE));
 
-// How many ended tasks a slot may keep, and how many tasks the job then has.
+// The parameters are the history limit of a slot, and the expected number of the job's tasks.
 class JobHistoryTest : public JobsTest,
                        public testing::WithParamInterface<std::pair<int, std::size_t>> {};
 
@@ -367,7 +367,7 @@ TEST_F(GlobalJobsTest, OnceOnEachNodeThatTakesTasks) {
   SetNodeState("a", pb::NodeStatus::DOWN);
   SetNodeState("a", pb::NodeStatus::READY);
   ChangeLeader();
-  EXPECT_THAT(world_.Tasks("job"), SizeIs(4)) << "once is enough";
+  EXPECT_THAT(world_.Tasks("job"), SizeIs(4)) << "the job runs only once on each node";
   world_.RemoveNode("new");
   EXPECT_TRUE(world_.Until([this] { return world_.Tasks("job").size() == 3; }));
 }
@@ -411,7 +411,7 @@ TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsItsTasksInPortions) {
     service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(300'000, 'x'));
   });
   StartOrchestrator(world_);
-  EXPECT_THAT(world_.Tasks("job"), SizeIs(111)) << "32 MiB";
+  EXPECT_THAT(world_.Tasks("job"), SizeIs(111)) << "as many tasks as fit into 32 MiB";
 }
 
 }  // namespace

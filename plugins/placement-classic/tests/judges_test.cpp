@@ -141,7 +141,7 @@ TEST(SlotJudgeTest, ALabelLimitsTheTasksOfANode) {
   label["containerslots"] = "4";
   EXPECT_EQ(SlotJudge().Judge(node), Fit::kYes);
   label["containerslots"] = "3x";
-  EXPECT_EQ(SlotJudge().Judge(node), Fit::kYes) << "no number, no limit";
+  EXPECT_EQ(SlotJudge().Judge(node), Fit::kYes) << "a label that is not a number sets no limit";
 }
 
 }  // namespace

@@ -40,6 +40,7 @@ std::vector<TaskPtr> WantedIn(const View& view, const Move::Tasks& tasks) {
   return out;
 }
 
+// Returns `last` if it equals `wanted`, so that tasks share one copy. Otherwise copies `wanted`.
 template <class T>
 std::shared_ptr<const T> Share(const T& wanted, const std::shared_ptr<const T>& last) {
   if (last && google::protobuf::util::MessageDifferencer::Equals(wanted, *last)) return last;

@@ -17,7 +17,7 @@ inline constexpr std::string_view kPrefix = "swarm.rebalance";
 // Validates the service's `swarm.rebalance` label.
 Status CheckLabels(const pb::ServiceSpec& spec);
 
-// A service whose labels are wrong is left alone.
+// Returns whether the service's tasks may be moved to spread them. False if its labels are invalid.
 bool MayMove(const pb::Service& service, WallTime now);
 
 // Returns whether the service's task may move back to the node of its project.
@@ -27,7 +27,7 @@ bool MayReturn(const pb::Service& service, WallTime now);
 struct Pace {
   std::uint64_t parallelism = 1;  // 0 means no limit
   bool start_first = false;
-  // How long a new task is watched before the next one is moved.
+  // How long a new task is watched before the service's next task is moved.
   Duration watch{};
   // How long the old task may take to stop.
   Duration stop{};

@@ -12,11 +12,13 @@
 namespace swarm::rebalancer {
 namespace {
 
-// How many nodes and tasks a search looks at before other loops get their turn.
+// How many nodes and tasks a search examines before it yields to other work.
 constexpr std::uint64_t kLooksAtOnce = 10'000;
-// To find the home of one task, the affinity reads all services of its project.
+// The estimated cost, in the same unit, of finding one task's home (the node of its Compose
+// project), for which all services of the project are read.
 constexpr std::uint64_t kLooksPerProject = 500;
 constexpr Duration kTick = std::chrono::seconds(1);
+// After a failed move, the target node gets no task of that service for this long.
 constexpr Duration kRefusal = std::chrono::minutes(10);
 // For this long after a failure, a slot is expected to fail again.
 constexpr Duration kFailing = std::chrono::minutes(10);

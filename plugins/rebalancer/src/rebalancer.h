@@ -47,11 +47,11 @@ class Rebalancer final : public base::ScanningLogic {
     std::set<std::string> leaving;
     std::vector<std::string> services;
     std::size_t next = 0;
-    Plan found;
-    std::optional<Proposal> homeward;
+    Plan found;  // the moves that spread tasks
+    std::optional<Proposal> homeward;  // a move back to the node of a Compose project
     bool incomplete = false;  // some task's home (its project's node) is not known yet
   };
-  // One move, and whether a write of it is under way.
+  // One move, and whether one of its steps is being written to the store.
   struct Entry {
     Move move;
     bool writing = true;
@@ -77,7 +77,7 @@ class Rebalancer final : public base::ScanningLogic {
   bool BeginPlanned();
   void BeginMove(const Proposal& proposal, bool returns = false);
   std::set<std::string> Leaving() const;
-  // Adds the tasks of failing slots.
+  // Returns `task_ids` plus the live tasks of the slots in `failing_`.
   std::set<std::string> WithFailing(std::set<std::string> task_ids, const Reader& reader) const;
   void Advance(const EntryPtr& entry);
   void Ended(const EntryPtr& entry);

@@ -61,8 +61,8 @@ bool HasGroups(const pb::Service& service) {
   return service.spec().task().placement().preferences_size() > 0;
 }
 
-// A quick check that settles most services: no node has two of the service's tasks, and all nodes
-// are equally loaded.
+// A quick check that rules out moves for most services. Returns true if no node has two of the
+// service's tasks, and all nodes are equally loaded.
 bool IsEven(const pb::Service& service, const Reader& reader, const Loads& loads,
             const Rules& rules) {
   if (HasGroups(service) || loads.gap >= std::max<std::uint64_t>(rules.difference, 2)) return false;

@@ -199,8 +199,8 @@ std::vector<std::uint64_t> Unevenness(const Reader& reader, const std::set<std::
   return {squares(zones), squares(own), squares(all)};
 }
 
-// Whatever the cluster looks like, good moves end, and none brings back an earlier state: each one
-// lowers the unevenness.
+// Whatever the cluster looks like, good moves end, and no move brings back an earlier state,
+// because each move lowers the unevenness.
 TEST(SpreadPropertyTest, MovesEnd) {
   int moves = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {

@@ -1,4 +1,4 @@
-// How the scheduler follows the plugin that ties single tasks to nodes.
+// Applies placement affinities: a plugin, such as local-volumes, ties a task to certain nodes.
 #include <chrono>
 #include <utility>
 
@@ -29,8 +29,9 @@ std::vector<NodeState*> Scheduler::NodesOf(const volumes::Affinity& affinity) co
   return out;
 }
 
-// Without this check, an update would send a task elsewhere because its predecessor still has its
-// port or reservation. A new leader would do so because the node has not reconnected yet.
+// Returns whether the node refuses the task only temporarily, so that the task should wait for it.
+// Otherwise a task would go elsewhere just because its predecessor still holds a port or
+// reservation, or because the node has not yet reconnected to a new leader.
 bool Scheduler::MayFitSoon(const NodeState& node, const Pipeline& pipeline) const {
   const Filter filter = pipeline.Judge(node).filter;
   // A node with a full disk still has the data, and elsewhere the task would start without it.

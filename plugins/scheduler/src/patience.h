@@ -9,7 +9,8 @@
 
 namespace swarm::scheduler {
 
-// A separate clock, because a simulation's clock stands still while a plugin computes.
+// The clock for these measurements. It is not the runtime's clock, because a simulation's clock
+// stands still while a plugin computes.
 using Stopwatch = std::function<SteadyTime()>;
 
 // A stopwatch that stands still while the core passes a question to the plugin's thread.
@@ -20,6 +21,7 @@ Stopwatch StopwatchFor(const Role& plugin, Stopwatch now) {
   return [now = std::move(now), on_thread] { return now() - on_thread->TimeInSwitches(); };
 }
 
+// A time budget for a plugin's answers: a fixed allowance, plus a little for each answer.
 class Patience {
  public:
   explicit Patience(Stopwatch now) : now_(std::move(now)) {}

@@ -1,5 +1,5 @@
 // The placement filters that plugins provide, and their answers. A filter that fails or takes too
-// long keeps only those tasks waiting that need it.
+// long delays only the tasks to which it may apply.
 #pragma once
 
 #include <memory>
@@ -29,7 +29,7 @@ class PluginJudge {
       : source_(source), judge_(std::move(judge)), failure_(std::move(failure)), logger_(logger) {}
 
   Fit Judge(const NodeFacts& node);
-  // Returns why this number of nodes was refused.
+  // Returns the text for a task's error, given that the filter has refused `nodes` nodes.
   std::string Explain(int nodes) const;
   // Whether nodes were refused for lack of an answer from the filter, so a retry is worthwhile.
   bool is_hindered() const { return is_hindered_; }

@@ -29,8 +29,8 @@ Result<PlacementRanking*> Rankings::Find(const std::string& name) {
     if (ranking->name() == name) return ranking;
     known += (known.empty() ? "" : ", ") + std::string(ranking->name());
   }
-  // The core's proxy for a plugin that has never run has no name yet, and may be the wanted
-  // ranking.
+  // Fall back to a ranking without a name. That is the core's wrapper around an isolated plugin
+  // that has not run yet, and it may turn out to be the wanted ranking.
   for (PlacementRanking* ranking : all_) {
     if (ranking->name().empty()) return ranking;
   }

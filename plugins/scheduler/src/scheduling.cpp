@@ -1,4 +1,6 @@
-// How the scheduler places the tasks that wait, and writes what it has decided.
+// The scheduler's rounds. Each round places waiting tasks, and writes the decisions to the store.
+// Tasks with equal requirements form a group, which is "stuck" while no node can take its tasks. An
+// "explanation" is the error text that tells users why a task waits.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -96,7 +98,8 @@ void Scheduler::RetryStuck(const News& news) {
         !group.affinity.empty() && std::ranges::any_of(news.nodes, [&group](const auto& node) {
           return group.affinity.Has(node.id);
         });
-    // These changes affect all nodes: the rules, a volume, or the answers of a plugin.
+    // Judge all nodes anew after a change of an affinity's node, of the image requirements, of a
+    // volume, or of a plugin's answers.
     if (own_node || news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
         (news.plugins && pipeline.IsHindered())) {
       group.stuck = nullptr;
@@ -206,7 +209,7 @@ bool Scheduler::Retry(Group& group, const std::vector<NodeTable::Changed>& chang
     const pb::Placement& placement = group.tasks.begin()->second->spec->placement();
     const std::vector<NodeState*>& nodes = SpreadsOverLabels(placement) ? nodes_.All() : fit;
     if (Place(group, stuck.pipeline, &nodes, most)) {
-      // Some node may still take a task.
+      // The round's limit was reached, so the group is not stuck: some node may still take a task.
       group.stuck = nullptr;
       return true;
     }
@@ -305,7 +308,7 @@ void Scheduler::ExplainTask(const TaskPtr& task, const std::string& text) {
 }
 
 void Scheduler::Write() {
-  // The tasks placed in this round already count as users of their volumes.
+  // Take the unused volumes only now, when the tasks placed in this round count as their users.
   const std::set<std::string> unused = volumes_.TakeUnused();
   if (decisions_.empty() && unused.empty()) return Arm();
   writing_ = true;

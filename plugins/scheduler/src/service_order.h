@@ -12,8 +12,9 @@
 
 namespace swarm::scheduler {
 
-// Costs change all the time, also through other services. A higher cost is noticed when the node
-// would be chosen. A lower cost is noticed only by a new order, so no order is used for long.
+// Costs change all the time, also through other services. FindFirst re-sorts a node whose cost has
+// risen when it reaches that node. A cost that has fallen goes unnoticed, so the caller rebuilds
+// the order once IsOld returns true.
 class ServiceOrder {
  public:
   explicit ServiceOrder(ServiceNumber service) : service_(service) {}
@@ -23,8 +24,8 @@ class ServiceOrder {
   void Update(const NodeOrder::Item& node) { (void)Move(node); }
   bool IsOld() const { return searches_ > places_.size(); }
 
-  // Returns the first node for which `takes` is true. Gives up and returns null after `looks`
-  // nodes.
+  // Returns the first node for which `takes` is true. Gives up and returns null after examining
+  // `looks` nodes.
   template <class Takes>
   NodeState* FindFirst(Takes& takes, int looks) {
     ++searches_;

@@ -9,7 +9,8 @@
 namespace swarm::scheduler {
 namespace {
 
-// Only a held task (desired state READY) can be kept from starting beside its predecessor.
+// Returns the task's predecessor, or null. Only a held task (desired state READY) gets one, because
+// no other task can be kept from starting beside its predecessor.
 TaskPtr RunningPredecessor(const Task& task, const View& view) {
   if (task.desired_state != pb::READY) return nullptr;
   return constraint::PredecessorOf(task, view);

@@ -38,7 +38,7 @@ class VolumeTable {
   std::optional<std::vector<pb::VolumeAttachment>> Choose(
       const std::vector<const pb::Mount*>& mounts, const pb::Node& node, bool within_limits = true);
 
-  // Pass false while volumes must not be written. Then no task gets a volume, and none is
+  // Pass false while volumes must not be written. Then no task gets a volume, and no volume is
   // unpublished.
   void SetWritable(bool writable);
 
@@ -77,8 +77,8 @@ class VolumeTable {
 
   std::map<std::string, Entry> entries_;
   std::map<std::string, std::set<std::string>, std::less<>> by_source_;
-  // By node and volume: the number of mounts there, plus 1 while the volume is announced, attached
-  // or not yet detached.
+  // By node and volume: the number of mounts there, plus 1 while the volume's publish_status lists
+  // the node.
   std::map<std::string, std::map<std::string, int>> by_node_;
   std::set<std::string> unused_;
   bool changed_ = false;
@@ -89,7 +89,7 @@ class VolumeTable {
 Status TakeFromUnusedNodes(Transaction& tx, const std::string& volume_id);
 // Whether the volume, in its present state, may be published on the node.
 bool MayPublish(const Transaction& tx, const std::string& volume_id, const std::string& node_id);
-// Announces the volume to the node, unless that has happened already.
+// Adds the node to the volume's publish_status as PENDING_PUBLISH, unless it is listed already.
 Status Publish(Transaction& tx, const std::string& volume_id, const std::string& node_id);
 
 }  // namespace swarm::scheduler

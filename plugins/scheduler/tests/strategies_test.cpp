@@ -76,7 +76,7 @@ TEST_F(StrategiesTest, RandomUsesAllNodesAndBalancesNothing) {
     }
     EXPECT_GT(least, 8);
     EXPECT_LT(most, 60);
-    EXPECT_GT(most - least, 3) << "not spread";
+    EXPECT_GT(most - least, 3) << "the counts are too even to be random";
   }
 }
 
@@ -118,7 +118,7 @@ TEST_F(StrategiesTest, OneThatTakesTooLongIsReplaced) {
   AddTasks("web", 5, "second");
   const Duration before = time;
   AddTasks("web", 5, "third");
-  EXPECT_EQ(time, before) << "it is not asked any more";
+  EXPECT_EQ(time, before) << "the slow ranking is no longer called";
   EXPECT_EQ(PerNode("web").size(), 5U);
 }
 

@@ -12,7 +12,9 @@
 namespace swarm::schedules {
 namespace {
 
-// A frequent job may overrun now and then, so in its first 10 minutes a run must miss three times.
+// Returns whether the run that began at `begun` has made the job miss a scheduled time. A frequent
+// job may overrun now and then, so a run younger than 10 minutes counts only after three missed
+// times.
 bool HoldsUpLaterRuns(const Schedule& schedule, WallTime begun, WallTime now) {
   const int limit = now - begun >= std::chrono::minutes(10) ? 1 : 3;
   std::optional<cron::Time> time = std::chrono::floor<std::chrono::seconds>(begun);

@@ -21,7 +21,8 @@ std::optional<cron::Time> ReadTime(const std::string& text) {
   absl::Time time;
   std::string error;
   if (!absl::ParseTime(absl::RFC3339_sec, text, &time, &error)) return std::nullopt;
-  // Any client can write a resource, and the parser even takes "infinite-past".
+  // Reject times before 1970: any client can write a resource, and the parser even accepts
+  // "infinite-past".
   if (time < absl::UnixEpoch()) return std::nullopt;
   return cron::Time(std::chrono::seconds(absl::ToUnixSeconds(time)));
 }

@@ -28,7 +28,8 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
     const bool current =
         task->extras && task->extras->has_job_iteration && task->extras->job_iteration == iteration;
     if (!current || constraint::IsStandby(*task)) return true;
-    // A machine that is dead must not hold up all later runs.
+    // Ignore a task whose node has been unreachable for long, or a dead machine would hold up all
+    // later runs.
     constexpr Duration kLongestStall = std::chrono::minutes(10);
     const auto node = reader.Get<pb::Node>(task->node_id);
     if (node && constraint::KeepsTasks(*node) && !IsTerminal(task->status.state) &&

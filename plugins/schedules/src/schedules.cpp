@@ -13,7 +13,7 @@ namespace {
 // their tasks.
 constexpr Duration kAfterBegin = std::chrono::seconds(5);
 constexpr Duration kWhileQueued = std::chrono::seconds(5);
-// Timers follow the steady clock, and the wall clock may jump meanwhile.
+// Sleeps are limited, because timers follow the steady clock and the wall clock may jump meanwhile.
 constexpr Duration kLongestSleep = std::chrono::minutes(1);
 
 bool HasLabel(const pb::Service& service) {
@@ -137,7 +137,7 @@ void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
                                     {{"service.id", service_id}, {"error", last}});
   }
   if (changed_.contains(service_id)) {
-    // The change may have come after the visit.
+    // The service has changed, possibly after the visit read it, so visit it again.
     VisitSoon(service_id, Duration::zero());
   } else if (outcome.queued) {
     VisitSoon(service_id, kWhileQueued);

@@ -15,7 +15,7 @@ namespace swarm::schedules {
 
 struct Options {
   std::string zone;
-  // A run that begins at most this much after its time was not missed.
+  // A run that begins later than this after its scheduled time counts as missed.
   Duration on_time{};
 };
 
@@ -42,7 +42,7 @@ struct Outcome {
 };
 
 // Visits a service, or removes its record if the service is gone. `run` is the action to take if a
-// run is due: normally kRan, or else the reason why the previous attempt could not be stored.
+// run is due: normally kRan, but the matching kSkipped value if storing the run has just failed.
 Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, WallTime now,
                              const Options& options, Action run);
 

@@ -36,7 +36,7 @@ TEST_F(RunsTest, AServiceIsRestartedAtEachTime) {
 TEST_F(RunsTest, ViewsFindTheNextRunInTheLeadersZone) {
   world_.AddJob("backup", {{"", "0 3 * * *"}});
   const auto next = [this] { return cron::NextRun(*world_.view(), *world_.Service("backup")); };
-  EXPECT_FALSE(next()) << "nobody follows the schedule";
+  EXPECT_FALSE(next()) << "no leader has recorded the schedule yet";
   world_.Lead({{"zone", "Asia/Tokyo"}});
   const cron::Time first = next().value_or(cron::Time());
   EXPECT_TRUE(cron::Format(first).ends_with("T18:00:00+00:00")) << cron::Format(first);
@@ -168,7 +168,7 @@ TEST_F(RunsTest, SkipsARunWhileTheOneBeforeIsNotOver) {
   EXPECT_EQ(world_.Iteration("backup"), 0u);
   world_.SetState("long", pb::COMPLETE);
   world_.sim().RunFor(30s);
-  EXPECT_EQ(world_.Iteration("backup"), 0u) << "the missed ones do not wait";
+  EXPECT_EQ(world_.Iteration("backup"), 0u) << "skipped runs are not queued";
   world_.sim().RunFor(1h);
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
@@ -194,7 +194,7 @@ TEST_F(RunsTest, ReplacesTheRunBefore) {
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
 
-// Two of five completions are done, and the next task is about to be created.
+// One of five completions is done, and the next task is about to be created.
 TEST_F(RunsTest, AJobBetweenTwoTasksIsNotOver) {
   world_.Lead();
   world_.AddJob("backup", {{"", "0 * * * *"}, {".overlap", "queue"}}, 5);

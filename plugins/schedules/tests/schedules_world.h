@@ -1,4 +1,4 @@
-// A cluster whose leader follows schedules. Its clock is set to a time that the test knows.
+// A simulated cluster whose leader runs the plugin `schedules`, in virtual time.
 #pragma once
 
 #include <chrono>

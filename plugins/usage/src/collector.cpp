@@ -19,8 +19,8 @@ constexpr int kMissedReports = 3;
 // Even with a very short interval, a busy node or leader may be this late.
 constexpr Duration kAllowedDelay = std::chrono::seconds(2);
 constexpr Duration kLongestInterval = std::chrono::hours(1);
-// Schedules are sent in batches, because messages to thousands of nodes at once would block all
-// other calls for a second.
+// A new reporting interval (UsageSchedule) is sent to the nodes in batches, because messages to
+// thousands of nodes at once would block all other calls for a second.
 constexpr int kSchedulesAtOnce = 10;
 constexpr Duration kSchedulePause = std::chrono::milliseconds(20);
 
@@ -159,7 +159,8 @@ void Collector::AdaptInterval() {
                               std::chrono::duration<double>(options_.interval).count();
   const double needed = static_cast<double>(reports_.task_count()) / per_interval;
   const auto present = static_cast<double>(interval_ / options_.interval);
-  // The interval shrinks late, so that a count near a threshold does not change it back and forth.
+  // The interval shrinks only once half of it would suffice, so that a count near a threshold does
+  // not change it back and forth.
   if (needed <= present && needed > present / 2) return;
   const auto most = static_cast<double>(kLongestInterval / options_.interval);
   // The interval grows by at least half, because each change costs a message to every node.

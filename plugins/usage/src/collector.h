@@ -47,6 +47,7 @@ class Collector : public std::enable_shared_from_this<Collector> {
   void Read(const std::string& node_id, const Reporter& reporter);
   void OnReport(const std::string& node_id, std::uint64_t serial,
                 const std::optional<Payload>& message);
+  // Returns the UsageSchedule message, which tells a node how often to report.
   Payload Schedule() const;
   void Tick();
   void AskForNotices();

@@ -13,7 +13,8 @@ namespace {
 using FiguresById = std::unordered_map<std::string_view, Figures>;
 using Histories = std::unordered_map<std::string, History>;
 
-// Values that no machine can have are unknown, so that one node cannot spoil or overflow a sum.
+// Treats values that no machine can have as unknown, so that one node cannot spoil or overflow a
+// sum.
 Figures Plausible(const api::UsageFigures& reported) {
   constexpr double kMostCpus = 100'000;
   constexpr std::uint64_t kMostBytes = std::uint64_t{1} << 47;
@@ -70,6 +71,8 @@ TaskTotal TotalOf(std::uint64_t running, const FigureSum* measured) {
   return {sum.figures(), static_cast<std::uint32_t>(running), sum.parts()};
 }
 
+// Appends one point to each history, and drops the histories of objects that are gone or have long
+// had no figures. Starts histories for new objects, up to `most` in total.
 void Extend(const View& view, Table table, FiguresById present, std::size_t most,
             Histories* histories) {
   for (auto it = histories->begin(); it != histories->end();) {

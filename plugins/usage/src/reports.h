@@ -20,7 +20,8 @@ namespace swarm::usage {
 namespace api = ::swarmd::v1;
 
 struct TaskReport {
-  // Reports are sorted by this, so that a search reads only the task that it finds.
+  // The hash of the task's ID. Reports are sorted by it, so that a binary search need not
+  // dereference `task` at each step.
   std::size_t id_hash = 0;
   TaskPtr task;                      // the task as it was at its first report
   FigureSum* service_sum = nullptr;  // the service's sum, which includes `figures`

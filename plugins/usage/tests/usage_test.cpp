@@ -36,7 +36,7 @@ api::UsageReport ReportOf(const TaskCpus& tasks) {
   return report;
 }
 
-// Keeps gauges as long as the plugin does.
+// Fake metrics. A gauge counts as published only while the plugin holds it.
 class KeptMetrics final : public Metrics {
  public:
   std::shared_ptr<Gauge> GetGauge(MetricName name) noexcept override {
@@ -339,7 +339,7 @@ TEST_F(UsageTest, MetricsTellOfMissingTasksAndOfFailureLoops) {
   }
   AddRunning("w5", "b", 2);
   world_.SetState("w5", pb::RUNNING);
-  EXPECT_EQ(now("swarm_service_failing web"), 1) << "a loop counts also while a task runs";
+  EXPECT_EQ(now("swarm_service_failing web"), 1) << "a crash loop counts even while a task runs";
   EXPECT_EQ(metrics.failures->value(), 3U);
   world_.sim().RunFor(11min);
   EXPECT_EQ(now("swarm_services_failing"), 0);

@@ -11,7 +11,7 @@ namespace swarm::volumes {
 enum class Action : unsigned char {
   kNone,
   kEvict,     // stop the tasks of a drained volume
-  kRecord,    // write what Advance changes
+  kRecord,    // store the state changes that Advance makes
   kCreate,    // create the storage
   kDelete,    // delete the storage, then the volume
   kAttach,    // attach the storage to the node, so that it can be published there

@@ -250,7 +250,7 @@ void VolumeManager::Attach(const RunPtr& run, const Controller& controller,
   const Step step{Action::kAttach, node_id};
   const ViewPtr view = context_.Read();
   const std::string& driver = run->volume->spec().driver().name();
-  // A Docker Engine without the plugin would never report that it has given the volume back.
+  // A Docker Engine without the plugin would never report that it has unpublished the volume.
   if (!HasNodePlugin(*view, node_id, driver)) {
     return Fail(
         run, step,
@@ -290,7 +290,7 @@ void VolumeManager::Detach(const RunPtr& run, const Controller& controller,
     });
   };
   std::string known_as = StoredNodeId(*run->volume, node_id);
-  // A Docker Engine that leads stores no id.
+  // Fall back to the node's report, because a Docker Engine as leader stores no ID.
   if (known_as.empty()) known_as = ReportedNodeId(*context_.Read(), *run->volume, node_id);
   // Without an ID, nothing was attached. A call without an ID would mean all nodes. Many plugins
   // refuse that, and it would take the volume from a node that is down but may still write.
@@ -328,7 +328,7 @@ void VolumeManager::Fail(const RunPtr& run, const Step& step, const Status& why)
       {{"volume.id", run->volume_id}, {"node.id", step.node_id}, {"error", error}});
   if (step.node_id.empty()) return run->End();
   run->passed_over.insert(step.node_id);
-  // The volume works on that node, so its entry shows no error.
+  // Store no error message if only the ID is missing, because the volume works on that node.
   if (step.action == Action::kIdentify) return Continue(run);
   const std::string message = (step.action == Action::kAttach ? "error publishing volume: "
                                                               : "error unpublishing volume: ") +

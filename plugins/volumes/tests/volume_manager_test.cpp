@@ -269,7 +269,7 @@ TEST_F(VolumeManagerTest, DrainingEndsTheTasks) {
   EXPECT_EQ(ended->status.err, "attached to volume which is being drained");
   EXPECT_EQ(world_.GetTask("done")->status.state, pb::COMPLETE);
   EXPECT_EQ(world_.GetTask("stopping")->status.state, pb::ASSIGNED);
-  EXPECT_THAT(Places("v"), ElementsAre("n1 PUBLISHED")) << "for the one that is stopping";
+  EXPECT_THAT(Places("v"), ElementsAre("n1 PUBLISHED")) << "the stopping task still uses it";
   world_.SetState("stopping", pb::SHUTDOWN);
   EXPECT_THAT(Places("v"), ElementsAre("n1 PENDING_NODE_UNPUBLISH"));
 }

@@ -57,8 +57,8 @@ TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
   ASSERT_TRUE(Told("Service `web` is failing: `no suitable node")) << Chat();
   for (const Words& view : {Words{"info"}, Words{"problem", "ls"}})
     EXPECT_THAT(follower.GoodCtl(view), HasSubstr("Service web is failing: no suitable node"));
-  // The leader stores a delivery before it shows the state "ok", so the next write follows that
-  // delivery.
+  // Make sure that the delivery is stored before the leader dies: the leader begins to store it
+  // before it shows the state "ok", so it is committed once a later write is.
   ASSERT_TRUE(Eventually(
       [&] { return follower.GoodCtl({"notify", "ls", "--format", "{{.State}}"}) == "ok\n"; }));
   follower.GoodCtl({"node", "pause", follower.name()});
