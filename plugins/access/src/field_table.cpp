@@ -53,7 +53,7 @@ constexpr std::string_view kServiceLabels =
     "swarm.backup.dump-path "
     "swarm.project-node swarm.domain. swarm.backup com.docker.swarm.constraints "
     "com.docker.swarm.affinities com.docker.swarm.whitelists "
-    // CheckReach, CheckNearLabel and Domains check the labels below.
+    // CheckReach, CheckNearLabel and CheckDomains check the labels below.
     "swarm.executor swarm.privileged swarm.devices swarm.gpus swarm.docker-socket "
     "swarm.volumes.near swarm.domain swarm.backup.dump swarm.backup.check";
 // This label would let a deployer read, through the autoscaler, metrics that it may not read.

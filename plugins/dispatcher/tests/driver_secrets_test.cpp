@@ -78,7 +78,7 @@ TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
   const std::size_t asked = plugin_.Asked().size();
   Listen();
   EXPECT_THAT(Told(), ElementsAre(Names{"+secret:s1", "+task:t1", "+task:t2"}));
-  EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "one activation, and no request for the running task";
+  EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "no value is fetched for the running task";
 }
 
 TEST_F(DriverSecretsTest, AValueForOneTaskGoesWithIt) {
