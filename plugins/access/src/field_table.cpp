@@ -31,7 +31,7 @@ using google::protobuf::Message;
 
 // Returns whether `text` is one of the space-separated words. A word that ends with a dot or a
 // colon matches every text with that prefix.
-bool Among(std::string_view words, std::string_view text) {
+bool MatchesAnyWord(std::string_view words, std::string_view text) {
   while (!words.empty()) {
     const std::size_t end = std::min(words.find(' '), words.size());
     if (services::CoversLabel(words.substr(0, end), text)) return true;
@@ -85,15 +85,16 @@ struct RefusedValues {
     return from.Permits(asked, &service() == &root ? &service().annotations() : nullptr);
   }
 
-  void Refuse(const std::string& key, std::string value, const std::string& cure) {
+  void Refuse(const std::string& key, std::string value, const std::string& remedy) {
     if (const auto* network = dynamic_cast<const pb::NetworkAttachmentConfig*>(element)) {
       value.append(" on ").append(network->target());
     }
-    refused.emplace(std::pair(key.empty() ? path : path + "[" + key + "]", std::move(value)), cure);
+    refused.emplace(std::pair(key.empty() ? path : path + "[" + key + "]", std::move(value)),
+                    remedy);
   }
   // Refuses the value unless the grant has the permission `asked`. The remedy begins with `first`.
-  void Need(const privileges::Asked& asked, std::string value, const std::string& key = "",
-            const std::string& first = "") {
+  void RequirePermission(const privileges::Asked& asked, std::string value,
+                         const std::string& key = "", const std::string& first = "") {
     if (Permits(asked)) return;
     Refuse(key, std::move(value), first + privileges::HowToPermit(from.caller.name, {asked}));
   }
@@ -106,39 +107,39 @@ bool CanBePermitted(const std::string& label) {
   const bool is_ours = std::ranges::any_of(services::OwnLabels(), [&label](const auto& own) {
     return services::CoversLabel(own.key, label);
   });
-  return label.starts_with("swarm.") && (Among(kAdminLabels, label) || !is_ours);
+  return label.starts_with("swarm.") && (MatchesAnyWord(kAdminLabels, label) || !is_ours);
 }
 
-void Labels(const google::protobuf::Map<std::string, std::string>& labels, std::string_view allowed,
-            RefusedValues& out) {
+void CheckReservedLabels(const google::protobuf::Map<std::string, std::string>& labels,
+                         std::string_view allowed, RefusedValues& out) {
   for (const auto& [key, value] : labels) {
-    if (!Among("swarm. com.docker.swarm.", key) || Among(allowed, key)) continue;
+    if (!MatchesAnyWord("swarm. com.docker.swarm.", key) || MatchesAnyWord(allowed, key)) continue;
     if (allowed == kServiceLabels && CanBePermitted(key)) {
-      out.Need({privileges::Kind::kLabel, key}, value, key,
-               "check its spelling, leave it out, or ");
+      out.RequirePermission({privileges::Kind::kLabel, key}, value, key,
+                            "check its spelling, leave it out, or ");
     } else {
       out.Refuse(key, value, std::string("check its spelling, ") + kLeaveOut);
     }
   }
 }
 
-void ObjectLabels(const pb::Annotations& object, RefusedValues& out) {
+void CheckObjectLabels(const pb::Annotations& object, RefusedValues& out) {
   const auto* kind = out.root.GetDescriptor();
-  if (kind == pb::NetworkSpec::descriptor()) return Labels(object.labels(), "", out);
+  if (kind == pb::NetworkSpec::descriptor()) return CheckReservedLabels(object.labels(), "", out);
   // A dump command runs in the live task, so it needs the permission `exec`.
   if (const auto dump = object.labels().find("swarm.backup.dump"); dump != object.labels().end())
-    out.Need({privileges::Kind::kExec, ""}, dump->second, dump->first);
-  Labels(object.labels(), kind == pb::ServiceSpec::descriptor() ? kServiceLabels : kPayloadLabels,
-         out);
+    out.RequirePermission({privileges::Kind::kExec, ""}, dump->second, dump->first);
+  CheckReservedLabels(object.labels(),
+                      kind == pb::ServiceSpec::descriptor() ? kServiceLabels : kPayloadLabels, out);
 }
 
-void ContainerLabels(const pb::ContainerSpec& container, RefusedValues& out) {
-  Labels(container.labels(), kServiceLabels, out);
+void CheckContainerLabels(const pb::ContainerSpec& container, RefusedValues& out) {
+  CheckReservedLabels(container.labels(), kServiceLabels, out);
 }
 
 // Nodes and the leader identify the owner of a volume by its labels.
-void VolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
-  Labels(volume.labels(), "", out);
+void CheckVolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
+  CheckReservedLabels(volume.labels(), "", out);
   const auto stack = volume.labels().find(kStackLabel);
   if (stack != volume.labels().end() && !out.from.caller.Sees(stack->second)) {
     out.Refuse(kStackLabel, stack->second, "name one of your own stacks");
@@ -148,7 +149,7 @@ void VolumeLabels(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
 // A network share is mounted with the node's identity, so it may hold the data of any stack.
 std::optional<privileges::Asked> AskedByShare(const pb::Driver& driver) {
   const auto type = driver.options().find("type");
-  if (type == driver.options().end() || !Among("nfs nfs4 cifs smb3 ceph", type->second)) {
+  if (type == driver.options().end() || !MatchesAnyWord("nfs nfs4 cifs smb3 ceph", type->second)) {
     return std::nullopt;
   }
   return privileges::Asked{privileges::Kind::kDriver, type->second};
@@ -166,18 +167,18 @@ std::string FilesOf(const pb::Driver& driver, const pb::Mount& mount, const Refu
 
 // Requires the permission `asked` for a mount of `files`. Write access is recorded as a separate
 // value, so a deployer can make a stored mount read-only, but cannot make it writable.
-void NeedFiles(const privileges::Asked& asked, const std::string& files, const pb::Mount& mount,
-               RefusedValues& out, const std::string& first) {
-  out.Need(asked, "read " + files, "", first);
-  if (!mount.readonly()) out.Need(asked, "write " + files, "", first);
+void RequireFileAccess(const privileges::Asked& asked, const std::string& files,
+                       const pb::Mount& mount, RefusedValues& out, const std::string& first) {
+  out.RequirePermission(asked, "read " + files, "", first);
+  if (!mount.readonly()) out.RequirePermission(asked, "write " + files, "", first);
 }
 
-void Share(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
+void CheckNetworkShare(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
   const auto asked = AskedByShare(volume.driver_config());
   if (!asked) return;
   const auto* listed = dynamic_cast<const pb::Mount*>(out.element);
   const pb::Mount& mount = listed != nullptr ? *listed : pb::Mount::default_instance();
-  NeedFiles(*asked, FilesOf(volume.driver_config(), mount, out), mount, out, "");
+  RequireFileAccess(*asked, FilesOf(volume.driver_config(), mount, out), mount, out, "");
 }
 
 // Returns the volumes' driver options: those that nodes report, and those in the mounts of the
@@ -210,7 +211,7 @@ VolumeDrivers DriversOfVolumes(const Viewpoint& from) {
 }
 
 // Checks the options of an existing volume, because it keeps them whatever a later mount says.
-void ExistingVolume(const pb::Mount& mount, RefusedValues& out) {
+void CheckExistingVolume(const pb::Mount& mount, RefusedValues& out) {
   if (mount.type() != pb::Mount::VOLUME) return;
   if (!out.drivers) out.drivers = DriversOfVolumes(out.from);
   const std::string name = VolumeNameOf(mount.source(), out.service().annotations().name());
@@ -222,45 +223,47 @@ void ExistingVolume(const pb::Mount& mount, RefusedValues& out) {
     if (!asked || out.Permits({privileges::Kind::kVolume, volume, IsPattern(volume)})) continue;
     const std::string files = FilesOf(driver, mount, out);
     if (!seen.insert(files).second) continue;
-    NeedFiles(*asked, files, mount, out,
-              "the volume " + mount.source() + " has options that need a permission: ");
+    RequireFileAccess(*asked, files, mount, out,
+                      "the volume " + mount.source() + " has options that need a permission: ");
   }
 }
 
-void Subpath(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
+void CheckSubpath(const pb::Mount::VolumeOptions& volume, RefusedValues& out) {
   if (std::ranges::count(base::Split(volume.subpath(), '/'), "..") == 0) return;
   out.Refuse("", volume.subpath(), "name a path inside the volume, without ..");
 }
 
-void TmpfsOptions(const pb::Mount::TmpfsOptions& tmpfs, RefusedValues& out) {
+void CheckTmpfsOptions(const pb::Mount::TmpfsOptions& tmpfs, RefusedValues& out) {
   const std::string all = base::Join(mount_options::ParseTmpfsOptions(tmpfs.options()), ",");
   for (const std::string& option : base::SplitNonEmpty(all, ",")) {
     const std::string name = option.substr(0, option.find('='));
-    if (!Among("defaults exec noexec nosuid nodev ro rw size mode uid gid nr_inodes nr_blocks "
-               "atime noatime nodiratime relatime strictatime",
-               name)) {
+    if (!MatchesAnyWord(
+            "defaults exec noexec nosuid nodev ro rw size mode uid gid nr_inodes nr_blocks "
+            "atime noatime nodiratime relatime strictatime",
+            name)) {
       out.Refuse(name, option, kLeaveOut);
     }
   }
 }
 
-void OomScore(const pb::ContainerSpec& container, RefusedValues& out) {
+void CheckOomScore(const pb::ContainerSpec& container, RefusedValues& out) {
   if (container.oom_score_adj() >= 0) return;
   out.Refuse("", std::to_string(container.oom_score_adj()),
              "use 0 or more, because the kernel would kill the tasks of others first");
 }
 
-void GracePeriod(const pb::ContainerSpec& container, RefusedValues& out) {
+void CheckGracePeriod(const pb::ContainerSpec& container, RefusedValues& out) {
   constexpr int kDay = 24 * 3600;
   const auto seconds = container.stop_grace_period().seconds();
   if (seconds > kDay) out.Refuse("", std::to_string(seconds), "use at most 24h");
 }
 
-void Ulimits(const pb::ContainerSpec& container, RefusedValues& out) {
+void CheckUlimits(const pb::ContainerSpec& container, RefusedValues& out) {
   for (const auto& limit : container.ulimits()) {
-    if (Among("as core cpu data fsize locks memlock msgqueue nofile nproc rss rttime sigpending "
-              "stack",
-              limit.name()) ||
+    if (MatchesAnyWord(
+            "as core cpu data fsize locks memlock msgqueue nofile nproc rss rttime sigpending "
+            "stack",
+            limit.name()) ||
         (limit.soft() == 0 && limit.hard() == 0)) {
       continue;
     }
@@ -269,11 +272,12 @@ void Ulimits(const pb::ContainerSpec& container, RefusedValues& out) {
 }
 
 // Accepts only the sysctls that belong to the container's own namespaces.
-void Sysctls(const pb::ContainerSpec& container, RefusedValues& out) {
+void CheckSysctls(const pb::ContainerSpec& container, RefusedValues& out) {
   for (const auto& [name, value] : container.sysctls()) {
-    if (!Among("net. fs.mqueue. kernel.domainname kernel.msgmax kernel.msgmnb kernel.msgmni "
-               "kernel.sem kernel.shmall kernel.shmmax kernel.shmmni kernel.shm_rmid_forced",
-               name)) {
+    if (!MatchesAnyWord(
+            "net. fs.mqueue. kernel.domainname kernel.msgmax kernel.msgmnb kernel.msgmni "
+            "kernel.sem kernel.shmall kernel.shmmax kernel.shmmni kernel.shm_rmid_forced",
+            name)) {
       out.Refuse(name, value, "leave it out, because it is a setting of the whole machine");
     }
   }
@@ -281,12 +285,13 @@ void Sysctls(const pb::ContainerSpec& container, RefusedValues& out) {
 
 // Options without a driver name go to the default log driver, whose options may name sockets and
 // files of the node.
-void LogOptions(const pb::TaskSpec& task, RefusedValues& out) {
+void CheckLogOptions(const pb::TaskSpec& task, RefusedValues& out) {
   if (!task.log_driver().name().empty()) return;
   for (const auto& [key, value] : task.log_driver().options()) {
-    if (!Among("max-size max-file compress mode max-buffer-size tag labels labels-regex env "
-               "env-regex",
-               key)) {
+    if (!MatchesAnyWord(
+            "max-size max-file compress mode max-buffer-size tag labels labels-regex env "
+            "env-regex",
+            key)) {
       out.Refuse(key, value, "name the log driver that this option is for");
     }
   }
@@ -294,21 +299,22 @@ void LogOptions(const pb::TaskSpec& task, RefusedValues& out) {
 
 // A generic resource needs the permission for GPUs, because engines give a task the GPUs that it
 // reserves.
-void GenericResources(const pb::Resources& resources, RefusedValues& out) {
+void CheckGenericResources(const pb::Resources& resources, RefusedValues& out) {
   for (const auto& one : resources.generic()) {
-    out.Need({privileges::Kind::kGpus, ""}, one.ShortDebugString());
+    out.RequirePermission({privileges::Kind::kGpus, ""}, one.ShortDebugString());
   }
 }
 
-void AttachmentOptions(const pb::NetworkAttachmentConfig& attachment, RefusedValues& out) {
+void CheckAttachmentOptions(const pb::NetworkAttachmentConfig& attachment, RefusedValues& out) {
   for (const auto& [key, value] : attachment.driver_attachment_opts()) {
-    if (!Among("com.docker.network.endpoint.sysctls com.docker.network.endpoint.ifname", key)) {
+    if (!MatchesAnyWord("com.docker.network.endpoint.sysctls com.docker.network.endpoint.ifname",
+                        key)) {
       out.Refuse(key, value, kLeaveOut);
     }
   }
 }
 
-void Mtu(const pb::NetworkSpec& network, RefusedValues& out) {
+void CheckMtu(const pb::NetworkSpec& network, RefusedValues& out) {
   const auto& options = network.driver_config().options();
   const auto mtu = options.find("com.docker.network.driver.mtu");
   if (mtu == options.end()) return;
@@ -316,7 +322,7 @@ void Mtu(const pb::NetworkSpec& network, RefusedValues& out) {
   if (bytes < 576 || bytes > 65535) out.Refuse(mtu->first, mtu->second, "use 576 to 65535");
 }
 
-void Subnet(const pb::IPAMConfig& config, RefusedValues& out) {
+void CheckSubnet(const pb::IPAMConfig& config, RefusedValues& out) {
   const auto subnet = base::IpPrefix::Parse(config.subnet());
   if (!subnet) return;  // the leader refuses it
   std::vector<std::string> taken = {"127.0.0.0/8", "169.254.0.0/16", "224.0.0.0/4"};
@@ -351,7 +357,7 @@ std::string PortsOfCluster(pb::PortConfig::Protocol protocol, const Reader& obje
   return own;
 }
 
-void PublishedPort(const pb::PortConfig& port, RefusedValues& out) {
+void CheckPublishedPort(const pb::PortConfig& port, RefusedValues& out) {
   const std::string number = std::to_string(port.published_port() & 0xffffU);
   // The publish mode and the address label decide where the port is open, so they are part of the
   // value.
@@ -361,16 +367,16 @@ void PublishedPort(const pb::PortConfig& port, RefusedValues& out) {
        {&out.service().annotations().labels(), &out.service().task().container().labels()}) {
     if (labels->contains(label)) where.append(" ").append(labels->at(label));
   }
-  if (number != "0" && Among(PortsOfCluster(port.protocol(), *out.from.view), number)) {
+  if (number != "0" && MatchesAnyWord(PortsOfCluster(port.protocol(), *out.from.view), number)) {
     out.Refuse(number, where, "the cluster itself uses this port; publish another one");
   }
-  out.Need({privileges::Kind::kPort, number}, where, number);
+  out.RequirePermission({privileges::Kind::kPort, number}, where, number);
 }
 
 // A port without a number is published too, but Walk would not visit its unset `published_port`.
-void PublishedPorts(const pb::EndpointSpec& endpoint, RefusedValues& out) {
+void CheckPublishedPorts(const pb::EndpointSpec& endpoint, RefusedValues& out) {
   out.path += ".published_port";
-  for (const pb::PortConfig& port : endpoint.ports()) PublishedPort(port, out);
+  for (const pb::PortConfig& port : endpoint.ports()) CheckPublishedPort(port, out);
 }
 
 std::string WildcardOf(const std::string& host) {
@@ -389,7 +395,7 @@ std::set<std::string> HostsOfOthers(const Viewpoint& from) {
 }
 
 // Checks the service's domains. A single hint covers all missing permissions.
-void Domains(const pb::ServiceSpec& service, RefusedValues& out) {
+void CheckDomains(const pb::ServiceSpec& service, RefusedValues& out) {
   if (domains::LabelOf(service) == nullptr) return;
   const std::set<std::string> taken = HostsOfOthers(out.from);
   std::vector<domains::Route> routes;
@@ -406,17 +412,17 @@ void Domains(const pb::ServiceSpec& service, RefusedValues& out) {
   out.path = "domain";
   for (const domains::Route& route : routes) {
     const bool shared = std::ranges::find(missing, route.host, &privileges::Asked::what)->shared;
-    const std::string cure =
+    const std::string remedy =
         shared && route.host.starts_with('*')
             ? "choose another name, or let an administrator deploy the wildcard"
             : privileges::HowToPermit(out.from.caller.name, missing);
     out.Refuse(route.host, route.path,
-               shared ? "another stack answers at this domain, so " + cure : cure);
+               shared ? "another stack answers at this domain, so " + remedy : remedy);
   }
 }
 
 // Checks the value of a field of `owner`. On adapts a check that takes a concrete message type.
-using Bound = void (*)(const Message& owner, RefusedValues& out);
+using ValueCheck = void (*)(const Message& owner, RefusedValues& out);
 
 template <class Owner, void (*Check)(const Owner&, RefusedValues&)>
 void On(const Message& owner, RefusedValues& out) {
@@ -435,7 +441,7 @@ struct Row {
   std::string_view message;
   std::string_view fields;  // separated by blanks
   Right right = Right::kFree;
-  Bound bound = nullptr;  // limits the values
+  ValueCheck check_value = nullptr;  // limits the values
 };
 
 using enum Right;
@@ -444,30 +450,30 @@ using VolumeOptions = pb::Mount::VolumeOptions;
 
 constexpr Row kRows[] = {
     {"Annotations", "name", kPermission},
-    {"Annotations", "labels", kFree, On<pb::Annotations, ObjectLabels>},
+    {"Annotations", "labels", kFree, On<pb::Annotations, CheckObjectLabels>},
     {"Annotations", "indices", kAdmin},
     {"IndexEntry", "key val"},
     {"Driver", "name options", kPermission},
 
     {"ServiceSpec", "task replicated global replicated_job global_job endpoint"},
-    {"ServiceSpec", "annotations", kFree, On<pb::ServiceSpec, Domains>},
+    {"ServiceSpec", "annotations", kFree, On<pb::ServiceSpec, CheckDomains>},
     {"ServiceSpec", "update rollback", kChangeable},
     {"ServiceSpec", "networks", kPermission},
     {"ReplicatedService", "replicas", kChangeable},
     {"ReplicatedJob", "max_concurrent total_completions", kChangeable},
     {"UpdateConfig", "parallelism delay failure_action monitor max_failure_ratio order"},
     {"EndpointSpec", "mode"},
-    {"EndpointSpec", "ports", kPermission, On<pb::EndpointSpec, PublishedPorts>},
+    {"EndpointSpec", "ports", kPermission, On<pb::EndpointSpec, CheckPublishedPorts>},
     {"PortConfig", "name protocol target_port published_port publish_mode"},
     {"NetworkAttachmentConfig", "target aliases", kPermission},
     {"NetworkAttachmentConfig", "addresses", kAdmin},
     {"NetworkAttachmentConfig", "driver_attachment_opts", kFree,
-     On<pb::NetworkAttachmentConfig, AttachmentOptions>},
+     On<pb::NetworkAttachmentConfig, CheckAttachmentOptions>},
 
     {"TaskSpec", "container resources placement"},
     {"TaskSpec", "restart force_update", kChangeable},
     {"TaskSpec", "generic networks resource_references", kPermission},
-    {"TaskSpec", "log_driver", kPermission, On<pb::TaskSpec, LogOptions>},
+    {"TaskSpec", "log_driver", kPermission, On<pb::TaskSpec, CheckLogOptions>},
     {"TaskSpec", "attachment", kAdmin},
     {"NetworkAttachmentSpec", "container_id"},
     {"GenericRuntimeSpec", "kind payload"},
@@ -480,7 +486,7 @@ constexpr Row kRows[] = {
     {"ResourceRequirements", "reservations swap_bytes memory_swappiness"},
     {"ResourceRequirements", "limits", kChangeable},
     {"Resources", "nano_cpus memory_bytes"},
-    {"Resources", "generic", kPermission, On<pb::Resources, GenericResources>},
+    {"Resources", "generic", kPermission, On<pb::Resources, CheckGenericResources>},
     {"GenericResource", "named_resource_spec discrete_resource_spec"},
     {"NamedGenericResource", "kind value"},
     {"DiscreteGenericResource", "kind value"},
@@ -490,11 +496,11 @@ constexpr Row kRows[] = {
      "mounts hosts dns_config healthcheck isolation pidsLimit capability_drop"},
     {"ContainerSpec", "hostname secrets configs capability_add", kPermission},
     {"ContainerSpec", "pull_options", kChangeable},
-    {"ContainerSpec", "stop_grace_period", kChangeable, On<Container, GracePeriod>},
-    {"ContainerSpec", "labels", kFree, On<Container, ContainerLabels>},
-    {"ContainerSpec", "sysctls", kFree, On<Container, Sysctls>},
-    {"ContainerSpec", "ulimits", kFree, On<Container, Ulimits>},
-    {"ContainerSpec", "oom_score_adj", kFree, On<Container, OomScore>},
+    {"ContainerSpec", "stop_grace_period", kChangeable, On<Container, CheckGracePeriod>},
+    {"ContainerSpec", "labels", kFree, On<Container, CheckContainerLabels>},
+    {"ContainerSpec", "sysctls", kFree, On<Container, CheckSysctls>},
+    {"ContainerSpec", "ulimits", kFree, On<Container, CheckUlimits>},
+    {"ContainerSpec", "oom_score_adj", kFree, On<Container, CheckOomScore>},
     {"ContainerSpec.PullOptions", "registry_auth"},
     {"ContainerSpec.DNSConfig", "nameservers search options"},
     {"ContainerSpec.Ulimit", "name soft hard"},
@@ -512,22 +518,22 @@ constexpr Row kRows[] = {
 
     {"Mount", "target readonly consistency bind_options volume_options tmpfs_options"},
     {"Mount", "type", kPermission},
-    {"Mount", "source", kPermission, On<pb::Mount, ExistingVolume>},
+    {"Mount", "source", kPermission, On<pb::Mount, CheckExistingVolume>},
     {"Mount.BindOptions",
      "propagation nonrecursive createmountpoint readonlynonrecursive readonlyforcerecursive"},
     {"Mount.VolumeOptions", "nocopy"},
-    {"Mount.VolumeOptions", "labels", kFree, On<VolumeOptions, VolumeLabels>},
-    {"Mount.VolumeOptions", "subpath", kFree, On<VolumeOptions, Subpath>},
-    {"Mount.VolumeOptions", "driver_config", kPermission, On<VolumeOptions, Share>},
+    {"Mount.VolumeOptions", "labels", kFree, On<VolumeOptions, CheckVolumeLabels>},
+    {"Mount.VolumeOptions", "subpath", kFree, On<VolumeOptions, CheckSubpath>},
+    {"Mount.VolumeOptions", "driver_config", kPermission, On<VolumeOptions, CheckNetworkShare>},
     {"Mount.TmpfsOptions", "size_bytes mode"},
-    {"Mount.TmpfsOptions", "options", kFree, On<pb::Mount::TmpfsOptions, TmpfsOptions>},
+    {"Mount.TmpfsOptions", "options", kFree, On<pb::Mount::TmpfsOptions, CheckTmpfsOptions>},
 
     {"NetworkSpec", "annotations ipv6_enabled internal ipam attachable"},
-    {"NetworkSpec", "driver_config", kPermission, On<pb::NetworkSpec, Mtu>},
+    {"NetworkSpec", "driver_config", kPermission, On<pb::NetworkSpec, CheckMtu>},
     {"NetworkSpec", "ingress network", kPermission},
     {"IPAMOptions", "driver configs"},
     {"IPAMConfig", "family range gateway reserved"},
-    {"IPAMConfig", "subnet", kFree, On<pb::IPAMConfig, Subnet>},
+    {"IPAMConfig", "subnet", kFree, On<pb::IPAMConfig, CheckSubnet>},
     {"SecretSpec", "annotations data templating"},
     {"SecretSpec", "driver", kPermission},
     {"ConfigSpec", "annotations data templating"},
@@ -594,7 +600,7 @@ void Walk(const Message& message, const std::string& prefix, RefusedValues& out)
       if (value != "\"\"") out.Refuse("", std::move(value), kLeaveOut);
       continue;
     }
-    if (row->bound != nullptr) row->bound(message, out);
+    if (row->check_value != nullptr) row->check_value(message, out);
     if (!HasOwnFields(*field)) continue;
     if (!field->is_repeated()) {
       Walk(reflection.GetMessage(message, field), path + ".", out);
@@ -617,7 +623,8 @@ bool IsListed(const google::protobuf::FieldDescriptor& field) {
 
 bool IsListedLabel(std::string_view label) {
   using namespace field_table;
-  return Among(kServiceLabels, label) || Among(kAdminLabels, label) || Among(kPayloadLabels, label);
+  return MatchesAnyWord(kServiceLabels, label) || MatchesAnyWord(kAdminLabels, label) ||
+         MatchesAnyWord(kPayloadLabels, label);
 }
 
 Status CheckFields(const Viewpoint& from, const std::string& subject,
@@ -634,9 +641,9 @@ Status CheckFields(const Viewpoint& from, const std::string& subject,
   }
   if (wanted.refused.empty()) return Status::Ok();
   // The value is not quoted, because it may hold a password.
-  const auto& [what, cure] = *wanted.refused.begin();
+  const auto& [what, remedy] = *wanted.refused.begin();
   return {Code::kPermissionDenied,
-          subject + ": a deployer cannot set this " + what.first + "; " + cure};
+          subject + ": a deployer cannot set this " + what.first + "; " + remedy};
 }
 
 void ClearChangeable(google::protobuf::Message* spec) {

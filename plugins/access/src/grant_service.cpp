@@ -92,7 +92,7 @@ Result<Duration> LifetimeOf(const api::CreateGrantRequest& request, const api::G
   return lifetime;
 }
 
-Status Exists(const std::string& name) {
+Status GrantExistsError(const std::string& name) {
   return {Code::kAlreadyExists,
           "the grant " + name +
               " exists already\nhint: `swarmctl access renew` gives it new credentials and keeps "
@@ -101,7 +101,7 @@ Status Exists(const std::string& name) {
               name + "`"};
 }
 
-Status Missing(const std::string& name) {
+Status NoSuchGrantError(const std::string& name) {
   return {Code::kNotFound, "there is no grant " + name + "\nhint: `swarmctl access ls` lists them"};
 }
 
@@ -120,7 +120,7 @@ GrantService::GrantService(Runtime& runtime, std::shared_ptr<Loop> loop,
       random_(runtime.NewRandom()),
       loop_(std::move(loop)),
       table_(std::move(table)),
-      own_(std::move(own)),
+      own_channel_(std::move(own)),
       streams_(std::move(streams)) {}
 
 template <class Request>
@@ -152,7 +152,7 @@ Status GrantService::Register(Router& router) {
 void GrantService::Stop() {
   registrations_.clear();
   timers_.clear();
-  own_.reset();
+  own_channel_.reset();
 }
 
 Status GrantService::Create(const CallPtr& call, const api::CreateGrantRequest& request) {
@@ -235,7 +235,8 @@ void GrantService::Save(const CallPtr& call, const api::Grant& grant, const Payl
   request.mutable_payload()->PackFrom(grant);
   Ask(call, "CreateResource", Payload::Of(std::move(request)),
       [this, call, name = grant.name(), answer](const Result<Payload>& made) {
-        if (made.status().code() == Code::kAlreadyExists) return call->reply(Exists(name));
+        if (made.status().code() == Code::kAlreadyExists)
+          return call->reply(GrantExistsError(name));
         if (!made.ok()) return call->reply(made);
         AnswerWhenStored(
             call, [name](const Reader& objects) { return FindGrant(objects, name).has_value(); },
@@ -277,7 +278,7 @@ Status GrantService::Get(const CallPtr& call, const api::GetGrantRequest& reques
   SWARM_RETURN_IF_ERROR(CheckGrantName(name));
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, table_->Read());
   const auto grant = FindGrant(*view, name);
-  if (!grant) return Missing(name);
+  if (!grant) return NoSuchGrantError(name);
   api::GetGrantResponse response;
   api::Grant& shown = *response.mutable_grant() = WithoutDigests(*grant);
   if (const auto cluster = ClusterOf(*view))
@@ -299,7 +300,7 @@ Status GrantService::Get(const CallPtr& call, const api::GetGrantRequest& reques
                    &whole);
     call->reply(Payload::Of(std::move(whole)));
   };
-  MeasureImages(*own_, {holder, nullptr, view}, "", Bind(loop_, weak_from_this(), answer));
+  MeasureImages(*own_channel_, {holder, nullptr, view}, "", Bind(loop_, weak_from_this(), answer));
   return Status::Ok();
 }
 
@@ -327,7 +328,7 @@ Status GrantService::Edit(const CallPtr& call, const std::string& name, const Ed
 Status GrantService::Change(const CallPtr& call, const std::string& name, const EditFn& edit,
                             const pb::Resource& resource) {
   auto grant = GrantIn(resource);
-  if (!grant) return Missing(name);
+  if (!grant) return NoSuchGrantError(name);
   SWARM_ASSIGN_OR_RETURN(const Payload answer, edit(*grant));
   pb::UpdateResourceRequest update;
   update.set_resource_id(resource.id());
@@ -372,7 +373,7 @@ void GrantService::AskForGrant(const CallPtr& call, const std::string& name,
         for (const pb::Resource& resource : (*answer)->resources()) {
           if (resource.kind() == kGrantKind) return found(resource);
         }
-        call->reply(Missing(name));
+        call->reply(NoSuchGrantError(name));
       });
 }
 
@@ -382,7 +383,7 @@ void GrantService::Remove(const CallPtr& call, const pb::Resource& resource,
   request.set_resource_id(resource.id());
   Ask(call, "RemoveResource", Payload::Of(std::move(request)),
       [this, call, name](const Result<Payload>& removed) {
-        if (removed.status().code() == Code::kNotFound) return call->reply(Missing(name));
+        if (removed.status().code() == Code::kNotFound) return call->reply(NoSuchGrantError(name));
         if (!removed.ok()) return call->reply(removed);
         AnswerWhenStored(
             call, [name](const Reader& objects) { return !FindGrant(objects, name); },
@@ -395,8 +396,8 @@ void GrantService::Ask(const CallPtr& call, const std::string& method, Payload r
   CallOptions options;
   options.timeout = kWriteTimeout;
   NameCaller(call->caller, &options.metadata);
-  own_->Call("/docker.swarmkit.v1.Control/" + method, std::move(options), std::move(request),
-             Bind(loop_, weak_from_this(), std::move(done)));
+  own_channel_->Call("/docker.swarmkit.v1.Control/" + method, std::move(options),
+                     std::move(request), Bind(loop_, weak_from_this(), std::move(done)));
 }
 
 // Delays the answer until this manager's store has the change, so that the client's next call sees

@@ -70,7 +70,7 @@ class GrantService : public std::enable_shared_from_this<GrantService> {
   const std::unique_ptr<Random> random_;
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
-  std::shared_ptr<Channel> own_;
+  std::shared_ptr<Channel> own_channel_;
   const std::shared_ptr<StreamQuota> streams_;
   std::map<const Call*, std::unique_ptr<Timer>> timers_;
   std::vector<std::unique_ptr<Registration>> registrations_;

@@ -17,7 +17,7 @@ constexpr Duration kExpiryCheckInterval = std::chrono::milliseconds(500);
 constexpr Duration kServerLifetime = std::chrono::days(90);
 constexpr std::size_t kMaxServerCertificates = 16;
 
-Status Ended(const std::string& name, std::string_view how) {
+Status GrantEndedError(const std::string& name, std::string_view how) {
   return {Code::kUnauthenticated, "the grant " + name + " " + std::string(how) +
                                       "\nhint: ask an administrator for new credentials, from "
                                       "`swarmctl access renew` or `grant`"};
@@ -37,7 +37,7 @@ bool ConcernsGrants(const Event& event) {
   return static_cast<const pb::Resource&>(*event.object).kind() == kGrantKind;
 }
 
-Status NotManaging() {
+Status NotManagerError() {
   return {Code::kUnavailable,
           "this node accepts no grants now: it is not a manager, or it is starting or "
           "stopping\nhint: ask another manager",
@@ -85,10 +85,11 @@ Result<pki::RootCa> SignerOf(const pb::Cluster& cluster, WallTime now) {
                            now);
 }
 
-class GrantTable::Waiting final : public Registration {
+class GrantTable::WaiterRegistration final : public Registration {
  public:
-  Waiting(std::weak_ptr<GrantTable> table, std::uint64_t id) : table_(std::move(table)), id_(id) {}
-  ~Waiting() override {
+  WaiterRegistration(std::weak_ptr<GrantTable> table, std::uint64_t id)
+      : table_(std::move(table)), id_(id) {}
+  ~WaiterRegistration() override {
     const auto table = table_.lock();
     if (!table) return;
     std::map<std::uint64_t, Waiter>::node_type gone;  // destroyed after the lock is released
@@ -124,22 +125,23 @@ void GrantTable::Detach() {
 
 Result<ViewPtr> GrantTable::Read() const {
   const std::shared_lock lock(store_mutex_);
-  if (store_ == nullptr) return NotManaging();
+  if (store_ == nullptr) return NotManagerError();
   return store_->Read();
 }
 
 Result<Caller> GrantTable::WithRights(Caller caller, const Reader& objects) const {
   const auto cluster = ClusterOf(objects);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   const auto grant = FindGrant(objects, caller.name);
   const auto role = grant ? RoleOf(*grant) : std::nullopt;
-  if (!role) return Ended(caller.name, "was revoked");
+  if (!role) return GrantEndedError(caller.name, "was revoked");
   if (grant->serial() != caller.serial)
-    return Ended(caller.name, "was revoked or renewed, and has other credentials now");
+    return GrantEndedError(caller.name, "was revoked or renewed, and has other credentials now");
   const api::Grant::State state = StateOf(*grant, *cluster, clock_.Now());
-  if (state == api::Grant::EXPIRED) return Ended(caller.name, "has expired");
+  if (state == api::Grant::EXPIRED) return GrantEndedError(caller.name, "has expired");
   if (state != api::Grant::VALID) {
-    return Ended(caller.name, "became invalid when the cluster's root certificate was rotated");
+    return GrantEndedError(caller.name,
+                           "became invalid when the cluster's root certificate was rotated");
   }
   caller.role = *role;
   caller.stacks.assign(grant->stacks().begin(), grant->stacks().end());
@@ -149,7 +151,7 @@ Result<Caller> GrantTable::WithRights(Caller caller, const Reader& objects) cons
 Result<Caller> GrantTable::FromCertificate(std::string_view certificate_pem) noexcept {
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, Read());
   const auto cluster = ClusterOf(*view);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   SWARM_ASSIGN_OR_RETURN(const auto roots, pki::ParseCertificates(cluster->root_ca().ca_cert()));
   const auto chain = pki::ParseCertificates(certificate_pem);
   // An expired certificate passes here. The stored grant decides about expiry, with a better
@@ -208,7 +210,7 @@ std::unique_ptr<Registration> GrantTable::OnEnd(const Caller& caller,
   if (begins) loop_->Post([this] { Tick(); });
   // Check only after the waiter was added, so that no revocation can be missed in between.
   if (!Check(caller).ok()) EndWaiters();
-  return std::make_unique<Waiting>(weak_from_this(), id);
+  return std::make_unique<WaiterRegistration>(weak_from_this(), id);
 }
 
 void GrantTable::EndWaiters() {
@@ -244,7 +246,7 @@ Result<std::shared_ptr<const Credentials>> GrantTable::ServerCredentials(
     const std::vector<std::string>& names) noexcept {
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, Read());
   const auto cluster = ClusterOf(*view);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   const WallTime now = clock_.Now();
   {
     const std::lock_guard lock(mutex_);

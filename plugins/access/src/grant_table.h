@@ -66,7 +66,7 @@ class GrantTable final : public Authenticator, public std::enable_shared_from_th
       const std::vector<std::string>& names) noexcept override;
 
  private:
-  class Waiting;
+  class WaiterRegistration;
   struct Waiter {
     Caller caller;
     Function<void(Status)> ended;

@@ -40,12 +40,12 @@ Status NotAllowed(const Caller& caller, const std::string& method,
           ? "the grant " + caller.name + " has the role " + std::string(RoleName(caller.role))
           : "this socket has the role viewer";
   const std::string what = method.substr(method.rfind('/') + 1);
-  if (!rule || !rule->least) {
+  if (!rule || !rule->min_role) {
     return {Code::kPermissionDenied,
             "no grant may call " + what + ": it is for nodes, or for a manager's own socket"};
   }
   return {Code::kPermissionDenied,
-          who + ", but " + what + " needs the role " + std::string(RoleName(*rule->least))};
+          who + ", but " + what + " needs the role " + std::string(RoleName(*rule->min_role))};
 }
 
 }  // namespace
@@ -62,12 +62,12 @@ Guard::Guard(std::shared_ptr<Loop> loop, std::shared_ptr<GrantTable> table,
              std::shared_ptr<Channel> own, const privileges::Policy* policy)
     : loop_(std::move(loop)),
       table_(std::move(table)),
-      own_(std::move(own)),
+      own_channel_(std::move(own)),
       policy_(table_, policy, GrantPolicy::Purpose::kDeploying),
       entry_policy_(table_, policy, GrantPolicy::Purpose::kEntering) {}
 
 void Guard::Stop() {
-  own_.reset();
+  own_channel_.reset();
   waiting_.clear();
 }
 
@@ -80,7 +80,7 @@ Result<Guard::Permit> Guard::Admit(const CallContext& context) const {
     return Status(Code::kUnauthenticated, "this call names no grant");
   }
   const std::optional<Rule> rule = RuleFor(context.method());
-  if (!rule || !rule->least || caller.role < *rule->least) {
+  if (!rule || !rule->min_role || caller.role < *rule->min_role) {
     return NotAllowed(caller, context.method(), rule);
   }
   Permit permit{std::move(caller), *rule, context.method()};
@@ -110,13 +110,13 @@ void Guard::Inspect(const Permit& permit, Payload request, Function<void(Result<
                                               permit.method, std::move(request), std::move(done)}));
 }
 
-void Guard::InTurn(const std::string& key, Function<void(std::shared_ptr<void>)> write) {
+void Guard::RunSerialized(const std::string& key, Function<void(std::shared_ptr<void>)> write) {
   const bool idle = !waiting_.contains(key);
   waiting_[key].push_back(std::move(write));
-  if (idle) NextTurn(key);
+  if (idle) RunNextWrite(key);
 }
 
-void Guard::NextTurn(const std::string& key) {
+void Guard::RunNextWrite(const std::string& key) {
   auto& queue = waiting_[key];
   if (queue.empty()) {
     waiting_.erase(key);
@@ -124,12 +124,12 @@ void Guard::NextTurn(const std::string& key) {
   }
   auto write = std::move(queue.front());
   queue.pop_front();
-  auto next = Bind(loop_, weak_from_this(), [this, key] { NextTurn(key); });
+  auto next = Bind(loop_, weak_from_this(), [this, key] { RunNextWrite(key); });
   write(std::shared_ptr<void>(nullptr, [next](void* /*nothing*/) mutable { next(); }));
 }
 
-void Guard::Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
-                  const Payload& first, Function<void(Status)> done) {
+void Guard::ApplyStreamLimits(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
+                              const Payload& first, Function<void(Status)> done) {
   const auto view = table_->Read();
   if (!view.ok()) return done(view.status());
   const auto grant = FindGrant(**view, permit.caller.name);
@@ -143,7 +143,7 @@ void Guard::Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& s
   if (!limit || permit.method != "/swarmd.v1.Images/LoadImages") return done(Status::Ok());
   const auto piece = first.As<api::LoadImagesRequest>();
   if (!piece.ok()) return done(piece.status());
-  MeasureImages(*own_, {permit.caller, &policy_, *view}, (*piece)->name(),
+  MeasureImages(*own_channel_, {permit.caller, &policy_, *view}, (*piece)->name(),
                 Bind(loop_, weak_from_this(),
                      [stream, first, counter = streams_->Load(grant->name(), *limit),
                       done = std::move(done)](const Result<double>& stored) mutable {
@@ -170,7 +170,7 @@ void Guard::Continue(const std::shared_ptr<Inspection>& inspection) {
                                    "the request names more than 200 objects that do not exist"));
   }
   const ObjectKey key = lookups.missing.extract(lookups.missing.begin()).value();
-  Fetch(*own_, key,
+  Fetch(*own_channel_, key,
         Bind(loop_, weak_from_this(), [this, inspection, key](const Result<MessagePtr>& object) {
           if (!object.ok()) return inspection->done(object.status());
           inspection->lookups.fetched[key] = *object;
@@ -215,13 +215,13 @@ void Guard::Unary(CallContextPtr context, Payload request, UnaryReply reply,
   loop_->Post([this, permit, inspect = std::move(inspect)]() mutable {
     // A validation takes long, so it has its own queue and does not delay the grant's writes.
     if (permit->method.starts_with("/swarmd.v1.Deployments/")) {
-      return InTurn(permit->caller.name + " validates", std::move(inspect));
+      return RunSerialized(permit->caller.name + " validates", std::move(inspect));
     }
     if (permit->method != kCreateService && permit->method != kUpdateService) {
       return inspect(nullptr);
     }
     // Serialize the grant's writes. Concurrent calls would each count on the same unused quota.
-    InTurn(permit->caller.name, std::move(inspect));
+    RunSerialized(permit->caller.name, std::move(inspect));
   });
 }
 
@@ -253,11 +253,11 @@ void Guard::Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) 
         if (!first) return guarded->Finish({Code::kInvalidArgument, "no request was sent"});
         Inspect(*permit, *std::move(first), [this, permit, guarded, pass](Result<Payload> checked) {
           if (!checked.ok()) return guarded->Finish(checked.status());
-          Count(*permit, guarded, *checked,
-                [guarded, pass, request = *checked](const Status& room) {
-                  if (!room.ok()) return guarded->Finish(room);
-                  pass(request);
-                });
+          ApplyStreamLimits(*permit, guarded, *checked,
+                            [guarded, pass, request = *checked](const Status& room) {
+                              if (!room.ok()) return guarded->Finish(room);
+                              pass(request);
+                            });
         });
       }));
 }

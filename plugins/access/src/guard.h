@@ -50,15 +50,15 @@ class Guard final : public CallFilter, public std::enable_shared_from_this<Guard
   void Continue(const std::shared_ptr<Inspection>& inspection);
   // [loop] Serializes the writes that have the same key. `turn` works like a lock: the next write
   // runs once all copies of `turn` are destroyed.
-  void InTurn(const std::string& key, Function<void(std::shared_ptr<void> turn)> write);
-  void NextTurn(const std::string& key);
+  void RunSerialized(const std::string& key, Function<void(std::shared_ptr<void> turn)> write);
+  void RunNextWrite(const std::string& key);
   // [loop] Makes a stream count towards its grant's limits. `done` runs on the loop.
-  void Count(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
-             const Payload& first, Function<void(Status)> done);
+  void ApplyStreamLimits(const Permit& permit, const std::shared_ptr<AdmittedStream>& stream,
+                         const Payload& first, Function<void(Status)> done);
 
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
-  std::shared_ptr<Channel> own_;  // [loop]
+  std::shared_ptr<Channel> own_channel_;  // [loop]
   const GrantPolicy policy_;
   const GrantPolicy entry_policy_;
   const std::shared_ptr<StreamQuota> streams_ = std::make_shared<StreamQuota>();

@@ -221,7 +221,7 @@ OwnerClaims::OwnerClaims(std::shared_ptr<CallFilter> guard, std::shared_ptr<Loop
     : guard_(std::move(guard)),
       loop_(std::move(loop)),
       table_(std::move(table)),
-      own_(std::move(own)) {}
+      own_channel_(std::move(own)) {}
 
 Result<std::shared_ptr<OwnerClaims::AfterGuard>> OwnerClaims::HandlerFor(
     const CallContext& context) {
@@ -269,11 +269,12 @@ void OwnerClaims::Begin(const Viewpoint& before, std::string_view method, const 
     if (before.view->index() == from.view->index()) break;
   }
   if (!read.ok() || wanted.found.empty()) return done(std::move(read));
-  const auto others = under_way_.find(from.caller.name);
-  const std::size_t used = CountOwned(from) + (others == under_way_.end() ? 0 : others->second);
+  const auto others = pending_claims_.find(from.caller.name);
+  const std::size_t used =
+      CountOwned(from) + (others == pending_claims_.end() ? 0 : others->second);
   Status room = CheckOwnedCount(from.caller, used, wanted.found.size());
   if (!room.ok()) return done(std::move(room));
-  under_way_[from.caller.name] += wanted.found.size();
+  pending_claims_[from.caller.name] += wanted.found.size();
   Continue(std::make_shared<Claim>(Claim{from.caller, std::move(wanted.found), std::move(done)}));
 }
 
@@ -287,12 +288,13 @@ void OwnerClaims::Continue(const std::shared_ptr<Claim>& claim) {
                                               " has just been taken by another stack\nhint: "
                                               "choose another name"});
   };
-  StoreOwner(own_, **view, claim->owners[claim->next++], Bind(loop_, weak_from_this(), stored));
+  StoreOwner(own_channel_, **view, claim->owners[claim->next++],
+             Bind(loop_, weak_from_this(), stored));
 }
 
 void OwnerClaims::End(Claim& claim, Status outcome) {
-  under_way_[claim.caller.name] -= claim.owners.size();
-  if (under_way_[claim.caller.name] == 0) under_way_.erase(claim.caller.name);
+  pending_claims_[claim.caller.name] -= claim.owners.size();
+  if (pending_claims_[claim.caller.name] == 0) pending_claims_.erase(claim.caller.name);
   claim.done(std::move(outcome));
 }
 

@@ -46,7 +46,7 @@ class OwnerClaims final : public CallFilter, public std::enable_shared_from_this
   void Stream(ServerStreamPtr stream, std::shared_ptr<StreamHandler> next) noexcept override;
 
   // [main] Call it after the loop has stopped.
-  void Stop() { own_.reset(); }
+  void Stop() { own_channel_.reset(); }
 
  private:
   class AfterGuard;
@@ -63,8 +63,8 @@ class OwnerClaims final : public CallFilter, public std::enable_shared_from_this
   const std::shared_ptr<CallFilter> guard_;
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
-  std::shared_ptr<Channel> own_;                  // [loop]
-  std::map<std::string, std::size_t> under_way_;  // [loop] pending claims, by grant
+  std::shared_ptr<Channel> own_channel_;               // [loop]
+  std::map<std::string, std::size_t> pending_claims_;  // [loop] pending claims, by grant
 };
 
 }  // namespace swarm::access

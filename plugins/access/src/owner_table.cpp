@@ -18,7 +18,7 @@ namespace {
 
 // Names of official images and publishers on Docker Hub, which could also be names of stacks.
 // "sha256" is listed because image IDs begin with it.
-constexpr std::string_view kWellKnown =
+constexpr std::string_view kWellKnownImages =
     " adminer alpine amazon apache bitnami busybox caddy cassandra centos clickhouse cloudflare "
     "confluentinc consul couchdb debian docker drupal eclipse-mosquitto eclipse-temurin elastic "
     "elasticsearch fedora fluent fluentd ghost gitea gitlab golang grafana haproxy hashicorp "
@@ -236,7 +236,7 @@ std::string RepositoryOf(const std::string& image) {
 
 bool IsWellKnownImage(std::string_view repository) {
   const std::string first(repository.substr(0, repository.find('/')));
-  return kWellKnown.find(" " + first + " ") != std::string_view::npos;
+  return kWellKnownImages.find(" " + first + " ") != std::string_view::npos;
 }
 
 bool BeginsWithStack(std::string_view name, std::string_view stack, std::string_view separators) {

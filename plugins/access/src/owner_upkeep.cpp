@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kInterval = std::chrono::seconds(20);
 // The minimum age of a record before removal. A name is claimed before its data arrives, and an
 // upload may be slow.
-constexpr Duration kLeastAge = std::chrono::hours(1);
+constexpr Duration kMinRecordAge = std::chrono::hours(1);
 constexpr std::size_t kMaxWritesAtOnce = 500;
 
 bool HasRecords(const Reader& store) {
@@ -34,7 +34,7 @@ bool KnowsAllData(const Reader& store) {
 }
 
 // Returns the owners that must be stored before the record of `pattern` can be removed.
-std::vector<Owner> OwnersOnlyBy(const OwnerTable& table, const std::string& pattern) {
+std::vector<Owner> OwnersToStoreFirst(const OwnerTable& table, const std::string& pattern) {
   std::vector<Owner> owners;
   if (!IsPattern(pattern)) return owners;
   const std::string fixed(FixedPart(pattern));
@@ -84,8 +84,8 @@ OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
           due.missing.push_back({kind, name, entry.stack});
         }
       } else if (forgets && !entry.SetByAdministrator() && !table.present.contains(name) &&
-                 ToWallTime(entry.record->meta().updated_at()) + kLeastAge < now) {
-        std::vector<Owner> first = OwnersOnlyBy(table, name);
+                 ToWallTime(entry.record->meta().updated_at()) + kMinRecordAge < now) {
+        std::vector<Owner> first = OwnersToStoreFirst(table, name);
         if (first.empty()) due.obsolete.push_back(entry.record->id());
         first.resize(std::min(first.size(), kMaxWritesAtOnce));
         due.missing.insert(due.missing.end(), first.begin(), first.end());
@@ -99,7 +99,10 @@ OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
 
 OwnerUpkeep::OwnerUpkeep(const Clock& clock, std::shared_ptr<Loop> loop,
                          std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
-    : clock_(clock), loop_(std::move(loop)), table_(std::move(table)), own_(std::move(own)) {}
+    : clock_(clock),
+      loop_(std::move(loop)),
+      table_(std::move(table)),
+      own_channel_(std::move(own)) {}
 
 void OwnerUpkeep::Start() {
   loop_->Post([this] { Wait(); });
@@ -107,7 +110,7 @@ void OwnerUpkeep::Start() {
 
 void OwnerUpkeep::Stop() {
   timer_.reset();
-  own_.reset();
+  own_channel_.reset();
 }
 
 void OwnerUpkeep::Wait() {
@@ -126,7 +129,7 @@ void OwnerUpkeep::WriteNext() {
   if (!due_.missing.empty()) {
     const Owner owner = std::move(due_.missing.back());
     due_.missing.pop_back();
-    return StoreOwner(own_, **view, owner,
+    return StoreOwner(own_channel_, **view, owner,
                       Bind(loop_, weak_from_this(), [this](const Result<Owner>& stored) {
                         stored.ok() ? WriteNext() : Wait();
                       }));
@@ -134,10 +137,11 @@ void OwnerUpkeep::WriteNext() {
   pb::RemoveResourceRequest request;
   request.set_resource_id(due_.obsolete.back());
   due_.obsolete.pop_back();
-  own_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
-             Payload::Of(std::move(request)),
-             Bind(loop_, weak_from_this(),
-                  [this](const Result<Payload>& removed) { removed.ok() ? WriteNext() : Wait(); }));
+  own_channel_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
+                     Payload::Of(std::move(request)),
+                     Bind(loop_, weak_from_this(), [this](const Result<Payload>& removed) {
+                       removed.ok() ? WriteNext() : Wait();
+                     }));
 }
 
 }  // namespace swarm::access

@@ -37,7 +37,7 @@ class OwnerUpkeep final : public std::enable_shared_from_this<OwnerUpkeep> {
   const Clock& clock_;
   const std::shared_ptr<Loop> loop_;
   const std::shared_ptr<GrantTable> table_;
-  std::shared_ptr<Channel> own_;
+  std::shared_ptr<Channel> own_channel_;
   std::unique_ptr<Timer> timer_;
   OwnerChanges due_;
 };

@@ -202,7 +202,7 @@ bool Ownership::SeesImage(const std::string& image) const {
          (images_in_use().own.contains(repository) || !StackOfImage(repository).empty());
 }
 
-bool Ownership::OthersLoad(const std::string& image, std::string_view stack) const {
+bool Ownership::OthersCanLoad(const std::string& image, std::string_view stack) const {
   const auto reference = registry::ParseReference(image);
   if (!reference.ok()) return false;
   const std::string name = reference->FamiliarName();

@@ -42,7 +42,7 @@ class Ownership {
   bool SeesImage(const std::string& image) const;
   // Returns whether another deployer could load the image that a service of `stack` would run under
   // this reference.
-  bool OthersLoad(const std::string& image, std::string_view stack) const;
+  bool OthersCanLoad(const std::string& image, std::string_view stack) const;
 
   // Returns whether the service of this name, which may have been removed, is the caller's.
   bool OwnsService(const std::string& name) const;

@@ -52,7 +52,7 @@ class PlanInspection {
   PlanInspection(const Viewpoint& from, validation::Request request)
       : request_(std::move(request)),
         view_(std::make_shared<validation::PlannedView>(from.view)),
-        lookups_(Seeing(from, view_)) {}
+        lookups_(WithView(from, view_)) {}
 
   // Checks the next write, unless objects must first be fetched from the leader. Leaves
   // `outer.missing` non-empty until all writes are checked.
@@ -66,8 +66,8 @@ class PlanInspection {
     Payload checked;
     Status verdict;
     do {
-      verdict = Judge(&write, &checked);
-    } while (AnswerMissing(&outer.missing));
+      verdict = CheckWrite(&write, &checked);
+    } while (ResolvePlannedLookups(&outer.missing));
     if (!outer.missing.empty()) return;
     if (verdict.ok()) verdict = CountNewOwners(write, checked);
     if (verdict.ok()) {
@@ -84,12 +84,12 @@ class PlanInspection {
   validation::Request Take() { return std::move(request_); }
 
  private:
-  static Viewpoint Seeing(Viewpoint from, ViewPtr view) {
+  static Viewpoint WithView(Viewpoint from, ViewPtr view) {
     from.view = std::move(view);
     return from;
   }
 
-  Status Judge(Write* write, Payload* checked) {
+  Status CheckWrite(Write* write, Payload* checked) {
     if (write->has_update_service()) {
       pb::UpdateServiceRequest& update = *write->mutable_update_service();
       if (const auto service = lookups_.Current<pb::Service>(update.service_id())) {
@@ -98,7 +98,7 @@ class PlanInspection {
     }
     *checked = PayloadOf(*write);
     const auto rule = RuleFor(MethodOf(*write));
-    SWARM_CHECK(rule && rule->least == Role::kDeployer && rule->check != nullptr,
+    SWARM_CHECK(rule && rule->min_role == Role::kDeployer && rule->check != nullptr,
                 "only the methods of deployers can be planned");
     SWARM_RETURN_IF_ERROR(rule->check(lookups_, checked));
     // `view_` includes the plan's earlier writes, so they count against the quota too.
@@ -132,7 +132,7 @@ class PlanInspection {
 
   // Resolves lookups of planned objects, and adds the other lookups to `for_leader`. Returns true
   // if the check can run again at once.
-  bool AnswerMissing(std::set<ObjectKey>* for_leader) {
+  bool ResolvePlannedLookups(std::set<ObjectKey>* for_leader) {
     const auto missing = std::exchange(lookups_.missing, {});
     for (const ObjectKey& key : missing) {
       if (view_->IsPlanned(key.first, key.second)) {

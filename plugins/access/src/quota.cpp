@@ -33,9 +33,9 @@ struct Resource {
   const char* name;
   Unit unit;
   bool takes_share;  // a limit may be a percentage of the total
-  const char* initial;
+  const char* default_limit;
   const char* noun;
-  const char* cure;
+  const char* remedy;
 };
 
 constexpr std::array<Resource, 6> kResources = {{
@@ -51,7 +51,7 @@ constexpr std::array<Resource, 6> kResources = {{
      "close some exec, cp or port-forward sessions"},
 }};
 
-const Resource* Named(std::string_view name) {
+const Resource* FindResource(std::string_view name) {
   const auto* found =
       std::ranges::find_if(kResources, [name](const Resource& one) { return one.name == name; });
   return found == kResources.end() ? nullptr : found;
@@ -101,8 +101,8 @@ class Account {
     if (auto nodes = objects.Find<pb::Node>(By::All()); nodes.ok()) nodes_ = *std::move(nodes);
     for (const auto& node : nodes_) {
       const pb::Resources& has = node->description().resources();
-      whole_[{"cpus", ""}] += static_cast<double>(has.nano_cpus());
-      whole_[{"memory", ""}] += static_cast<double>(has.memory_bytes());
+      totals_[{"cpus", ""}] += static_cast<double>(has.nano_cpus());
+      totals_[{"memory", ""}] += static_cast<double>(has.memory_bytes());
     }
   }
 
@@ -125,8 +125,9 @@ class Account {
     if (const auto ports = domains::TargetsOf(spec).size(); ports > 1 && !Ingress().empty()) {
       (*sum)[{"addresses", Ingress()}] += static_cast<double>(ports - 1);
     }
-    const double addresses =
-        own + tasks + std::max(Overlap(spec.update(), tasks), Overlap(spec.rollback(), tasks));
+    const double addresses = own + tasks +
+                             std::max(ExtraTasksInUpdate(spec.update(), tasks),
+                                      ExtraTasksInUpdate(spec.rollback(), tasks));
     for (const std::string& network : SharedNetworksOf(spec)) {
       (*sum)[{"addresses", network}] += addresses;
     }
@@ -137,9 +138,9 @@ class Account {
   std::optional<double> Limit(const Key& key) {
     const auto text = grant_.limits().find(key.first);
     if (text == grant_.limits().end()) return std::nullopt;
-    if (text->second.ends_with('%') && whole_[key] <= 0) return std::nullopt;
+    if (text->second.ends_with('%') && totals_[key] <= 0) return std::nullopt;
     // An unparsable limit, which can only have been written by hand, counts as 0.
-    return Parse(*Named(key.first), text->second, whole_[key]).value_or(0);
+    return Parse(*FindResource(key.first), text->second, totals_[key]).value_or(0);
   }
 
  private:
@@ -167,7 +168,7 @@ class Account {
   }
 
   // Returns how many new tasks hold addresses alongside the old tasks during an update.
-  static double Overlap(const pb::UpdateConfig& update, double tasks) {
+  static double ExtraTasksInUpdate(const pb::UpdateConfig& update, double tasks) {
     if (update.order() != pb::UpdateConfig::START_FIRST) return 0;
     const auto step = static_cast<double>(update.parallelism());
     return step == 0 ? tasks : std::min(step, tasks);
@@ -178,7 +179,7 @@ class Account {
     for (const pb::NetworkAttachmentConfig* attachment : AttachmentsOf(spec)) {
       const auto network = objects_.Get<pb::Network>(attachment->target());
       if (network && !IsHostNetwork(*network) && !Owns(network->spec().annotations())) {
-        names.insert(Measure(*network));
+        names.insert(NoteNetworkSize(*network));
       }
     }
     if (constraint::UsesIngress(spec) && !Ingress().empty()) {
@@ -192,14 +193,14 @@ class Account {
     std::string name;
     if (const auto networks = objects_.Find<pb::Network>(By::All()); networks.ok()) {
       for (const auto& network : *networks) {
-        if (network->spec().ingress()) name = Measure(*network);
+        if (network->spec().ingress()) name = NoteNetworkSize(*network);
       }
     }
     return ingress_.emplace(std::move(name));
   }
 
-  // Stores the number of the network's IPv4 addresses in `whole_`, and returns the network's name.
-  const std::string& Measure(const pb::Network& network) {
+  // Stores the number of the network's IPv4 addresses in `totals_`, and returns the network's name.
+  const std::string& NoteNetworkSize(const pb::Network& network) {
     double size = 0;
     for (const pb::IPAMConfig& config : network.ipam().configs()) {
       const auto subnet =
@@ -207,7 +208,7 @@ class Account {
       if (subnet && subnet->address.bits() == 32) size += std::ldexp(1, 32 - subnet->bits);
     }
     const std::string& name = network.spec().annotations().name();
-    whole_[{"addresses", name}] = size;
+    totals_[{"addresses", name}] = size;
     return name;
   }
 
@@ -215,7 +216,7 @@ class Account {
   const Reader& objects_;
   Caller holder_;
   std::vector<std::shared_ptr<const pb::Node>> nodes_;
-  Amounts whole_;  // the totals to which percentages refer
+  Amounts totals_;  // the totals to which percentages refer
   std::optional<std::string> ingress_;
 };
 
@@ -232,8 +233,8 @@ Status CheckQuota(const Caller& caller, const Reader& objects, const pb::Service
   quota::Amounts kept;
   quota::Amounts freed;
   for (const auto& service : account.Services()) {
-    const bool goes = base::EqualsIgnoreCase(service->spec().annotations().name(), name);
-    account.Add(service->spec(), goes ? &freed : &kept);
+    const bool is_replaced = base::EqualsIgnoreCase(service->spec().annotations().name(), name);
+    account.Add(service->spec(), is_replaced ? &freed : &kept);
   }
   for (const auto& [key, amount] : added) {
     const auto limit = account.Limit(key);
@@ -248,7 +249,7 @@ Limits DefaultLimits(const Reader& objects) {
   Limits limits;
   if (!constraint::LimitsDeployers(constraint::DefaultsOf(objects))) return limits;
   for (const quota::Resource& resource : quota::kResources) {
-    limits[resource.name] = resource.initial;
+    limits[resource.name] = resource.default_limit;
   }
   return limits;
 }
@@ -256,7 +257,7 @@ Limits DefaultLimits(const Reader& objects) {
 Status ChangeLimits(const Limits& changes, Limits* limits) {
   constexpr std::size_t kMaxTextSize = 24;
   for (const auto& [name, text] : changes) {
-    const quota::Resource* resource = quota::Named(name);
+    const quota::Resource* resource = quota::FindResource(name);
     if (resource != nullptr && text == "none") {
       limits->erase(name);
     } else if (resource != nullptr && text.size() <= kMaxTextSize &&
@@ -276,12 +277,12 @@ Status ChangeLimits(const Limits& changes, Limits* limits) {
 std::optional<double> LimitOf(const api::Grant& grant, const std::string& resource) {
   const auto text = grant.limits().find(resource);
   if (text == grant.limits().end()) return std::nullopt;
-  return quota::Parse(*quota::Named(resource), text->second, 0).value_or(0);
+  return quota::Parse(*quota::FindResource(resource), text->second, 0).value_or(0);
 }
 
 Status OverLimit(const std::string& grant, const std::string& resource, double wanted, double limit,
                  const std::string& network) {
-  const quota::Resource& kind = *quota::Named(resource);
+  const quota::Resource& kind = *quota::FindResource(resource);
   const std::string amount = quota::Text(kind, wanted);
   // The size of an archive is not known until its upload is complete.
   const bool at_least = resource == kImages;
@@ -289,7 +290,7 @@ Status OverLimit(const std::string& grant, const std::string& resource, double w
   return {Code::kFailedPrecondition,
           "the grant " + grant + " would have " + (at_least ? "at least " : "") + amount + " " +
               kind.noun + (network.empty() ? "" : " on the network " + network) +
-              ", and its limit is " + quota::Text(kind, limit) + "\nhint: " + kind.cure +
+              ", and its limit is " + quota::Text(kind, limit) + "\nhint: " + kind.remedy +
               ", or ask an administrator to run `swarmctl access update " + grant + " --limit " +
               resource + "=" + (at_least ? "SIZE" : amount) + "`"};
 }

@@ -79,7 +79,8 @@ Request WithStackOfName(const Lookups& lookups, Request request, Payload* payloa
   return request;
 }
 
-Status CheckStays(const std::string& kind, const pb::Annotations& from, const pb::Annotations& to) {
+Status CheckSameNameAndStack(const std::string& kind, const pb::Annotations& from,
+                             const pb::Annotations& to) {
   if (StackOf(from) == StackOf(to) && from.name() == to.name()) return Status::Ok();
   return Denied(kind + " " + from.name() + ": a deployer cannot change its name or its label " +
                 kStackLabel);
@@ -205,7 +206,8 @@ Status Check(Lookups& lookups, const pb::UpdateServiceRequest& request, Payload*
   if (!back) LeaveOutShortAlias(lookups, passed->mutable_spec(), &service->spec());
   *payload = Payload::FromMessage(passed);
   const pb::ServiceSpec& spec = back ? service->previous_spec() : passed->spec();
-  SWARM_RETURN_IF_ERROR(CheckStays("service", service->spec().annotations(), spec.annotations()));
+  SWARM_RETURN_IF_ERROR(
+      CheckSameNameAndStack("service", service->spec().annotations(), spec.annotations()));
   return CheckServiceSpec(lookups, spec, &service->spec(), version != kCheckVersion);
 }
 
@@ -285,7 +287,7 @@ Status Check(Lookups& lookups, const pb::UpdateSecretRequest& request, Payload* 
                   " has a driver, so only an administrator can change it");
   }
   const pb::Annotations& stored = secret->spec().annotations();
-  SWARM_RETURN_IF_ERROR(CheckStays("secret", stored, request.spec().annotations()));
+  SWARM_RETURN_IF_ERROR(CheckSameNameAndStack("secret", stored, request.spec().annotations()));
   SWARM_RETURN_IF_ERROR(CheckFields(lookups.from, "secret " + request.spec().annotations().name(),
                                     request.spec(), &secret->spec()));
   return CheckVersionLabels<pb::Secret>(lookups, "secret", request.spec().annotations(), stored);
@@ -308,7 +310,7 @@ Status Check(Lookups& lookups, const pb::UpdateConfigRequest& request, Payload* 
   const auto config = lookups.Current<pb::Config>(request.config_id());
   SWARM_RETURN_IF_ERROR(CheckOwned(lookups, "config", request.config_id(), config));
   const pb::Annotations& stored = config->spec().annotations();
-  SWARM_RETURN_IF_ERROR(CheckStays("config", stored, request.spec().annotations()));
+  SWARM_RETURN_IF_ERROR(CheckSameNameAndStack("config", stored, request.spec().annotations()));
   SWARM_RETURN_IF_ERROR(CheckFields(lookups.from, "config " + request.spec().annotations().name(),
                                     request.spec(), &config->spec()));
   return CheckVersionLabels<pb::Config>(lookups, "config", request.spec().annotations(), stored);

@@ -17,13 +17,13 @@ bool IsOfSwarmKit(const Descriptor& type) { return type.file()->package() == "do
 
 // Returns whether the type, or a type nested in it, may need a check or redaction: it has a field
 // with the option `secret` or `stack`, or it is a SwarmKit message.
-bool HasMarks(const Descriptor& type, std::set<const Descriptor*>* seen) {
+bool HasRestrictedFields(const Descriptor& type, std::set<const Descriptor*>* seen) {
   if (!seen->insert(&type).second) return false;
   for (int i = 0; i < type.field_count(); ++i) {
     const FieldDescriptor& field = *type.field(i);
     if (fields::OptionsOf(field).secret() || fields::OptionsOf(field).stack() ||
         IsOfSwarmKit(type) ||
-        (field.message_type() != nullptr && HasMarks(*field.message_type(), seen)))
+        (field.message_type() != nullptr && HasRestrictedFields(*field.message_type(), seen)))
       return true;
   }
   return false;
@@ -89,7 +89,7 @@ Status CheckStacksIn(const Lookups& lookups, const Message& message) {
   return Status::Ok();
 }
 
-Status CheckMarkedStacks(Lookups& lookups, Payload* payload) {
+Status CheckStackFields(Lookups& lookups, Payload* payload) {
   SWARM_ASSIGN_OR_RETURN(const auto request,
                          fields::ParseAs(*lookups.from.method->input_type(), *payload));
   if (fields::RulesOf(*lookups.from.method).role() == sdk::Rules::DEPLOYER &&
@@ -106,23 +106,25 @@ std::optional<Rule> RuleFor(std::string_view path) {
   Rule rule{.method = method};
   const sdk::Rules& rules = fields::RulesOf(*method);
   const bool deploys = rules.role() == sdk::Rules::DEPLOYER;
-  if (rules.role() == sdk::Rules::ADMIN) rule.least = Role::kAdmin;
+  if (rules.role() == sdk::Rules::ADMIN) rule.min_role = Role::kAdmin;
   if (rules.role() != sdk::Rules::VIEWER && !deploys) return rule;
-  rule.least = deploys ? Role::kDeployer : Role::kViewer;
-  if (deploys) rule.check = CheckMarkedStacks;
+  rule.min_role = deploys ? Role::kDeployer : Role::kViewer;
+  if (deploys) rule.check = CheckStackFields;
   if (rules.own_checks()) {
     if (const RequestCheck own = CheckFor(*method->input_type())) rule.check = own;
     rule.check_later = LaterCheckFor(*method->input_type());
     rule.filter = FilterFor(*method->output_type());
     return rule;
   }
-  if (std::set<const Descriptor*> seen; !deploys && HasMarks(*method->input_type(), &seen))
-    rule.check = CheckMarkedStacks;
+  if (std::set<const Descriptor*> seen;
+      !deploys && HasRestrictedFields(*method->input_type(), &seen))
+    rule.check = CheckStackFields;
   // The leader may run a later version of a third-party plugin, with `secret` or `stack` options
   // that are unknown here. So answers of such plugins are always redacted.
   const bool shipped =
       method->file()->package() == "swarmd.v1" || method->file()->name().starts_with("sdk/v1/");
-  if (std::set<const Descriptor*> seen; !shipped || HasMarks(*method->output_type(), &seen))
+  if (std::set<const Descriptor*> seen;
+      !shipped || HasRestrictedFields(*method->output_type(), &seen))
     rule.filter = RedactedAnswer;
   return rule;
 }

@@ -13,7 +13,7 @@ namespace swarm::access {
 struct Rule {
   const google::protobuf::MethodDescriptor* method = nullptr;
   // The weakest role that may call. If unset, only nodes or the local socket may call.
-  std::optional<Role> least = std::nullopt;
+  std::optional<Role> min_role = std::nullopt;
   // Checks requests of callers who are limited to stacks. For a stream, it checks the first
   // message.
   RequestCheck check = nullptr;

@@ -252,7 +252,7 @@ Status CheckImageOwner(const Lookups& lookups, const pb::ServiceSpec& spec,
                        const pb::ServiceSpec* stored) {
   const std::string& image = spec.task().container().image();
   const bool had = stored != nullptr && stored->task().container().image() == image;
-  if (had || !lookups.names.OthersLoad(image, StackOf(spec.annotations()))) return Status::Ok();
+  if (had || !lookups.names.OthersCanLoad(image, StackOf(spec.annotations()))) return Status::Ok();
   return {Code::kPermissionDenied,
           "service " + spec.annotations().name() + ": the name of the image " + image +
               " belongs to another stack, whose deployer can replace it\nhint: load it under a "

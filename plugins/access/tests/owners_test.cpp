@@ -65,7 +65,7 @@ class OwnersTest : public GuardTest {
 
   static const rpc::Method& MethodCalled(const std::string& name) {
     return *std::ranges::find_if(rpc::MethodTable::Get().methods(), [&name](const auto& method) {
-      return method.short_name == name && RuleFor(method.name).value_or(Rule()).least;
+      return method.short_name == name && RuleFor(method.name).value_or(Rule()).min_role;
     });
   }
 
@@ -148,8 +148,9 @@ class OwnersTest : public GuardTest {
 
   const std::shared_ptr<OwnerClaims> claims_ =
       std::make_shared<OwnerClaims>(guard_, loop_, table_, own_);
-  bool only_checks_ = false;              // nothing is written
-  std::vector<pb::Resource> on_the_way_;  // records that the leader has and this manager lacks
+  bool only_checks_ = false;  // nothing is written
+  std::vector<pb::Resource>
+      unreplicated_records_;  // records that the leader has and this manager lacks
 
  private:
   std::string NewId() { return "id" + std::to_string(1'000'000 + ++ids_); }
@@ -191,7 +192,7 @@ class OwnersTest : public GuardTest {
     const auto named = [this](const std::string& name) {
       pb::ListResourcesResponse found;
       for (const auto& one : All<pb::Resource>(By::Name(name))) *found.add_resources() = *one;
-      for (const pb::Resource& one : on_the_way_) {
+      for (const pb::Resource& one : unreplicated_records_) {
         if (one.annotations().name() == name) *found.add_resources() = one;
       }
       return found;
@@ -316,9 +317,9 @@ TEST_F(OwnersTest, AWiderGrantReservesNothing) {
 
 TEST_F(OwnersTest, OfTwoClaimsThroughTwoManagersOnlyTheFirstHolds) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
-  on_the_way_ = {RecordOf(NewOwnerRecord({kOwnedVolume, "shop_eu_data", "shop_eu"})),
-                 RecordOf(NewOwnerRecord({kOwnedImage, "shop-eu", "shop-eu"})),
-                 RecordOf(NewOwnerRecord({kOwnedVolume, "shop_data", "shop"}))};
+  unreplicated_records_ = {RecordOf(NewOwnerRecord({kOwnedVolume, "shop_eu_data", "shop_eu"})),
+                           RecordOf(NewOwnerRecord({kOwnedImage, "shop-eu", "shop-eu"})),
+                           RecordOf(NewOwnerRecord({kOwnedVolume, "shop_data", "shop"}))};
   const auto taken = HasSubstr("has just been taken by another stack");
   EXPECT_THAT(Send("ci", "CreateService", ServiceText("shop_db", "shop", "shop_eu_data")), taken);
   EXPECT_THAT(Send("ci", "ImportLocalVolume", "name: 'shop_eu_data'"), taken);
@@ -637,7 +638,7 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
   }
 
   // Returns all that the other team sees, which includes its objects and each use of its data.
-  std::string Seen() {
+  std::string OtherTeamsView() {
     std::string seen;
     const auto channel = As("ci-other");
     for (const char* list : {"ListServices", "ListTasks", "ListNetworks", "ListSecrets",
@@ -661,12 +662,12 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
   Grant("ci-other", api::Grant::DEPLOYER, {teams_.other_pattern});
   ASSERT_EQ(Deploy(false), "");
   if (teams_.removed) RemoveServices();
-  const std::string seen = Seen();
+  const std::string seen = OtherTeamsView();
   ASSERT_THAT(seen, HasSubstr(teams_.other_stack + "_db-1"));
 
   std::vector<std::string> methods;
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
-    if (RuleFor(method.name).value_or(Rule()).least != Role::kDeployer) continue;
+    if (RuleFor(method.name).value_or(Rule()).min_role != Role::kDeployer) continue;
     const std::string& name = method.short_name;
     methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 9 : 1, name);
   }
@@ -679,7 +680,7 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
     if (Send("ci", method, *request) != "allowed") continue;
     SCOPED_TRACE(method + " " + request->ShortDebugString());
     ++accepted[method];
-    ASSERT_EQ(Seen(), seen);
+    ASSERT_EQ(OtherTeamsView(), seen);
     if (++total % 25 != 0) continue;
     only_checks_ = true;
     ASSERT_EQ(Deploy(true), "");

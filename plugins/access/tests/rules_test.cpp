@@ -88,19 +88,19 @@ class RulesTest : public GuardTest {
     PutCopy("stack: '" + stack + "' volume { name: '" + stack +
             "_data' options {key: 'o' value: 'VALUE'} } services: ['shop_x', 'blog_x'] "
             "tasks: ['shop_x.1', 'blog_x.1'] claims { service: 'blog_removed' }");
-    Know<swarmd::v1::VolumeNotice>("stack: '" + stack + "'");
-    Know<swarmd::v1::Release>("stack: '" + stack + "' services { key: 'x' value { spec { task " +
-                              task + " } } }");
-    Know<swarmd::v1::ReleaseNeeds>("stack: '" + stack + "'");
-    Know<swarmd::v1::ServiceUsage>("stack: '" + stack + "'");
-    Know<swarmd::v1::TaskUsage>("stack: '" + stack + "'");
-    Know<swarmd::v1::AuditRecord>("stack: '" + stack + "'");
-    Know<swarmd::v1::Image>("id: 'image' name: 'docker.io/library/" + stack + "-web:1'");
-    Know<pb::LogMessage>("attrs { key: 'KEY' value: 'VALUE' }");
+    AddToLeader<swarmd::v1::VolumeNotice>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::Release>(
+        "stack: '" + stack + "' services { key: 'x' value { spec { task " + task + " } } }");
+    AddToLeader<swarmd::v1::ReleaseNeeds>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::ServiceUsage>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::TaskUsage>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::AuditRecord>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::Image>("id: 'image' name: 'docker.io/library/" + stack + "-web:1'");
+    AddToLeader<pb::LogMessage>("attrs { key: 'KEY' value: 'VALUE' }");
   }
 
   template <class M>
-  void Know(const std::string& text) {
+  void AddToLeader(const std::string& text) {
     known_.push_back(std::make_shared<M>(Parsed<M>(text)));
   }
 
@@ -116,7 +116,7 @@ class RulesTest : public GuardTest {
   }
 
   // Makes the message refer to the objects of `stack`.
-  void Aim(const std::string& stack, const std::string& name, Message* message) {
+  void FillForStack(const std::string& stack, const std::string& name, Message* message) {
     const auto* fields = message->GetReflection();
     for (int i = 0; i < message->GetDescriptor()->field_count(); ++i) {
       const FieldDescriptor* field = message->GetDescriptor()->field(i);
@@ -126,7 +126,7 @@ class RulesTest : public GuardTest {
             ->CopyFrom(Parsed<pb::Annotations>(
                 Annotated(name, stack).substr(1, Annotated(name, stack).size() - 2)));
       } else if (word == "spec" || word == "selector") {
-        Aim(stack, name, fields->MutableMessage(message, field));
+        FillForStack(stack, name, fields->MutableMessage(message, field));
       } else if (word == "task") {
         fields->MutableMessage(message, field)
             ->CopyFrom(Parsed<pb::TaskSpec>("container { image: 'busybox' }"));
@@ -134,12 +134,13 @@ class RulesTest : public GuardTest {
         fields->MutableMessage(message, field)
             ->CopyFrom(store_.Read()->Get<pb::Service>(stack + "-service")->meta().version());
       } else if (field->type() == FieldDescriptor::TYPE_STRING) {
-        AimText(stack, field, message);
+        FillStringForStack(stack, field, message);
       }
     }
   }
 
-  static void AimText(const std::string& stack, const FieldDescriptor* field, Message* message) {
+  static void FillStringForStack(const std::string& stack, const FieldDescriptor* field,
+                                 Message* message) {
     const auto* fields = message->GetReflection();
     const std::string& word = field->name();
     if (word == "service_ids" || word == "services")
@@ -160,7 +161,7 @@ class RulesTest : public GuardTest {
 
   Outcome Try(Channel& channel, const rpc::Method& method, const std::string& stack) {
     const auto request = NewMessage(Described(method).input_type());
-    Aim(stack, stack + "_x", request.get());
+    FillForStack(stack, stack + "_x", request.get());
     return Call(channel, method.name, Payload::FromBytes(request->SerializeAsString()));
   }
 
@@ -382,15 +383,15 @@ TEST_F(RulesTest, OpenStreamsEndWithTheirGrantForClientAndHandler) {
     EXPECT_FALSE(table_->FromToken("SWMGRT-1-" + name + "-wrong").ok());
     const auto channel = As(name);
     ASSERT_TRUE(Call(*channel, "/docker.swarmkit.v1.Watch/Watch", {}).status.ok());
-    int told = 0;
-    served_->context()->OnCancel([&told] { ++told; });
+    int cancellations = 0;
+    served_->context()->OnCancel([&cancellations] { ++cancellations; });
     Status last;
     streams_.back()->Read(
         [&last](const Result<std::optional<Payload>>& next) { last = next.status(); });
     end();
     sim_.Settle();
     EXPECT_THAT(last.message(), HasSubstr("the grant " + text));
-    EXPECT_EQ(told, 1);
+    EXPECT_EQ(cancellations, 1);
     EXPECT_TRUE(served_->context()->cancelled());
     EXPECT_FALSE(table_->FromToken("SWMGRT-1-" + name + "-secret").ok());
   }

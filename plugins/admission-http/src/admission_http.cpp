@@ -14,8 +14,10 @@
 namespace swarm::admission_http {
 namespace {
 
-Status Stopping() { return {Code::kUnavailable, "this manager is stopping"}; }
-Status Removed() { return {Code::kAborted, "the admission servers have changed; try again"}; }
+Status StoppingError() { return {Code::kUnavailable, "this manager is stopping"}; }
+Status ServerRemovedError() {
+  return {Code::kAborted, "the admission servers have changed; try again"};
+}
 
 bool IsStored(const Reader& store, const std::string& key) {
   return std::ranges::count(admission::StoredServers(store), key, &admission::Server::key) > 0;
@@ -58,9 +60,9 @@ Status AdmissionHttp::Register() {
   SWARM_RETURN_IF_ERROR(Serve("ListAdmissionServers", &AdmissionHttp::List));
   SWARM_RETURN_IF_ERROR(Serve("RemoveAdmissionServer", &AdmissionHttp::Remove));
   Gateway* gateway = FindGateway(context_);
-  own_ = gateway != nullptr ? gateway->OpenChannel() : nullptr;
-  if (!own_) return Status::Ok();  // there is no node, as in some tests
-  filter_ = std::make_shared<LeaderFilter>(store_, own_);
+  own_channel_ = gateway != nullptr ? gateway->OpenChannel() : nullptr;
+  if (!own_channel_) return Status::Ok();  // there is no node, as in some tests
+  filter_ = std::make_shared<LeaderFilter>(store_, own_channel_);
   SWARM_ASSIGN_OR_RETURN(auto registration, AddCallFilter(context_.router(), filter_));
   registrations_.push_back(std::move(registration));
   return Status::Ok();
@@ -69,7 +71,7 @@ Status AdmissionHttp::Register() {
 void AdmissionHttp::Stop(Function<void()> done) noexcept {
   registrations_.clear();
   if (filter_) filter_->Stop();
-  own_.reset();
+  own_channel_.reset();
   loop_->Stop();
   queues_.clear();
   done();
@@ -80,10 +82,10 @@ void AdmissionHttp::Ask(admission::Server server,
                         Function<void(admission::Answer)> done) noexcept {
   loop_->Post([this, server = std::move(server), question = std::move(question),
                done = std::move(done)]() mutable {
-    if (closed_) return done({.verdict = Stopping()});
+    if (closed_) return done({.verdict = StoppingError()});
     if (!queues_.contains(server.key)) {
       DropRemovedServers();
-      if (!IsStored(*store_.Read(), server.key)) return done({.verdict = Removed()});
+      if (!IsStored(*store_.Read(), server.key)) return done({.verdict = ServerRemovedError()});
       queues_[server.key] = std::make_shared<ServerQueue>(
           loop_, context_.logger(), server.settings,
           http::MakeTransport(context_.runtime(), TransportOptions(server.settings)));
@@ -95,7 +97,7 @@ void AdmissionHttp::Ask(admission::Server server,
 void AdmissionHttp::Close() noexcept {
   loop_->Post([this] {
     closed_ = true;
-    for (const auto& [key, queue] : queues_) queue->EndAll(Stopping());
+    for (const auto& [key, queue] : queues_) queue->EndAll(StoppingError());
   });
 }
 
@@ -104,7 +106,7 @@ void AdmissionHttp::Close() noexcept {
 void AdmissionHttp::DropRemovedServers() {
   std::erase_if(queues_, [view = store_.Read()](const auto& entry) {
     if (IsStored(*view, entry.first)) return false;
-    entry.second->EndAll(Removed());
+    entry.second->EndAll(ServerRemovedError());
     return true;
   });
 }

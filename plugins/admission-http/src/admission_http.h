@@ -46,7 +46,7 @@ class AdmissionHttp final : public Provides<admission::Client> {
   Store& store_;
   const std::shared_ptr<Loop> loop_;
   const std::unique_ptr<Random> random_;
-  std::shared_ptr<Channel> own_;
+  std::shared_ptr<Channel> own_channel_;
   std::shared_ptr<LeaderFilter> filter_;
   std::vector<std::unique_ptr<Registration>> registrations_;
   // These two members are used only on the loop.

@@ -21,8 +21,8 @@ std::string ServiceIn(const Payload& request) {
 
 // Handles a write for a leader that consults no server: applies each server's `on_failure` setting,
 // which either refuses the write or adds a warning.
-void PassUnasked(const std::vector<admission::Server>& servers, CallContextPtr context,
-                 Payload request, UnaryReply reply, UnaryHandler& next) {
+void ApplyFailurePolicies(const std::vector<admission::Server>& servers, CallContextPtr context,
+                          Payload request, UnaryReply reply, UnaryHandler& next) {
   const std::string service = context->method() == kCreateService
                                   ? ServiceIn<pb::CreateServiceRequest>(request)
                                   : ServiceIn<pb::UpdateServiceRequest>(request);
@@ -64,7 +64,7 @@ void LeaderFilter::Unary(CallContextPtr context, Payload request, UnaryReply rep
   if (servers->empty()) {
     return next->Handle(std::move(context), std::move(request), std::move(reply));
   }
-  const auto own = own_.lock();
+  const auto own = own_channel_.lock();
   if (!own) return reply(Status(Code::kUnavailable, "this manager is stopping"));
   // A leader that can list the servers also consults them.
   CallOptions options;
@@ -78,7 +78,7 @@ void LeaderFilter::Unary(CallContextPtr context, Payload request, UnaryReply rep
         }
         if (listed.ok()) return next->Handle(context, std::move(request), std::move(reply));
         if (listed.status().code() != Code::kUnimplemented) return reply(listed.status());
-        PassUnasked(servers, context, std::move(request), std::move(reply), *next);
+        ApplyFailurePolicies(servers, context, std::move(request), std::move(reply), *next);
       });
 }
 

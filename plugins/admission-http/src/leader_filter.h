@@ -16,7 +16,8 @@ namespace swarm::admission_http {
 class LeaderFilter final : public CallFilter {
  public:
   // `own` is a channel to this node.
-  LeaderFilter(Store& store, std::weak_ptr<Channel> own) : store_(&store), own_(std::move(own)) {}
+  LeaderFilter(Store& store, std::weak_ptr<Channel> own)
+      : store_(&store), own_channel_(std::move(own)) {}
   // After Stop, the filter no longer uses the store, and refuses the writes that still reach it.
   void Stop();
 
@@ -31,7 +32,7 @@ class LeaderFilter final : public CallFilter {
 
   std::mutex mutex_;
   Store* store_;  // guarded by mutex_
-  const std::weak_ptr<Channel> own_;
+  const std::weak_ptr<Channel> own_channel_;
 };
 
 }  // namespace swarm::admission_http

@@ -70,7 +70,7 @@ json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
 }
 
 // Returns what is wrong with the body, or "" if it is a valid answer.
-std::string FaultOf(const json& body) {
+std::string FormatErrorOf(const json& body) {
   if (!body.is_object() || !body.contains("allowed") || !body.at("allowed").is_boolean()) {
     return R"(its answer is not a JSON object with "allowed": true or false)";
   }
@@ -108,7 +108,7 @@ admission::Answer AnswerOf(const std::string& server, const std::string& service
   if (reply->status != 200) return {.failure = "HTTP status " + std::to_string(reply->status)};
   if (reply->body.size() > kLargestAnswer) return {.failure = "its answer has more than 64 KiB"};
   const json body = base::ParseJson(reply->body);
-  std::string fault = FaultOf(body);
+  std::string fault = FormatErrorOf(body);
   const std::string subject = "the admission server " + server;
   // A refusal counts even in a malformed answer, because treating it as a failure might allow the
   // change.

@@ -16,7 +16,7 @@ http::Options TransportOptions(const swarmd::v1::AdmissionServer& server) {
   // A resource that was written directly, not through this plugin, may hold any value.
   out.timeout = std::clamp(ToDuration(server.timeout()), admission::kShortestTimeout,
                            admission::kLongestTimeout);
-  out.most_at_once = kMostUnderWay;
+  out.most_at_once = kMaxRequestsInFlight;
   out.more_authorities = server.tls_ca();
   // An empty file replaces the machine's trusted CAs.
   if (!server.tls_ca().empty()) out.authorities = "/dev/null";
@@ -34,9 +34,9 @@ ServerQueue::ServerQueue(std::shared_ptr<Loop> loop, Logger logger,
 
 void ServerQueue::Ask(std::shared_ptr<const admission::Question> question,
                       Function<void(admission::Answer)> done) {
-  if (entries_.size() >= kMostQuestions) return done(Overloaded());
+  if (entries_.size() >= kMaxQuestions) return done(Overloaded());
   const std::uint64_t number = ++last_number_;
-  const bool waits = under_way_ >= kMostUnderWay;
+  const bool waits = requests_in_flight_ >= kMaxRequestsInFlight;
   auto deadline = loop_->After(
       timeout_, Bind(weak_from_this(), [this, number, waits] { TimeOut(number, waits); }));
   entries_.emplace(number, Entry{std::move(question), std::move(done), std::move(deadline)});
@@ -53,15 +53,15 @@ admission::Answer ServerQueue::Overloaded() const {
 void ServerQueue::TimeOut(std::uint64_t number, bool has_waited) {
   // A question that waited in the queue did not give the server its full timeout, so blame the
   // overload, unless the server is already known not to answer.
-  if (has_waited && !silent_) return End(number, Overloaded());
-  silent_ = true;
+  if (has_waited && !server_unresponsive_) return End(number, Overloaded());
+  server_unresponsive_ = true;
   const std::string why = "no answer within " + gotext::FormatDuration(timeout_);
-  Record(why);
+  RecordOutcome(why);
   End(number, {.failure = why, .silent = true});
 }
 
 void ServerQueue::SendWaiting() {
-  while (under_way_ < kMostUnderWay) {
+  while (requests_in_flight_ < kMaxRequestsInFlight) {
     const auto next = entries_.upper_bound(last_sent_);
     if (next == entries_.end()) return;
     last_sent_ = next->first;
@@ -76,15 +76,15 @@ void ServerQueue::Send(std::uint64_t number, const admission::Question& question
       "POST", server_.url(), {{"Content-Type", "application/json"}}, *std::move(body)};
   request.follow_redirects = false;
   request.direct = true;
-  ++under_way_;
+  ++requests_in_flight_;
   auto answered = [this, number,
                    service = question.spec.annotations().name()](const Result<http::Reply>& reply) {
-    --under_way_;
+    --requests_in_flight_;
     // Ignore a timeout here. The question's own timer, which began earlier, reports it.
     if (entries_.contains(number) && reply.status().code() != Code::kDeadlineExceeded) {
       admission::Answer answer = AnswerOf(server_.name(), service, reply);
-      answer.silent = silent_ = !reply.ok();
-      Record(answer.failure);
+      answer.silent = server_unresponsive_ = !reply.ok();
+      RecordOutcome(answer.failure);
       End(number, std::move(answer));
     }
     SendWaiting();
@@ -101,7 +101,7 @@ void ServerQueue::EndAll(const Status& why) {
 }
 
 // Only the first error of a series is logged, so that a dead server does not flood the log.
-void ServerQueue::Record(const std::string& failure) {
+void ServerQueue::RecordOutcome(const std::string& failure) {
   if (failure.empty()) {
     failing_.reset();
   } else if (!failing_) {

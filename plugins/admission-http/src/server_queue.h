@@ -13,8 +13,8 @@
 
 namespace swarm::admission_http {
 
-inline constexpr std::size_t kMostUnderWay = 16;
-inline constexpr std::size_t kMostQuestions = 256;
+inline constexpr std::size_t kMaxRequestsInFlight = 16;
+inline constexpr std::size_t kMaxQuestions = 256;
 
 // Returns the HTTP options for requests to the server.
 http::Options TransportOptions(const swarmd::v1::AdmissionServer& server);
@@ -44,7 +44,7 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   void SendWaiting();
   void Send(std::uint64_t number, const admission::Question& question);
   void End(std::uint64_t number, admission::Answer answer);
-  void Record(const std::string& failure);
+  void RecordOutcome(const std::string& failure);
 
   const std::shared_ptr<Loop> loop_;
   const Logger logger_;
@@ -57,8 +57,8 @@ class ServerQueue : public std::enable_shared_from_this<ServerQueue> {
   std::uint64_t last_number_ = 0;
   std::uint64_t last_sent_ = 0;
   // The number of HTTP requests in flight, including those whose questions have timed out.
-  std::size_t under_way_ = 0;
-  bool silent_ = false;  // the server did not answer the last question
+  std::size_t requests_in_flight_ = 0;
+  bool server_unresponsive_ = false;  // the server did not answer the last question
 };
 
 }  // namespace swarm::admission_http

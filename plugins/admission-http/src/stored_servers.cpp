@@ -15,18 +15,18 @@ namespace {
 using admission::kServerKind;
 using swarmd::v1::AdmissionServer;
 
-constexpr std::size_t kLargestAuthorities = 64 << 10;
+constexpr std::size_t kMaxCaFileBytes = 64 << 10;
 
 Status CheckServerName(const std::string& name) {
   return kit::CheckName(name, "an admission server's");
 }
 
-Status CheckAuthorities(const AdmissionServer& server) {
+Status CheckTlsCa(const AdmissionServer& server) {
   const auto invalid = [](const char* why) { return Status(Code::kInvalidArgument, why); };
   const std::string& pem = server.tls_ca();
   if (pem.empty()) return Status::Ok();
   if (!server.url().starts_with("https://")) return invalid("a TLS CA needs an https:// URL");
-  if (pem.size() > kLargestAuthorities) return invalid("the TLS CA file is larger than 64 KiB");
+  if (pem.size() > kMaxCaFileBytes) return invalid("the TLS CA file is larger than 64 KiB");
   if (pem.find("PRIVATE KEY") != std::string::npos) {
     return invalid("the TLS CA file contains a private key; give only certificates");
   }
@@ -40,7 +40,7 @@ Status CheckAuthorities(const AdmissionServer& server) {
 Result<AdmissionServer> CheckedSettings(const AdmissionServer& given) {
   SWARM_RETURN_IF_ERROR(CheckServerName(given.name()));
   SWARM_RETURN_IF_ERROR(http::CheckUrl(given.url(), "the admission server's URL"));
-  SWARM_RETURN_IF_ERROR(CheckAuthorities(given));
+  SWARM_RETURN_IF_ERROR(CheckTlsCa(given));
   if (!AdmissionServer::OnFailure_IsValid(given.on_failure())) {
     return Status(Code::kInvalidArgument, "on_failure must be REFUSE or ALLOW");
   }

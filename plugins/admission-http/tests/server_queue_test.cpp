@@ -37,34 +37,34 @@ struct ServerQueueTest : testing::Test {
 
 TEST_F(ServerQueueTest, BoundsTheNumberAndTheTimeOfQuestions) {
   std::vector<admission::Answer> answers;
-  for (std::size_t i = 0; i <= kMostQuestions; ++i) {
+  for (std::size_t i = 0; i <= kMaxQuestions; ++i) {
     queue->Ask(std::make_shared<admission::Question>(),
                [&answers](admission::Answer answer) { answers.push_back(std::move(answer)); });
   }
   ASSERT_EQ(answers.size(), 1U);
   EXPECT_EQ(answers[0].verdict.code(), Code::kResourceExhausted);
-  EXPECT_EQ(server.requests.size(), kMostUnderWay);
+  EXPECT_EQ(server.requests.size(), kMaxRequestsInFlight);
 
   server.requests[0](http::Reply{200, {}, R"({"allowed":true})"});
   simulation.RunFor(4s);
   ASSERT_EQ(answers.size(), 2U);
   EXPECT_EQ(answers[1].failure, "");
   EXPECT_EQ(queue->server().state(), "ok");
-  EXPECT_EQ(server.requests.size(), kMostUnderWay + 1);
+  EXPECT_EQ(server.requests.size(), kMaxRequestsInFlight + 1);
 
   simulation.RunFor(2s);
-  ASSERT_EQ(answers.size(), kMostQuestions + 1);
+  ASSERT_EQ(answers.size(), kMaxQuestions + 1);
   EXPECT_EQ(answers.back().failure, "no answer within 5s");
   // A late answer changes nothing, and questions that have ended are not sent.
   server.requests[1](http::Reply{200, {}, R"({"allowed":true})"});
   simulation.RunFor(1s);
   EXPECT_EQ(queue->server().state(), "failing");
-  EXPECT_EQ(server.requests.size(), kMostUnderWay + 1);
+  EXPECT_EQ(server.requests.size(), kMaxRequestsInFlight + 1);
 }
 
 TEST_F(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
   std::map<Code, std::size_t> outcomes;
-  for (std::size_t i = 0; i < 3 * kMostUnderWay; ++i) {
+  for (std::size_t i = 0; i < 3 * kMaxRequestsInFlight; ++i) {
     queue->Ask(std::make_shared<admission::Question>(),
                [&outcomes](const admission::Answer& answer) {
                  EXPECT_EQ(answer.failure, "");
@@ -72,12 +72,12 @@ TEST_F(ServerQueueTest, ABurstDoesNotCountAsAFailureOfAServerThatAnswers) {
                });
   }
   simulation.RunFor(4s);
-  for (std::size_t i = 0; i < kMostUnderWay; ++i) {
+  for (std::size_t i = 0; i < kMaxRequestsInFlight; ++i) {
     server.requests[i](http::Reply{200, {}, R"({"allowed":true})"});
   }
   simulation.RunFor(2s);
-  EXPECT_EQ(outcomes[Code::kOk], kMostUnderWay);
-  EXPECT_EQ(outcomes[Code::kResourceExhausted], 2 * kMostUnderWay);
+  EXPECT_EQ(outcomes[Code::kOk], kMaxRequestsInFlight);
+  EXPECT_EQ(outcomes[Code::kResourceExhausted], 2 * kMaxRequestsInFlight);
   EXPECT_EQ(queue->server().state(), "ok");
 }
 

@@ -23,7 +23,9 @@ class Rule {
   const std::string& text() const { return text_; }
   bool ConcernsService(const pb::Annotations& service) const;
   bool ConcernsCaller(const privileges::Asker& asker) const;
-  bool NamesGrant(std::string_view name) const { return from_ == From::kGrant && who_ == name; }
+  bool NamesGrant(std::string_view name) const {
+    return from_ == From::kGrant && caller_name_ == name;
+  }
   bool Permits(const privileges::Asked& asked) const;
 
  private:
@@ -37,15 +39,15 @@ class Rule {
     kAutomation
   };
 
-  Status Take(std::string_view key, std::string_view value);
-  Status TakeFrom(std::string_view value);
-  Status TakeGrants(std::string_view value);
+  Status ParseWord(std::string_view key, std::string_view value);
+  Status ParseCaller(std::string_view value);
+  Status ParseAllowed(std::string_view value);
 
   std::string text_;
   std::string service_ = "*";
   std::vector<std::pair<std::string, std::string>> labels_;  // name, pattern; all must match
   From from_ = From::kAnybody;
-  std::string who_;  // the node's id, the role or the name
+  std::string caller_name_;  // the node's id, the role or the name
   std::vector<privileges::Grant> grants_;
 };
 

@@ -24,7 +24,7 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
   if (targets.empty()) FreeService(service.id());
   NoteHostPorts(service);
   if (targets.empty()) return domains::MeshPorts();
-  domains::MeshPorts& held = held_[service.id()];
+  domains::MeshPorts& held = ports_[service.id()];
   // If a domain's target port changes, its mesh port stays, so old and new tasks serve during the
   // update.
   const auto routes = domains::RoutesOf(service.spec());
@@ -38,14 +38,14 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
     numbers_.Free(port.second);
     return true;
   });
-  SWARM_RETURN_IF_ERROR(FollowProtection(service, &held));
+  SWARM_RETURN_IF_ERROR(MoveForProtection(service, &held));
   const bool is_open = protections_.at(service.id()).IsOpen();
   for (const std::uint16_t target : targets) {
     if (held.contains(target)) continue;
     // A service with protected domains reuses no port of its tasks: a proxy may still have an
     // unprotected route to that port.
-    std::uint16_t number = is_open ? TakeOfTasks(service.id(), target) : 0;
-    if (number == 0) number = TakeUnused(service, target);
+    std::uint16_t number = is_open ? ReuseTaskPort(service.id(), target) : 0;
+    if (number == 0) number = TakeUnusedPort(service, target);
     if (number == 0) return NoMeshPortIsFree();
     held.emplace(target, number);
   }
@@ -55,14 +55,14 @@ Result<domains::MeshPorts> DomainPorts::Allocate(const pb::Service& service) {
 // Moves the service to new ports if its domains need more protection than its present ports had
 // (see domains::ProtectionOfPorts). A service that becomes unprotected again returns to the ports
 // of its older tasks, so that a rollback need not replace them.
-Status DomainPorts::FollowProtection(const pb::Service& service, domains::MeshPorts* held) {
+Status DomainPorts::MoveForProtection(const pb::Service& service, domains::MeshPorts* held) {
   const domains::Protection wanted = domains::ProtectionOf(service.spec());
   domains::Protection& known = protections_.try_emplace(service.id(), wanted).first->second;
   const bool opens = wanted.IsOpen() && !known.IsOpen();
   for (auto& [target, number] : *held) {
     if (!opens && known.Covers(wanted)) break;
     const std::uint16_t next =
-        opens ? TakeOfTasks(service.id(), target) : TakeUnused(service, target);
+        opens ? ReuseTaskPort(service.id(), target) : TakeUnusedPort(service, target);
     if (next == 0 && !opens) return NoMeshPortIsFree();
     if (next != 0) numbers_.Free(std::exchange(number, next));
   }
@@ -71,7 +71,7 @@ Status DomainPorts::FollowProtection(const pb::Service& service, domains::MeshPo
 }
 
 // Reuses a port that the service's tasks already have, so that they need not be replaced.
-std::uint16_t DomainPorts::TakeOfTasks(const std::string& service_id, std::uint16_t target) {
+std::uint16_t DomainPorts::ReuseTaskPort(const std::string& service_id, std::uint16_t target) {
   for (const auto& [use, count] : uses_) {
     const auto& [number, its_service, its_target] = use;
     if (its_target == target && its_service == service_id && numbers_.Take(number)) return number;
@@ -79,7 +79,7 @@ std::uint16_t DomainPorts::TakeOfTasks(const std::string& service_id, std::uint1
   return 0;
 }
 
-std::uint16_t DomainPorts::TakeUnused(const pb::Service& service, std::uint16_t target) {
+std::uint16_t DomainPorts::TakeUnusedPort(const pb::Service& service, std::uint16_t target) {
   // A leading Docker Engine drops the mesh ports from services and tasks, while nodes still route
   // them. So the search begins at a number that every leader computes alike.
   constexpr std::size_t kCount = kLastMeshPort - kFirstMeshPort + 1;
@@ -101,7 +101,7 @@ void DomainPorts::Restore(const pb::Service& service) {
   NoteHostPorts(service);
   domains::MeshPorts ports = domains::MeshPortsOf(service.endpoint());
   if (ports.empty()) return;
-  held_[service.id()] = std::move(ports);
+  ports_[service.id()] = std::move(ports);
   routes_[service.id()] = domains::RoutesOf(service.spec());
   // An earlier release recorded no protection for its ports. Assume the spec's protection, so that
   // the ports stay and an upgrade restarts no task.
@@ -110,7 +110,7 @@ void DomainPorts::Restore(const pb::Service& service) {
 }
 
 void DomainPorts::Resume() {
-  for (auto& [id, ports] : held_) {
+  for (auto& [id, ports] : ports_) {
     std::erase_if(ports, [this](const auto& port) { return !numbers_.Take(port.second); });
   }
 }
@@ -119,7 +119,7 @@ bool DomainPorts::FreeService(const std::string& id) {
   SetUses(id, {});
   routes_.erase(id);
   protections_.erase(id);
-  const auto held = held_.extract(id);
+  const auto held = ports_.extract(id);
   if (!held) return false;
   for (const auto& [target, number] : held.mapped()) numbers_.Free(number);
   return true;

@@ -45,14 +45,14 @@ class DomainPorts {
 
   void NoteHostPorts(const pb::Service& service);
   void SetUses(const std::string& user, std::vector<Use> uses);
-  Status FollowProtection(const pb::Service& service, domains::MeshPorts* held);
-  // Both allocate a port number, or return 0 if none is free. TakeOfTasks reuses a number that the
-  // service's tasks have for this target. TakeUnused takes a number that nothing uses.
-  std::uint16_t TakeOfTasks(const std::string& service_id, std::uint16_t target);
-  std::uint16_t TakeUnused(const pb::Service& service, std::uint16_t target);
+  Status MoveForProtection(const pb::Service& service, domains::MeshPorts* held);
+  // Both allocate a port number, or return 0 if none is free. ReuseTaskPort reuses a number that
+  // the service's tasks have for this target. TakeUnusedPort takes a number that nothing uses.
+  std::uint16_t ReuseTaskPort(const std::string& service_id, std::uint16_t target);
+  std::uint16_t TakeUnusedPort(const pb::Service& service, std::uint16_t target);
 
   Serial<std::uint32_t> numbers_;
-  std::map<std::string, domains::MeshPorts> held_;             // by service
+  std::map<std::string, domains::MeshPorts> ports_;            // by service
   std::map<std::string, std::vector<domains::Route>> routes_;  // as of the last allocation
   std::map<std::string, domains::Protection> protections_;     // as of the last allocation
   std::map<std::string, std::vector<Use>> uses_of_;            // by task or service

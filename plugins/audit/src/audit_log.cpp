@@ -26,7 +26,7 @@ constexpr int kMostSearches = 32;
 constexpr Duration kTokenReadInterval = 1h;
 constexpr std::size_t kMostTokenReaders = 1000;
 
-bool WasDone(const AuditLog::Entry& entry) {
+bool HasSucceeded(const AuditLog::Entry& entry) {
   if (const auto* call = std::get_if<FinishedCall>(&entry)) return call->status.ok();
   const auto* record = std::get_if<api::AuditRecord>(&entry);
   return record != nullptr ? record->outcome() == kOk
@@ -75,7 +75,7 @@ AuditLog::AuditLog(Runtime& runtime, Logger logger, Metrics& metrics, Options op
           {"swarm_audit_lost_records_total", "Records that the audit log could not take"})),
       disk_(runtime.NewLoop("audit", LoopKind::kBlocking)),
       background_(runtime.NewLoop("audit-search", LoopKind::kBlocking)),
-      outputs_{Output{{runtime.files(), options_.folder, kSeriesNames[kDone],
+      outputs_{Output{{runtime.files(), options_.folder, kSeriesNames[kSucceeded],
                        options_.max_bytes / 4 * 3}},
                Output{{runtime.files(), options_.folder, kSeriesNames[kRejected],
                        options_.max_bytes / 4}}} {}
@@ -83,7 +83,7 @@ AuditLog::AuditLog(Runtime& runtime, Logger logger, Metrics& metrics, Options op
 AuditLog::~AuditLog() { Stop(); }
 
 void AuditLog::Add(Entry entry) {
-  const Series series = WasDone(entry) ? kDone : kRejected;
+  const Series series = HasSucceeded(entry) ? kSucceeded : kRejected;
   const std::size_t bytes = BytesOf(entry);
   const Clock& clock = runtime_.clock();
   {
@@ -91,7 +91,7 @@ void AuditLog::Add(Entry entry) {
     if (stopped_) return;
     Queue& queue = queues_[series];
     const bool full = queue.bytes + bytes > kMostQueuedBytes;
-    const bool fits = !full && (series == kDone || rejections_.Take(clock.SteadyNow()));
+    const bool fits = !full && (series == kSucceeded || rejections_.Take(clock.SteadyNow()));
     // Each caller also has a small allowance of its own, so that its entries are kept while another
     // caller exhausts the common limits.
     const bool reserved = (full || series == kRejected) && TakeReserve(entry) &&
@@ -121,8 +121,8 @@ void AuditLog::WriteAndPause() {
     const std::lock_guard lock(mutex_);
     writer_awake_ = std::ranges::any_of(
         queues_, [](const Queue& queue) { return !queue.entries.empty() || queue.lost > 0; });
-    const bool untold = outputs_[kDone].lost > 0 || outputs_[kRejected].lost > 0;
-    if (!writer_awake_ && !untold) return;
+    const bool has_unreported_loss = outputs_[kSucceeded].lost > 0 || outputs_[kRejected].lost > 0;
+    if (!writer_awake_ && !has_unreported_loss) return;
     if (!writer_awake_) pause = kLossLineInterval;
   }
   pause_ = disk_->After(pause, [this] { WriteAndPause(); });
@@ -135,13 +135,13 @@ bool AuditLog::WriteQueued(bool all_losses) {
     taken.swap(queues_);
   }
   bool any = false;
-  for (const Series series : {kDone, kRejected}) {
+  for (const Series series : {kSucceeded, kRejected}) {
     any |= !taken[series].entries.empty() || taken[series].lost > 0;
     outputs_[series].lost += taken[series].lost;
     lost_->Add(taken[series].lost);
     WriteSeries(outputs_[series], taken[series].entries, all_losses);
   }
-  if (!taken[kDone].entries.empty() && options_.on_changes) options_.on_changes();
+  if (!taken[kSucceeded].entries.empty() && options_.on_changes) options_.on_changes();
   return any;
 }
 
@@ -172,8 +172,8 @@ void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, b
   }
   const auto count = static_cast<std::uint64_t>(std::ranges::count(lines, '\n'));
   const SteadyTime now = runtime_.clock().SteadyNow();
-  const bool tells_loss = output.lost > 0 && (all_losses || now >= output.next_loss_line);
-  if (tells_loss) {
+  const bool reports_loss = output.lost > 0 && (all_losses || now >= output.next_loss_line);
+  if (reports_loss) {
     output.next_loss_line = now + kLossLineInterval;
     AppendLossLine(output, &lines);
   }
@@ -190,8 +190,8 @@ void AuditLog::WriteSeries(Output& output, const std::vector<Queued>& entries, b
   }
   // The line that reports the loss is last, so it is among the lines left unwritten by an error.
   const auto left = static_cast<std::uint64_t>(std::ranges::count(rest, '\n'));
-  const std::uint64_t unwritten = left - (tells_loss && left > 0 ? 1 : 0);
-  output.lost = (tells_loss && status.ok() ? 0 : output.lost) + unwritten;
+  const std::uint64_t unwritten = left - (reports_loss && left > 0 ? 1 : 0);
+  output.lost = (reports_loss && status.ok() ? 0 : output.lost) + unwritten;
   lost_->Add(unwritten);
   written_->Add(count - unwritten);
 }
@@ -211,7 +211,7 @@ bool AuditLog::IsRepeatedTokenRead(const FinishedCall& call) {
 void AuditLog::LogLine(const api::AuditRecord& record) {
   constexpr std::size_t kLongestField = 128;
   if (!log_lines_.Take(runtime_.clock().SteadyNow())) {
-    ++unlogged_;
+    ++skipped_log_lines_;
     return;
   }
   std::vector<LogField> fields;
@@ -224,7 +224,8 @@ void AuditLog::LogLine(const api::AuditRecord& record) {
   add("id", record.id());
   add("user", record.user_kind() + (record.user().empty() ? "" : ":") + record.user());
   add("from", record.from());
-  if (unlogged_ > 0) add("lines_left_out", std::to_string(std::exchange(unlogged_, 0)));
+  if (skipped_log_lines_ > 0)
+    add("lines_left_out", std::to_string(std::exchange(skipped_log_lines_, 0)));
   logger_.Info("recorded in the audit log", std::move(fields));
 }
 
@@ -243,7 +244,7 @@ void AuditLog::Search(api::ListRecordsRequest request, Found done) {
     WriteQueued(true);
     // If the disk is still full, the lines that report the loss are unwritten too.
     UnwrittenLines unwritten;
-    for (const Series series : {kDone, kRejected}) {
+    for (const Series series : {kSucceeded, kRejected}) {
       if (outputs_[series].lost > 0) AppendLossLine(outputs_[series], &unwritten[series]);
     }
     background_->Post([this, request = std::move(request), unwritten = std::move(unwritten),
@@ -262,8 +263,8 @@ Result<std::vector<api::AuditRecord>> AuditLog::ReadMatching(const api::ListReco
                                                              const UnwrittenLines& unwritten) {
   const LineFilter filter(request);
   std::vector<api::AuditRecord> out;
-  for (const Series series : {kDone, kRejected}) {
-    if (series == kDone ? request.refused() : request.changes()) continue;
+  for (const Series series : {kSucceeded, kRejected}) {
+    if (series == kSucceeded ? request.refused() : request.changes()) continue;
     const std::size_t enough = out.size() + request.limit();
     const auto take = [&](std::string_view line) {
       if (auto record = filter.Read(line)) out.push_back(*std::move(record));

@@ -57,7 +57,7 @@ class AuditLog {
 
  private:
   // Successful changes have their own files, so that a flood of refusals cannot push them out.
-  enum Series : unsigned char { kDone, kRejected, kSeriesCount };
+  enum Series : unsigned char { kSucceeded, kRejected, kSeriesCount };
   struct Queued {
     WallTime time;
     Entry entry;
@@ -112,7 +112,7 @@ class AuditLog {
   std::array<Output, kSeriesCount> outputs_;
   std::unordered_map<std::string, SteadyTime> token_readers_;  // time of each caller's last record
   TokenBucket log_lines_{10, 100};
-  std::uint64_t unlogged_ = 0;
+  std::uint64_t skipped_log_lines_ = 0;
   std::unique_ptr<Timer> pause_;
 };
 

@@ -271,10 +271,10 @@ bool ClusterUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
                                  return change.field().starts_with("ca_config.signing_ca_");
                                }),
                 changes.end());
-  pb::CAConfig authority;
-  authority.set_signing_ca_cert(request->spec().ca_config().signing_ca_cert());
-  authority.set_signing_ca_key(request->spec().ca_config().signing_ca_key());
-  AddChanges(nullptr, authority, "ca_config.", record);
+  pb::CAConfig new_ca;
+  new_ca.set_signing_ca_cert(request->spec().ca_config().signing_ca_cert());
+  new_ca.set_signing_ca_key(request->spec().ca_config().signing_ca_key());
+  AddChanges(nullptr, new_ca, "ca_config.", record);
   AddChanges(nullptr, request->rotation(), "rotation.", record);
   return true;
 }
@@ -440,11 +440,11 @@ bool LocalVolumeUsed(const ParsedCall& parsed, api::AuditRecord* record) {
   record->set_message(base::Join(words, " "));
   AddChanges(nullptr, *parsed.request, "", record);
   auto& changes = *record->mutable_changes();
-  const auto said = [](const api::FieldChange& change) {
+  const auto is_redundant = [](const api::FieldChange& change) {
     return change.field() == "name" || change.field() == "node_id" ||
            change.field() == "target_node_id";
   };
-  changes.erase(std::remove_if(changes.begin(), changes.end(), said), changes.end());
+  changes.erase(std::remove_if(changes.begin(), changes.end(), is_redundant), changes.end());
   return true;
 }
 
@@ -533,14 +533,14 @@ std::string ErrorText(const Status& status, const Message* request) {
       !store_errors::Is(status, store_errors::kSequenceConflict)) {
     return std::string(CodeName(code)) + " (the text is left out: it may quote a secret value)";
   }
-  constexpr std::size_t kEnough = 4096;
+  constexpr std::size_t kMaxErrorBytes = 4096;
   constexpr std::size_t kShortestSecret = 4;  // shorter values occur in any text
-  std::string text = status.message().substr(0, kEnough);
+  std::string text = status.message().substr(0, kMaxErrorBytes);
   for (const std::string& secret : secrets) {
-    if (secret.size() < kShortestSecret || text.size() > 2 * kEnough) continue;
+    if (secret.size() < kShortestSecret || text.size() > 2 * kMaxErrorBytes) continue;
     absl::StrReplaceAll({{secret, std::string(fields::kHiddenValue)}}, &text);
   }
-  return text.size() > 2 * kEnough ? std::string(CodeName(code)) : text;
+  return text.size() > 2 * kMaxErrorBytes ? std::string(CodeName(code)) : text;
 }
 
 }  // namespace

@@ -44,7 +44,7 @@ void RecordService::List(api::ListRecordsRequest request, bool ask_others, Unary
         Search& search = searches_.at(id);
         search.own_error = found.status();
         if (found.ok()) std::ranges::move(*found, std::back_inserter(search.records));
-        OnPart(id);
+        OnSourceAnswered(id);
       }));
 }
 
@@ -72,7 +72,7 @@ void RecordService::AskManager(std::uint64_t id, const Member& member,
              } else {
                AddUnread(waiting, node_id, answer.status());
              }
-             OnPart(id);
+             OnSourceAnswered(id);
            }));
 }
 
@@ -99,7 +99,7 @@ void RecordService::SearchCopies(std::uint64_t id) {
   ++search.awaited;
   const auto add = [this, id, &search](Result<RecordCopies::Found> found) {
     if (!found.ok()) AddUnread(search, /*node_id=*/"", found.status());
-    if (!found.ok() || found->empty()) return OnPart(id);
+    if (!found.ok() || found->empty()) return OnSourceAnswered(id);
     for (api::UnreadManager& unread : *search.response.mutable_unread())
       unread.set_copied(found->contains(unread.node_id()));
     // Drop duplicates: a machine that rejoins has a new ID, but still has its former records.
@@ -111,12 +111,12 @@ void RecordService::SearchCopies(std::uint64_t id) {
           search.records.push_back(std::move(record));
       }
     }
-    OnPart(id);
+    OnSourceAnswered(id);
   };
   copies_.Search(search.request, search.answered, Bind(loop_, weak_from_this(), add));
 }
 
-void RecordService::OnPart(std::uint64_t id) {
+void RecordService::OnSourceAnswered(std::uint64_t id) {
   if (--searches_.at(id).awaited > 0) return;
   if (std::exchange(searches_.at(id).needs_copies, false)) return SearchCopies(id);
   Search search = std::move(searches_.extract(id).mapped());

@@ -40,7 +40,7 @@ class RecordService : public std::enable_shared_from_this<RecordService> {
   // Searches the copied records of former managers and of managers that have not answered.
   void SearchCopies(std::uint64_t id);
   // Notes that one source of records has answered, and replies once all have.
-  void OnPart(std::uint64_t id);
+  void OnSourceAnswered(std::uint64_t id);
 
   const std::shared_ptr<Loop> loop_;
   Network& network_;

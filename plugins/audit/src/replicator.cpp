@@ -9,7 +9,7 @@
 namespace swarm::audit {
 namespace {
 
-constexpr Duration kCopyWait = std::chrono::seconds(20);
+constexpr Duration kLongPollTimeout = std::chrono::seconds(20);
 // Under load, the records within this time share one call.
 constexpr Duration kCopyPause = std::chrono::milliseconds(50);
 constexpr std::size_t kMostWaitingCopies = 64;
@@ -61,7 +61,7 @@ void Replicator::Ask(Source& source) {
   }
   if (!source.channel) return AskAgain(source, {Code::kUnavailable, "it has no address"});
   CallOptions options;
-  options.timeout = kCopyWait + std::chrono::seconds(10);
+  options.timeout = kLongPollTimeout + std::chrono::seconds(10);
   const auto answered = [this, &source, request](
                             const Result<std::shared_ptr<const api::CopyRecordsResponse>>& answer) {
     if (!answer.ok() || !copies_) return AskAgain(source, answer.status());
@@ -90,8 +90,8 @@ void Replicator::Serve(api::CopyRecordsRequest request, UnaryReply reply) {
   if (!answer.ok()) return reply(answer.status());
   if (!answer->lines().empty() || waiting_.size() >= kMostWaitingCopies)
     return reply(Payload::Of(*std::move(answer)));
-  waiting_.push_back(
-      {std::move(request), std::move(reply), context_.runtime().clock().SteadyNow() + kCopyWait});
+  waiting_.push_back({std::move(request), std::move(reply),
+                      context_.runtime().clock().SteadyNow() + kLongPollTimeout});
 }
 
 void Replicator::AnswerWaiting() {

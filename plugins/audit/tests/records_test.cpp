@@ -289,7 +289,8 @@ TEST(LinesTest, AnyRecordIsOneBoundedLineThatCanBeReadAndFound) {
     request.set_user(record.user());
     EXPECT_TRUE(LineFilter(request).Matches(line));
     request.add_visible_stacks("*");
-    EXPECT_FALSE(LineFilter(request).Matches(line)) << "text inside a value must not match as the stack";
+    EXPECT_FALSE(LineFilter(request).Matches(line))
+        << "text inside a value must not match as the stack";
     line.resize(random() % (line.size() - 1));
     EXPECT_FALSE(LineFilter(request).Matches(line));
     EXPECT_FALSE(line.size() > 1 && ParseLine(line)) << line;

@@ -12,7 +12,7 @@ namespace {
 
 using nlohmann::json;
 
-constexpr std::size_t kShown = 300;
+constexpr std::size_t kMaxTextLength = 300;
 constexpr double kLastSecond = 9e9;  // in the year 2255
 
 const json& Member(const json& object, const char* name) {
@@ -23,7 +23,7 @@ const json& Member(const json& object, const char* name) {
 }
 
 std::string Text(const json& value) {
-  return value.is_string() ? value.get<std::string>().substr(0, kShown) : std::string();
+  return value.is_string() ? value.get<std::string>().substr(0, kMaxTextLength) : std::string();
 }
 
 Status NoAnswer(int http_status) {

@@ -16,7 +16,7 @@ using automation::UpdateState;
 using automation::UpdateStateOf;
 
 constexpr int kMostSlowAtOnce = 2;
-constexpr Duration kAfterRefusal = std::chrono::minutes(1);
+constexpr Duration kPauseAfterRefusal = std::chrono::minutes(1);
 
 // If a service has no replicas although its minimum is higher, a user has stopped it.
 bool IsStopped(const pb::Service& service, const Scaling& scaling) {
@@ -24,8 +24,8 @@ bool IsStopped(const pb::Service& service, const Scaling& scaling) {
 }
 
 // `oldest` is the start of the window in which usage is measured.
-Present PresentOf(const Reader& reader, const pb::Service& service, WallTime oldest) {
-  Present out;
+ServiceState ServiceStateOf(const Reader& reader, const pb::Service& service, WallTime oldest) {
+  ServiceState out;
   out.replicas = service.spec().replicated().replicas();
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const auto node = reader.Get<pb::Node>(task->node_id);
@@ -50,9 +50,9 @@ Autoscaler::Autoscaler(ComponentContext& context, Options options,
       reports_(reports),
       author_(std::move(author)) {}
 
-void Autoscaler::Begin(const ViewPtr&) { Later(); }
+void Autoscaler::Begin(const ViewPtr&) { ScheduleNextRound(); }
 
-void Autoscaler::Later() {
+void Autoscaler::ScheduleNextRound() {
   timer_ = context_.loop().After(options_.interval, [this] { AskAll(); });
 }
 
@@ -64,17 +64,17 @@ void Autoscaler::AskAll() {
     if (automation::Labels(service.spec(), kPrefix).any()) present.insert(service.id());
     return true;
   });
-  std::erase_if(known_, [&present](const auto& entry) { return !present.contains(entry.first); });
+  std::erase_if(tracked_, [&present](const auto& entry) { return !present.contains(entry.first); });
   for (const std::string& id : present) {
     if (!pending_.insert(id).second) continue;
-    if (known_[id].unanswered.ok()) {
+    if (tracked_[id].query_error.ok()) {
       Ask(id, false);
     } else {
       slow_.push_back(id);
     }
   }
   AskSlow();
-  Later();
+  ScheduleNextRound();
 }
 
 void Autoscaler::AskSlow() {
@@ -90,7 +90,7 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
                          : Result<std::optional<Scaling>>(std::nullopt);
   if (!scaling.ok()) Complain(service_id, scaling.status().message());
   if (!scaling.ok() || !scaling->has_value() || IsStopped(*service, **scaling)) {
-    if (scaling.ok() && known_.contains(service_id)) Complain(service_id, "");
+    if (scaling.ok() && tracked_.contains(service_id)) Complain(service_id, "");
     pending_.erase(service_id);
     return false;
   }
@@ -102,12 +102,12 @@ bool Autoscaler::Ask(const std::string& service_id, bool slow) {
     AskServer(std::move(question), slow);
     return true;
   }
-  reports_->ReadService(service_id,
-                        context_.Bind([this, slow, question = std::move(question)](
-                                          const std::vector<usage::TaskSample>& samples) {
-                          known_[question.service_id].usage.Add(samples, options_.defaults.window);
-                          AskServer(question, slow);
-                        }));
+  reports_->ReadService(
+      service_id, context_.Bind([this, slow, question = std::move(question)](
+                                    const std::vector<usage::TaskSample>& samples) {
+        tracked_[question.service_id].usage.Add(samples, options_.defaults.window);
+        AskServer(question, slow);
+      }));
   return true;
 }
 
@@ -120,7 +120,7 @@ void Autoscaler::AskServer(Question question, bool slow) {
       [this, slow, question = std::move(question)](const Result<MetricsServer::Answers>& answers) {
         pending_.erase(question.service_id);
         if (slow) --slow_under_way_;
-        Answered(question, answers);
+        OnAnswers(question, answers);
         AskSlow();
       });
   if (server_ && !queries.empty()) return server_->Ask(std::move(queries), std::move(done));
@@ -129,62 +129,65 @@ void Autoscaler::AskServer(Question question, bool slow) {
 }
 
 // `answers` has one entry for each metric that the server was asked for.
-void Autoscaler::Answered(const Question& question, const Result<MetricsServer::Answers>& answers) {
-  Known& known = known_[question.service_id];
+void Autoscaler::OnAnswers(const Question& question,
+                           const Result<MetricsServer::Answers>& answers) {
+  TrackedService& tracked = tracked_[question.service_id];
   // Keep only the first error, because timeouts differ in their text and would each be logged.
-  if (answers.ok() || known.unanswered.ok()) known.unanswered = answers.status();
+  if (answers.ok() || tracked.query_error.ok()) tracked.query_error = answers.status();
   MetricsServer::Answers all;
   all.reserve(question.scaling.metrics.size());
   std::size_t next = 0;
   for (const Metric& metric : question.scaling.metrics) {
     if (metric.reported) {
-      all.emplace_back(known.usage.Average(metric.resource, context_.Now()));
+      all.emplace_back(tracked.usage.Average(metric.resource, context_.Now()));
     } else {
-      all.push_back(answers.ok() ? (*answers)[next++] : Result<Answer>(known.unanswered));
+      all.push_back(answers.ok() ? (*answers)[next++] : Result<Answer>(tracked.query_error));
     }
   }
-  Consider(question, all);
+  DecideReplicas(question, all);
 }
 
 // `answers` has one entry for each metric.
-void Autoscaler::Consider(const Question& question, const MetricsServer::Answers& answers) {
+void Autoscaler::DecideReplicas(const Question& question, const MetricsServer::Answers& answers) {
   const ViewPtr view = context_.Read();
   const auto service = view->Get<pb::Service>(question.service_id);
   if (!service || !service->spec().has_replicated()) return;
   const WallTime oldest = context_.Now() - options_.defaults.window;
-  const Present present = PresentOf(*view, *service, oldest);
+  const ServiceState present = ServiceStateOf(*view, *service, oldest);
   std::optional<Recommendation> highest;
   std::string complaint;
   std::string decisive;  // the label whose metric needs the most replicas
   std::size_t next = 0;
   for (const Metric& metric : question.scaling.metrics) {
     const Result<Answer>& answer = answers[next++];
-    Result<Recommendation> wish = answer.ok() ? WishOf(metric, *answer, present, options_.tolerance)
-                                              : answer.status().WithContext(metric.label);
-    if (wish.ok() && (*answer).time < oldest) {
-      wish = Status(
+    Result<Recommendation> recommendation =
+        answer.ok() ? RecommendationOf(metric, *answer, present, options_.tolerance)
+                    : answer.status().WithContext(metric.label);
+    if (recommendation.ok() && (*answer).time < oldest) {
+      recommendation = Status(
           Code::kNotFound,
           metric.label +
               ": the samples from Prometheus are too old; compare its clock with the managers'");
     }
-    if (!wish.ok()) {
-      complaint = wish.status().message();
-    } else if (!highest || highest->replicas < wish->replicas) {
-      highest = Recommendation{wish->replicas, wish->complete && (!highest || highest->complete)};
+    if (!recommendation.ok()) {
+      complaint = recommendation.status().message();
+    } else if (!highest || highest->replicas < recommendation->replicas) {
+      highest = Recommendation{recommendation->replicas,
+                               recommendation->complete && (!highest || highest->complete)};
       decisive = metric.label;
     } else {
-      highest->complete &= wish->complete;
+      highest->complete &= recommendation->complete;
     }
   }
   Complain(question.service_id, complaint);
   // If any metric has no data, mark the result as incomplete, which prevents a decrease.
-  Recommendation wish = highest.value_or(Recommendation{present.replicas, false});
-  wish.complete &= complaint.empty();
-  Memory& memory = known_[question.service_id].memory;
+  Recommendation recommendation = highest.value_or(Recommendation{present.replicas, false});
+  recommendation.complete &= complaint.empty();
+  RecommendationHistory& history = tracked_[question.service_id].history;
   const std::uint64_t replicas =
-      memory.Decide(question.scaling, present, wish, context_.SteadyNow());
-  const bool free = UpdateStateOf(*service, context_.Now()) == UpdateState::kNone;
-  if (!highest || !free || replicas == present.replicas) return;
+      history.Decide(question.scaling, present, recommendation, context_.SteadyNow());
+  const bool not_updating = UpdateStateOf(*service, context_.Now()) == UpdateState::kNone;
+  if (!highest || !not_updating || replicas == present.replicas) return;
   Scale(*service, replicas, std::move(decisive));
 }
 
@@ -194,8 +197,8 @@ void Autoscaler::Scale(const pb::Service& present, std::uint64_t to, std::string
   const std::string& id = present.id();
   const std::uint64_t version = present.meta().version().index();
   const std::uint64_t from = present.spec().replicated().replicas();
-  const Known& known = known_[id];
-  if (known.refused_version == version && context_.SteadyNow() < known.refused_until) return;
+  const TrackedService& tracked = tracked_[id];
+  if (tracked.refused_version == version && context_.SteadyNow() < tracked.refused_until) return;
   auto changed = std::make_shared<bool>(false);
   author_.Update(
       context_, {id, "Scale", std::move(label)},
@@ -215,16 +218,16 @@ void Autoscaler::Scale(const pb::Service& present, std::uint64_t to, std::string
       },
       [this, changed, id, version, from, to](const Status& status) {
         if (automation::IsRefused(status)) {
-          known_[id].refused_version = version;
-          known_[id].refused_until = context_.SteadyNow() + kAfterRefusal;
+          tracked_[id].refused_version = version;
+          tracked_[id].refused_until = context_.SteadyNow() + kPauseAfterRefusal;
         }
-        const bool repeated = std::exchange(known_[id].unwritten, status) == status;
+        const bool repeated = std::exchange(tracked_[id].write_error, status) == status;
         if (!status.ok()) {
           if (repeated) return;
           context_.logger().Warn("service not scaled yet",
                                  {{"service.id", id}, {"error", status.ToString()}});
         } else if (*changed) {
-          if (to > from) known_[id].memory.Raised(context_.SteadyNow() + options_.settle);
+          if (to > from) tracked_[id].history.NoteIncrease(context_.SteadyNow() + options_.settle);
           context_.logger().Info(
               "service scaled",
               {{"service.id", id}, {"from", std::to_string(from)}, {"to", std::to_string(to)}});
@@ -234,13 +237,13 @@ void Autoscaler::Scale(const pb::Service& present, std::uint64_t to, std::string
 
 // Logs each reason once. An empty `what` clears the complaint.
 void Autoscaler::Complain(const std::string& service_id, const std::string& what) {
-  std::string& last = known_[service_id].complaint;
+  std::string& last = tracked_[service_id].complaint;
   if (last == what) return;
   last = what;
-  known_[service_id].fault.reset();
+  tracked_[service_id].fault.reset();
   if (what.empty()) return;
-  known_[service_id].fault = context_.logger().Raise("service keeps its number of replicas",
-                                                     {{"service.id", service_id}, {"error", what}});
+  tracked_[service_id].fault = context_.logger().Raise(
+      "service keeps its number of replicas", {{"service.id", service_id}, {"error", what}});
 }
 
 }  // namespace swarm::autoscaler

@@ -48,27 +48,27 @@ class Autoscaler final : public ComponentLogic {
     Scaling scaling;
   };
   // The state that is kept for one service.
-  struct Known {
-    Memory memory;
+  struct TrackedService {
+    RecommendationHistory history;
     UsageWindow usage;
     std::string complaint;  // the last logged reason why the service cannot be scaled
     RaisedFault fault;
-    Status unanswered;  // the first error of the current series of failed queries
+    Status query_error;  // the first error of the current series of failed queries
     // The service version for which admission refused the scaling, and when to retry.
     std::uint64_t refused_version = 0;
     SteadyTime refused_until;
-    Status unwritten;  // why the last scaling was not stored
+    Status write_error;  // why the last scaling was not stored
   };
 
-  void Later();
+  void ScheduleNextRound();
   void AskAll();
   void AskSlow();
   // Starts to fetch the service's metrics. Returns false if the service is not to be scaled now.
   // `slow` says that the service comes from `slow_`.
   bool Ask(const std::string& service_id, bool slow);
   void AskServer(Question question, bool slow);
-  void Answered(const Question& question, const Result<MetricsServer::Answers>& answers);
-  void Consider(const Question& question, const MetricsServer::Answers& answers);
+  void OnAnswers(const Question& question, const Result<MetricsServer::Answers>& answers);
+  void DecideReplicas(const Question& question, const MetricsServer::Answers& answers);
   void Scale(const pb::Service& present, std::uint64_t to, std::string label);
   void Complain(const std::string& service_id, const std::string& what);
 
@@ -77,7 +77,7 @@ class Autoscaler final : public ComponentLogic {
   const std::unique_ptr<MetricsServer> server_;
   usage::UsageReader* const reports_;
   const automation::Author author_;
-  std::map<std::string, Known> known_;
+  std::map<std::string, TrackedService> tracked_;
   std::set<std::string> pending_;  // services whose question waits or is under way
   // Services whose last query got no answer wait here, so that they cannot take all connections.
   std::deque<std::string> slow_;

@@ -6,9 +6,9 @@
 namespace swarm::autoscaler {
 namespace {
 
-constexpr double kMost = 1e9;
+constexpr double kMaxRecommendation = 1e9;
 
-Status NoNumbers(const Metric& metric) {
+Status NoSamplesError(const Metric& metric) {
   if (metric.reported) {
     return {
         Code::kNotFound,
@@ -28,8 +28,8 @@ Status NoNumbers(const Metric& metric) {
       metric.label + ": Prometheus has no recent samples; check that the query finds something"};
 }
 
-Result<double> TheOne(const Metric& metric, const Answer& answer) {
-  if (answer.samples.empty()) return NoNumbers(metric);
+Result<double> SingleSample(const Metric& metric, const Answer& answer) {
+  if (answer.samples.empty()) return NoSamplesError(metric);
   if (answer.samples.size() == 1) return answer.samples[0].value;
   return Status(Code::kInvalidArgument, metric.label + ": the query gives " +
                                             std::to_string(answer.samples.size()) +
@@ -38,8 +38,8 @@ Result<double> TheOne(const Metric& metric, const Answer& answer) {
 
 }  // namespace
 
-Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const Present& present,
-                              double tolerance) {
+Result<Recommendation> RecommendationOf(const Metric& metric, const Answer& answer,
+                                        const ServiceState& present, double tolerance) {
   Recommendation out;
   double load = 0;
   if (metric.by_task) {
@@ -50,13 +50,13 @@ Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const 
       load += sample.value;
       ++known;
     }
-    if (known == 0) return NoNumbers(metric);
+    if (known == 0) return NoSamplesError(metric);
     out.complete = present.measured && known == present.running.size() && known >= present.replicas;
   } else {
-    SWARM_ASSIGN_OR_RETURN(load, TheOne(metric, answer));
+    SWARM_ASSIGN_OR_RETURN(load, SingleSample(metric, answer));
   }
   // NaN means that there is no data: Prometheus yields it for a missing series.
-  if (std::isnan(load)) return NoNumbers(metric);
+  if (std::isnan(load)) return NoSamplesError(metric);
   if (!std::isfinite(load) || load < 0) {
     return Status(Code::kInvalidArgument, metric.label + ": the query's result is " +
                                               std::to_string(load) +
@@ -65,25 +65,29 @@ Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const 
   const double needed = load / metric.target;
   const auto replicas = static_cast<double>(present.replicas);
   const bool close = std::abs(needed - replicas) <= tolerance * replicas;
-  out.replicas =
-      close ? present.replicas : static_cast<std::uint64_t>(std::ceil(std::min(needed, kMost)));
+  out.replicas = close
+                     ? present.replicas
+                     : static_cast<std::uint64_t>(std::ceil(std::min(needed, kMaxRecommendation)));
   return out;
 }
 
-std::uint64_t Memory::Decide(const Scaling& scaling, const Present& present,
-                             const Recommendation& wish, SteadyTime now) {
+std::uint64_t RecommendationHistory::Decide(const Scaling& scaling, const ServiceState& present,
+                                            const Recommendation& recommendation, SteadyTime now) {
   // If samples are missing, the service may need all its present replicas.
-  const std::uint64_t counted =
-      wish.complete ? wish.replicas : std::max(wish.replicas, present.replicas);
+  const std::uint64_t counted = recommendation.complete
+                                    ? recommendation.replicas
+                                    : std::max(recommendation.replicas, present.replicas);
   const std::uint64_t wanted = std::clamp(counted, scaling.min, scaling.max);
   if (!since_) since_ = now;
-  while (!wishes_.empty() && wishes_.back().second <= wanted) wishes_.pop_back();
-  wishes_.emplace_back(now, wanted);
-  while (wishes_.front().first < now - scaling.cooldown) wishes_.pop_front();
+  while (!recommendations_.empty() && recommendations_.back().second <= wanted)
+    recommendations_.pop_back();
+  recommendations_.emplace_back(now, wanted);
+  while (recommendations_.front().first < now - scaling.cooldown) recommendations_.pop_front();
 
   if (wanted > present.replicas) return now >= raised_until_ ? wanted : present.replicas;
   const bool long_enough = now - *since_ >= scaling.cooldown;
-  return long_enough ? std::min(wishes_.front().second, present.replicas) : present.replicas;
+  return long_enough ? std::min(recommendations_.front().second, present.replicas)
+                     : present.replicas;
 }
 
 }  // namespace swarm::autoscaler

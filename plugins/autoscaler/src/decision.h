@@ -15,7 +15,7 @@
 namespace swarm::autoscaler {
 
 // The current state of a service.
-struct Present {
+struct ServiceState {
   std::uint64_t replicas = 0;
   std::set<std::string, std::less<>> running;  // the IDs of the running tasks
   // Whether all tasks have run for the whole measuring window. Until then their usage seems too
@@ -32,22 +32,22 @@ struct Recommendation {
 // Returns the replica count that one metric asks for, ignoring the limits. An error says why the
 // answer cannot be used. `tolerance` is the fraction by which the load may differ from the target
 // without causing a change.
-Result<Recommendation> WishOf(const Metric& metric, const Answer& answer, const Present& present,
-                              double tolerance);
+Result<Recommendation> RecommendationOf(const Metric& metric, const Answer& answer,
+                                        const ServiceState& present, double tolerance);
 
 // Remembers the recent recommendations. An increase takes effect at once, but a decrease only goes
 // down to the highest recommendation of the cool-down period.
-class Memory {
+class RecommendationHistory {
  public:
   // Returns the number of replicas that the service should have now.
-  std::uint64_t Decide(const Scaling& scaling, const Present& present, const Recommendation& wish,
-                       SteadyTime now);
+  std::uint64_t Decide(const Scaling& scaling, const ServiceState& present,
+                       const Recommendation& recommendation, SteadyTime now);
   // Records an increase. The new replicas need time until `until` to take over load.
-  void Raised(SteadyTime until) { raised_until_ = until; }
+  void NoteIncrease(SteadyTime until) { raised_until_ = until; }
 
  private:
   std::optional<SteadyTime> since_;  // the time of the first decision
-  std::deque<std::pair<SteadyTime, std::uint64_t>> wishes_;  // by falling count
+  std::deque<std::pair<SteadyTime, std::uint64_t>> recommendations_;  // by falling count
   SteadyTime raised_until_;
 };
 

@@ -74,7 +74,7 @@ class Reader {
     ReadQuery();
     scaling_.cooldown = labels_.Time("cooldown", kLongestCooldown).value_or(defaults_.cooldown);
     SWARM_RETURN_IF_ERROR(labels_.Finish());
-    SWARM_RETURN_IF_ERROR(CheckWhole());
+    SWARM_RETURN_IF_ERROR(CheckCombination());
     return std::optional<Scaling>(std::move(scaling_));
   }
 
@@ -136,7 +136,7 @@ class Reader {
     const auto query = labels_.Text("query");
     const auto target = labels_.Number("target");
     has_query_ = query.has_value();
-    half_query_ = has_query_ != target.has_value();
+    query_incomplete_ = has_query_ != target.has_value();
     if (query && target) {
       scaling_.metrics.push_back({labels_.NameOf("query"), *query, *target, false});
     }
@@ -147,7 +147,7 @@ class Reader {
     scaling_.metrics.push_back({labels_.NameOf(name), ByTask(expression), target, true, resource});
   }
 
-  Status CheckWhole() const {
+  Status CheckCombination() const {
     if (!spec_.has_replicated()) return Wrong("cannot be scaled, because it is not replicated");
     if (!has_range_) {
       return Wrong("needs the labels swarm.autoscale.min and swarm.autoscale.max to be scaled");
@@ -155,7 +155,7 @@ class Reader {
     if (scaling_.min > scaling_.max) {
       return Wrong("has a higher swarm.autoscale.min than swarm.autoscale.max");
     }
-    if (half_query_) {
+    if (query_incomplete_) {
       return Wrong("needs both swarm.autoscale.query and swarm.autoscale.target, or neither");
     }
     if (scaling_.metrics.empty()) {
@@ -177,7 +177,7 @@ class Reader {
   Scaling scaling_;
   bool has_range_ = false;
   bool has_query_ = false;
-  bool half_query_ = false;
+  bool query_incomplete_ = false;
 };
 
 }  // namespace

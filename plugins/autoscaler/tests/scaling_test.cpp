@@ -196,7 +196,8 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
     time_out();
     world_.sim().RunFor(16s);
   }
-  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "every slow service is queried eventually";
+  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u)
+      << "every slow service is queried eventually";
   EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
 }
 

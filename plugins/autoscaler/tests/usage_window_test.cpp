@@ -40,7 +40,7 @@ TEST(UsageWindowTest, FiguresOfAStoppingTaskAloneGiveNoAdviceAboutPrometheus) {
   window.Add({{"stopping", SteadyTime(), 1, 10}}, 1min);
   const Metric metric{"memory", "", 1, true, Resource::kMemory, true};
   EXPECT_EQ(
-      WishOf(metric, window.Average(metric.resource, {}), {}, 0.1).status().message(),
+      RecommendationOf(metric, window.Average(metric.resource, {}), {}, 0.1).status().message(),
       "memory: no running task of the service is measured yet; `swarmctl stats` shows which are");
 }
 

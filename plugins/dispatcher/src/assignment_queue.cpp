@@ -18,10 +18,10 @@ constexpr int kIntervalPerDelay = 8;
 constexpr Duration kLongestServeInterval = 4 * kServeInterval;
 // The most tasks that were sent and whose reports are not written yet. Beyond this, large services
 // wait, so that they do not fill the queues to the agents and back.
-constexpr std::size_t kMostUnderWay = 1000;
+constexpr std::size_t kMaxTasksUnderWay = 1000;
 // After this time without a report, a node's tasks no longer count as under way. Such a node is
 // unreachable, or its tasks are slow to stop.
-constexpr Duration kLongestAnswer = std::chrono::seconds(1);
+constexpr Duration kReportTimeout = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -43,7 +43,7 @@ void AssignmentQueue::Serve() {
   const auto may_go = [this](std::uint64_t size) {
     return size < services::kLargeService ||
            (large_messages_ * (std::chrono::seconds(1) / kServeInterval) < parts_.rate &&
-            unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay);
+            unanswered_tasks_ + parts_.reports.task_count() < kMaxTasksUnderWay);
   };
   while (next_message_ < now) {
     const auto turn = queue_.Pop(may_go);
@@ -84,7 +84,7 @@ void AssignmentQueue::OnReport(const std::string& node_id) {
 void AssignmentQueue::ExpireUnanswered(SteadyTime now) {
   for (; !unanswered_order_.empty(); unanswered_order_.pop_front()) {
     const auto& [since, node_id] = unanswered_order_.front();
-    if (now - since < kLongestAnswer) return;
+    if (now - since < kReportTimeout) return;
     const auto node = unanswered_.find(node_id);
     if (node != unanswered_.end() && node->second.since == since) OnReport(node_id);
   }

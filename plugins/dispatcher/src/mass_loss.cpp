@@ -11,10 +11,10 @@ namespace swarm::dispatcher {
 namespace {
 
 // The time for the orchestrator to withdraw the standbys of the last node that has returned.
-constexpr Duration kStandbysWithdrawn = std::chrono::seconds(3);
+constexpr Duration kStandbyWithdrawalTime = std::chrono::seconds(3);
 
 // Counts nodes, and how many of them are unreachable.
-struct Silence {
+struct UnreachableCount {
   std::size_t all = 0;
   std::size_t silent = 0;
 
@@ -22,7 +22,7 @@ struct Silence {
     ++all;
     silent += is_silent ? 1 : 0;
   }
-  bool IsOfMost() const { return silent >= 2 && 2 * silent > all; }
+  bool IsMajority() const { return silent >= 2 && 2 * silent > all; }
 };
 
 bool HasStandbys(const Reader& store, const By& by) {
@@ -50,8 +50,8 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
 
 std::vector<NodeRecord*> Hub::FindMassLoss(
     const std::function<bool(const NodeRecord&)>& is_silent) {
-  Silence others;
-  Silence workers;
+  UnreachableCount others;
+  UnreachableCount workers;
   std::vector<NodeRecord*> found;
   for (const auto& [id, record] : nodes_) {
     if (!IsSilenceUnexplained(*record)) continue;
@@ -63,7 +63,7 @@ std::vector<NodeRecord*> Hub::FindMassLoss(
   // Losing the only other node also counts as a mass loss, because no third node can show that this
   // manager's own network works.
   const bool only_peer = others.all == 1 && others.silent == 1 && RunsTasks(found.front()->id);
-  if (!only_peer && !others.IsOfMost() && !workers.IsOfMost()) found.clear();
+  if (!only_peer && !others.IsMajority() && !workers.IsMajority()) found.clear();
   return found;
 }
 
@@ -113,7 +113,7 @@ void Hub::OnReturn(const std::string& node_id, bool was_cut_off) {
   const bool all = std::ranges::all_of(
       mass_lost_, [&](const std::string& id) { return id == node_id || returned_.contains(id); });
   const Duration wait = period_ * (all ? 0 : parts_.options.unknown_grace_multiplier);
-  return_timer_ = parts_.loop.After(std::max(wait, kStandbysWithdrawn), [this] {
+  return_timer_ = parts_.loop.After(std::max(wait, kStandbyWithdrawalTime), [this] {
     const auto fired = std::move(return_timer_);
     writes_->SetPaused(true);
     for (const std::string& id : std::exchange(returned_, {})) {

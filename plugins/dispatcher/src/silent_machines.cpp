@@ -33,7 +33,7 @@ void Hub::MarkSilentMachinesDown() {
   const SteadyTime now = parts_.runtime.clock().SteadyNow();
   // Other nodes take about this long to confirm that a machine is unreachable, so a shorter timeout
   // has already passed.
-  constexpr Duration kConfirmation = std::chrono::seconds(5);
+  constexpr Duration kConfirmationTime = std::chrono::seconds(5);
   const Duration allowed = std::max(period_, silence_timeout_);
   for (const auto& [id, since] : std::exchange(silent_machines_, {})) {
     const NodeRecord* record = Find(id);
@@ -46,12 +46,12 @@ void Hub::MarkSilentMachinesDown() {
     const bool overdue = record->session_id.empty() || now > record->next_heartbeat + period_ / 10;
     // A mass loss is ruled out only when enough other nodes have been heard since.
     const auto unheard = [from = since](const NodeRecord& other) { return other.heard <= from; };
-    const bool alone = FindMassLoss(unheard).empty();
-    if (overdue && alone && (allowed <= kConfirmation || now >= since + allowed)) {
+    const bool no_mass_loss = FindMassLoss(unheard).empty();
+    if (overdue && no_mass_loss && (allowed <= kConfirmationTime || now >= since + allowed)) {
       parts_.log.Info("Other nodes confirm that a node's machine is unreachable",
                       {{"node.id", id}, {"address", record->node->status().addr()}});
       MarkDown(id);
-    } else if (alone || now < std::max(since, watches_since_) + period_ + period_ / 5) {
+    } else if (no_mass_loss || now < std::max(since, watches_since_) + period_ + period_ / 5) {
       // Check again later, but only for a while. After that it is a mass loss, and the nodes that
       // return last must not be marked down for being late.
       silent_machines_[id] = since;

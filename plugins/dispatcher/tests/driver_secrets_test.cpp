@@ -47,7 +47,7 @@ class DriverSecretsTest : public testing::Test {
     rig_.PutTask(std::move(task));
   }
   void Listen() { stream_ = rig_.Assignments("n1", session_); }
-  std::vector<Names> Told() {
+  std::vector<Names> TakeChanges() {
     std::vector<Names> out;
     for (const auto& message : stream_->Take()) out.push_back(Changes(*message));
     return out;
@@ -61,7 +61,7 @@ class DriverSecretsTest : public testing::Test {
 
 TEST_F(DriverSecretsTest, TheValueComesWithTheTask) {
   Listen();
-  Told();
+  TakeChanges();
   PutTask("t1", pb::ASSIGNED);
   const auto messages = stream_->Take();
   ASSERT_EQ(messages.size(), 1u);
@@ -69,7 +69,7 @@ TEST_F(DriverSecretsTest, TheValueComesWithTheTask) {
   EXPECT_EQ(messages[0]->changes(0).assignment().secret().spec().data(), "hunter2");
   // Each task may get a different value.
   PutTask("t2", pb::ASSIGNED);
-  EXPECT_THAT(Told(), ElementsAre(Names{"+secret:s1", "+task:t2"}));
+  EXPECT_THAT(TakeChanges(), ElementsAre(Names{"+secret:s1", "+task:t2"}));
 }
 
 TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
@@ -77,26 +77,26 @@ TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
   PutTask("t2", pb::RUNNING);
   const std::size_t asked = plugin_.Asked().size();
   Listen();
-  EXPECT_THAT(Told(), ElementsAre(Names{"+secret:s1", "+task:t1", "+task:t2"}));
+  EXPECT_THAT(TakeChanges(), ElementsAre(Names{"+secret:s1", "+task:t1", "+task:t2"}));
   EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "no value is fetched for the running task";
 }
 
 TEST_F(DriverSecretsTest, AValueForOneTaskGoesWithIt) {
   Answer(R"({"Value":"aHVudGVyMg==","DoNotReuse":true})");
   Listen();
-  Told();
+  TakeChanges();
   PutTask("t1", pb::ASSIGNED);
-  EXPECT_THAT(Told(), ElementsAre(Names{"+secret:s1.t1", "+task:t1"}));
+  EXPECT_THAT(TakeChanges(), ElementsAre(Names{"+secret:s1.t1", "+task:t1"}));
   rig_.EditTask("t1", [](Task& task) { task.status.state = pb::FAILED; });
-  EXPECT_THAT(Told(), ElementsAre(Names{"-secret:s1", "-secret:s1.t1"}));
+  EXPECT_THAT(TakeChanges(), ElementsAre(Names{"-secret:s1", "-secret:s1.t1"}));
 }
 
 TEST_F(DriverSecretsTest, WithoutAValueTheTaskGoesAlone) {
   Answer(R"({"Err":"sealed"})");
   Listen();
-  Told();
+  TakeChanges();
   PutTask("t1", pb::ASSIGNED);
-  EXPECT_THAT(Told(), ElementsAre(Names{"+task:t1"}));
+  EXPECT_THAT(TakeChanges(), ElementsAre(Names{"+task:t1"}));
 }
 
 }  // namespace

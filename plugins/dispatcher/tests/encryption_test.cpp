@@ -44,7 +44,7 @@ class EncryptionSettingTest : public testing::Test {
     rig_.sim.RunFor(1s);
     return session;
   }
-  static std::optional<bool> Told(const fakes::Received<pb::SessionMessage>& session) {
+  static std::optional<bool> SettingSentTo(const fakes::Received<pb::SessionMessage>& session) {
     return network_report::EncryptionSetting(
         session.messages.at(session.messages.size() - 1)->node());
   }
@@ -55,15 +55,15 @@ class EncryptionSettingTest : public testing::Test {
 
 TEST_F(EncryptionSettingTest, NodesAreToldOfEachChange) {
   const auto session = Join("n1", {{"swarm.network.encryption", "off"}});
-  EXPECT_EQ(Told(*session), std::nullopt);
+  EXPECT_EQ(SettingSentTo(*session), std::nullopt);
   Set("true");
-  EXPECT_EQ(Told(*session), true);
+  EXPECT_EQ(SettingSentTo(*session), true);
   Set("false");
-  EXPECT_EQ(Told(*session), false);
+  EXPECT_EQ(SettingSentTo(*session), false);
 }
 
 TEST_F(EncryptionSettingTest, ANodeThatEncryptsIsToldIfTheClusterHasNoSetting) {
-  EXPECT_EQ(Told(*Join("n1", {{"swarm.network.encryption", "on"}})), false);
+  EXPECT_EQ(SettingSentTo(*Join("n1", {{"swarm.network.encryption", "on"}})), false);
 }
 
 TEST_F(EncryptionSettingTest, ANodeThatCannotEncryptGetsNoKeysAndIsDownWithTheReason) {
@@ -82,7 +82,7 @@ TEST_F(EncryptionSettingTest, ANodeThatCannotEncryptGetsNoKeysAndIsDownWithTheRe
     EXPECT_EQ(rig_.NodeStatus(id).state(), pb::NodeStatus::DOWN);
     EXPECT_EQ(rig_.NodeStatus(id).message(), refusal);
   }
-  EXPECT_EQ(Told(*Join("plain", {{"swarm.agent-version", "0.4.0"}}, false)), true);
+  EXPECT_EQ(SettingSentTo(*Join("plain", {{"swarm.agent-version", "0.4.0"}}, false)), true);
 }
 
 }  // namespace

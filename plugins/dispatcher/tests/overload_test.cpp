@@ -191,7 +191,8 @@ TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {
   EXPECT_EQ(rig.NodeStatus("n0").state(), pb::NodeStatus::READY) << "it may be connecting again";
   rig.Session("n0");
   rig.sim.RunFor(2s);
-  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN) << "a node's second session does not extend the wait";
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN)
+      << "a node's second session does not extend the wait";
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
 }
 

@@ -44,11 +44,11 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
     task.service_annotations = std::make_shared<pb::Annotations>(InStack("shop_web"));
     rig.PutTask(std::move(task));
   }
-  std::vector<Names> ToldSoon() {
+  std::vector<Names> ChangesAfterASecond() {
     rig.sim.RunFor(1s);
     return Told();
   }
-  static std::vector<Names> Once(const Names& changes) { return {changes}; }
+  static std::vector<Names> OneMessage(const Names& changes) { return {changes}; }
 };
 
 TEST_F(ServiceNamesTest, TheyComeBeforeTheTaskAndFollowOnlyItsNetworks) {
@@ -58,16 +58,16 @@ TEST_F(ServiceNamesTest, TheyComeBeforeTheTaskAndFollowOnlyItsNetworks) {
   const pb::Config& first = stream->messages.at(0)->changes(0).assignment().config();
   EXPECT_EQ(attachment::DecodeNameList(first.spec().data()),
             (std::vector<attachment::NamedService>{{"shop_db", "10.0.1.2/24", {"alias"}}}));
-  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/", "+task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/", "+task:t"}));
 
   PutService("shop_far", "other");
   rig.Edit<pb::Service>("shop_db", [](auto& s) { s.mutable_spec()->mutable_global(); });
-  EXPECT_TRUE(ToldSoon().empty());
+  EXPECT_TRUE(ChangesAfterASecond().empty());
   PutService("blog_a", "back");
   PutService("blog_b", "back");
-  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
   rig.Write([](Transaction& tx) { return tx.Delete(Table::kTask, "t"); });
-  EXPECT_EQ(ToldSoon(), Once({"-config:service-names/back/", "-task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"-config:service-names/back/", "-task:t"}));
 }
 
 TEST_F(ServiceNamesTest, OnACrowdedNetworkANodeHearsOnlyOfItsStacks) {
@@ -75,11 +75,12 @@ TEST_F(ServiceNamesTest, OnACrowdedNetworkANodeHearsOnlyOfItsStacks) {
   PutService("shop_db", "back");
   PutService("blog_large", "back", 5000);
   AssignTask();
-  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/shop", "+task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/shop", "+task:t"}));
   PutService("blog_more", "back");
-  EXPECT_TRUE(ToldSoon().empty());
+  EXPECT_TRUE(ChangesAfterASecond().empty());
   rig.Write([](Transaction& tx) { return tx.Delete(Table::kService, "blog_large"); });
-  EXPECT_EQ(ToldSoon(), Once({"-config:service-names/back/shop", "+config:service-names/back/"}));
+  EXPECT_EQ(ChangesAfterASecond(),
+            OneMessage({"-config:service-names/back/shop", "+config:service-names/back/"}));
 }
 
 TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
@@ -87,17 +88,17 @@ TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
   PutService("shop_large", "back", 5000);
   AssignTask();
   PutService("shop_db", "back");
-  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+task:t"}));
   rig.Write([](Transaction& tx) { return tx.Delete(Table::kService, "shop_large"); });
-  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
 }
 
 TEST_F(ServiceNamesTest, TheyBeginWithTheDefaults3) {
   PutService("shop_db", "back");
   AssignTask();
-  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+task:t"}));
   UseDefaults3();
-  EXPECT_EQ(ToldSoon(), Once({"+config:service-names/back/"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
 }
 
 TEST_F(ServiceNamesTest, ADockerEngineGetsNone) {
@@ -105,7 +106,7 @@ TEST_F(ServiceNamesTest, ADockerEngineGetsNone) {
   rig.Edit<pb::Node>("n1", [](auto& node) { node.mutable_description()->mutable_engine(); });
   PutService("shop_db", "back");
   AssignTask();
-  EXPECT_EQ(ToldSoon(), Once({"+task:t"}));
+  EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+task:t"}));
 }
 
 }  // namespace

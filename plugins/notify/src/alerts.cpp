@@ -13,7 +13,7 @@ namespace {
 constexpr std::array<std::chrono::seconds, 4> kResolveDelays = {
     std::chrono::seconds(20), std::chrono::minutes(2), std::chrono::minutes(10),
     std::chrono::minutes(30)};
-constexpr Duration kRememberEnds = std::chrono::hours(1);
+constexpr Duration kEndedAlertRetention = std::chrono::hours(1);
 
 std::string_view ObjectOf(std::string_view key) {
   return key.substr(0, key.find('/', key.find('/') + 1));
@@ -23,37 +23,38 @@ std::string_view ObjectOf(std::string_view key) {
 
 void Alerts::Resume(const std::string& key) { open_[key].firing = true; }
 
-void Alerts::See(Alert alert, SteadyTime now) {
-  Open& open = open_[alert.key];
+void Alerts::NoteSeen(Alert alert, SteadyTime now) {
+  OpenAlert& open = open_[alert.key];
   if (const auto ended = ended_.extract(alert.key)) {
-    open.returns = std::min<int>(ended.mapped().returns + 1, kResolveDelays.size() - 1);
+    open.relapses = std::min<int>(ended.mapped().relapses + 1, kResolveDelays.size() - 1);
   }
   // Short failures add up, unless the problem is absent for its resolve delay between them.
   if (open.seen_at) open.seen_for += now - *open.seen_at;
   open.seen_at = now;
   open.absent_since.reset();
-  open.firing = open.firing || open.seen_for >= alert.patience;
+  open.firing = open.firing || open.seen_for >= alert.fire_after;
   open.alert = std::make_shared<const Alert>(std::move(alert));
 }
 
 Firing Alerts::Step(Findings findings, SteadyTime now) {
-  std::erase_if(ended_, [now](const auto& one) { return now - one.second.at > kRememberEnds; });
+  std::erase_if(ended_,
+                [now](const auto& one) { return now - one.second.at > kEndedAlertRetention; });
   bool too_many = false;
   for (Alert& alert : findings.alerts) {
     if (open_.contains(alert.key) || open_.size() < (alert.urgent ? kMaxAlerts : kMaxAlerts / 2)) {
-      See(std::move(alert), now);
+      NoteSeen(std::move(alert), now);
     } else {
       too_many = true;
     }
   }
   if (too_many) {
-    See({"cluster/alerts/too-many",
-         "The cluster",
-         "has too many problems to report each of them",
-         "has fewer problems now",
-         {},
-         true},
-        now);
+    NoteSeen({"cluster/alerts/too-many",
+              "The cluster",
+              "has too many problems to report each of them",
+              "has fewer problems now",
+              {},
+              true},
+             now);
   }
 
   Firing firing;
@@ -61,15 +62,16 @@ Firing Alerts::Step(Findings findings, SteadyTime now) {
     auto& [key, open] = *next;
     if (open.seen_at != now) {
       open.seen_at.reset();
-      const bool end_is_told = !open.alert || !open.alert->recovery.empty();
+      const bool reports_recovery = !open.alert || !open.alert->recovery.empty();
       const bool unchecked = findings.may_lack_checks && !open.alert &&
                              !key.starts_with("service/") && !key.starts_with("node/");
-      const bool held = unchecked || (end_is_told && findings.undecided.contains(ObjectOf(key)));
+      const bool held =
+          unchecked || (reports_recovery && findings.undecided.contains(ObjectOf(key)));
       if (held || !open.absent_since) open.absent_since = now;
     }
-    if (open.absent_since && now - *open.absent_since >= kResolveDelays.at(open.returns)) {
-      const bool remembered = open.firing || open.returns > 0;
-      if (remembered && ended_.size() < kMaxAlerts) ended_[key] = {now, open.returns};
+    if (open.absent_since && now - *open.absent_since >= kResolveDelays.at(open.relapses)) {
+      const bool remembered = open.firing || open.relapses > 0;
+      if (remembered && ended_.size() < kMaxAlerts) ended_[key] = {now, open.relapses};
       next = open_.erase(next);
       continue;
     }

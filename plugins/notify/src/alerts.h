@@ -29,9 +29,9 @@ struct Alert {
   // For example "has recovered". If empty, the recovery is not reported, and the key must not be
   // reused.
   std::string recovery = {};
-  Duration patience = {};  // how long the problem must be seen before the alert fires
-  bool urgent = false;     // comes first in a message
-  WallTime since = {};     // zero if unknown
+  Duration fire_after = {};  // how long the problem must be seen before the alert fires
+  bool urgent = false;       // comes first in a message
+  WallTime since = {};       // zero if unknown
 };
 using AlertPtr = std::shared_ptr<const Alert>;
 
@@ -58,23 +58,23 @@ class Alerts {
   Firing Step(Findings findings, SteadyTime now);
 
  private:
-  struct Open {
+  struct OpenAlert {
     AlertPtr alert;
     bool firing = false;
     Duration seen_for = {};
     std::optional<SteadyTime> seen_at = {};  // set if the last step saw the problem
     std::optional<SteadyTime> absent_since = {};
-    int returns = 0;  // how often the problem came back soon after a recovery
+    int relapses = 0;  // how often the problem came back soon after a recovery
   };
-  struct Ended {
+  struct EndedAlert {
     SteadyTime at;
-    int returns = 0;
+    int relapses = 0;
   };
 
-  void See(Alert alert, SteadyTime now);
+  void NoteSeen(Alert alert, SteadyTime now);
 
-  std::map<std::string, Open> open_;
-  std::map<std::string, Ended> ended_;
+  std::map<std::string, OpenAlert> open_;
+  std::map<std::string, EndedAlert> ended_;
 };
 
 }  // namespace swarm::notify

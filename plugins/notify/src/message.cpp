@@ -15,7 +15,7 @@ constexpr std::size_t kRoomForCounts = 150;
 
 // The chat services share no escape syntax, and have no plain-text mode. Slack and Mattermost
 // interpret "<!channel>" even in a code span. So special characters are replaced by look-alikes.
-std::string Harmless(std::string_view text, std::size_t longest = kLongestReason) {
+std::string Sanitized(std::string_view text, std::size_t longest = kLongestReason) {
   return absl::StrReplaceAll(kit::PrintableLine(text, longest),
                              {{"<", "‹"}, {">", "›"}, {"@", "＠"}, {"&", "＆"}});
 }
@@ -23,7 +23,7 @@ std::string Harmless(std::string_view text, std::size_t longest = kLongestReason
 }  // namespace
 
 std::string Literal(std::string_view text, std::size_t longest) {
-  std::string out = Harmless(text, longest);
+  std::string out = Sanitized(text, longest);
   std::ranges::replace(out, '`', '\'');
   // Pad an empty text, because two adjacent backticks would open a code span.
   return "`" + (out.empty() ? " " : out) + "`";
@@ -31,16 +31,16 @@ std::string Literal(std::string_view text, std::size_t longest) {
 
 Alert AlertOf(const Problem& problem) {
   return {problem.key,
-          Harmless(problem.subject) + (problem.name.empty() ? "" : " " + Literal(problem.name)),
-          Harmless(problem.summary) +
+          Sanitized(problem.subject) + (problem.name.empty() ? "" : " " + Literal(problem.name)),
+          Sanitized(problem.summary) +
               (problem.detail.empty() ? "" : ": " + Literal(problem.detail, kLongestReason)),
-          Harmless(problem.recovery),
+          Sanitized(problem.recovery),
           problem.notify_after,
           problem.urgent,
           problem.since};
 }
 
-std::string HowItEnded(const View& view, const std::string& key, const std::string& recovery) {
+std::string RecoveryText(const View& view, const std::string& key, const std::string& recovery) {
   const std::vector<std::string> parts = absl::StrSplit(key, '/');
   if (recovery.empty() || parts.size() < 2) return recovery;
   if (parts[0] == "service") {

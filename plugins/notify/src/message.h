@@ -23,7 +23,7 @@ std::string Literal(std::string_view text, std::size_t longest = kLongestName);
 Alert AlertOf(const Problem& problem);
 // Returns the text for the end of an alert: `recovery`, unless the alert's object was removed or
 // scaled to 0.
-std::string HowItEnded(const View& view, const std::string& key, const std::string& recovery);
+std::string RecoveryText(const View& view, const std::string& key, const std::string& recovery);
 
 // Returns `heading` and one line per item of `news`. Items that do not fit are only counted.
 std::string MessageText(const std::string& heading, const News& news, WallTime now = {});

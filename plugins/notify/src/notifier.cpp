@@ -14,7 +14,7 @@
 namespace swarm::notify {
 namespace {
 
-constexpr Duration kLookEvery = std::chrono::seconds(2);
+constexpr Duration kCheckInterval = std::chrono::seconds(2);
 
 Status CheckReceiverName(const std::string& name) { return kit::CheckName(name, "a webhook's"); }
 
@@ -80,13 +80,13 @@ Status Notifier::Add(const CallContext& call, const api::AddReceiverRequest& req
   SWARM_RETURN_IF_ERROR(CheckUrl(request.url()));
   api::StoredReceiver stored;
   stored.set_url(request.url());
-  api::Receiver& shown = *stored.mutable_receiver();
-  shown.set_name(request.name());
-  shown.set_created_by(access::CallerOf(call).Text());
-  SetTimestamp(context_.Now(), shown.mutable_created_at());
+  api::Receiver& public_info = *stored.mutable_receiver();
+  public_info.set_name(request.name());
+  public_info.set_created_by(access::CallerOf(call).Text());
+  SetTimestamp(context_.Now(), public_info.mutable_created_at());
   WriteAndAnswer(
       [id = context_.NewId(), stored](Transaction& tx) { return CreateReceiver(tx, id, stored); },
-      shown, std::move(reply));
+      public_info, std::move(reply));
   return Status::Ok();
 }
 
@@ -114,8 +114,8 @@ Status Notifier::List(const CallContext& /*call*/, const api::ListReceiversReque
                       UnaryReply& reply) {
   api::ListReceiversResponse response;
   for (const auto& [id, receiver] : receivers_) {
-    api::Receiver& shown = *response.add_receivers() = receiver.shown;
-    shown.set_waiting(receiver.outbox.waiting());
+    api::Receiver& public_info = *response.add_receivers() = receiver.public_info;
+    public_info.set_waiting(receiver.outbox.waiting());
   }
   reply(Payload::Of(std::move(response)));
   return Status::Ok();
@@ -126,7 +126,7 @@ Status Notifier::Test(const CallContext& /*call*/, const api::ReceiverRequest& r
   const std::string& name = request.name();
   SWARM_RETURN_IF_ERROR(CheckReceiverName(name));
   const auto found = std::ranges::find_if(
-      receivers_, [&name](const auto& one) { return one.second.shown.name() == name; });
+      receivers_, [&name](const auto& one) { return one.second.public_info.name() == name; });
   if (found == receivers_.end()) return NoSuchReceiver(name);
   if (std::exchange(found->second.testing, true)) {
     return {Code::kFailedPrecondition,
@@ -136,13 +136,13 @@ Status Notifier::Test(const CallContext& /*call*/, const api::ReceiverRequest& r
        [name, reply = std::move(reply)](Receiver* receiver, Duration /*retry_after*/) mutable {
          if (receiver == nullptr) return reply(NoSuchReceiver(name));
          receiver->testing = false;
-         if (receiver->shown.failing()) {
+         if (receiver->public_info.failing()) {
            return reply(Status(Code::kFailedPrecondition,
                                "the webhook " + name + " did not accept the leader's message: " +
-                                   receiver->shown.last_error()));
+                                   receiver->public_info.last_error()));
          }
          receiver->outbox.Reachable();
-         reply(Payload::Of(api::Receiver(receiver->shown)));
+         reply(Payload::Of(api::Receiver(receiver->public_info)));
        });
   return Status::Ok();
 }
@@ -162,16 +162,16 @@ void Notifier::LoadReceivers() {
     receivers_.emplace(id, Receiver{stored.receiver(), stored.url(), Outbox(std::move(reported))});
   }
   if (receivers_.empty()) {
-    watching_.reset();
-  } else if (!watching_) {
+    watch_.reset();
+  } else if (!watch_) {
     BeginWatching();
   }
 }
 
 void Notifier::BeginWatching() {
-  watching_ = std::make_shared<Watching>();
+  watch_ = std::make_shared<ProblemWatch>();
   for (const auto& [id, receiver] : receivers_) {
-    for (const auto& one : receiver.outbox.reported()) watching_->alerts.Resume(one.first);
+    for (const auto& one : receiver.outbox.reported()) watch_->alerts.Resume(one.first);
   }
   if (problems_ != nullptr) return Tick();
   context_.logger().Error(
@@ -181,11 +181,11 @@ void Notifier::BeginWatching() {
 
 void Notifier::Tick() {
   problems_->List(
-      context_.Bind(Bind(std::weak_ptr(watching_), std::bind_front(&Notifier::OnProblems, this))));
+      context_.Bind(Bind(std::weak_ptr(watch_), std::bind_front(&Notifier::OnProblems, this))));
 }
 
 void Notifier::OnProblems(ProblemList list) {
-  watching_->timer = context_.loop().After(kLookEvery, [this] { Tick(); });
+  watch_->timer = context_.loop().After(kCheckInterval, [this] { Tick(); });
   const ViewPtr view = context_.Read();
   // A cluster that was recovered from a backup sends nothing while on standby, because the original
   // cluster may still use the same webhooks.
@@ -193,18 +193,18 @@ void Notifier::OnProblems(ProblemList list) {
   Findings findings{{}, std::move(list.undecided), list.may_lack_checks};
   for (const Problem& problem : list.problems) findings.alerts.push_back(AlertOf(problem));
   const SteadyTime now = context_.SteadyNow();
-  const Firing firing = watching_->alerts.Step(std::move(findings), now);
+  const Firing firing = watch_->alerts.Step(std::move(findings), now);
   for (auto& [id, receiver] : receivers_) {
     if (auto news = receiver.outbox.Step(firing, now)) Deliver(id, *std::move(news), *view);
   }
 }
 
 void Notifier::Deliver(const std::string& id, News news, const View& view) {
-  for (auto& [key, ended] : news.ended) ended.recovery = HowItEnded(view, key, ended.recovery);
+  for (auto& [key, ended] : news.ended) ended.recovery = RecoveryText(view, key, ended.recovery);
   const std::string text = MessageText(heading_, news, context_.Now());
   Post(id, text, [this, news = std::move(news)](Receiver* receiver, Duration retry_after) {
     if (receiver == nullptr) return;
-    if (receiver->shown.failing())
+    if (receiver->public_info.failing())
       return receiver->outbox.Failed(retry_after, context_.SteadyNow());
     receiver->outbox.Delivered(news, context_.SteadyNow());
   });
@@ -225,24 +225,24 @@ void Notifier::Post(const std::string& id, const std::string& text,
 
 // Only the first error of a series is logged and stored, so a dead webhook does not fill the log.
 void Notifier::Record(const std::string& error, Receiver* receiver) {
-  api::Receiver& shown = receiver->shown;
+  api::Receiver& public_info = receiver->public_info;
   const bool failed = !error.empty();
-  if (failed && !shown.failing()) {
+  if (failed && !public_info.failing()) {
     context_.logger().Warn("a webhook does not accept notifications: see `swarmctl notify ls`",
-                           {{"receiver", shown.name()}, {"error", error}});
+                           {{"receiver", public_info.name()}, {"error", error}});
   }
-  if (!failed || !shown.failing()) receiver->unsaved = true;
-  shown.set_failing(failed);
-  if (failed) shown.set_last_error(error);
-  SetTimestamp(context_.Now(),
-               failed ? shown.mutable_last_error_at() : shown.mutable_last_delivery_at());
+  if (!failed || !public_info.failing()) receiver->unsaved = true;
+  public_info.set_failing(failed);
+  if (failed) public_info.set_last_error(error);
+  SetTimestamp(context_.Now(), failed ? public_info.mutable_last_error_at()
+                                      : public_info.mutable_last_delivery_at());
 }
 
 void Notifier::Save(const std::string& id, kit::Reconciler::Done done) {
   if (!receivers_.contains(id)) return done({});
   const Receiver* receiver = &receivers_.at(id);
   api::StoredReceiver stored;
-  *stored.mutable_receiver() = receiver->shown;
+  *stored.mutable_receiver() = receiver->public_info;
   stored.set_url(receiver->url);
   for (const auto& [key, reported] : receiver->outbox.reported()) {
     api::StoredReceiver::Alert& alert = (*stored.mutable_reported())[key];

@@ -45,14 +45,14 @@ class Notifier final : public ComponentLogic {
   // A webhook's state in memory. It is ahead of the store, so failing writes cause no repeated
   // messages.
   struct Receiver {
-    api::Receiver shown;
+    api::Receiver public_info;
     std::string url;
     Outbox outbox;
     bool unsaved = false;
     bool testing = false;
   };
   // Exists while there is at least one webhook.
-  struct Watching {
+  struct ProblemWatch {
     Alerts alerts;
     std::unique_ptr<Timer> timer;
   };
@@ -80,7 +80,7 @@ class Notifier final : public ComponentLogic {
   Problems* const problems_;  // may be null
   const std::unique_ptr<http::Transport> transport_;
   std::map<std::string, Receiver> receivers_;  // by the IDs of their resources
-  std::shared_ptr<Watching> watching_;
+  std::shared_ptr<ProblemWatch> watch_;
   kit::Reconciler saver_{context_, {.name = "notify"}, std::bind_front(&Notifier::Save, this)};
   kit::ServedMethods methods_;
 };

@@ -6,9 +6,9 @@ namespace swarm::notify {
 namespace {
 
 // How long to wait before sending, so that problems with one cause share a message.
-constexpr Duration kGather = std::chrono::seconds(2);
+constexpr Duration kBatchDelay = std::chrono::seconds(2);
 // After so long without news, the pauses between messages are short again.
-constexpr Duration kQuiet = std::chrono::minutes(5);
+constexpr Duration kPauseResetTime = std::chrono::minutes(5);
 constexpr Duration kLongestRetryAfter = std::chrono::hours(1);
 
 }  // namespace
@@ -28,7 +28,7 @@ std::optional<News> Outbox::Step(const Firing& firing, SteadyTime now) {
   if (sending_) return std::nullopt;
   if (waiting_ == 0) {
     waiting_since_.reset();
-    if (not_before_ && now - *not_before_ > kQuiet) pauses_.Reset();
+    if (not_before_ && now - *not_before_ > kPauseResetTime) pauses_.Reset();
     return std::nullopt;
   }
   if (!waiting_since_) waiting_since_ = now;
@@ -37,7 +37,7 @@ std::optional<News> Outbox::Step(const Firing& firing, SteadyTime now) {
   const bool urgent =
       retries_.failures() == 0 && now >= urgent_not_before_ &&
       std::ranges::any_of(queue_, [](const auto& one) { return one.second->urgent; });
-  if (now - *waiting_since_ < kGather || (not_before_ && now < *not_before_ && !urgent))
+  if (now - *waiting_since_ < kBatchDelay || (not_before_ && now < *not_before_ && !urgent))
     return std::nullopt;
 
   News news;

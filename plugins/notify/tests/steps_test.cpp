@@ -21,13 +21,14 @@ Alert Failing(const std::string& id) {
 
 class StepsTest : public testing::Test {
  protected:
-  // Steps every 2 s for `how_long`. `look` gets the elapsed time, and returns the findings.
-  void Run(Duration how_long, const std::function<Findings(Duration)>& look) {
+  // Steps every 2 s for `how_long`. `find_problems` gets the elapsed time, and returns the
+  // findings.
+  void Run(Duration how_long, const std::function<Findings(Duration)>& find_problems) {
     for (Duration passed{}; passed < how_long; passed += 2s, now_ += 2s) {
-      const auto news = outbox_.Step(alerts_.Step(look(passed), now_), now_);
+      const auto news = outbox_.Step(alerts_.Step(find_problems(passed), now_), now_);
       if (!news) continue;
       ++attempts_;
-      if (dead_) {
+      if (webhook_down_) {
         outbox_.Failed(retry_after_, now_);
       } else {
         outbox_.Delivered(*news, now_);
@@ -44,12 +45,12 @@ class StepsTest : public testing::Test {
     for (const auto& one : outbox_.reported()) alerts_.Resume(one.first);
   }
 
-  const Findings well_ = {};
+  const Findings healthy_ = {};
   const Findings failing_ = {{Failing("web")}, {}};
   Alerts alerts_;
   Outbox outbox_{ReportedAlerts()};
   SteadyTime now_;
-  bool dead_ = false;
+  bool webhook_down_ = false;
   Duration retry_after_ = {};
   int attempts_ = 0;
   std::vector<News> sent_;
@@ -57,7 +58,7 @@ class StepsTest : public testing::Test {
 
 TEST_F(StepsTest, AShortFailureIsNotTold) {
   Run(10s, failing_);
-  Run(1h, well_);
+  Run(1h, healthy_);
   EXPECT_EQ(attempts_, 0);
 }
 
@@ -76,7 +77,7 @@ TEST_F(StepsTest, AnUrgentAlertDoesNotWaitBehindEarlierMessages) {
 }
 
 TEST_F(StepsTest, ShortFailuresAddUp) {
-  Run(1h, [&](Duration at) { return at % 20s < 8s ? failing_ : well_; });
+  Run(1h, [&](Duration at) { return at % 20s < 8s ? failing_ : healthy_; });
   EXPECT_EQ(sent_.size(), 1U);
 }
 
@@ -84,7 +85,7 @@ TEST_F(StepsTest, AnUndecidedObjectHasNotRecovered) {
   Run(1min, failing_);
   Run(1h, Findings{{}, {"service/web"}});
   EXPECT_EQ(sent_.size(), 1U);
-  Run(30s, well_);
+  Run(30s, healthy_);
   ASSERT_EQ(sent_.size(), 2U);
   EXPECT_TRUE(sent_[1].ended.contains("service/web/fails"));
 }
@@ -92,8 +93,8 @@ TEST_F(StepsTest, AnUndecidedObjectHasNotRecovered) {
 TEST_F(StepsTest, FlappingAtAnyPaceSendsFewMessagesAndTheLastIsTrue) {
   for (const std::chrono::seconds half : {20s, 30s, 60s, 180s, 600s, 1200s}) {
     sent_.clear();
-    Run(24h, [&](Duration at) { return at % (2 * half) < half ? failing_ : well_; });
-    Run(3h, well_);
+    Run(24h, [&](Duration at) { return at % (2 * half) < half ? failing_ : healthy_; });
+    Run(3h, healthy_);
     EXPECT_LE(sent_.size(), 8U) << half.count();
     ASSERT_GE(sent_.size(), 2U) << half.count();
     EXPECT_EQ(sent_.back().ended.size(), 1U);
@@ -125,14 +126,14 @@ TEST_F(StepsTest, AFloodOfServicesLeavesRoomForANode) {
 }
 
 TEST_F(StepsTest, ADeadReceiverIsTriedSeldomAndThenGetsWhatItMissed) {
-  dead_ = true;
+  webhook_down_ = true;
   Run(1min, failing_);
-  Run(1h, well_);
+  Run(1h, healthy_);
   EXPECT_THAT(attempts_, testing::AllOf(testing::Ge(12), testing::Le(20)));
   EXPECT_EQ(outbox_.waiting(), 1U);
-  dead_ = false;
+  webhook_down_ = false;
   outbox_.Reachable();
-  Run(2s, well_);
+  Run(2s, healthy_);
   ASSERT_EQ(sent_.size(), 1U);
   EXPECT_EQ(sent_[0].begun.size(), 1U);
   EXPECT_EQ(sent_[0].ended.size(), 1U);
@@ -140,7 +141,7 @@ TEST_F(StepsTest, ADeadReceiverIsTriedSeldomAndThenGetsWhatItMissed) {
 }
 
 TEST_F(StepsTest, TheQueueOfADeadReceiverIsBounded) {
-  dead_ = true;
+  webhook_down_ = true;
   int next = 0;
   std::size_t most = 0;
   Run(10min, [&](Duration) {
@@ -154,7 +155,7 @@ TEST_F(StepsTest, TheQueueOfADeadReceiverIsBounded) {
 }
 
 TEST_F(StepsTest, RetryAfterIsObeyedUpToAnHour) {
-  dead_ = true;
+  webhook_down_ = true;
   retry_after_ = 24h;
   Run(59min, failing_);
   EXPECT_EQ(attempts_, 1);
@@ -165,7 +166,7 @@ TEST_F(StepsTest, RetryAfterIsObeyedUpToAnHour) {
 TEST_F(StepsTest, WhateverHappensAReceiverEndsUpKnowingTheTruthAndHearsNothingTwice) {
   std::mt19937 random(1);
   std::set<std::string> wrong;
-  const auto look = [&](Duration) {
+  const auto find_problems = [&](Duration) {
     Findings findings;
     for (const std::string& id : wrong) findings.alerts.push_back(Failing(id));
     return findings;
@@ -176,12 +177,12 @@ TEST_F(StepsTest, WhateverHappensAReceiverEndsUpKnowingTheTruthAndHearsNothingTw
     for (int step = 0; step < 50; ++step) {
       const std::string id = std::to_string(random() % 5);
       if (wrong.erase(id) == 0) wrong.insert(id);
-      dead_ = random() % 4 == 0;
+      webhook_down_ = random() % 4 == 0;
       if (random() % 5 == 0) ChangeLeader();
-      Run(std::chrono::seconds(random() % 120), look);
+      Run(std::chrono::seconds(random() % 120), find_problems);
     }
-    dead_ = false;
-    Run(40min, look);
+    webhook_down_ = false;
+    Run(40min, find_problems);
     for (const News& news : std::exchange(sent_, {})) {
       ++messages;
       for (const AlertPtr& alert : news.begun) EXPECT_TRUE(known.insert(alert->subject).second);

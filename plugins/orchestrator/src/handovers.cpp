@@ -29,7 +29,7 @@ bool IsOnDrainedNode(const Task& task, const Reader& reader) {
 }
 
 // Whether the node still has the label of a forced drain, although it is no longer drained.
-bool IsForceLeftOver(const pb::Node& node) {
+bool HasStaleForceLabel(const pb::Node& node) {
   return constraint::IsDrainForced(node) && node.spec().availability() != pb::NodeSpec::DRAIN;
 }
 
@@ -62,9 +62,10 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     if (IsUpToDate(*service, *old, reader) || !IsUpToDate(*service, *next, reader))
       return kDropNext;
   }
-  const bool patient = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
+  const bool waits_for_successor = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
   // The successor has exited. Usually wait, because the restart supervisor creates another.
-  if (IsTerminal(state)) return drain && !patient && HasFailed(*next) ? kStopOld : kWait;
+  if (IsTerminal(state))
+    return drain && !waits_for_successor && HasFailed(*next) ? kStopOld : kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
   const bool only_moves =
@@ -76,8 +77,8 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     // address.
     const bool lacks_address =
         state == pb::NEW && !overlaps && old->extras && !old->extras->networks.empty();
-    const bool gives_way = !patient && (drain || !overlaps);
-    if (lacks_address || gives_way || constraint::NeedsEndOf(*next, *old)) return kStopOld;
+    const bool old_gives_way = !waits_for_successor && (drain || !overlaps);
+    if (lacks_address || old_gives_way || constraint::NeedsEndOf(*next, *old)) return kStopOld;
   }
   if (!held) return state == pb::RUNNING ? kStopOld : kWait;
   if (!overlaps) return state >= pb::READY ? kStopOld : kWait;
@@ -117,7 +118,8 @@ bool IsDraining(const Task& task, const Reader& reader) {
 void Handovers::Follow(const std::string& next_id, const TaskPtr& old) {
   Forget(next_id);
   followed_[next_id].old = old;
-  for (const std::string& id : {next_id, old->id, old->node_id}) concerned_[id].insert(next_id);
+  for (const std::string& id : {next_id, old->id, old->node_id})
+    successors_by_object_[id].insert(next_id);
   Review(next_id);
 }
 
@@ -126,20 +128,20 @@ void Handovers::Forget(const std::string& next_id) {
   if (followed.empty()) return;
   const Task& old = *followed.mapped().old;
   for (const std::string& id : {next_id, old.id, old.node_id}) {
-    concerned_[id].erase(next_id);
-    if (concerned_[id].empty()) concerned_.erase(id);
+    successors_by_object_[id].erase(next_id);
+    if (successors_by_object_[id].empty()) successors_by_object_.erase(id);
   }
 }
 
 void Handovers::OnNode(const pb::Node& node) {
   ReviewAll(node.id());
-  if (!IsForceLeftOver(node)) return;
+  if (!HasStaleForceLabel(node)) return;
   // Remove the label of the forced drain, which a client may have left behind, so that the next
   // drain waits for successors again.
   context_.Update(
       [id = node.id()](Transaction& tx) {
         const NodePtr current = tx.Get<pb::Node>(id);
-        if (!current || !IsForceLeftOver(*current)) return Status::Ok();
+        if (!current || !HasStaleForceLabel(*current)) return Status::Ok();
         auto changed = std::make_shared<pb::Node>(*current);
         changed->mutable_spec()->mutable_annotations()->mutable_labels()->erase(
             constraint::kDrainLabel);
@@ -157,8 +159,8 @@ void Handovers::OnCluster() {
 }
 
 void Handovers::ReviewAll(const std::string& object_id) {
-  const auto found = concerned_.find(object_id);
-  if (found == concerned_.end()) return;
+  const auto found = successors_by_object_.find(object_id);
+  if (found == successors_by_object_.end()) return;
   const std::set<std::string> ids = found->second;
   for (const std::string& id : ids) Review(id);
 }
@@ -179,11 +181,11 @@ void Handovers::Review(const std::string& next_id) {
   Forget(next_id);
   if (!next || !IsWanted(*next)) {
     const TaskPtr left = view->GetTask(last->id);
-    if (left && IsDraining(*left, *view)) sequels_.replace(*left);
+    if (left && IsDraining(*left, *view)) callbacks_.replace(*left);
   } else if (next->desired_state == pb::READY) {
-    sequels_.start_after(*next, last);
+    callbacks_.start_after(*next, last);
   } else if (old && drain) {
-    sequels_.reconcile(next->service_id);
+    callbacks_.reconcile(next->service_id);
   }
 }
 

@@ -29,8 +29,8 @@ class Handovers {
     Function<void(const std::string& service_id)> reconcile;
   };
 
-  Handovers(ComponentContext& context, TaskWrites& writes, Callbacks sequels)
-      : context_(context), writes_(writes), sequels_(std::move(sequels)) {}
+  Handovers(ComponentContext& context, TaskWrites& writes, Callbacks callbacks)
+      : context_(context), writes_(writes), callbacks_(std::move(callbacks)) {}
 
   // Drives the handover until `next_id` has replaced `old`, or is given up.
   void Follow(const std::string& next_id, const TaskPtr& old);
@@ -52,10 +52,10 @@ class Handovers {
 
   ComponentContext& context_;
   TaskWrites& writes_;
-  Callbacks sequels_;
+  Callbacks callbacks_;
   std::unordered_map<std::string, Followed> followed_;  // by successor
   // Successors, indexed by their own ID, their predecessor's ID, and the IDs of both tasks' nodes.
-  std::unordered_map<std::string, std::set<std::string>> concerned_;
+  std::unordered_map<std::string, std::set<std::string>> successors_by_object_;
 };
 
 }  // namespace swarm::orchestrator

@@ -11,7 +11,7 @@ namespace {
 
 // Orders tasks by creation. Among tasks created at the same time, the wanted task counts as the
 // latest.
-bool Before(const TaskPtr& a, const TaskPtr& b) {
+bool CreatedBefore(const TaskPtr& a, const TaskPtr& b) {
   return std::tuple(a->created_at, IsWanted(*a), TaskTimestamp(*a)) <
          std::tuple(b->created_at, IsWanted(*b), TaskTimestamp(*b));
 }
@@ -25,7 +25,7 @@ bool IsOfThisRun(const pb::Service& service, const Task& task) {
 
 bool MayRunAgain(const pb::Service& service, const Slot& tasks) {
   if (tasks.empty()) return true;
-  const Task& last = **std::max_element(tasks.begin(), tasks.end(), Before);
+  const Task& last = **std::max_element(tasks.begin(), tasks.end(), CreatedBefore);
   if (last.status.state == pb::COMPLETE) return false;
   if (!HasFailed(last)) return true;
   // Without a restart policy every task is restarted, but an empty policy means "none".
@@ -48,9 +48,9 @@ JobSlot JudgeJobSlot(const pb::Service& service, const Slot& tasks) {
   for (const TaskPtr& task : tasks) {
     if (task->desired_state >= pb::REMOVE) continue;
     if (task->status.state == pb::COMPLETE) {
-      if (!out.complete || Before(task, out.complete)) out.complete = task;
+      if (!out.complete || CreatedBefore(task, out.complete)) out.complete = task;
     } else if (IsWanted(*task)) {
-      if (!out.wanted || Before(out.wanted, task)) out.wanted = task;
+      if (!out.wanted || CreatedBefore(out.wanted, task)) out.wanted = task;
     }
   }
   for (const TaskPtr& task : tasks) {
@@ -76,19 +76,19 @@ Slot TasksOfThisRun(const Reader& reader, const pb::Service& service, const Task
 Slot JobHistoryBeyond(const pb::Service& service, const Slot& tasks, std::int64_t limit) {
   Slot ended;
   TaskPtr last;
-  bool told = false;
+  bool has_deciding_task = false;
   for (const TaskPtr& task : tasks) {
     const bool present = IsOfThisRun(service, *task);
-    if (present && (!last || Before(last, task))) last = task;
-    const bool tells = present && (IsWanted(*task) || task->status.state == pb::COMPLETE);
+    if (present && (!last || CreatedBefore(last, task))) last = task;
+    const bool decides_slot = present && (IsWanted(*task) || task->status.state == pb::COMPLETE);
     const bool on_node = task->status.state >= pb::ASSIGNED && !IsTerminal(task->status.state);
-    if (tells) --limit;
-    told |= tells;
-    if (!tells && !on_node) ended.push_back(task);
+    if (decides_slot) --limit;
+    has_deciding_task |= decides_slot;
+    if (!decides_slot && !on_node) ended.push_back(task);
   }
   // Keep the last task of a slot that was given up, because it is the only evidence of that.
   if (const auto found = std::find(ended.begin(), ended.end(), last);
-      !told && found != ended.end()) {
+      !has_deciding_task && found != ended.end()) {
     ended.erase(found);
     --limit;
   }

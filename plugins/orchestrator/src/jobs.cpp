@@ -16,8 +16,9 @@ namespace {
 // Retires a task of an earlier run. A live task is removed, since the present run replaces it. If
 // `unused`, this run will never use the task's slot or node, so a terminated task is removed too.
 void Retire(const Task& task, bool unused, std::vector<Op>& ops) {
-  const bool goes = unused || !IsTerminal(task.status.state);
-  if (goes && task.desired_state < pb::REMOVE) ops.push_back({Op::Kind::kRemove, task.id, {}});
+  const bool must_remove = unused || !IsTerminal(task.status.state);
+  if (must_remove && task.desired_state < pb::REMOVE)
+    ops.push_back({Op::Kind::kRemove, task.id, {}});
 }
 
 // Drops the tasks of a slot that is complete or has a better task. A duplicate completion is
@@ -29,7 +30,7 @@ void DropSurplus(const JobSlot& slot, std::vector<Op>& ops) {
   }
 }
 
-std::uint64_t Less(std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; }
+std::uint64_t SubtractOrZero(std::uint64_t a, std::uint64_t b) { return a > b ? a - b : 0; }
 
 }  // namespace
 
@@ -57,9 +58,10 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
       plan.restart.push_back(slot.wanted->id);
     }
   }
-  std::uint64_t missing = tools_.Creatable(
-      service, taken.size(),
-      std::min(Less(job.max_concurrent(), running), Less(job.total_completions(), taken.size())));
+  std::uint64_t missing =
+      tools_.Creatable(service, taken.size(),
+                       std::min(SubtractOrZero(job.max_concurrent(), running),
+                                SubtractOrZero(job.total_completions(), taken.size())));
   for (std::uint64_t number = 0; missing > 0; ++number) {
     if (taken.contains(number)) continue;
     plan.ops.push_back({Op::Kind::kCreate, tools_.context.NewId(), SlotKey{number, ""}});

@@ -17,8 +17,8 @@ constexpr std::size_t kMostUnderWay = 1000;
 constexpr Duration kLongestStart = std::chrono::seconds(2);
 // Commits wait while Run occupies the loop, so one call of Run (a turn) ends at either of these
 // limits.
-constexpr std::uint64_t kWorkOfTurn = 2000;
-constexpr Duration kTimeOfTurn = std::chrono::milliseconds(5);
+constexpr std::uint64_t kWorkPerTurn = 2000;
+constexpr Duration kTimePerTurn = std::chrono::milliseconds(5);
 
 // Whether a wanted task has no node yet, and no error that says what it waits for.
 bool IsStarting(const Task& task) {
@@ -104,9 +104,9 @@ void ServiceQueue::Arm() {
 }
 
 void ServiceQueue::Run() {
-  const SteadyTime end = context_.SteadyNow() + kTimeOfTurn;
+  const SteadyTime end = context_.SteadyNow() + kTimePerTurn;
   bool spent = false;
-  for (work_ = 0; !spent; spent = work_ >= kWorkOfTurn || context_.SteadyNow() > end) {
+  for (work_ = 0; !spent; spent = work_ >= kWorkPerTurn || context_.SteadyNow() > end) {
     const auto turn =
         ready_.Pop([this](std::uint64_t size) { return under_way_[LaneOf(size)] < kMostUnderWay; });
     if (!turn) break;

@@ -18,7 +18,7 @@ namespace {
 
 // A node that has returned has yet to report whether its task has survived, and the other nodes
 // have yet to find that task. So a standby that has started keeps running for this long.
-constexpr Duration kAfterReturn = std::chrono::seconds(5);
+constexpr Duration kGraceAfterReturn = std::chrono::seconds(5);
 
 bool AnyReadyNode(const View& view, const std::function<bool(const pb::Node&)>& fits) {
   bool found = false;
@@ -61,7 +61,8 @@ StandbyRules::StandbyRules(Tools& tools, const pb::Service& service, const View&
     : tools_(tools),
       service_(service),
       view_(view),
-      reversible_(constraint::IsSilenceReversible(constraint::DefaultsOf(tools.cluster.get()))) {}
+      silence_reversible_(
+          constraint::IsSilenceReversible(constraint::DefaultsOf(tools.cluster.get()))) {}
 
 StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot) {
   using enum StandbyStep::Kind;
@@ -76,15 +77,15 @@ StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby
   }
   if (IsLost(*standby, view_) || standby->node_id == kept->node_id) return kRemove;
   const bool is_needed = IsReplaceable(*kept) && HasRightVersion(*standby, *kept);
-  if (!reversible_ && is_needed && standby->status.state >= pb::ASSIGNED) return kPromote;
+  if (!silence_reversible_ && is_needed && standby->status.state >= pb::ASSIGNED) return kPromote;
   if (!silent) {
     if (!slot->returned_at) slot->returned_at = tools_.context.Now();
-    return !started || HasPassed(*slot->returned_at, kAfterReturn) ? kRemove : kNone;
+    return !started || HasPassed(*slot->returned_at, kGraceAfterReturn) ? kRemove : kNone;
   }
   // A standby that already serves is promoted, and the update then replaces it like any other task.
   if (!is_needed) return standby->status.state == pb::RUNNING ? kPromote : kRemove;
   if (!IsTerminal(standby->status.state) || HasDoneItsWork(service_, *standby))
-    return WhileSilent(*kept, *standby, *slot);
+    return WhileUnreachable(*kept, *standby, *slot);
   if (slot->failed && slot->failed->spec_version != standby->spec_version) slot->failures = 0;
   slot->failed = standby;
   if (tools_.restarts.UsesAttempt(*standby)) ++slot->failures;
@@ -107,8 +108,8 @@ StandbyStep::Kind StandbyRules::WithoutStandby(const Task& kept, const KeptSlot&
   return again && HasPassed(ToWallTime(slot.failed->updated_at), delay) ? kCreate : kNone;
 }
 
-StandbyStep::Kind StandbyRules::WhileSilent(const Task& kept, const Task& standby,
-                                            const KeptSlot& slot) {
+StandbyStep::Kind StandbyRules::WhileUnreachable(const Task& kept, const Task& standby,
+                                                 const KeptSlot& slot) {
   using enum StandbyStep::Kind;
   const pb::TaskState state = standby.status.state;
   // If a network has no free address, the standby can only proceed by taking the kept task's
@@ -130,7 +131,8 @@ bool StandbyRules::HasRightVersion(const Task& standby, const Task& kept) const 
 bool StandbyRules::IsReplaceable(const Task& kept) {
   if (IsTerminal(kept.status.state)) return false;
   if (IsOfJob(kept))
-    return IsOfThisRun(service_, kept) && !(reversible_ && constraint::NeverRestarts(*kept.spec));
+    return IsOfThisRun(service_, kept) &&
+           !(silence_reversible_ && constraint::NeverRestarts(*kept.spec));
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 
@@ -138,14 +140,15 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
 // requires the leader to reach some other node. Otherwise the leader itself may be cut off, and a
 // standby on its machine would serve no clients.
 bool StandbyRules::MayGiveUp(const Task& kept) {
-  if (!reversible_ || !constraint::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
-  if (!hears_others_.has_value()) {
+  if (!silence_reversible_ || !constraint::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id)))
+    return true;
+  if (!reaches_other_nodes_.has_value()) {
     int managers = 0;
-    hears_others_ = AnyReadyNode(view_, [&managers](const pb::Node& node) {
+    reaches_other_nodes_ = AnyReadyNode(view_, [&managers](const pb::Node& node) {
       return node.role() != pb::MANAGER || ++managers > 1;
     });
   }
-  return *hears_others_;
+  return *reaches_other_nodes_;
 }
 
 bool StandbyRules::HasEligibleNode() {
@@ -153,7 +156,7 @@ bool StandbyRules::HasEligibleNode() {
     const constraint::Eligibility eligibility(service_, view_);
     // A service with stored data counts as having no eligible node, because only the scheduler
     // could tell whether another node has that data.
-    const bool is_tied = reversible_ && volumes::HasStoredData(view_, service_.spec());
+    const bool is_tied = silence_reversible_ && volumes::HasStoredData(view_, service_.spec());
     has_eligible_node_ = !is_tied && AnyReadyNode(view_, [&eligibility](const pb::Node& node) {
       return node.spec().availability() == pb::NodeSpec::ACTIVE && eligibility.Allows(node) &&
              eligibility.CanRun(node);

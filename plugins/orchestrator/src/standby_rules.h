@@ -45,11 +45,11 @@ class StandbyRules {
   // Returns when to call Next again even if nothing changes.
   std::optional<WallTime> deadline() const { return deadline_; }
   // Whether Next may decide differently once another node becomes ready.
-  bool awaits_nodes() const { return hears_others_ == false || has_eligible_node_ == false; }
+  bool awaits_nodes() const { return reaches_other_nodes_ == false || has_eligible_node_ == false; }
 
  private:
   StandbyStep::Kind WithoutStandby(const Task& kept, const KeptSlot& slot);
-  StandbyStep::Kind WhileSilent(const Task& kept, const Task& standby, const KeptSlot& slot);
+  StandbyStep::Kind WhileUnreachable(const Task& kept, const Task& standby, const KeptSlot& slot);
   bool HasRightVersion(const Task& standby, const Task& kept) const;
   bool IsReplaceable(const Task& kept);
   bool MayGiveUp(const Task& kept);
@@ -59,10 +59,10 @@ class StandbyRules {
   Tools& tools_;
   const pb::Service& service_;
   const View& view_;
-  const bool reversible_;
+  const bool silence_reversible_;
   std::optional<WallTime> deadline_;
   // Computing either value reads all nodes, so each is computed when it is first needed.
-  std::optional<bool> hears_others_;
+  std::optional<bool> reaches_other_nodes_;
   std::optional<bool> has_eligible_node_;
 };
 

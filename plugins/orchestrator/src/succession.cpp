@@ -20,7 +20,7 @@ bool IsOfEarlierVersion(const Task& task, const Task& other) {
   return task.has_spec_version && other.has_spec_version && task.spec_version < other.spec_version;
 }
 
-bool HasItsObjects(const pb::TaskSpec& spec, const Reader& reader) {
+bool ReferencedObjectsExist(const pb::TaskSpec& spec, const Reader& reader) {
   const pb::ContainerSpec& container = spec.container();
   return std::ranges::all_of(
              container.secrets(),
@@ -39,7 +39,7 @@ bool HasTakenOver(const pb::Service& service, const Task& next) {
 }
 
 // Whether a task of the present version is to replace the task, or has failed to.
-bool HasUpToDateRival(const pb::Service& service, const Task& task, const Reader& reader) {
+bool HasUpToDateSuccessor(const pb::Service& service, const Task& task, const Reader& reader) {
   bool found = false;
   FindInSlot(reader, task.service_id, SlotOf(task), [&](const TaskPtr& other) {
     found = other->id != task.id && (IsWanted(*other) || HasFailed(*other)) &&
@@ -58,8 +58,9 @@ bool KeepsItsVersion(const pb::Service& service, const Task& task, const Reader&
   // login.
   Task running = task;
   running.desired_state = running.status.state = pb::RUNNING;
-  if (IsUpToDate(service, running, reader) || !HasItsObjects(*task.spec, reader)) return false;
-  if (IsUpdateUnfinished(service) || HasUpToDateRival(service, task, reader)) return true;
+  if (IsUpToDate(service, running, reader) || !ReferencedObjectsExist(*task.spec, reader))
+    return false;
+  if (IsUpdateUnfinished(service) || HasUpToDateSuccessor(service, task, reader)) return true;
   if (service.has_update_status()) return false;
   // The service has no update status, so its update has yet to begin, and the task keeps its
   // version. The exception is a task that differs only in its placement: its node met the new

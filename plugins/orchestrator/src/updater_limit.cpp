@@ -17,7 +17,7 @@ namespace {
 
 // How often to check whether a lost node still blocks the update. Polling is needed, because no
 // task event shows that a lost node has been drained.
-constexpr Duration kLookForLostNodes = std::chrono::seconds(5);
+constexpr Duration kLostNodePollInterval = std::chrono::seconds(5);
 // See RestOfProbation.
 constexpr Duration kProbation = std::chrono::seconds(1);
 
@@ -115,7 +115,7 @@ std::size_t Updater::FreeWorkers() {
   if (pending_.empty() || taken >= parallelism_) return 0;
   const std::size_t on_trial = SlotsOnTrial();
   if (on_trial < parallelism_) return parallelism_ - std::max(taken, on_trial);
-  if (!std::exchange(will_fill_, true)) Later(kLookForLostNodes, &Updater::FillAgain);
+  if (!std::exchange(will_fill_, true)) Later(kLostNodePollInterval, &Updater::FillAgain);
   return 0;
 }
 

@@ -20,7 +20,7 @@ bool HasLabel(const Pattern& pattern, const std::string& key, const Task& task) 
 
 // Returns whether the pattern matches any name of the task: its service, "web.1", its full name,
 // its ID, or its container's ID.
-bool IsContainer(const Pattern& pattern, const Task& task) {
+bool MatchesTaskName(const Pattern& pattern, const Task& task) {
   const std::string& service = task.service_annotations->name();
   return pattern.Matches(service) || pattern.Matches(task.id) ||
          (task.slot != 0 && pattern.Matches(service + "." + std::to_string(task.slot))) ||
@@ -29,20 +29,21 @@ bool IsContainer(const Pattern& pattern, const Task& task) {
 }
 
 // Finds out which expressions the tasks on a node match.
-class Search {
+class AffinitySearch {
  public:
-  explicit Search(const std::vector<Expression>& wanted)
+  explicit AffinitySearch(const std::vector<Expression>& wanted)
       : wanted_(wanted), found_(wanted.size(), false), missing_(wanted.size()) {}
 
   // Checks one task. Returns whether any expression is still unmatched.
-  bool Look(const Task& task) {
+  bool CheckTask(const Task& task) {
     // A task that is being stopped will be gone soon.
     if (task.desired_state > pb::COMPLETE) return true;
-    const bool like_last = task.spec.get() == spec_ && task.service_annotations.get() == service_;
+    const bool same_spec_as_previous =
+        task.spec.get() == spec_ && task.service_annotations.get() == service_;
     spec_ = task.spec.get();
     service_ = task.service_annotations.get();
     for (std::size_t i = 0; i < wanted_.size(); ++i) {
-      if (found_[i] || !Matches(wanted_[i], task, like_last)) continue;
+      if (found_[i] || !Matches(wanted_[i], task, same_spec_as_previous)) continue;
       found_[i] = true;
       --missing_;
     }
@@ -51,9 +52,10 @@ class Search {
   bool Found(std::size_t expression) const { return found_[expression]; }
 
  private:
-  static bool Matches(const Expression& wanted, const Task& task, bool like_last) {
-    if (wanted.key == "container") return IsContainer(wanted.value, task);
-    if (like_last) return false;  // the previous task had the same spec, and did not match
+  static bool Matches(const Expression& wanted, const Task& task, bool same_spec_as_previous) {
+    if (wanted.key == "container") return MatchesTaskName(wanted.value, task);
+    if (same_spec_as_previous)
+      return false;  // the previous task had the same spec, and did not match
     if (wanted.key == "image")
       return classic::MatchesImage(wanted.value, task.spec->container().image());
     return HasLabel(wanted.value, wanted.key, task);
@@ -74,8 +76,8 @@ std::unique_ptr<NodeJudge> AffinityJudge::For(Wishes& wishes) {
 }
 
 Fit AffinityJudge::Judge(const NodeFacts& node) noexcept {
-  Search search(wanted_);
-  node.VisitTasks([&search](const Task& task) { return search.Look(task); });
+  AffinitySearch search(wanted_);
+  node.VisitTasks([&search](const Task& task) { return search.CheckTask(task); });
   return classic::Judge(wanted_, [&search](std::size_t i) { return search.Found(i); }).fit;
 }
 

@@ -17,16 +17,16 @@ namespace swarm::rebalancer {
 namespace {
 
 // The scheduler decides at once, so a task that is still unassigned after this time was refused.
-constexpr Duration kUntilAssigned = std::chrono::seconds(30);
+constexpr Duration kAssignmentTimeout = std::chrono::seconds(30);
 // An abandoned move ends only after its slot has had a single task for this long, because a restart
 // may be in progress.
-constexpr Duration kUntilQuiet = std::chrono::seconds(10);
+constexpr Duration kTidyUpTime = std::chrono::seconds(10);
 
 bool IsWanted(const TaskPtr& task) { return task && task->desired_state <= pb::RUNNING; }
 bool IsLive(const TaskPtr& task) { return IsWanted(task) && !IsTerminal(task->status.state); }
 
 // Ranks a task by how much its slot would lose without it.
-int Worth(const Task& task) {
+int KeepPriority(const Task& task) {
   if (IsTerminal(task.status.state)) return -1;
   return (task.desired_state == pb::RUNNING ? 1000 : 0) + static_cast<int>(task.status.state);
 }
@@ -42,7 +42,7 @@ std::vector<TaskPtr> WantedIn(const View& view, const Move::Tasks& tasks) {
 
 // Returns `last` if it equals `wanted`, so that tasks share one copy. Otherwise copies `wanted`.
 template <class T>
-std::shared_ptr<const T> Share(const T& wanted, const std::shared_ptr<const T>& last) {
+std::shared_ptr<const T> ShareIfEqual(const T& wanted, const std::shared_ptr<const T>& last) {
   if (last && google::protobuf::util::MessageDifferencer::Equals(wanted, *last)) return last;
   return std::make_shared<const T>(wanted);
 }
@@ -77,7 +77,7 @@ Move::Move(Tasks tasks, Pace pace, SteadyTime now, Duration patience)
       phase_end_(now + patience) {}
 
 Step Move::Next(const View& view, WallTime wall, SteadyTime now) {
-  after_step_ = phase_;
+  phase_after_step_ = phase_;
   switch (phase_) {
     case Phase::kArriving:
       return Arrive(view, wall, now);
@@ -93,15 +93,15 @@ Step Move::Next(const View& view, WallTime wall, SteadyTime now) {
   return {};
 }
 
-void Move::Taken(bool held, SteadyTime now) {
-  if (!held || after_step_ == phase_) return;
-  phase_ = after_step_;
+void Move::OnStepWritten(bool applied, SteadyTime now) {
+  if (!applied || phase_after_step_ == phase_) return;
+  phase_ = phase_after_step_;
   phase_end_ = now + (phase_ == Phase::kStopping ? pace_.stop : patience_);
 }
 
 void Move::GiveUp(SteadyTime now, bool failed) {
-  phase_ = after_step_ = Phase::kGivenUp;
-  phase_end_ = now + kUntilQuiet;
+  phase_ = phase_after_step_ = Phase::kGivenUp;
+  phase_end_ = now + kTidyUpTime;
   failed_ = failed;
 }
 
@@ -114,7 +114,8 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
     phase_ = Phase::kOver;
     return {};
   }
-  const bool refused = next && next->status.state < pb::ASSIGNED && now - begun_ >= kUntilAssigned;
+  const bool refused =
+      next && next->status.state < pb::ASSIGNED && now - begun_ >= kAssignmentTimeout;
   const bool failed = !IsLive(next) || refused || now >= phase_end_;
   if (failed || !IsLive(old) || old->status.state != pb::RUNNING) {
     GiveUp(now, failed);
@@ -125,7 +126,7 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
   if (next->status.state < enough ||
       constraint::AwaitsPort(next->status.state, next->status.message))
     return {};
-  after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;
+  phase_after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;
   Step step;
   step.raises.push_back({tasks_.old_id, pb::SHUTDOWN});
   step.if_task = tasks_.new_id;
@@ -139,7 +140,7 @@ Step Move::Stop(const View& view, SteadyTime now) {
   const bool stops = old && !IsTerminal(old->status.state) && node &&
                      node->status().state() != pb::NodeStatus::DOWN;
   if (stops && now < phase_end_) return {};
-  after_step_ = Phase::kWatching;
+  phase_after_step_ = Phase::kWatching;
   Step step;
   step.raises.push_back({tasks_.new_id, pb::RUNNING});
   return step;
@@ -151,10 +152,10 @@ Step Move::Watch(const View& view, SteadyTime now) {
   const TaskPtr next = view.GetTask(tasks_.new_id);
   if (!IsWanted(next) && WantedIn(view, tasks_).empty()) return Refill();
   if (!IsLive(next) || now >= phase_end_) {
-    failed_ = !runs_ || (next && next->status.state > pb::SHUTDOWN);
+    failed_ = !new_task_runs_ || (next && next->status.state > pb::SHUTDOWN);
     phase_ = Phase::kOver;
-  } else if (!runs_ && next->status.state == pb::RUNNING) {
-    runs_ = true;
+  } else if (!new_task_runs_ && next->status.state == pb::RUNNING) {
+    new_task_runs_ = true;
     phase_end_ = now + pace_.watch;
   }
   return {};
@@ -163,7 +164,7 @@ Step Move::Watch(const View& view, SteadyTime now) {
 // Makes the orchestrator refill an empty slot. While both tasks ran, the orchestrator may have
 // stopped the new task as surplus, while this move stopped the old task.
 Step Move::Refill() {
-  after_step_ = Phase::kOver;
+  phase_after_step_ = Phase::kOver;
   Step step;
   step.reconcile_service_id = tasks_.service_id;
   return step;
@@ -172,9 +173,9 @@ Step Move::Refill() {
 Step Move::TidyUp(const View& view, SteadyTime now) {
   const std::vector<TaskPtr> wanted = WantedIn(view, tasks_);
   if (wanted.empty()) return Refill();
-  const auto best =
-      std::max_element(wanted.begin(), wanted.end(),
-                       [](const TaskPtr& a, const TaskPtr& b) { return Worth(*a) < Worth(*b); });
+  const auto best = std::max_element(
+      wanted.begin(), wanted.end(),
+      [](const TaskPtr& a, const TaskPtr& b) { return KeepPriority(*a) < KeepPriority(*b); });
   Step step;
   for (const TaskPtr& task : wanted) {
     if (task == *best) continue;
@@ -188,7 +189,7 @@ Step Move::TidyUp(const View& view, SteadyTime now) {
     step.raises.push_back({tasks_.new_id, pb::RUNNING});
   }
   if (!step.raises.empty()) {
-    phase_end_ = now + kUntilQuiet;
+    phase_end_ = now + kTidyUpTime;
   } else if (now >= phase_end_) {
     phase_ = Phase::kOver;
   }
@@ -198,11 +199,11 @@ Step Move::TidyUp(const View& view, SteadyTime now) {
 std::shared_ptr<Task> Successor(const pb::Service& service, const Task& old, std::string id,
                                 std::string node_id, bool start_first, WallTime now) {
   auto task = automation::SuccessorOf(old, std::move(id), now);
-  task->spec = Share(service.spec().task(), old.spec);
+  task->spec = ShareIfEqual(service.spec().task(), old.spec);
   task->has_spec_version = service.has_spec_version();
   task->spec_version = service.spec_version().index();
   task->node_id = std::move(node_id);
-  task->service_annotations = Share(service.spec().annotations(), old.service_annotations);
+  task->service_annotations = ShareIfEqual(service.spec().annotations(), old.service_annotations);
   task->desired_state = start_first ? pb::RUNNING : pb::READY;
   return task;
 }

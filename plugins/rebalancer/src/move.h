@@ -50,7 +50,7 @@ class Move {
   // Returns the step to write now, which may be empty. After writing a step, call Taken with the
   // result of Step::Take before calling Next again.
   Step Next(const View& view, WallTime wall, SteadyTime now);
-  void Taken(bool held, SteadyTime now);
+  void OnStepWritten(bool applied, SteadyTime now);
 
   const Tasks& tasks() const { return tasks_; }
   bool over() const { return phase_ == Phase::kOver; }
@@ -80,9 +80,9 @@ class Move {
   const SteadyTime begun_;
   const Duration patience_;
   Phase phase_ = Phase::kArriving;
-  Phase after_step_ = Phase::kArriving;
+  Phase phase_after_step_ = Phase::kArriving;
   SteadyTime phase_end_;
-  bool runs_ = false;
+  bool new_task_runs_ = false;
   bool failed_ = false;
 };
 

@@ -13,23 +13,23 @@ namespace swarm::rebalancer {
 namespace {
 
 // How many nodes and tasks a search examines before it yields to other work.
-constexpr std::uint64_t kLooksAtOnce = 10'000;
+constexpr std::uint64_t kSearchCostPerBatch = 10'000;
 // The estimated cost, in the same unit, of finding one task's home (the node of its Compose
 // project), for which all services of the project are read.
-constexpr std::uint64_t kLooksPerProject = 500;
+constexpr std::uint64_t kSearchCostPerProject = 500;
 constexpr Duration kTick = std::chrono::seconds(1);
 // After a failed move, the target node gets no task of that service for this long.
-constexpr Duration kRefusal = std::chrono::minutes(10);
+constexpr Duration kPauseAfterFailedMove = std::chrono::minutes(10);
 // For this long after a failure, a slot is expected to fail again.
-constexpr Duration kFailing = std::chrono::minutes(10);
+constexpr Duration kFailingSlotTime = std::chrono::minutes(10);
 // A service that was changed is left alone for about this long.
-constexpr Duration kAfterChange = std::chrono::seconds(10);
+constexpr Duration kPauseAfterChange = std::chrono::seconds(10);
 // A plan is discarded after this time. Each planned move is rechecked before it starts, but only a
 // new search finds services that have become uneven since. Those are rare, because the scheduler
 // spreads new tasks.
 constexpr Duration kPlanLife = std::chrono::hours(1);
 
-bool IsOpen(const pb::Node& node) {
+bool AcceptsTasks(const pb::Node& node) {
   return node.status().state() == pb::NodeStatus::READY &&
          node.spec().availability() == pb::NodeSpec::ACTIVE;
 }
@@ -43,11 +43,11 @@ void Rebalancer::AfterScan(const View& view) {
   const SteadyTime now = context_.SteadyNow();
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    if (IsOpen(node)) open_since_[node.id()] = now;
+    if (AcceptsTasks(node)) accepting_since_[node.id()] = now;
     return true;
   });
   next_move_ = now + options_.steady;
-  Expect(options_.steady);
+  KeepTickingFor(options_.steady);
 }
 
 void Rebalancer::Follow(const Commit& commit) {
@@ -61,16 +61,16 @@ void Rebalancer::Follow(const Commit& commit) {
       return entry->move.tasks().service_id == event.task->service_id;
     });
   }
-  Expect(options_.steady + kAfterChange);
+  KeepTickingFor(options_.steady + kPauseAfterChange);
   if (!moved) return;
   for (const EntryPtr& entry : std::vector(moves_)) Advance(entry);
 }
 
 void Rebalancer::OnNode(const Event& event) {
   const auto& node = static_cast<const pb::Node&>(*event.object);
-  const bool open = event.change != Change::kRemove && IsOpen(node);
-  const bool changed = open ? open_since_.try_emplace(node.id(), context_.SteadyNow()).second
-                            : open_since_.erase(node.id()) > 0;
+  const bool open = event.change != Change::kRemove && AcceptsTasks(node);
+  const bool changed = open ? accepting_since_.try_emplace(node.id(), context_.SteadyNow()).second
+                            : accepting_since_.erase(node.id()) > 0;
   if (changed) planned_.clear();
 }
 
@@ -82,13 +82,13 @@ void Rebalancer::OnTask(const Event& event) {
   const bool failed = task.desired_state <= pb::RUNNING ||
                       (task.desired_state == pb::COMPLETE && task.status.state != pb::COMPLETE);
   if (!ended || !failed) return;
-  failing_[{task.service_id, task.slot}] = context_.SteadyNow() + kFailing;
-  Expect(kFailing + options_.pause + kAfterChange);
+  failing_[{task.service_id, task.slot}] = context_.SteadyNow() + kFailingSlotTime;
+  KeepTickingFor(kFailingSlotTime + options_.pause + kPauseAfterChange);
 }
 
 // Keeps the timer running for at least `delay`, because work may turn up until then.
-void Rebalancer::Expect(Duration delay) {
-  quiet_after_ = std::max(quiet_after_, context_.SteadyNow() + delay);
+void Rebalancer::KeepTickingFor(Duration delay) {
+  tick_until_ = std::max(tick_until_, context_.SteadyNow() + delay);
   if (!timer_) timer_ = context_.loop().After(kTick, [this] { Tick(); });
 }
 
@@ -102,11 +102,11 @@ void Rebalancer::Tick() {
   if (!search_ && now >= next_move_ && moves_.size() < options_.moves && !BeginPlanned()) {
     BeginSearch();
   }
-  const bool busy = search_ || !moves_.empty() || !planned_.empty() || now <= quiet_after_;
+  const bool busy = search_ || !moves_.empty() || !planned_.empty() || now <= tick_until_;
   if (busy) timer_ = context_.loop().After(kTick, [this] { Tick(); });
 }
 
-bool Rebalancer::Covers(const pb::Service& service) const {
+bool Rebalancer::IsEnabledFor(const pb::Service& service) const {
   return !options_.only_labelled ||
          service.spec().annotations().labels().contains(std::string(kPrefix));
 }
@@ -117,7 +117,7 @@ void Rebalancer::BeginSearch() {
   const bool acts = automation::HasDefaults(search_->view.get(), options_.min_defaults);
   (void)search_->view->FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    if (acts && (Covers(service) || volumes::HasProjectLabel(service.spec())))
+    if (acts && (IsEnabledFor(service) || volumes::HasProjectLabel(service.spec())))
       search_->services.push_back(service.id());
     return acts;
   });
@@ -130,7 +130,7 @@ void Rebalancer::BeginSearch() {
 
 // Returns whether the service's data ties its tasks to one node, so that the scheduler would refuse
 // a move. Checking one task is enough.
-static bool WaitsForData(const pb::Service& service, const Reader& store,
+static bool IsTiedToData(const pb::Service& service, const Reader& store,
                          const volumes::PlacementAffinity& affinity) {
   bool required = false;
   (void)store.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
@@ -164,18 +164,18 @@ bool Rebalancer::LookForReturn(const pb::Service& service, WallTime now) {
 void Rebalancer::ContinueSearch() {
   Search& search = *search_;
   const WallTime wall = context_.Now();
-  for (std::uint64_t looks = 0; looks < kLooksAtOnce && search.next < search.services.size();
-       ++search.next, ++looks) {
+  for (std::uint64_t cost = 0; cost < kSearchCostPerBatch && search.next < search.services.size();
+       ++search.next, ++cost) {
     const auto service = search.view->Get<pb::Service>(search.services[search.next]);
     if (!service) continue;
     if (LookForReturn(*service, wall)) {
-      looks += kLooksPerProject;
+      cost += kSearchCostPerProject;
       continue;
     }
-    if (!Covers(*service) || !MayMove(*service, wall)) continue;
-    if (options_.affinity && WaitsForData(*service, *search.view, *options_.affinity)) continue;
-    looks +=
-        search.loads.nodes.size() + std::min(service->spec().replicated().replicas(), kLooksAtOnce);
+    if (!IsEnabledFor(*service) || !MayMove(*service, wall)) continue;
+    if (options_.affinity && IsTiedToData(*service, *search.view, *options_.affinity)) continue;
+    cost += search.loads.nodes.size() +
+            std::min(service->spec().replicated().replicas(), kSearchCostPerBatch);
     auto moves =
         FindMoves(*service, *search.view, search.loads, search.leaving, RulesFor(service->id()));
     if (moves.empty()) continue;
@@ -188,7 +188,7 @@ void Rebalancer::ContinueSearch() {
   planned_ = std::move(search.found);
   const SteadyTime now = context_.SteadyNow();
   planned_until_ = now + kPlanLife;
-  for (const auto& [id, since] : open_since_) {
+  for (const auto& [id, since] : accepting_since_) {
     const SteadyTime steady = since + options_.steady;
     if (steady > now) planned_until_ = std::min(planned_until_, steady);
   }
@@ -196,8 +196,8 @@ void Rebalancer::ContinueSearch() {
   if (ended->homeward) return BeginMove(*ended->homeward, true);
   if (BeginPlanned()) return;
   // If a home was unknown, search again soon: the nodes' answers are cached for only a few seconds.
-  next_move_ = now + (ended->incomplete ? kTick : std::max(options_.pause, kAfterChange));
-  if (ended->incomplete) Expect(2 * kTick);
+  next_move_ = now + (ended->incomplete ? kTick : std::max(options_.pause, kPauseAfterChange));
+  if (ended->incomplete) KeepTickingFor(2 * kTick);
 }
 
 // Starts after the service of the last move, so that services take turns.
@@ -213,7 +213,7 @@ bool Rebalancer::BeginPlanned() {
     if (next == planned_.end()) next = planned_.begin();
     auto& [id, moves] = *next;
     const auto service = view->Get<pb::Service>(id);
-    const bool may_move = service && Covers(*service) && MayMove(*service, wall);
+    const bool may_move = service && IsEnabledFor(*service) && MayMove(*service, wall);
     const std::uint64_t limit = may_move ? PaceOf(service->spec()).parallelism : 0;
     if (may_move && limit != 0 && MovesOf(id) >= limit) {
       waits = true;
@@ -267,12 +267,12 @@ Rules Rebalancer::RulesFor(const std::string& service_id) const {
       return tasks.service_id == task.service_id && tasks.slot == task.slot;
     });
     return !moves && task.desired_state == pb::RUNNING && task.status.state == pb::RUNNING &&
-           task.slot != 0 && open_since_.contains(task.node_id) &&
+           task.slot != 0 && accepting_since_.contains(task.node_id) &&
            base::BoundedTime(task.created_at) <= settled;
   };
   rules.may_take = [this, now, service_id](const pb::Node& node) {
-    const auto since = open_since_.find(node.id());
-    return since != open_since_.end() && now - since->second >= options_.steady &&
+    const auto since = accepting_since_.find(node.id());
+    return since != accepting_since_.end() && now - since->second >= options_.steady &&
            !refused_.contains({service_id, node.id()});
   };
   return rules;
@@ -338,13 +338,13 @@ void Rebalancer::Advance(const EntryPtr& entry) {
     return;
   }
   entry->writing = true;
-  auto held = std::make_shared<bool>(false);
+  auto applied = std::make_shared<bool>(false);
   context_.Update(
-      [held, step](Transaction& tx) {
-        SWARM_ASSIGN_OR_RETURN(*held, step.Take(tx));
+      [applied, step](Transaction& tx) {
+        SWARM_ASSIGN_OR_RETURN(*applied, step.Take(tx));
         return Status::Ok();
       },
-      [this, entry, held](const Status& status) {
+      [this, entry, applied](const Status& status) {
         entry->writing = false;
         if (!status.ok()) {
           // The next tick tries again.
@@ -352,8 +352,8 @@ void Rebalancer::Advance(const EntryPtr& entry) {
                                                             {"error", status.ToString()}});
           return;
         }
-        entry->move.Taken(*held, context_.SteadyNow());
-        if (*held) Advance(entry);
+        entry->move.OnStepWritten(*applied, context_.SteadyNow());
+        if (*applied) Advance(entry);
       });
 }
 
@@ -361,8 +361,8 @@ void Rebalancer::Ended(const EntryPtr& entry) {
   if (std::erase(moves_, entry) == 0) return;
   if (!entry->move.failed()) return;
   const Move::Tasks& tasks = entry->move.tasks();
-  refused_[{tasks.service_id, tasks.node_id}] = context_.SteadyNow() + kRefusal;
-  Expect(kRefusal + options_.pause);
+  refused_[{tasks.service_id, tasks.node_id}] = context_.SteadyNow() + kPauseAfterFailedMove;
+  KeepTickingFor(kPauseAfterFailedMove + options_.pause);
   context_.logger().Warn(
       "node could not take over a task; it is not asked again for ten minutes",
       {{"service.id", tasks.service_id}, {"node.id", tasks.node_id}, {"task.id", tasks.new_id}});

@@ -47,9 +47,9 @@ class Rebalancer final : public base::ScanningLogic {
     std::set<std::string> leaving;
     std::vector<std::string> services;
     std::size_t next = 0;
-    Plan found;  // the moves that spread tasks
+    Plan found;                        // the moves that spread tasks
     std::optional<Proposal> homeward;  // a move back to the node of a Compose project
-    bool incomplete = false;  // some task's home (its project's node) is not known yet
+    bool incomplete = false;           // some task's home (its project's node) is not known yet
   };
   // One move, and whether one of its steps is being written to the store.
   struct Entry {
@@ -67,7 +67,7 @@ class Rebalancer final : public base::ScanningLogic {
   void OnTask(const Event& event);
   void Tick();
   void BeginSearch();
-  bool Covers(const pb::Service& service) const;
+  bool IsEnabledFor(const pb::Service& service) const;
   void ContinueSearch();
   // Looks for a move back to the node of the service's project, its home. Returns whether the
   // service has a home, in which case its tasks are not spread.
@@ -83,13 +83,13 @@ class Rebalancer final : public base::ScanningLogic {
   void Ended(const EntryPtr& entry);
   std::uint64_t MovesOf(const std::string& service_id) const;
   Rules RulesFor(const std::string& service_id) const;
-  void Expect(Duration delay);
+  void KeepTickingFor(Duration delay);
 
   ComponentContext& context_;
   const Options options_;
   LoadTable loads_;
   std::vector<EntryPtr> moves_;
-  std::map<std::string, SteadyTime> open_since_;  // since when each node has accepted tasks
+  std::map<std::string, SteadyTime> accepting_since_;  // since when each node has accepted tasks
   // By service and node: until when the node gets no task of the service, after a failed move.
   std::map<std::pair<std::string, std::string>, SteadyTime> refused_;
   // Slots in which a task has failed, by service and number, and until when they count as failing.
@@ -100,7 +100,7 @@ class Rebalancer final : public base::ScanningLogic {
   std::string last_service_;  // the service of the last move
   SteadyTime next_move_;
   // The timer keeps starting searches until this time. Every change extends it.
-  SteadyTime quiet_after_;
+  SteadyTime tick_until_;
   std::unique_ptr<Timer> timer_;
 };
 

@@ -16,10 +16,10 @@ namespace {
 struct Place {
   Load* load = nullptr;
   std::vector<std::string> groups;  // one per preference; each is nested in the previous group
-  std::uint64_t own = 0;            // tasks of the service
+  std::uint64_t service_tasks = 0;  // tasks of the service
   std::vector<TaskPtr> may_leave;   // oldest first; the last task moves first
 
-  std::tuple<std::uint64_t, std::uint64_t> fullness() const { return {own, load->tasks}; }
+  std::tuple<std::uint64_t, std::uint64_t> fullness() const { return {service_tasks, load->tasks}; }
   const std::string& id() const { return load->node->id(); }
 };
 
@@ -48,13 +48,13 @@ bool CountsAlike(const Task& a, const Task& b) {
          IsTerminal(a.status.state) == IsTerminal(b.status.state);
 }
 
-std::uint64_t Amount(std::int64_t value) {
+std::uint64_t NonNegative(std::int64_t value) {
   return static_cast<std::uint64_t>(std::max<std::int64_t>(value, 0));
 }
 
 // Never negative, so that a task without reservations still fits on an overcommitted node.
 std::int64_t Remaining(std::int64_t offered, std::uint64_t taken) {
-  return static_cast<std::int64_t>(Amount(offered) - std::min(Amount(offered), taken));
+  return static_cast<std::int64_t>(NonNegative(offered) - std::min(NonNegative(offered), taken));
 }
 
 bool HasGroups(const pb::Service& service) {
@@ -96,8 +96,9 @@ class Fit {
 
   bool operator()(const Place& place) const {
     const Load& load = *place.load;
-    const bool room = placement_.max_replicas() == 0 || place.own < placement_.max_replicas();
-    return rules_.may_take(*load.node) && room && !(host_port_ && place.own > 0) &&
+    const bool room =
+        placement_.max_replicas() == 0 || place.service_tasks < placement_.max_replicas();
+    return rules_.may_take(*load.node) && room && !(host_port_ && place.service_tasks > 0) &&
            reserved_.nano_cpus() <= load.free_cpus &&
            reserved_.memory_bytes() <= load.free_memory && eligibility_.Allows(*load.node) &&
            eligibility_.CanRun(*load.node) &&
@@ -123,7 +124,7 @@ bool Improves(const Place& from, const Place& to, const GroupSizes& sizes,
     // decides.
     if (here != there + 1) return here > there + 1;
   }
-  if (from.own != to.own + 1) return from.own > to.own + 1;
+  if (from.service_tasks != to.service_tasks + 1) return from.service_tasks > to.service_tasks + 1;
   return from.load->tasks >= to.load->tasks + std::max<std::uint64_t>(difference, 2);
 }
 
@@ -157,7 +158,7 @@ class Places {
       const auto found = places_.find(task->node_id);
       if (found == places_.end() || !Stays(*task, leaving)) return true;
       Place& place = found->second;
-      ++place.own;
+      ++place.service_tasks;
       for (const std::string& group : place.groups) ++sizes_[group];
       if (rules.may_leave(*task)) place.may_leave.push_back(task);
       return true;
@@ -167,14 +168,14 @@ class Places {
         return std::tie(a->created_at, a->id) < std::tie(b->created_at, b->id);
       });
       for (const std::string& group : place.groups) sizes_.try_emplace(group, 0);
-      Enter(place);
+      AddCandidate(place);
     }
   }
 
   // Returns the source and the target of the best move, or nullopt if no move is good.
   std::optional<std::pair<Place*, Place*>> Best() const {
-    for (Place* source : from_) {
-      for (Place* target : to_) {
+    for (Place* source : sources_) {
+      for (Place* target : targets_) {
         if (Improves(*source, *target, sizes_, rules_.difference)) return std::pair(source, target);
         // Without groups, no other pair is further apart than the first.
         if (source->groups.empty()) return std::nullopt;
@@ -183,40 +184,40 @@ class Places {
     return std::nullopt;
   }
 
-  Proposal Make(Place& source, Place& target) {
-    Leave(source);
-    Leave(target);
+  Proposal MakeMove(Place& source, Place& target) {
+    RemoveCandidate(source);
+    RemoveCandidate(target);
     Proposal made{source.may_leave.back(), target.id()};
     source.may_leave.pop_back();
     const pb::Resources& reserved = made.task->spec->resources().reservations();
-    --source.own;
+    --source.service_tasks;
     --source.load->tasks;
-    ++target.own;
+    ++target.service_tasks;
     ++target.load->tasks;
     Load& load = *target.load;
-    load.free_cpus = Remaining(load.free_cpus, Amount(reserved.nano_cpus()));
-    load.free_memory = Remaining(load.free_memory, Amount(reserved.memory_bytes()));
-    Enter(source);
-    Enter(target);
+    load.free_cpus = Remaining(load.free_cpus, NonNegative(reserved.nano_cpus()));
+    load.free_memory = Remaining(load.free_memory, NonNegative(reserved.memory_bytes()));
+    AddCandidate(source);
+    AddCandidate(target);
     return made;
   }
 
  private:
-  void Enter(Place& place) {
-    if (!place.may_leave.empty()) from_.insert(&place);
-    if (fits_(place)) to_.insert(&place);
+  void AddCandidate(Place& place) {
+    if (!place.may_leave.empty()) sources_.insert(&place);
+    if (fits_(place)) targets_.insert(&place);
   }
-  void Leave(Place& place) {
-    from_.erase(&place);
-    to_.erase(&place);
+  void RemoveCandidate(Place& place) {
+    sources_.erase(&place);
+    targets_.erase(&place);
   }
 
   const Fit fits_;
   const Rules& rules_;
   std::map<std::string_view, Place> places_;
   GroupSizes sizes_;
-  std::set<Place*, Fuller> from_;
-  std::set<Place*, Emptier> to_;
+  std::set<Place*, Fuller> sources_;
+  std::set<Place*, Emptier> targets_;
 };
 
 }  // namespace
@@ -253,12 +254,12 @@ void LoadTable::Count(const Task& task, int sign) {
   Used& used = used_[task.node_id];
   if (Stays(task, {})) {
     used.tasks += static_cast<std::uint64_t>(sign);
-    const auto own = used.by_service.try_emplace(task.service_id).first;
-    own->second += static_cast<std::uint64_t>(sign);
-    if (own->second == 0) used.by_service.erase(own);
+    const auto service_tasks = used.by_service.try_emplace(task.service_id).first;
+    service_tasks->second += static_cast<std::uint64_t>(sign);
+    if (service_tasks->second == 0) used.by_service.erase(service_tasks);
   }
-  used.cpus += static_cast<std::uint64_t>(sign) * Amount(reserved.nano_cpus());
-  used.memory += static_cast<std::uint64_t>(sign) * Amount(reserved.memory_bytes());
+  used.cpus += static_cast<std::uint64_t>(sign) * NonNegative(reserved.nano_cpus());
+  used.memory += static_cast<std::uint64_t>(sign) * NonNegative(reserved.memory_bytes());
 }
 
 std::optional<Load> LoadTable::Of(const std::string& node_id) const {
@@ -278,8 +279,8 @@ std::optional<Load> LoadTable::Of(const std::string& node_id) const {
 std::uint64_t LoadTable::TasksOf(const std::string& service_id, const std::string& node_id) const {
   const auto used = used_.find(node_id);
   if (used == used_.end()) return 0;
-  const auto own = used->second.by_service.find(service_id);
-  return own == used->second.by_service.end() ? 0 : own->second;
+  const auto service_tasks = used->second.by_service.find(service_id);
+  return service_tasks == used->second.by_service.end() ? 0 : service_tasks->second;
 }
 
 Loads LoadTable::Now(const Reader& reader, const std::set<std::string>& leaving) const {
@@ -307,7 +308,7 @@ std::vector<Proposal> FindMoves(const pb::Service& service, const Reader& reader
   if (IsEven(service, reader, loads, rules)) return moves;
   Places places(service, reader, loads, leaving, rules);
   while (const auto best = places.Best()) {
-    moves.push_back(places.Make(*best->first, *best->second));
+    moves.push_back(places.MakeMove(*best->first, *best->second));
     if (HasGroups(service)) break;
   }
   return moves;
@@ -336,7 +337,7 @@ std::optional<Proposal> Confirm(const Proposal& planned, const pb::Service& serv
     for (Place* place : {&source, &target}) {
       if (place->id() != other->node_id) continue;
       --place->load->tasks;
-      if (other->service_id == service.id()) --place->own;
+      if (other->service_id == service.id()) --place->service_tasks;
     }
   }
   const bool good = Fit(service, reader, rules)(target) &&

@@ -14,7 +14,7 @@ std::uint64_t Priority(const NodeOrder::Item& item) {
 
 }  // namespace
 
-void NodeOrder::SumUp(Item& item) {
+void NodeOrder::UpdateMaximum(Item& item) {
   item.most = item.room;
   for (const Item* child : {item.left, item.right}) {
     if (!child) continue;
@@ -28,11 +28,11 @@ NodeOrder::Item* NodeOrder::Merge(Item* before, Item* after) {
   if (!after) return before;
   if (Priority(*before) > Priority(*after)) {
     before->right = Merge(before->right, after);
-    SumUp(*before);
+    UpdateMaximum(*before);
     return before;
   }
   after->left = Merge(before, after->left);
-  SumUp(*after);
+  UpdateMaximum(*after);
   return after;
 }
 
@@ -48,12 +48,12 @@ void NodeOrder::Split(Item* item, const Place& place, Item*& before, Item*& afte
     after = item;
     Split(item->left, place, before, item->left);
   }
-  SumUp(*item);
+  UpdateMaximum(*item);
 }
 
 void NodeOrder::Insert(Item& item) {
   item.left = item.right = nullptr;
-  SumUp(item);
+  UpdateMaximum(item);
   Item* before = nullptr;
   Item* after = nullptr;
   Split(root_, item.place, before, after);

@@ -64,7 +64,7 @@ class NodeOrder {
   static Item* Merge(Item* before, Item* after);
   // Splits a tree into the items before `place` and the others.
   static void Split(Item* item, const Place& place, Item*& before, Item*& after);
-  static void SumUp(Item& item);
+  static void UpdateMaximum(Item& item);
 
   Item* root_ = nullptr;
 };

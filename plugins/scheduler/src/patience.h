@@ -37,15 +37,15 @@ class Patience {
   }
   // Whether the plugin is too slow. Other threads may hold the CPU for a while, so only many slow
   // answers count.
-  bool IsLost() const { return spent_ > kAtOnce + answers_ * kEach; }
+  bool IsExhausted() const { return spent_ > kFixedAllowance + answers_ * kAllowancePerAnswer; }
   void Renew() {
     spent_ = {};
     answers_ = 0;
   }
 
  private:
-  static constexpr Duration kAtOnce = std::chrono::milliseconds(200);
-  static constexpr Duration kEach = std::chrono::microseconds(200);
+  static constexpr Duration kFixedAllowance = std::chrono::milliseconds(200);
+  static constexpr Duration kAllowancePerAnswer = std::chrono::microseconds(200);
 
   const Stopwatch now_;
   Duration spent_{};

@@ -11,7 +11,7 @@ namespace {
 // Sets `skip` if the filter is too slow. `effect` describes the consequence, for the log.
 void SkipIfSlow(const PluginFilter& source, const Patience& patience, bool& skip,
                 std::string_view effect, const Logger& logger) {
-  if (skip || !patience.IsLost()) return;
+  if (skip || !patience.IsExhausted()) return;
   skip = true;
   logger.Warn("placement filter takes too long",
               {{"filter", std::string(source.filter->name())}, {"effect", std::string(effect)}});
@@ -20,16 +20,16 @@ void SkipIfSlow(const PluginFilter& source, const Patience& patience, bool& skip
 }  // namespace
 
 Fit PluginJudge::Judge(const NodeFacts& node) {
-  if (!judge_ || source_.skips_answers) {
+  if (!judge_ || source_.judge_paused) {
     is_hindered_ = true;
     return Fit::kNo;
   }
-  const Fit fit = source_.with_answers.Time([&] { return judge_->Judge(node); });
-  SkipIfSlow(source_, source_.with_answers, source_.skips_answers, "its tasks wait", logger_);
+  const Fit fit = source_.judge_budget.Time([&] { return judge_->Judge(node); });
+  SkipIfSlow(source_, source_.judge_budget, source_.judge_paused, "its tasks wait", logger_);
   const auto* fallible = dynamic_cast<const base::FallibleJudge*>(judge_.get());
   if (fit == Fit::kNo && fallible != nullptr) {
     failure_ = fallible->failure();
-    if (!failure_.empty()) is_hindered_ = source_.skips_answers = true;
+    if (!failure_.empty()) is_hindered_ = source_.judge_paused = true;
   }
   return fit;
 }
@@ -57,12 +57,13 @@ PluginJudges PluginFilters::JudgesFor(const Task& task) {
   PluginJudges out;
   for (const auto& source : filters_) {
     // A filter that is too slow to ask refuses all nodes: its restriction may apply to these tasks.
-    if (source->skips_questions) {
+    if (source->judge_for_paused) {
       out.push_back(std::make_unique<PluginJudge>(*source, nullptr, "", logger_));
       continue;
     }
-    auto judge = source->with_questions.Time([&] { return source->filter->JudgeFor(task); });
-    SkipIfSlow(*source, source->with_questions, source->skips_questions, "all tasks wait", logger_);
+    auto judge = source->judge_for_budget.Time([&] { return source->filter->JudgeFor(task); });
+    SkipIfSlow(*source, source->judge_for_budget, source->judge_for_paused, "all tasks wait",
+               logger_);
     if (judge.ok() && !*judge) continue;
     failed_ = failed_ || !judge.ok();
     std::string error = judge.ok() ? std::string() : std::string(judge.status().message());
@@ -74,20 +75,20 @@ PluginJudges PluginFilters::JudgesFor(const Task& task) {
 
 bool PluginFilters::AnyInTrouble() const {
   return failed_ || std::any_of(filters_.begin(), filters_.end(), [](const auto& source) {
-           return source->skips_questions || source->skips_answers;
+           return source->judge_for_paused || source->judge_paused;
          });
 }
 
 void PluginFilters::Resume() {
   failed_ = false;
-  for (const auto& source : filters_) source->skips_questions = source->skips_answers = false;
+  for (const auto& source : filters_) source->judge_for_paused = source->judge_paused = false;
   BeginRound();
 }
 
 void PluginFilters::BeginRound() {
   for (const auto& source : filters_) {
-    source->with_questions.Renew();
-    source->with_answers.Renew();
+    source->judge_for_budget.Renew();
+    source->judge_budget.Renew();
   }
 }
 

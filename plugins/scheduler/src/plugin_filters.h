@@ -15,10 +15,10 @@ namespace swarm::scheduler {
 // One filter, and which of its functions are too slow to be called for now.
 struct PluginFilter {
   PlacementFilter* filter;
-  Patience with_questions;  // times JudgeFor
-  Patience with_answers;    // times Judge
-  bool skips_questions = false;
-  bool skips_answers = false;
+  Patience judge_for_budget;  // times JudgeFor
+  Patience judge_budget;      // times Judge
+  bool judge_for_paused = false;
+  bool judge_paused = false;
 };
 
 // One filter's answers for a group of equal tasks.

@@ -63,7 +63,7 @@ class Strategy final : public PlacementRanking {
   }
   bool SpreadsServices() const noexcept override { return ranking_->SpreadsServices(); }
 
-  bool IsTooSlow() const { return patience_.IsLost(); }
+  bool IsTooSlow() const { return patience_.IsExhausted(); }
   void ReplaceBy(PlacementRanking& ranking) {
     ranking_ = &ranking;
     patience_.Renew();

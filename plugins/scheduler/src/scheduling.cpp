@@ -20,9 +20,9 @@ constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 constexpr Duration kPauseAfterTrouble = std::chrono::seconds(30);
 
 // A round is written before the next begins, so a new task waits for at most this many tasks.
-constexpr std::size_t kTasksOfRound = 400;
+constexpr std::size_t kTasksPerRound = 400;
 // Examining this many nodes takes about as long as placing and writing one task.
-constexpr std::size_t kNodesLikeATask = 64;
+constexpr std::size_t kNodesCostingOneTask = 64;
 
 // If few tasks wait, their explanations are always up to date. The more tasks wait, the less often
 // their explanations are updated, since each update is a write.
@@ -58,13 +58,13 @@ void Scheduler::Schedule() {
   NoteSuccessors(*view);
   SchedulePreassigned(*view, news);
   RetryStuck(news);
-  waiting_.ServeDue(kTasksOfRound, [this](Group& group, std::size_t most) {
+  waiting_.ServeDue(kTasksPerRound, [this](Group& group, std::size_t most) {
     const std::size_t decided = decisions_.size();
     const bool was_stuck = group.stuck != nullptr;
     const bool unfinished = Try(group, most);
     const std::size_t judged =
         !was_stuck && group.stuck && !group.stuck->confined ? nodes_.size() : 0;
-    return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesLikeATask,
+    return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesCostingOneTask,
                                  unfinished};
   });
   PlaceSuccessors(*view, news, kAssigned);
@@ -89,7 +89,7 @@ Scheduler::News Scheduler::TakeNews() {
 void Scheduler::RetryStuck(const News& news) {
   const bool explain = std::exchange(explain_, false);
   if (news.nodes.empty() && !news.volumes && !news.plugins && !news.rules && !explain) return;
-  const std::size_t end = decisions_.size() + kTasksOfRound;
+  const std::size_t end = decisions_.size() + kTasksPerRound;
   waiting_.VisitStuck([&](const GroupKey& key, Group& group) {
     const std::size_t most = end - std::min(end, decisions_.size());
     bool unfinished = false;

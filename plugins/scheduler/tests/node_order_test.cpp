@@ -80,9 +80,9 @@ class NodeSearchTest : public NodeOrderTest {
     nodes_.Count(task, service, 1);
   }
   NodeState* FindBest(const ServiceNumber* apart_from, Room room = {}) {
-    looks_ = 0;
+    examined_nodes_ = 0;
     NodeTable::Search search{apart_from, room, [&](const NodeState& node) {
-                               ++looks_;
+                               ++examined_nodes_;
                                return node.free_nano_cpus() >= room.nano_cpus;
                              }};
     return nodes_.FindBest(search);
@@ -90,7 +90,7 @@ class NodeSearchTest : public NodeOrderTest {
 
   Spread spread_;
   NodeTable nodes_{*random_, {&spread_}};
-  int looks_ = 0;
+  int examined_nodes_ = 0;
 };
 
 // The result must hold however many tasks the service has, and wherever they are.
@@ -118,7 +118,7 @@ TEST_F(NodeSearchTest, LooksAtFewOfVeryManyNodes) {
   ASSERT_NE(FindBest(&kService), nullptr);
   AddTask(FindBest(&kService)->node().id(), kService);
   ASSERT_NE(FindBest(&kService), nullptr);
-  EXPECT_LT(looks_, 100);
+  EXPECT_LT(examined_nodes_, 100);
 }
 
 TEST_F(NodeSearchTest, FullNodesArePassedOver) {
@@ -127,7 +127,7 @@ TEST_F(NodeSearchTest, FullNodesArePassedOver) {
   const NodeState* best = FindBest(nullptr, {10, 0});
   ASSERT_NE(best, nullptr);
   EXPECT_EQ(best->node().id(), "n4999");
-  EXPECT_EQ(looks_, 1);
+  EXPECT_EQ(examined_nodes_, 1);
 }
 
 }  // namespace

@@ -16,7 +16,7 @@ class ScriptedFilter final : public PlacementFilter {
  public:
   std::string_view name() const noexcept override { return "scripted"; }
   Result<std::unique_ptr<NodeJudge>> JudgeFor(const Task& task) noexcept override {
-    time += thinks;
+    time += judge_for_time;
     if (!task.service_annotations->labels().contains("judged")) return std::unique_ptr<NodeJudge>();
     if (!error.ok()) return error;
     return std::unique_ptr<NodeJudge>(std::make_unique<Judging>(*this));
@@ -24,8 +24,8 @@ class ScriptedFilter final : public PlacementFilter {
 
   std::function<Fit(const NodeFacts&)> judge = [](const NodeFacts&) { return Fit::kYes; };
   Status error;
-  Duration thinks{};  // the time that JudgeFor takes
-  Duration takes{};   // the time that Judge takes
+  Duration judge_for_time{};  // the time that JudgeFor takes
+  Duration judge_time{};      // the time that Judge takes
   Duration time{};
   int answers = 0;
 
@@ -36,7 +36,7 @@ class ScriptedFilter final : public PlacementFilter {
     std::string_view reason() const noexcept override { return "not liked"; }
     Fit Judge(const NodeFacts& node) noexcept override {
       ++filter_.answers;
-      filter_.time += filter_.takes;
+      filter_.time += filter_.judge_time;
       return filter_.judge(node);
     }
 
@@ -140,7 +140,7 @@ TEST_F(PluginFiltersTest, AnErrorKeepsOnlyItsTasksWaiting) {
 }
 
 TEST_F(PluginFiltersTest, AFilterThatTakesTooLongIsNotAskedForAWhile) {
-  filter_.takes = 1s;
+  filter_.judge_time = 1s;
   filter_.judge = [](const NodeFacts& node) {
     return node.node().id() == "n3" ? Fit::kYes : Fit::kNo;
   };
@@ -153,21 +153,21 @@ TEST_F(PluginFiltersTest, AFilterThatTakesTooLongIsNotAskedForAWhile) {
   world_.EditNode("n1", [](pb::Node& node) { Offer(node, 1, 1); });
   AddTasks("judged", 1, "more");
   EXPECT_EQ(filter_.answers, answers);
-  filter_.takes = {};
+  filter_.judge_time = {};
   EXPECT_TRUE(
       world_.Until([this] { return !NodeOf("task0").empty() && !NodeOf("more0").empty(); }));
 }
 
 // If JudgeFor is skipped, the scheduler cannot know which tasks the filter concerns.
 TEST_F(PluginFiltersTest, NoTaskIsPlacedWithoutAFilterThatThinksTooLong) {
-  filter_.thinks = 1s;
+  filter_.judge_for_time = 1s;
   AddTasks("other", 1, "other");
   EXPECT_NE(NodeOf("other0"), "");
   const Duration before = filter_.time;
   AddTasks("judged", 1);
   EXPECT_EQ(Error("task0"), "no suitable node (scripted: takes too long to answer)");
   EXPECT_EQ(filter_.time, before);
-  filter_.thinks = {};
+  filter_.judge_for_time = {};
   EXPECT_TRUE(world_.Until([this] { return !NodeOf("task0").empty(); }));
 }
 

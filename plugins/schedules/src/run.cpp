@@ -15,7 +15,7 @@ namespace {
 
 // A job still counts as busy for this long after a task, because the orchestrator needs a moment to
 // create the next task.
-constexpr Duration kBetweenTasks = std::chrono::seconds(10);
+constexpr Duration kGapBetweenTasks = std::chrono::seconds(10);
 
 bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   const std::uint64_t iteration = service.job_status().job_iteration().index();
@@ -43,7 +43,7 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   if (live) return true;
   const auto& mode = service.spec().replicated_job();
   if (mode.total_completions() > 0 && completed >= mode.total_completions()) return false;
-  return latest <= ToTaskTime(now) && latest > ToTaskTime(now - kBetweenTasks);
+  return latest <= ToTaskTime(now) && latest > ToTaskTime(now - kGapBetweenTasks);
 }
 
 void BeginIteration(pb::Service* service, WallTime now) {

@@ -11,8 +11,8 @@ namespace {
 
 // A new leader waits this long, until the other components have begun and the nodes have reported
 // their tasks.
-constexpr Duration kAfterBegin = std::chrono::seconds(5);
-constexpr Duration kWhileQueued = std::chrono::seconds(5);
+constexpr Duration kStartupDelay = std::chrono::seconds(5);
+constexpr Duration kQueuedPollInterval = std::chrono::seconds(5);
 // Sleeps are limited, because timers follow the steady clock and the wall clock may jump meanwhile.
 constexpr Duration kLongestSleep = std::chrono::minutes(1);
 
@@ -56,11 +56,11 @@ Schedules::Schedules(ComponentContext& context, Options options, automation::Aut
 void Schedules::Begin(const ViewPtr& view) {
   (void)view->FindMessages(Table::kService, By::All(), [this](const MessagePtr& message) {
     const auto& service = static_cast<const pb::Service&>(*message);
-    if (HasLabel(service)) VisitSoon(service.id(), kAfterBegin);
+    if (HasLabel(service)) VisitSoon(service.id(), kStartupDelay);
     return true;
   });
   // Also visit recorded services that are gone or have lost their labels, to remove their records.
-  for (const std::string& id : RecordedServices(*view)) VisitSoon(id, kAfterBegin);
+  for (const std::string& id : RecordedServices(*view)) VisitSoon(id, kStartupDelay);
 }
 
 void Schedules::OnCommit(const Commit& commit) {
@@ -68,7 +68,7 @@ void Schedules::OnCommit(const Commit& commit) {
     if (event.table != Table::kService) continue;
     const auto& service = static_cast<const pb::Service&>(*event.object);
     if (event.change == Change::kRemove || !HasLabel(service)) refusals_.erase(service.id());
-    const bool known = times_.contains(service.id()) || complaints_.contains(service.id());
+    const bool known = next_visits_.contains(service.id()) || label_errors_.contains(service.id());
     if (known || (event.change != Change::kRemove && HasLabel(service))) {
       changed_.insert(service.id());
       VisitSoon(service.id(), Duration::zero());
@@ -77,7 +77,7 @@ void Schedules::OnCommit(const Commit& commit) {
 }
 
 void Schedules::VisitAt(const std::string& service_id, cron::Time time) {
-  times_[service_id] = {time, context_.Now()};
+  next_visits_[service_id] = {time, context_.Now()};
   reconciler_.Enqueue(service_id);
 }
 
@@ -86,8 +86,8 @@ void Schedules::VisitSoon(const std::string& service_id, Duration delay) {
 }
 
 void Schedules::Reconcile(const std::string& service_id, kit::Reconciler::Done done) {
-  if (!times_.contains(service_id)) return done({});
-  Due& due = times_.at(service_id);
+  if (!next_visits_.contains(service_id)) return done({});
+  Due& due = next_visits_.at(service_id);
   const WallTime now = context_.Now();
   // The clock was set back, so the planned time may be months away. Plan again.
   if (now < std::exchange(due.checked_at, now)) due.time = {};
@@ -129,10 +129,11 @@ void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
   } else if (outcome.action != Action::kNone) {
     context_.logger().Info(TextOf(outcome.action), {{"service.id", service_id}});
   }
-  if (outcome.wrong.ok()) {
-    complaints_.erase(service_id);
-  } else if (auto& [last, fault] = complaints_[service_id]; last != outcome.wrong.message()) {
-    last = outcome.wrong.message();
+  if (outcome.label_error.ok()) {
+    label_errors_.erase(service_id);
+  } else if (auto& [last, fault] = label_errors_[service_id];
+             last != outcome.label_error.message()) {
+    last = outcome.label_error.message();
     fault = context_.logger().Raise("service has no schedule because its labels are wrong",
                                     {{"service.id", service_id}, {"error", last}});
   }
@@ -140,11 +141,11 @@ void Schedules::Report(const std::string& service_id, const Outcome& outcome) {
     // The service has changed, possibly after the visit read it, so visit it again.
     VisitSoon(service_id, Duration::zero());
   } else if (outcome.queued) {
-    VisitSoon(service_id, kWhileQueued);
+    VisitSoon(service_id, kQueuedPollInterval);
   } else if (outcome.next) {
     VisitAt(service_id, *outcome.next);
   } else {
-    times_.erase(service_id);
+    next_visits_.erase(service_id);
   }
 }
 

@@ -36,10 +36,10 @@ class Schedules final : public ComponentLogic {
   ComponentContext& context_;
   const Options options_;
   const automation::Author author_;
-  std::map<std::string, Due> times_;  // when to look at each service again
-  std::set<std::string> changed_;     // services that changed since their last visit began
+  std::map<std::string, Due> next_visits_;  // when to look at each service again
+  std::set<std::string> changed_;           // services that changed since their last visit began
   // The last error about each service's labels.
-  std::map<std::string, std::pair<std::string, RaisedFault>> complaints_;
+  std::map<std::string, std::pair<std::string, RaisedFault>> label_errors_;
   std::map<std::string, RaisedFault> refusals_;  // by service, until its next run begins
   kit::Reconciler reconciler_{
       context_, {.name = "schedules"}, std::bind_front(&Schedules::Reconcile, this)};

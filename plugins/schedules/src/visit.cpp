@@ -13,7 +13,7 @@ namespace swarm::schedules {
 namespace {
 
 // A record from this far in the future was written while a clock was wrong.
-constexpr auto kWrongClock = std::chrono::hours(24);
+constexpr auto kMaxClockSkew = std::chrono::hours(24);
 
 bool WasMissed(const Schedule& schedule, cron::Time now, const Options& options) {
   const auto recent = schedule.times.Next(
@@ -34,7 +34,7 @@ Record RecordOf(const Reader& reader, const std::string& service_id, const Sched
   const auto stored = ReadRecord(reader, service_id);
   if (!stored) return fresh;
   fresh.last_run = stored->last_run;
-  const bool valid = stored->schedule == schedule.text && stored->settled < now + kWrongClock;
+  const bool valid = stored->schedule == schedule.text && stored->settled < now + kMaxClockSkew;
   return valid ? *stored : fresh;
 }
 
@@ -46,21 +46,21 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   const auto service = tx.Get<pb::Service>(service_id);
   auto schedule = service ? ReadSchedule(service->spec(), options.zone)
                           : Result<std::optional<Schedule>>(std::nullopt);
-  if (!schedule.ok()) out.wrong = schedule.status();
+  if (!schedule.ok()) out.label_error = schedule.status();
   if (!schedule.ok() || !schedule->has_value()) {
     SWARM_RETURN_IF_ERROR(RemoveRecord(tx, service_id));
     return out;
   }
   const Schedule& wanted = **schedule;
-  const auto second = std::chrono::floor<std::chrono::seconds>(now);
-  Record record = RecordOf(tx, service_id, wanted, second);
+  const auto now_seconds = std::chrono::floor<std::chrono::seconds>(now);
+  Record record = RecordOf(tx, service_id, wanted, now_seconds);
 
   const auto first = wanted.times.Next(record.settled, wanted.zone);
-  const bool due = first && *first <= second;
-  if (due) record.settled = second;
+  const bool due = first && *first <= now_seconds;
+  if (due) record.settled = now_seconds;
   if ((due || record.queued) && kit::IsOnStandby(tx)) {
     out.action = Action::kSkippedStandby;
-  } else if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, second, options)) {
+  } else if (due && wanted.missed == Missed::kSkip && WasMissed(wanted, now_seconds, options)) {
     out.action = Action::kSkippedMissed;
   } else if (due || record.queued) {
     out.action = Decide(wanted, ActivityOf(tx, *service, now), record.queued);
@@ -71,7 +71,7 @@ Result<Outcome> VisitService(Transaction& tx, const std::string& service_id, Wal
   if (waits && record.queued) out.action = Action::kNone;
   if (out.action != Action::kNone && out.action != Action::kSkippedMissed) record.queued = waits;
   if (out.action == Action::kRan) {
-    record.last_run = second;
+    record.last_run = now_seconds;
     auto changed = std::make_shared<pb::Service>(*service);
     Run(changed.get(), now);
     SWARM_RETURN_IF_ERROR(tx.Update(std::move(changed)));

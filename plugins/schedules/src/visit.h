@@ -38,7 +38,7 @@ struct Outcome {
   // If true, a run is waiting, so the caller should visit again soon.
   bool queued = false;
   // The error in the service's labels, if any.
-  Status wrong;
+  Status label_error;
 };
 
 // Visits a service, or removes its record if the service is gone. `run` is the action to take if a

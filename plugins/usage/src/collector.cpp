@@ -37,11 +37,12 @@ Collector::Collector(const std::shared_ptr<Loop>& loop, const Clock& clock, Stor
       clock_(clock),
       store_(store),
       monitor_(monitor),
-      own_(std::move(own)),
+      own_channel_(std::move(own)),
       options_(options),
       interval_(options.interval),
-      published_(metrics.shown() ? std::make_unique<UsageMetrics>(metrics, options.named_metrics)
-                                 : nullptr) {}
+      usage_metrics_(metrics.shown()
+                         ? std::make_unique<UsageMetrics>(metrics, options.named_metrics)
+                         : nullptr) {}
 
 Collector::~Collector() {
   for (const auto& [id, reporter] : reporters_) {
@@ -51,10 +52,10 @@ Collector::~Collector() {
 
 void Collector::Begin() {
   FollowStore();
-  if (published_) {
+  if (usage_metrics_) {
     verdicts_ =
         monitor_.Watch(Bind(loop_, weak_from_this(), [this](const task_counts::Changes& changes) {
-          published_->OnVerdicts(changes);
+          usage_metrics_->OnVerdicts(changes);
         }));
   }
   Tick();
@@ -76,7 +77,7 @@ void Collector::OnCommit(const Commit& commit) {
   });
   if (unknown) return FollowStore();
   reports_.OnCommit(commit);
-  if (published_) published_->OnCommit(commit);
+  if (usage_metrics_) usage_metrics_->OnCommit(commit);
 }
 
 Payload Collector::Schedule() const {
@@ -134,23 +135,23 @@ void Collector::Tick() {
   reports_.DropStale(now, interval_ * kMissedReports + kAllowedDelay,
                      interval_ * kIdleFactor * kMissedReports + kAllowedDelay);
   reports_.ExtendHistories(*view, clock_.Now());
-  if (published_) published_->Publish(*view, reports_);
+  if (usage_metrics_) usage_metrics_->Publish(*view, reports_);
   AskForNotices();
-  if (outdated_.empty()) AdaptInterval();
+  if (outdated_nodes_.empty()) AdaptInterval();
 }
 
 // The state of a service depends on the notices about its volumes.
 void Collector::AskForNotices() {
   using Notices = swarmd::v1::ListVolumeNoticesResponse;
-  if (!published_ || !own_ || std::exchange(asking_, true)) return;
+  if (!usage_metrics_ || !own_channel_ || std::exchange(notices_requested_, true)) return;
   CallOptions options;
   options.timeout = std::chrono::seconds(10);
   CallUnary<Notices>(
-      *own_, "/swarmd.v1.LocalVolumes/ListVolumeNotices", std::move(options),
+      *own_channel_, "/swarmd.v1.LocalVolumes/ListVolumeNotices", std::move(options),
       swarmd::v1::ListVolumeNoticesRequest(),
       Bind(loop_, weak_from_this(), [this](const Result<std::shared_ptr<const Notices>>& answer) {
-        asking_ = false;
-        if (answer.ok()) published_->OnNotices(**answer);
+        notices_requested_ = false;
+        if (answer.ok()) usage_metrics_->OnNotices(**answer);
       }));
 }
 
@@ -168,16 +169,17 @@ void Collector::AdaptInterval() {
   const double factor = std::min(std::max(std::ceil(needed), least), most);
   const Duration interval = options_.interval * static_cast<std::int64_t>(factor);
   if (std::exchange(interval_, interval) == interval) return;
-  for (const auto& [id, reporter] : reporters_) outdated_.push_back(id);
+  for (const auto& [id, reporter] : reporters_) outdated_nodes_.push_back(id);
   SendSchedules();
 }
 
 void Collector::SendSchedules() {
-  for (int i = 0; i < kSchedulesAtOnce && !outdated_.empty(); ++i, outdated_.pop_back()) {
-    const auto found = reporters_.find(outdated_.back());
+  for (int i = 0; i < kSchedulesAtOnce && !outdated_nodes_.empty();
+       ++i, outdated_nodes_.pop_back()) {
+    const auto found = reporters_.find(outdated_nodes_.back());
     if (found != reporters_.end()) found->second.stream->Send(Schedule(), [](bool) {});
   }
-  if (!outdated_.empty())
+  if (!outdated_nodes_.empty())
     schedule_timer_ = loop_->After(kSchedulePause, [this] { SendSchedules(); });
 }
 

@@ -58,18 +58,18 @@ class Collector : public std::enable_shared_from_this<Collector> {
   const Clock& clock_;
   Store& store_;
   task_counts::Monitor& monitor_;
-  const std::shared_ptr<Channel> own_;
-  bool asking_ = false;  // a request for volume notices is in progress
+  const std::shared_ptr<Channel> own_channel_;
+  bool notices_requested_ = false;  // a request for volume notices is in progress
   const Options options_;
   Duration interval_;  // a multiple of `options_.interval`
   Reports reports_;
   std::unordered_map<std::string, Reporter> reporters_;  // by node
   std::uint64_t serials_ = 0;
-  const std::unique_ptr<UsageMetrics> published_;  // null if metrics are not published
+  const std::unique_ptr<UsageMetrics> usage_metrics_;  // null if metrics are not published
   std::unique_ptr<Subscription> subscription_;
   std::unique_ptr<Subscription> verdicts_;
   std::unique_ptr<Timer> timer_;
-  std::vector<std::string> outdated_;  // nodes that still have an earlier schedule
+  std::vector<std::string> outdated_nodes_;  // nodes that still have an earlier schedule
   std::unique_ptr<Timer> schedule_timer_;
 };
 

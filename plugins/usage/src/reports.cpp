@@ -112,7 +112,7 @@ void Reports::OnCommit(const Commit& commit) {
 void Reports::DropNode(const std::string& node_id) {
   const auto node = nodes_.extract(node_id);
   if (!node) return;
-  for (const TaskReport& task : node.mapped().tasks) TakeFromService(task);
+  for (const TaskReport& task : node.mapped().tasks) SubtractFromService(task);
 }
 
 void Reports::DropTask(const Task& task) {
@@ -121,12 +121,12 @@ void Reports::DropTask(const Task& task) {
   NodeReport& node = found->second;
   const TaskReport* report = node.Find(task.id);
   if (report == nullptr) return;
-  TakeFromService(*report);
+  SubtractFromService(*report);
   node.sum.Remove(report->figures);
   node.tasks.erase(node.tasks.begin() + (report - node.tasks.data()));
 }
 
-void Reports::TakeFromService(const TaskReport& report) {
+void Reports::SubtractFromService(const TaskReport& report) {
   report.service_sum->Remove(report.figures);
   if (report.service_sum->parts() == 0) services_.erase(report.task->service_id);
 }

@@ -94,7 +94,7 @@ class Reports {
  private:
   void DropNode(const std::string& node_id);
   void DropTask(const Task& task);
-  void TakeFromService(const TaskReport& report);
+  void SubtractFromService(const TaskReport& report);
 
   task_counts::RunningTasks running_;
   std::unordered_map<std::string, FigureSum> services_;

@@ -21,7 +21,7 @@ std::vector<std::shared_ptr<const Object>> FirstObjects(const View& view, std::s
 
 UsageMetrics::UsageMetrics(Metrics& metrics, std::size_t named)
     : metrics_(metrics),
-      named_(named),
+      max_named_(named),
       failures_(metrics.GetCounter({"swarm_task_failures_total",
                                     "Tasks that failed, were rejected or exited unexpectedly while "
                                     "this node was the leader"})) {}
@@ -131,7 +131,7 @@ void UsageMetrics::PublishConditions(const View& view, const Reports& reports) {
 }
 
 void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
-  for (const auto& service : FirstObjects<pb::Service>(view, named_)) {
+  for (const auto& service : FirstObjects<pb::Service>(view, max_named_)) {
     const decltype(MetricName::labels) labels = {{"service", service->spec().annotations().name()}};
     const TaskTotal total = reports.TotalOfService(service->id());
     const auto missing = missing_.find(service->id());
@@ -148,7 +148,7 @@ void UsageMetrics::PublishNamed(const View& view, const Reports& reports) {
           static_cast<double>(*total.figures.memory_bytes));
     }
   }
-  for (const auto& node : FirstObjects<pb::Node>(view, named_)) {
+  for (const auto& node : FirstObjects<pb::Node>(view, max_named_)) {
     const NodeReport* report = reports.OfNode(node->id());
     if (report == nullptr) continue;
     const decltype(MetricName::labels) labels = {{"node_id", node->id()},

@@ -40,7 +40,7 @@ class UsageMetrics {
   void PublishNamed(const View& view, const Reports& reports);
 
   Metrics& metrics_;
-  const std::size_t named_;
+  const std::size_t max_named_;
   std::unordered_map<std::string, std::uint64_t> missing_;  // by service, if it lacks tasks
   std::unordered_map<std::string, task_counts::Verdict> verdicts_;
   std::unordered_map<std::string, std::vector<swarmd::v1::VolumeNotice>> notices_;

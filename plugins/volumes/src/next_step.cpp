@@ -35,7 +35,7 @@ std::optional<Publish::State> NextState(const Reader& reader, const Publish& sta
 
 // Returns whether a single-node volume is still on another node. Most such storage is damaged if
 // two nodes use it at once.
-bool IsElsewhere(const pb::Volume& volume, const std::string& node_id) {
+bool IsOnAnotherNode(const pb::Volume& volume, const std::string& node_id) {
   if (volume.spec().access_mode().scope() != pb::VolumeAccessMode::SINGLE_NODE) return false;
   const auto& all = volume.publish_status();
   return std::any_of(all.begin(), all.end(), [&node_id](const Publish& status) {
@@ -70,7 +70,7 @@ bool IsUsed(const Reader& reader, const std::string& volume_id, const std::strin
   });
 }
 
-bool IsEvicted(const Task& task) {
+bool NeedsEviction(const Task& task) {
   return task.desired_state <= pb::COMPLETE && task.status.state < pb::COMPLETE;
 }
 
@@ -90,10 +90,10 @@ bool Advance(const Reader& reader, pb::Volume* volume) {
   return changed;
 }
 
-Step NextStep(const Reader& reader, const pb::Volume& volume,
-              const std::set<std::string>& passed_over, bool attaches) {
+Step NextStep(const Reader& reader, const pb::Volume& volume, const std::set<std::string>& skipped,
+              bool attaches) {
   const auto is_due = [&](const Task& task) {
-    return IsEvicted(task) && !passed_over.contains(task.id);
+    return NeedsEviction(task) && !skipped.contains(task.id);
   };
   if (volume.spec().availability() == pb::VolumeSpec::DRAIN &&
       AnyTask(reader, volume.id(), is_due)) {
@@ -104,9 +104,9 @@ Step NextStep(const Reader& reader, const pb::Volume& volume,
   if (Advance(reader, &advanced)) return {Action::kRecord};
   for (const Publish& status : volume.publish_status()) {
     const std::string& node_id = status.node_id();
-    if (passed_over.contains(node_id)) continue;
+    if (skipped.contains(node_id)) continue;
     if (status.state() == Publish::PENDING_UNPUBLISH) return {Action::kDetach, node_id};
-    if (status.state() == Publish::PENDING_PUBLISH && !IsElsewhere(volume, node_id)) {
+    if (status.state() == Publish::PENDING_PUBLISH && !IsOnAnotherNode(volume, node_id)) {
       return {Action::kAttach, node_id};
     }
     if (attaches && status.state() != Publish::PENDING_PUBLISH &&

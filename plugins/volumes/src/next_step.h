@@ -25,10 +25,10 @@ struct Step {
   friend bool operator==(const Step&, const Step&) = default;
 };
 
-// `passed_over` lists the nodes and tasks to skip, because a step has just failed for them.
+// `skipped` lists the nodes and tasks to skip, because a step has just failed for them.
 // `attaches` says whether the plugin may attach volumes to nodes.
-Step NextStep(const Reader& reader, const pb::Volume& volume,
-              const std::set<std::string>& passed_over, bool attaches);
+Step NextStep(const Reader& reader, const pb::Volume& volume, const std::set<std::string>& skipped,
+              bool attaches);
 
 // Both return the CSI plugin's ID for the node, or "" if there is none. ReportedNodeId uses the
 // node's current report, and StoredNodeId uses the ID stored with the volume.
@@ -39,7 +39,7 @@ std::string StoredNodeId(const pb::Volume& volume, const std::string& node_id);
 // Returns whether a task on the node has the volume, or will have it.
 bool IsUsed(const Reader& reader, const std::string& volume_id, const std::string& node_id);
 // Returns whether draining a volume must stop this task, because it would otherwise keep running.
-bool IsEvicted(const Task& task);
+bool NeedsEviction(const Task& task);
 // Makes the state changes that need no plugin: the volume leaves a node where no task uses it any
 // more, and stops waiting for a removed node to unpublish it. Returns whether anything changed.
 bool Advance(const Reader& reader, pb::Volume* volume);

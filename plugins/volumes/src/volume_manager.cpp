@@ -30,7 +30,7 @@ bool OnlyMessagesDiffer(const pb::Volume& before, const pb::Volume& after) {
 }
 
 // Returns whether the node's change may unblock volumes that wait for it.
-bool IsNews(const pb::Node& before, const pb::Node& after) {
+bool MayUnblockVolumes(const pb::Node& before, const pb::Node& after) {
   const auto& was = before.description();
   const auto& is = after.description();
   return before.role() != after.role() ||
@@ -54,12 +54,12 @@ bool HasNodePlugin(const Reader& reader, const std::string& node_id, const std::
 // Returns whether another node has the multi-node volume under the same plugin ID. This happens
 // when a machine has joined again as a new node.
 bool SharesNodeId(const pb::Volume& volume, const std::string& node_id,
-                  const std::string& known_as) {
+                  const std::string& csi_node_id) {
   if (volume.spec().access_mode().scope() == pb::VolumeAccessMode::SINGLE_NODE) return false;
   return std::ranges::any_of(volume.publish_status(), [&](const pb::VolumePublishStatus& other) {
     const auto id = other.publish_context().find(csi::kNodeIdKey);
     return other.node_id() != node_id && id != other.publish_context().end() &&
-           id->second == known_as;
+           id->second == csi_node_id;
   });
 }
 
@@ -77,7 +77,7 @@ struct VolumeManager::Run {
   std::shared_ptr<const pb::Volume> volume;  // as the present step has found it
   Secrets secrets;
   Status missing_secret;
-  std::set<std::string> passed_over;  // nodes and tasks for which a step failed
+  std::set<std::string> skipped;      // nodes and tasks for which a step failed
   std::vector<std::string> to_evict;  // task IDs
   Status failure;                     // the first failure
 
@@ -140,7 +140,7 @@ void VolumeManager::OnNode(const Event& event) {
   if (view->Count(Table::kVolume) == 0) return;
   const auto& node = static_cast<const pb::Node&>(*event.object);
   if (event.change == Change::kRemove || !event.old_object ||
-      IsNews(static_cast<const pb::Node&>(*event.old_object), node)) {
+      MayUnblockVolumes(static_cast<const pb::Node&>(*event.old_object), node)) {
     WakeAll(*view);
   }
 }
@@ -149,7 +149,7 @@ void VolumeManager::Continue(const RunPtr& run) {
   const ViewPtr view = context_.Read();
   run->volume = view->Get<pb::Volume>(run->volume_id);
   if (!run->volume) return run->End();
-  const Step step = NextStep(*view, *run->volume, run->passed_over,
+  const Step step = NextStep(*view, *run->volume, run->skipped,
                              controllers_.MayAttach(run->volume->spec().driver().name()));
   if (step.action == Action::kNone) return run->End();
   run->missing_secret = {};
@@ -169,14 +169,14 @@ void VolumeManager::Continue(const RunPtr& run) {
                           (step.action == Action::kCreate && !run->volume->pending_delete());
   if (!secrets.ok() && begins_use) return Fail(run, step, secrets);
   run->missing_secret = secrets;
-  Take(run, step);
+  RunStep(run, step);
 }
 
 // Each task gets its own transaction, so that a failed write does not block the others.
 void VolumeManager::Evict(const RunPtr& run, const Reader& reader) {
   if (run->to_evict.empty()) {
     (void)reader.FindTasks(By::VolumeAttachment(run->volume_id), [&run](const TaskPtr& task) {
-      if (IsEvicted(*task) && !run->passed_over.contains(task->id))
+      if (NeedsEviction(*task) && !run->skipped.contains(task->id))
         run->to_evict.push_back(task->id);
       return true;
     });
@@ -188,7 +188,7 @@ void VolumeManager::Evict(const RunPtr& run, const Reader& reader) {
     context_.Update(
         [id = run->volume_id, task_id](Transaction& tx) { return WriteEviction(tx, id, task_id); },
         [this, run, left, task_id](const Status& status) {
-          if (!status.ok()) run->passed_over.insert(task_id);
+          if (!status.ok()) run->skipped.insert(task_id);
           if (!status.ok() && run->failure.ok()) {
             run->failure = status;
             context_.logger().Warn("A task of a drained cluster volume cannot be stopped yet",
@@ -201,7 +201,7 @@ void VolumeManager::Evict(const RunPtr& run, const Reader& reader) {
   }
 }
 
-void VolumeManager::Take(const RunPtr& run, const Step& step) {
+void VolumeManager::RunStep(const RunPtr& run, const Step& step) {
   const std::string& driver = run->volume->spec().driver().name();
   const bool unmade = run->volume->pending_delete() && step.action == Action::kCreate;
   if (unmade && !controllers_.Has(driver)) {
@@ -214,7 +214,7 @@ void VolumeManager::Take(const RunPtr& run, const Step& step) {
     if (step.action == Action::kDelete) return Delete(run, *controller);
     if (step.action == Action::kAttach) return Attach(run, *controller, step.node_id);
     if (step.action == Action::kDetach) return Detach(run, *controller, step.node_id);
-    controller->abilities.publishes ? Identify(run, step) : Continue(run);
+    controller->abilities.publishes ? StoreCsiNodeId(run, step) : Continue(run);
   });
 }
 
@@ -257,22 +257,22 @@ void VolumeManager::Attach(const RunPtr& run, const Controller& controller,
         {Code::kFailedPrecondition, "node " + node_id + " has no CSI plugin \"" + driver +
                                         "\" that answers; name it under csi_plugins of its agent"});
   }
-  std::string known_as;
+  std::string csi_node_id;
   if (controller.abilities.publishes) {
-    known_as = ReportedNodeId(*view, *run->volume, node_id);
-    if (known_as.empty()) {
+    csi_node_id = ReportedNodeId(*view, *run->volume, node_id);
+    if (csi_node_id.empty()) {
       return Fail(run, step,
                   {Code::kFailedPrecondition,
                    "the CSI plugin \"" + driver + "\" on node " + node_id +
                        " does not answer NodeGetInfo with an id; see the plugin's log there"});
     }
     // Store the ID first, so that every later leader knows where the volume may be attached.
-    if (known_as != StoredNodeId(*run->volume, node_id)) return Identify(run, step);
+    if (csi_node_id != StoredNodeId(*run->volume, node_id)) return StoreCsiNodeId(run, step);
   }
-  volumes::Attach(controller, *run->volume, known_as, std::move(run->secrets),
-                  context_.Bind([this, run, step, known_as](Result<Context> context) {
+  volumes::Attach(controller, *run->volume, csi_node_id, std::move(run->secrets),
+                  context_.Bind([this, run, step, csi_node_id](Result<Context> context) {
                     if (!context.ok()) return Fail(run, step, context.status());
-                    if (!known_as.empty()) (*context)[csi::kNodeIdKey] = known_as;
+                    if (!csi_node_id.empty()) (*context)[csi::kNodeIdKey] = csi_node_id;
                     Write(run, step,
                           [id = run->volume_id, step, context = *context](Transaction& tx) {
                             return WriteAttached(tx, id, step.node_id, context);
@@ -289,21 +289,21 @@ void VolumeManager::Detach(const RunPtr& run, const Controller& controller,
       return WriteDetached(tx, id, step.node_id);
     });
   };
-  std::string known_as = StoredNodeId(*run->volume, node_id);
+  std::string csi_node_id = StoredNodeId(*run->volume, node_id);
   // Fall back to the node's report, because a Docker Engine as leader stores no ID.
-  if (known_as.empty()) known_as = ReportedNodeId(*context_.Read(), *run->volume, node_id);
+  if (csi_node_id.empty()) csi_node_id = ReportedNodeId(*context_.Read(), *run->volume, node_id);
   // Without an ID, nothing was attached. A call without an ID would mean all nodes. Many plugins
   // refuse that, and it would take the volume from a node that is down but may still write.
-  if (known_as.empty() || SharesNodeId(*run->volume, node_id, known_as)) return detached({});
-  volumes::Detach(controller, *run->volume, known_as, std::move(run->secrets),
+  if (csi_node_id.empty() || SharesNodeId(*run->volume, node_id, csi_node_id)) return detached({});
+  volumes::Detach(controller, *run->volume, csi_node_id, std::move(run->secrets),
                   context_.Bind(detached));
 }
 
-void VolumeManager::Identify(const RunPtr& run, const Step& step) {
-  const std::string known_as = ReportedNodeId(*context_.Read(), *run->volume, step.node_id);
-  if (known_as.empty()) return Continue(run);
-  Write(run, step, [id = run->volume_id, step, known_as](Transaction& tx) {
-    return WriteNodeId(tx, id, step.node_id, known_as);
+void VolumeManager::StoreCsiNodeId(const RunPtr& run, const Step& step) {
+  const std::string csi_node_id = ReportedNodeId(*context_.Read(), *run->volume, step.node_id);
+  if (csi_node_id.empty()) return Continue(run);
+  Write(run, step, [id = run->volume_id, step, csi_node_id](Transaction& tx) {
+    return WriteNodeId(tx, id, step.node_id, csi_node_id);
   });
 }
 
@@ -327,7 +327,7 @@ void VolumeManager::Fail(const RunPtr& run, const Step& step, const Status& why)
       "An operation on a cluster volume has to wait",
       {{"volume.id", run->volume_id}, {"node.id", step.node_id}, {"error", error}});
   if (step.node_id.empty()) return run->End();
-  run->passed_over.insert(step.node_id);
+  run->skipped.insert(step.node_id);
   // Store no error message if only the ID is missing, because the volume works on that node.
   if (step.action == Action::kIdentify) return Continue(run);
   const std::string message = (step.action == Action::kAttach ? "error publishing volume: "

@@ -37,12 +37,12 @@ class VolumeManager final : public ComponentLogic {
 
   void Continue(const RunPtr& run);
   void Evict(const RunPtr& run, const Reader& reader);
-  void Take(const RunPtr& run, const Step& step);
+  void RunStep(const RunPtr& run, const Step& step);
   void Create(const RunPtr& run, const Controller& controller);
   void Delete(const RunPtr& run, const Controller& controller);
   void Attach(const RunPtr& run, const Controller& controller, const std::string& node_id);
   void Detach(const RunPtr& run, const Controller& controller, const std::string& node_id);
-  void Identify(const RunPtr& run, const Step& step);
+  void StoreCsiNodeId(const RunPtr& run, const Step& step);
   // Writes the outcome of the step, then continues.
   void Write(const RunPtr& run, const Step& step, TransactionFn fn);
   // Handles a failed step. The volume's steps on other nodes continue; the rest is retried later.

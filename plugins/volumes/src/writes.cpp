@@ -45,7 +45,7 @@ Status WriteEviction(Transaction& tx, const std::string& volume_id, const std::s
   const auto volume = tx.Get<pb::Volume>(volume_id);
   if (!volume || volume->spec().availability() != pb::VolumeSpec::DRAIN) return Status::Ok();
   const TaskPtr task = tx.GetTask(task_id);
-  if (!task || !IsEvicted(*task)) return Status::Ok();
+  if (!task || !NeedsEviction(*task)) return Status::Ok();
   auto ended = std::make_shared<Task>(*task);
   // Set the observed state, so that the service's restart policy decides what follows.
   ended->status.state = pb::REJECTED;
@@ -68,11 +68,11 @@ Status WriteDeleted(Transaction& tx, const std::string& volume_id) {
 }
 
 Status WriteNodeId(Transaction& tx, const std::string& volume_id, const std::string& node_id,
-                   const std::string& known_as) {
+                   const std::string& csi_node_id) {
   return Edit(tx, volume_id, [&](pb::Volume& volume) {
     for (Publish& status : *volume.mutable_publish_status()) {
       if (status.node_id() != node_id) continue;
-      (*status.mutable_publish_context())[csi::kNodeIdKey] = known_as;
+      (*status.mutable_publish_context())[csi::kNodeIdKey] = csi_node_id;
     }
     return true;
   });

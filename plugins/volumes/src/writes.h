@@ -14,9 +14,9 @@ Status WriteEviction(Transaction& tx, const std::string& volume_id, const std::s
 Status WriteCreated(Transaction& tx, const std::string& volume_id, const pb::VolumeInfo& info);
 // Removes the volume, unless it is no longer pending deletion.
 Status WriteDeleted(Transaction& tx, const std::string& volume_id);
-// `known_as` is the plugin's ID for the node.
+// `csi_node_id` is the plugin's ID for the node.
 Status WriteNodeId(Transaction& tx, const std::string& volume_id, const std::string& node_id,
-                   const std::string& known_as);
+                   const std::string& csi_node_id);
 Status WriteAttached(Transaction& tx, const std::string& volume_id, const std::string& node_id,
                      const Context& context);
 // If a task that uses the volume has come to the node meanwhile, the volume is published there

@@ -32,7 +32,7 @@ class NotifyClusterTest : public testing::Test {
     const std::lock_guard lock(mutex_);
     return chat_;
   }
-  bool Told(const std::string& text) {
+  bool AwaitMessage(const std::string& text) {
     return Eventually([&] { return Chat().find(text) != std::string::npos; }, kElection);
   }
 
@@ -54,7 +54,7 @@ TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
   follower.GoodCtl({"notify", "add", "ops", url_});
   follower.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--constraint",
                     "node.hostname==nowhere"});
-  ASSERT_TRUE(Told("Service `web` is failing: `no suitable node")) << Chat();
+  ASSERT_TRUE(AwaitMessage("Service `web` is failing: `no suitable node")) << Chat();
   for (const Words& view : {Words{"info"}, Words{"problem", "ls"}})
     EXPECT_THAT(follower.GoodCtl(view), HasSubstr("Service web is failing: no suitable node"));
   // Make sure that the delivery is stored before the leader dies: the leader begins to store it
@@ -64,7 +64,7 @@ TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
   follower.GoodCtl({"node", "pause", follower.name()});
 
   leader->Kill();
-  EXPECT_TRUE(Told("Node `" + leader->name() + "` is down")) << Chat();
+  EXPECT_TRUE(AwaitMessage("Node `" + leader->name() + "` is down")) << Chat();
   const std::string chat = Chat();
   EXPECT_EQ(chat.find("`web`"), chat.rfind("`web`")) << chat;
 }
