@@ -81,7 +81,7 @@ class DeployerTest : public GuardTest {
 
 auto Says(const std::string& text) { return testing::HasSubstr(text); }
 
-TEST_F(DeployerTest, NewNamesBeginWithTheStackAndShadowNoOther) {
+TEST_F(DeployerTest, NewNamesMustBeginWithTheStackAndNotShadowAnotherStack) {
   const auto create = [this](const std::string& name, const std::string& stack) {
     return Send<pb::CreateServiceRequest>("CreateService", "spec " + SpecText(name, stack));
   };
@@ -93,7 +93,7 @@ TEST_F(DeployerTest, NewNamesBeginWithTheStackAndShadowNoOther) {
               Says("of its containers"));
 }
 
-TEST_F(DeployerTest, RefersToNothingOfOthers) {
+TEST_F(DeployerTest, CannotReferToObjectsOfOtherStacks) {
   EXPECT_THAT(Create("networks { target: 'blog-net' }"), Says("network:blog_net"));
   EXPECT_THAT(Create("networks { target: 'blog_net' }"), Says("network blog_net not found"));
   EXPECT_THAT(Create("", "secrets { secret_id: 'blog-key' secret_name: 'shop_key' }"),
@@ -118,7 +118,7 @@ TEST_F(DeployerTest, RefersToNothingOfOthers) {
   EXPECT_THAT(Create("", Volume("group:shop_all", "CLUSTER")), Says("volume:shop_csi"));
 }
 
-TEST_F(DeployerTest, GetsTheHostsNetworkThroughNeitherField) {
+TEST_F(DeployerTest, HostNetworkIsRefusedInBothNetworkFields) {
   Put(Parsed<pb::Network>(
       "id: 'host-id' spec { annotations { name: 'host' } driver_config { name: 'host' } }"));
   const std::string host = "networks { target: 'host-id' } ";
@@ -128,7 +128,7 @@ TEST_F(DeployerTest, GetsTheHostsNetworkThroughNeitherField) {
               Says("may not have host-network"));
 }
 
-TEST_F(DeployerTest, AServiceWithTooMuchToCheckIsRefused) {
+TEST_F(DeployerTest, AServiceWithTooManyReferencesIsRefused) {
   std::string aliases;
   for (int i = 0; i < 999; ++i) aliases += " aliases: 'a" + std::to_string(i) + "'";
   const std::string network = "networks { target: 'proxy-id'" + aliases + "}";
@@ -136,7 +136,7 @@ TEST_F(DeployerTest, AServiceWithTooMuchToCheckIsRefused) {
   EXPECT_THAT(Create(network, Volume("shop_data")), Says("has 1001 mounts, secrets"));
 }
 
-TEST_F(DeployerTest, AsksTheLeaderForWhatThisManagerLacks) {
+TEST_F(DeployerTest, FetchesObjectsMissingLocallyFromTheLeader) {
   for (const std::string stack : {"shop", "blog"}) {
     known_.push_back(std::make_shared<pb::Secret>(Parsed<pb::Secret>(
         "id: '" + stack + "-new' spec { annotations " + Annotated(stack + "_new", stack) + "}")));
@@ -148,7 +148,7 @@ TEST_F(DeployerTest, AsksTheLeaderForWhatThisManagerLacks) {
   EXPECT_THAT(Create("", many), Says("more than 200"));
 }
 
-TEST_F(DeployerTest, ACheckMayNamePlannedNetworks) {
+TEST_F(DeployerTest, ADryRunMayNamePlannedNetworks) {
   EXPECT_EQ(Create("networks { target: 'planned' }",
                    std::string("secrets { secret_id: '") + kCheckSecretId + "' }"),
             "allowed");
@@ -190,14 +190,14 @@ TEST_F(DeployerTest, AShortAliasThatAnotherStackHasIsLeftOutAndStaysOut) {
   EXPECT_THAT(aliases(updated), testing::ElementsAre("front"));
 }
 
-TEST_F(DeployerTest, SeesTheNetworkBridgeAndHearsWhatItNeeds) {
+TEST_F(DeployerTest, BridgeNetworkIsListedButNeedsAPermission) {
   Put(Parsed<pb::Network>(
       "id: 'bridge-id' spec { annotations { name: 'bridge' } driver_config { name: 'bridge' } }"));
   EXPECT_THAT(Call(*ci_, "/docker.swarmkit.v1.Control/ListNetworks", {}).answer, Says("bridge-id"));
   EXPECT_THAT(Create("networks { target: 'bridge-id' }"), Says("may not have network:bridge"));
 }
 
-TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
+TEST_F(DeployerTest, KeepsAdminGivenPrivilegesOnlyForTheSameImageAndCommand) {
   const std::string key = "secrets { secret_id: 'blog-key' }";
   Put(Parsed<pb::Service>("id: 'web' spec " + SpecText("shop_web", "shop", "", key) +
                           " previous_spec " + SpecText("shop_web", "shop", "", kBindMount)));
@@ -223,7 +223,7 @@ TEST_F(DeployerTest, KeepsWhatAnAdministratorGaveOnlyForTheSameProgram) {
   }
 }
 
-TEST_F(DeployerTest, ChangesOnlyListedFieldsOfAServiceThatHasMore) {
+TEST_F(DeployerTest, ChangesOnlyListedFieldsOfAPrivilegedService) {
   const std::string spec =
       SpecText("shop_web", "shop", "placement { constraints: 'node.id==a' }", kBindMount);
   const auto stored = Parsed<pb::Service>("id: 'web' spec " + spec);
@@ -268,7 +268,7 @@ TEST_F(DeployerTest, CannotChangeLabelsThatATemplateOfAPrivilegedServiceMayRead)
   }
 }
 
-TEST_F(DeployerTest, CannotRedirectWhatAnAdministratorGaveWithLabelsOrLogOptions) {
+TEST_F(DeployerTest, CannotRedirectAdminGivenMountsOrLogDrivers) {
   const auto spec = [](const std::string& folder, const std::string& socket) {
     auto out = Parsed<pb::Service>(
         "spec " + SpecText("shop_web", "shop",
@@ -288,7 +288,7 @@ TEST_F(DeployerTest, CannotRedirectWhatAnAdministratorGaveWithLabelsOrLogOptions
   EXPECT_THAT(update("/srv/shop", "unix:///run/other"), Says("driver:syslog"));
 }
 
-TEST_F(DeployerTest, CannotReplaceTheImageOfAServiceThatHasMore) {
+TEST_F(DeployerTest, CannotReplaceTheImageOfAPrivilegedService) {
   const std::string pinned = "shop-agent:3@sha256:" + std::string(64, 'a');
   Put(Parsed<pb::Service>(
       "id: 'agent' spec " + SpecText("shop_agent", "shop", "", kBindMount, "shop-agent") +
@@ -428,7 +428,7 @@ TEST_F(DeployerTest, AStoredServiceAndItsRunsKeepARefusedValue) {
   }
 }
 
-TEST_F(DeployerTest, ARunPassesNoRefusedValueOn) {
+TEST_F(DeployerTest, AOneOffJobCannotPassARefusedValueToAnotherService) {
   const std::string had = "oom_score_adj: -500";
   Put(Parsed<pb::Service>("id: 'web' spec " + RunOf("shop_gone", kOnce, had)));
   EXPECT_EQ(Update(RunOf("shop_gone", kOnce, had)), "allowed");
@@ -441,7 +441,7 @@ TEST_F(DeployerTest, ARunPassesNoRefusedValueOn) {
       Says("oom_score"));
 }
 
-TEST_F(DeployerTest, WidensNoShareThatItWasGiven) {
+TEST_F(DeployerTest, CannotWidenAnAdminGivenNetworkShare) {
   const auto share = [](const std::string& mount, const std::string& subpath) {
     return "mounts { type: VOLUME source: 'shop_files' target: '/f' " + mount +
            " volume_options { subpath: '" + subpath +
@@ -462,7 +462,7 @@ TEST_F(DeployerTest, WidensNoShareThatItWasGiven) {
   EXPECT_THAT(Create("", Volume("shop_files")), Says("the volume shop_files has options"));
 }
 
-TEST_F(DeployerTest, NarrowsAShareButRedirectsNoTemplateOfIt) {
+TEST_F(DeployerTest, MayMakeAShareReadOnlyButNotRedirectItsTemplate) {
   const auto spec = [](const std::string& folder, const std::string& mount) {
     std::string text =
         SpecText("shop_web", "shop", "", "mounts { type: VOLUME " + mount + R"( volume_options {
@@ -475,7 +475,7 @@ TEST_F(DeployerTest, NarrowsAShareButRedirectsNoTemplateOfIt) {
   EXPECT_THAT(Update(spec("blog", "")), Says("driver:nfs"));
 }
 
-TEST_F(DeployerTest, ANameAloneGivesNoVolumeWhoseOptionsNeedAPermission) {
+TEST_F(DeployerTest, MountingAVolumeByNameChecksItsExistingOptions) {
   PutCopy("volume { name: 'shop_files' options { key: 'type' value: 'cifs' } } stack: 'shop'");
   PutCopy("volume { name: 'shop_cache' options { key: 'type' value: 'tmpfs' } } stack: 'shop'");
   PutCopy(R"(stack: 'shop' volume { name: 'shop_etc' options { key: 'o' value: 'bind' }
@@ -489,7 +489,7 @@ TEST_F(DeployerTest, ANameAloneGivesNoVolumeWhoseOptionsNeedAPermission) {
   EXPECT_EQ(Update(SpecText("shop_web", "shop", "", Volume("shop_files"), "other")), "allowed");
 }
 
-TEST_F(DeployerTest, NeitherMultipliesNorMovesWhatItWasGiven) {
+TEST_F(DeployerTest, CannotDuplicateOrChangeAdminGivenValues) {
   for (const char* name : {"shop_a", "shop_b"}) {
     Put(Parsed<pb::Network>(std::string("id: '") + name + "' spec { annotations " +
                             Annotated(name, "shop") + "}"));
@@ -515,14 +515,14 @@ std::string AtOwnPort(const std::string& mode, const std::string& container) {
          SpecText("shop_web", "shop", "", container).substr(1);
 }
 
-TEST_F(DeployerTest, OpensAGivenPortAtNoOtherAddress) {
+TEST_F(DeployerTest, CannotOpenAnAdminGivenPortAtAnotherAddress) {
   const std::string local = "labels { key: 'swarm.publish-address' value: '127.0.0.1' }";
   Put(Parsed<pb::Service>("id: 'web' spec " + AtOwnPort("HOST", local)));
   EXPECT_EQ(Update(AtOwnPort("HOST", local + " env: 'A=b'")), "allowed");
   EXPECT_THAT(Update(AtOwnPort("HOST", "")), Says("published_port[9323]"));
 }
 
-TEST_F(DeployerTest, MovesAGivenPortNotToAllNodes) {
+TEST_F(DeployerTest, CannotSwitchAnAdminGivenHostPortToIngress) {
   Put(Parsed<pb::Service>("id: 'web' spec " + AtOwnPort("HOST", "")));
   EXPECT_EQ(Update(AtOwnPort("HOST", "env: 'A=b'")), "allowed");
   EXPECT_THAT(Update(AtOwnPort("INGRESS", "")), Says("published_port[9323]"));
@@ -642,7 +642,7 @@ TEST_F(DeployerTest, AsksToBeNearItsOwnVolumesOnly) {
   EXPECT_THAT(Update(near("shop_a,blog_a")), Says("swarm.volumes.near: volume blog_a is in none"));
 }
 
-TEST_F(DeployerTest, TheSourceOfATmpfsIsNoVolumeThatItHadFirst) {
+TEST_F(DeployerTest, AStoredTmpfsSourceGivesNoAccessToTheVolumeOfThatName) {
   Put(Parsed<pb::Service>("id: 'web' spec " +
                           SpecText("shop_web", "shop", "", Volume("shop_lent", "TMPFS"))));
   EXPECT_THAT(Update(SpecText("shop_web", "shop", "", Volume("shop_lent"))), Says("allow=volume"));

@@ -271,7 +271,7 @@ class OwnersTest : public GuardTest {
   std::uint64_t ids_ = 0;
 };
 
-TEST(VolumeNames, ATemplateStandsForWhatItCanWrite) {
+TEST(VolumeNames, ATemplatedSourceBecomesAPatternOfItsPossibleNames) {
   for (const auto& [source, name] : std::vector<std::pair<std::string, std::string>>{
            {"shop_data", "shop_data"},
            {"{{.Service.Name}}_data", "shop_db_data"},
@@ -345,7 +345,7 @@ TEST_F(OwnersTest, ADeployerOwnsALimitedNumberOfNames) {
   EXPECT_EQ(Send("blog", "LoadImages", "name: 'blog:1'"), "allowed");
 }
 
-TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
+TEST_F(OwnersTest, UpkeepRecordsOwnersAndRemovesThemOnceTheDataIsGone) {
   Put(Parsed<pb::Service>("id: 'a' " + ServiceText("dump", "", "shop_data", "app")));
   Put(Parsed<pb::Service>("id: 'b' " + ServiceText("shop_db", "shop", "shop_data", "shop-db")));
   Put(Parsed<pb::Service>("id: 'c' " + ServiceText("tool", "", "shop_tool")));
@@ -376,7 +376,7 @@ TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
                                      "volume shop_us_data: shop_us"));
 }
 
-TEST_F(OwnersTest, NoDeployerDecidesWhatOthersPull) {
+TEST_F(OwnersTest, ADeployerCannotLoadAnImageNameThatOthersPull) {
   Grant("ci", api::Grant::DEPLOYER, {"shop", "grafana", "team-*", "quay.io"});
   Grant("any", api::Grant::DEPLOYER, {"e*"});
   Grant("blog", api::Grant::DEPLOYER, {"blog"});
@@ -418,7 +418,7 @@ TEST_F(OwnersTest, AnOverlongNameGetsNoRecord) {
   EXPECT_EQ(Send("ci", "CreateLocalVolume", "name: '" + name.substr(0, 255) + "'"), "allowed");
 }
 
-TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
+TEST_F(OwnersTest, APatternExcludesLaterStacksAndIsRemovedWithItsService) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
   const std::string source = "shop_{{`my_data`}}";
   ASSERT_EQ(Send("ci", "CreateService", ServiceText("shop_a", "shop", source)), "allowed");
@@ -443,7 +443,7 @@ TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
   EXPECT_EQ(Send("eu2", "CreateLocalVolume", "name: 'shop_eu_data'"), "allowed");
 }
 
-TEST_F(OwnersTest, AGrantKeepsWhatItsStacksShareAndNoOtherGainsIt) {
+TEST_F(OwnersTest, NamesSharedByAGrantsStacksAreOwnedOnlyByThatGrant) {
   Grant("ci", api::Grant::DEPLOYER, {"shop*"});
   Put(Parsed<pb::Service>("id: 'a' " + ServiceText("shop_a", "shop", "shop_data", "shop-web")));
   Put(Parsed<pb::Service>("id: 'b' " + ServiceText("shop2_a", "shop2", "shop_cache", "shop-web")));

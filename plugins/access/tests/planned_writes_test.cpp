@@ -91,7 +91,7 @@ TEST_F(PlannedWritesTest, EachWriteGetsTheCheckOfItsMethod) {
   EXPECT_FALSE(got.writes(4).has_update_service());
 }
 
-TEST_F(PlannedWritesTest, AServiceMayUsePlannedObjectsOnly) {
+TEST_F(PlannedWritesTest, AServiceMayUseANewNetworkOnlyIfThePlanCreatesIt) {
   const std::string joins =
       Update("of-shop", Spec("shop_web", "shop", "networks { target: 'new shop_net' }"));
   EXPECT_THAT(Refused(New("network", "shop_net") + joins), testing::IsEmpty());
@@ -114,7 +114,7 @@ TEST_F(PlannedWritesTest, PlannedServicesCountTogetherAgainstALimit) {
               testing::ElementsAre(1));
 }
 
-TEST_F(PlannedWritesTest, NewNamesCountTogetherAndEachOnce) {
+TEST_F(PlannedWritesTest, DistinctNewNamesCountTogetherAgainstTheOwnerLimit) {
   Put(Parsed<pb::Extension>("id: 'owners' annotations { name: 'swarm-owner' }"));
   for (std::size_t i = 2; i < kMaxOwnedNames;) {
     Write([&](Transaction& tx) {
@@ -160,7 +160,7 @@ TEST_F(PlannedWritesTest, AGrantHasOneValidationAtATime) {
   sim_.Settle();
 }
 
-TEST_F(PlannedWritesTest, APlanMayUpdateMoreServicesThanOneWriteMayName) {
+TEST_F(PlannedWritesTest, FoundObjectsDoNotCountAgainstTheFetchLimit) {
   std::string writes;
   for (int i = 1000; i < 1250; ++i) {
     const std::string name = "shop_" + std::to_string(i);

@@ -134,7 +134,7 @@ TEST_F(QuotaTest, AWildcardPermissionTakesNothingFromAnotherTeam) {
   EXPECT_EQ(create("a.b.example:80/login"), "allowed");
 }
 
-TEST_F(QuotaTest, AServiceMayAlwaysLowerTheUse) {
+TEST_F(QuotaTest, LoweringUsageIsAllowedEvenAboveTheLimit) {
   ASSERT_EQ(Limit("tasks", "10"), "");
   Store(Spec("db", "replicated { replicas: 30 }"));
   const auto check = [this](const pb::ServiceSpec& spec) {
@@ -145,7 +145,7 @@ TEST_F(QuotaTest, AServiceMayAlwaysLowerTheUse) {
   EXPECT_FALSE(check(Spec("web", "replicated { replicas: 6 }")));
 }
 
-TEST_F(QuotaTest, SharesReferToTheClusterAndToEachSharedNetwork) {
+TEST_F(QuotaTest, PercentagesReferToTheClusterAndToEachSharedNetwork) {
   for (const char* resource : {"cpus", "memory", "addresses"})
     ASSERT_EQ(Limit(resource, "75%"), "");
   ASSERT_EQ(Change("allow: 'network:lan'"), "");
@@ -194,7 +194,7 @@ TEST_F(QuotaTest, AStoredPermissionHoldsOnlyForItsGrant) {
   EXPECT_THAT(Create(spec, "anna"), HasSubstr("access update anna"));
 }
 
-TEST_F(QuotaTest, PortsCanBeNarrowedAndThoseOfManagersAreNeverGiven) {
+TEST_F(QuotaTest, PortPermissionCanBeNarrowedAndNeverCoversManagerPorts) {
   const auto publish = [this](const std::string& port) {
     return Create("endpoint { ports { target_port: 80 published_port: " + port + " } }");
   };
@@ -219,7 +219,7 @@ TEST_F(QuotaTest, NoPermissionGivesTheLabelsThatSwarmdWrites) {
   EXPECT_THAT(with("swarm.slot.service"), HasSubstr("cannot set"));
 }
 
-TEST_F(QuotaTest, ASecondGrantEntersATaskOnANetworkOfItsStack) {
+TEST_F(QuotaTest, ExecMayUseTheNetworkPermissionOfTheStacksOtherDeployer) {
   PutTaskOn("networks { target: 'lan-id' }");
   EXPECT_THAT(Enter("anna"), HasSubstr("network:lan"));
   ASSERT_EQ(Change("allow: 'network:lan' disallow: 'exec'"), "");
@@ -239,7 +239,7 @@ TEST_F(QuotaTest, AStreamCountsUntilItEnds) {
   EXPECT_EQ(Enter(), "allowed");
 }
 
-TEST_F(QuotaTest, ArchivesAtTheSameTimeShareTheRoom) {
+TEST_F(QuotaTest, ConcurrentImageUploadsShareOneLimit) {
   const auto quota = std::make_shared<StreamQuota>();
   const auto piece = Payload::Of(Parsed<api::LoadImagesRequest>("data: '1234'"));
   auto first = quota->Load("ci", 10)(3);

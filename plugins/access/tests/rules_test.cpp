@@ -211,7 +211,7 @@ TEST_F(RulesTest, ATasksErrorShowsAViewerNoValues) {
   EXPECT_THAT(Call(*As("ci"), list, {}).answer, HasSubstr("user=VALUE,pass=VALUE: code=13"));
 }
 
-TEST_F(RulesTest, AnErrorLosesSecretValuesAndKeepsItsWords) {
+TEST_F(RulesTest, OnlySecretValuesAreHiddenInAnError) {
   const auto spec = Parsed<pb::TaskSpec>(R"(
     log_driver { options { key: 'max-size' value: 'unseen' } options { key: 'a' value: 'k3y-k3y-1' } }
     container { image: 'postgres' env: 'USER=postgres' env: 'LEVEL=error' env: 'N=1'
@@ -229,7 +229,7 @@ TEST_F(RulesTest, AnErrorLosesSecretValuesAndKeepsItsWords) {
   }
 }
 
-TEST_F(RulesTest, AnErrorShowsNoGrantTheOptionsOfTheClustersLogDriver) {
+TEST_F(RulesTest, TaskErrorsHideTheClustersLogOptionsFromGrants) {
   Put(Parsed<pb::Task>(R"(id: 'failed' service_id: 'shop-service' status { err: 'bad tag=VALUE' }
     log_driver { options { key: 'tag' value: 'VALUE' } })"));
   for (const char* grant : {"viewer", "ci"}) {
@@ -252,7 +252,7 @@ TEST_F(RulesTest, AGrantSeesOnlyItsOwnRecordsOfImages) {
               testing::AllOf(HasSubstr("shop-web"), Not(HasSubstr("shop-eu"))));
 }
 
-TEST_F(RulesTest, AnEarlierVersionIsShownLikeItsService) {
+TEST_F(RulesTest, ARollbackTargetIsRedactedLikeItsService) {
   using Answer = swarmd::v1::GetRollbackTargetResponse;
   const auto shown = [this](Role role, const std::string& stack) {
     const Rule rule = RuleFor("/swarmd.v1.Releases/GetRollbackTarget").value_or(Rule());
@@ -281,7 +281,7 @@ TEST_F(RulesTest, CountsAndSizesOfOtherStacksStayHidden) {
   EXPECT_EQ(part.value().value_or(Payload()).Bytes(), "");
 }
 
-TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
+TEST_F(RulesTest, AGrantLimitedToStacksSeesAndChangesOnlyThoseStacks) {
   int filtered = 0;
   for (const std::string grant : {"ci", "shop-viewer"}) {
     const auto channel = As(grant);
@@ -309,7 +309,7 @@ TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
   EXPECT_GE(filtered, 36);
 }
 
-TEST_F(RulesTest, AnAdminMayDoAllButWhatNodesDo) {
+TEST_F(RulesTest, AnAdminMayCallEveryMethodExceptThoseForNodes) {
   const auto channel = As("admin");
   for (const rpc::Method& method : Methods()) {
     const Outcome outcome = Try(*channel, method, "blog");
@@ -319,7 +319,7 @@ TEST_F(RulesTest, AnAdminMayDoAllButWhatNodesDo) {
               HasSubstr("VALUE"));
 }
 
-TEST_F(RulesTest, NothingIsLeftOfARevokedGrantEvenIfItsNameIsGrantedAgain) {
+TEST_F(RulesTest, RevokedCredentialsStayInvalidIfTheNameIsGrantedAgain) {
   Revoke("admin");
   Grant("admin", api::Grant::ADMIN, {}, "2");
   const auto channel = As("admin");
@@ -347,7 +347,7 @@ TEST_F(RulesTest, WithoutTheGuardOnlyUnrestrictedCallsAreServed) {
   EXPECT_EQ(caller_->role, Role::kAdmin);
 }
 
-TEST_F(RulesTest, TheCallerIsWhatCertificateAndStoreSayWhateverTheMetadataSays) {
+TEST_F(RulesTest, MetadataCannotOverrideTheCallersIdentityOrRole) {
   Metadata claims{{"swarm-filtered", "true"}, {"redirect", "@"}};
   NameCaller({Caller::Kind::kGrant, "admin", "@", "1", Role::kAdmin}, &claims);
   EXPECT_FALSE(Call(*As("viewer"), "/docker.swarmkit.v1.Control/RemoveNode", {}, claims).reached);

@@ -128,7 +128,7 @@ TEST(Policy, RulesNameCallers) {
             std::string::npos);
 }
 
-TEST(Policy, TheClientsOfAGatewayAreNotItsNode) {
+TEST(Policy, RulesForNodesDoNotApplyToClientsOfAGateway) {
   const pb::ServiceSpec spec = Asking("web", "swarm.privileged", "true");
   Call certificate;
   access::NameCaller({access::Caller::Kind::kCertificate, "ci", "10.0.0.9:1"}, &certificate.values);
@@ -166,7 +166,7 @@ TEST(Policy, AContainerWithoutANameGetsARuleThatWorks) {
   EXPECT_TRUE(Parsed({"allow=privileged"}).CheckContainer({}, asked, {}).ok());
 }
 
-TEST(Policy, WhatDockerSwarmGivesCanBeRestricted) {
+TEST(Policy, PrivilegesThatDockerSwarmAllowsCanBeRestricted) {
   const Policy policy = Parsed({"service=db allow=mount:/srv/*,capability:SYS_NICE"},
                                {"mount", "capability", "host-network"});
   pb::ServiceSpec spec = Asking("db", "a", "b");
@@ -184,7 +184,7 @@ TEST(Policy, WhatDockerSwarmGivesCanBeRestricted) {
 }
 
 // The policy has become stricter since the service was stored.
-TEST(Policy, StoredServicesKeepWhatTheyHave) {
+TEST(Policy, StoredServicesKeepPrivilegesUntilTheImageChanges) {
   const Policy policy = Parsed({});
   const pb::ServiceSpec stored = Asking("web", "swarm.privileged", "true");
   pb::ServiceSpec spec = stored;
@@ -194,7 +194,7 @@ TEST(Policy, StoredServicesKeepWhatTheyHave) {
   EXPECT_FALSE(policy.Check({spec, &stored, nullptr}).ok());
 }
 
-TEST(Policy, FaultsInTheFileAreNamed) {
+TEST(Policy, InvalidRulesAreExplained) {
   const auto fault = [](const char* rule) { return Policy::Parse({rule}, {}).status().message(); };
   EXPECT_EQ(fault("service=web"),
             "rule \"service=web\": it permits nothing; add for example allow=privileged");

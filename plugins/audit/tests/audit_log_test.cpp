@@ -125,7 +125,7 @@ TEST_F(AuditLogTest, AFloodOfRefusalsHidesNoRefusalOfAnotherCaller) {
   EXPECT_EQ(Find("payroll", true).size(), 1U);
 }
 
-TEST_F(AuditLogTest, AStreamThatIsRefusedUnreadNamesItsTaskOrEndsAllTheSame) {
+TEST_F(AuditLogTest, ARefusedStreamIsRecordedWithOrWithoutItsFirstRequest) {
   struct Refusing final : StreamHandler {
     void Open(ServerStreamPtr stream) noexcept override {
       stream->Finish({Code::kPermissionDenied, "no"});
@@ -168,7 +168,7 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
   EXPECT_EQ(records[1].name(), "before");
 }
 
-TEST_F(AuditLogTest, TheOldestFileGoesIfTheDiskHasNoRoomForACopy) {
+TEST_F(AuditLogTest, TheOldestFileIsRemovedIfTheDiskIsTooFullToRewriteIt) {
   machine_.disk().SetCapacity(kMaxBytes / 4 * 3);
   for (int round = 0; round < 30; ++round) {
     for (int i = 0; i < 60; ++i) Add("payroll", kOk, "admin");

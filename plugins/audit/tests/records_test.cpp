@@ -117,7 +117,7 @@ TEST_F(RecordsTest, NoSecretValueIsRecordedWhateverTheOutcome) {
   }
 }
 
-TEST_F(RecordsTest, AnUpdateThatFailsDoesNotConfirmAGuess) {
+TEST_F(RecordsTest, AFailedUpdateDoesNotRevealWhetherASecretWasGuessed) {
   const auto task = [](const std::string& value) {
     const std::string options = "options { key: 'o' value: '" + value + "' }";
     return "log_driver { " + options + " } container { env: 'PIN=" + value +
@@ -206,7 +206,7 @@ TEST_F(RecordsTest, AManagerThatLagsTakesTheOldValuesFromTheAnswer) {
               UnorderedElementsAre("replicated.replicas 4 > 5"));
 }
 
-TEST_F(RecordsTest, ChecksAndReadsWithoutTokensAreLeftOut) {
+TEST_F(RecordsTest, DryRunsAndReadsWithoutJoinTokensAreNotRecorded) {
   const std::string check =
       "service_version { index: " + std::to_string(access::kCheckVersion) + "}";
   EXPECT_FALSE(Of<pb::UpdateServiceRequest>("UpdateService", check, {Code::kUnknown, "x"}));
@@ -345,7 +345,7 @@ TEST(LinesTest, AGrantsImageIsFoundByTheStackInItsName) {
   EXPECT_FALSE(found("user_kind: 'socket' name: 'shop-web:1'"));
 }
 
-TEST(LinesTest, EachConditionSelects) {
+TEST(LinesTest, EachFilterConditionAcceptsAndRejectsLines) {
   const std::string line = LineOf(FromText<api::AuditRecord>(R"(time { seconds: 100 }
     user_kind: "grant" user: "ci" kind: "task" id: "abcdef" name: "shop_web.1" stack: "shop"
     outcome: "ok")"));

@@ -19,7 +19,7 @@ TEST(AnswersTest, ReadsOneNumberForEachSeries) {
   EXPECT_EQ(answer->time, WallTime(std::chrono::milliseconds(1766192400500)));
 }
 
-TEST(AnswersTest, ReadsScalarsAndOddNumbers) {
+TEST(AnswersTest, ReadsScalarsInfinityAndEmptyVectors) {
   auto scalar =
       ReadAnswer(200, R"({"status":"success","data":{"resultType":"scalar","result":[5,"+Inf"]}})");
   ASSERT_TRUE(scalar.ok()) << scalar.status();
@@ -41,7 +41,7 @@ TEST(AnswersTest, PassesOnWhatIsWrongWithAQuery) {
             "the query's result is a matrix; it must be one number for each series");
 }
 
-TEST(AnswersTest, NothingElseIsAnAnswer) {
+TEST(AnswersTest, MalformedBodiesAndTimeoutsAreUnavailable) {
   for (const char* body :
        {"", "<html>", "[]", "null", "{}", R"({"status":"success"})",
         R"({"status":"success","data":{"resultType":"vector","result":{}}})",

@@ -31,7 +31,7 @@ TEST(RecommendationTest, ToleratesSmallDifferences) {
   EXPECT_EQ(RecommendedFor(89, 10)->replicas, 9u);
 }
 
-TEST(RecommendationTest, KnowsWhatIsNoLoad) {
+TEST(RecommendationTest, RejectsInvalidMissingOrMultipleSamples) {
   EXPECT_FALSE(RecommendedFor(std::numeric_limits<double>::quiet_NaN(), 1).ok());
   EXPECT_FALSE(RecommendedFor(std::numeric_limits<double>::infinity(), 1).ok());
   EXPECT_FALSE(RecommendedFor(-1, 1).ok());
@@ -85,7 +85,7 @@ TEST_F(RecommendationHistoryTest, WaitsAfterAnIncrease) {
   EXPECT_EQ(After(30s, 8), 8u);
 }
 
-TEST_F(RecommendationHistoryTest, DecreasesToWhatSufficedAllTheTime) {
+TEST_F(RecommendationHistoryTest, DecreasesToTheHighestRecommendationOfTheCooldown) {
   EXPECT_EQ(After(0s, 1), 4u);
   EXPECT_EQ(After(2min, 3), 4u);
   EXPECT_EQ(After(2min, 1), 4u);
@@ -93,7 +93,7 @@ TEST_F(RecommendationHistoryTest, DecreasesToWhatSufficedAllTheTime) {
   EXPECT_EQ(After(3min, 0), 2u) << "not below the minimum";
 }
 
-TEST_F(RecommendationHistoryTest, WhatIsNotKnownKeepsTheNumber) {
+TEST_F(RecommendationHistoryTest, IncompleteSamplesPreventADecrease) {
   for (int i = 0; i < 20; ++i) EXPECT_EQ(After(30s, 1, i % 8 != 7), 4u);
   EXPECT_EQ(After(30s, 6, false), 6u) << "incomplete samples still allow an increase";
 }

@@ -99,7 +99,7 @@ TEST_F(AutoscalerTest, FollowsTheLoad) {
 
 // The spec version must stay, so that the orchestrator replaces no existing task, and a rollback
 // leads to the user's last version.
-TEST_F(AutoscalerTest, ChangesNothingButTheNumber) {
+TEST_F(AutoscalerTest, ChangesOnlyTheReplicaCount) {
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->set_image("new");
   });
@@ -125,7 +125,7 @@ TEST_F(AutoscalerTest, WaitsForTheEndOfAnUpdate) {
   EXPECT_EQ(ReplicasAfter(16s), 10u);
 }
 
-TEST_F(AutoscalerTest, ChangesNothingWithoutNumbers) {
+TEST_F(AutoscalerTest, ChangesNothingWithoutRecentSamples) {
   numbers_.by_query.clear();
   EXPECT_EQ(ReplicasAfter(20min), 2u);
   numbers_.by_query["queue"] = 0;
@@ -141,7 +141,7 @@ TEST_F(AutoscalerTest, ChangesNothingWithoutNumbers) {
 }
 
 // A new leader does not know the earlier load, so the cool-down starts again.
-TEST_F(AutoscalerTest, ANewLeaderGoesOn) {
+TEST_F(AutoscalerTest, ANewLeaderKeepsScalingButRestartsTheCooldown) {
   numbers_.by_query["queue"] = 1;
   EXPECT_EQ(ReplicasAfter(4min), 2u);
   world_.Stop();
@@ -161,7 +161,7 @@ TEST_F(AutoscalerTest, LeavesAServiceAloneThatAUserHasStopped) {
   EXPECT_EQ(ReplicasAfter(10min), 0u);
 }
 
-TEST_F(AutoscalerTest, AWrongLabelStopsNobodyElse) {
+TEST_F(AutoscalerTest, AnInvalidLabelDoesNotAffectOtherServices) {
   world_.AddService("bad", 3, [](pb::Service& service) {
     (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.autoscale.min"] = "x";
   });
@@ -170,7 +170,7 @@ TEST_F(AutoscalerTest, AWrongLabelStopsNobodyElse) {
   EXPECT_EQ(world_.Service("bad")->spec().replicated().replicas(), 3u);
 }
 
-TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
+TEST_F(AutoscalerTest, SlowQueriesDoNotDelayOtherServices) {
   for (int i = 0; i < 10; ++i) {
     world_.AddService("heavy" + std::to_string(i), 3, [this](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
@@ -201,7 +201,7 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
   EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
 }
 
-TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinute) {
+TEST_F(AutoscalerTest, AdmissionOverridesTheLabelsAndIsRetriedOnceAMinute) {
   struct FiveAtMost final : Admission {
     Status Check(const ServiceRequest& request) noexcept override {
       ++asked;

@@ -69,7 +69,7 @@ TEST_F(ServerTest, AServerThatDoesNotAnswerIsAskedOnce) {
       << answers.status();
 }
 
-TEST_F(ServerTest, ASlowServerHasALimit) {
+TEST_F(ServerTest, ASlowQueryTimesOutAndTheRestAreSkipped) {
   Connect(100ms);
   server_.On(kQuery,
              [](FakeConnection& connection, const FakeRequest&) { connection.WaitForClose(); });
@@ -88,7 +88,7 @@ TEST_F(ServerTest, AnEndlessAnswerIsCutOff) {
   EXPECT_EQ(Ask({"a"}).status().code(), Code::kUnavailable);
 }
 
-TEST_F(ServerTest, EndsInTheMiddleOfACall) {
+TEST_F(ServerTest, DestructionCancelsAPendingQuery) {
   std::promise<void> asked;
   server_.On(kQuery, [&asked](FakeConnection& connection, const FakeRequest&) {
     asked.set_value();

@@ -35,7 +35,7 @@ TEST(UsageWindowTest, AveragesOverTheWindow) {
 }
 
 // This happens while an update replaces the only task.
-TEST(UsageWindowTest, FiguresOfAStoppingTaskAloneGiveNoAdviceAboutPrometheus) {
+TEST(UsageWindowTest, MissingNodeReportsGiveAnErrorThatDoesNotMentionPrometheus) {
   UsageWindow window;
   window.Add({{"stopping", SteadyTime(), 1, 10}}, 1min);
   const Metric metric{"memory", "", 1, true, Resource::kMemory, true};

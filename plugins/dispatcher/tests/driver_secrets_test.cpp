@@ -72,7 +72,7 @@ TEST_F(DriverSecretsTest, TheValueComesWithTheTask) {
   EXPECT_THAT(TakeChanges(), ElementsAre(Names{"+secret:s1", "+task:t2"}));
 }
 
-TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
+TEST_F(DriverSecretsTest, TheInitialAssignmentsIncludeTheValue) {
   PutTask("t1", pb::PREPARING);
   PutTask("t2", pb::RUNNING);
   const std::size_t asked = plugin_.Asked().size();
@@ -81,7 +81,7 @@ TEST_F(DriverSecretsTest, TheFirstMessageHasItToo) {
   EXPECT_EQ(plugin_.Asked().size(), asked + 2) << "no value is fetched for the running task";
 }
 
-TEST_F(DriverSecretsTest, AValueForOneTaskGoesWithIt) {
+TEST_F(DriverSecretsTest, ANonReusableValueIsRemovedWhenItsTaskEnds) {
   Answer(R"({"Value":"aHVudGVyMg==","DoNotReuse":true})");
   Listen();
   TakeChanges();
@@ -91,7 +91,7 @@ TEST_F(DriverSecretsTest, AValueForOneTaskGoesWithIt) {
   EXPECT_THAT(TakeChanges(), ElementsAre(Names{"-secret:s1", "-secret:s1.t1"}));
 }
 
-TEST_F(DriverSecretsTest, WithoutAValueTheTaskGoesAlone) {
+TEST_F(DriverSecretsTest, ATaskIsSentWithoutItsSecretIfTheDriverFails) {
   Answer(R"({"Err":"sealed"})");
   Listen();
   TakeChanges();

@@ -150,7 +150,7 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   EXPECT_TRUE(WasSent(nodes_[1], held));
 }
 
-TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {
+TEST_F(OverloadTest, OnlySmallServicesMaySpendSavedRateInABurst) {
   Connect(8);
   rig_.sim.RunFor(1s);
   for (const Node& node : std::span(nodes_).first(4)) Assign("large", node);
@@ -236,7 +236,7 @@ TEST_F(StallingLeaderTest, LargeServicesGetAQuarterOfTheMessagesOnlyWhileItIsBus
   EXPECT_GE(ServedWithDelay(0ms), 190);
 }
 
-TEST_F(StallingLeaderTest, ALeaderThatHasStoodStillGivesNodesTheirTimeAgain) {
+TEST_F(StallingLeaderTest, AStalledLeaderRestartsTheHeartbeatTimeouts) {
   const std::string session = rig_.Connect("alive");
   rig_.Connect("dead");
   rig_.sim.RunFor(14500ms);

@@ -27,7 +27,7 @@ class RefusedWritesTest : public ::testing::Test {
   std::string session_;
 };
 
-TEST_F(RefusedWritesTest, ATasksEndIsWrittenOnceThereIsRoom) {
+TEST_F(RefusedWritesTest, ATasksFinalStateIsWrittenOnceTheDiskHasSpace) {
   Refuse();
   ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::FAILED).ok());
   for (int i = 0; i < 5; ++i) {
@@ -41,7 +41,7 @@ TEST_F(RefusedWritesTest, ATasksEndIsWrittenOnceThereIsRoom) {
   EXPECT_EQ(State("t2"), pb::COMPLETE);
 }
 
-TEST_F(RefusedWritesTest, ALostNodeGoesDownOnceThereIsRoom) {
+TEST_F(RefusedWritesTest, ALostNodeIsMarkedDownOnceTheDiskHasSpace) {
   rig_.sim.RunFor(14s);
   Refuse();
   rig_.sim.RunFor(1500ms);
@@ -68,7 +68,7 @@ TEST_F(RefusedWritesTest, LongTextsAreCut) {
   EXPECT_EQ(rig_.store.Read()->GetTask("t1")->status.message, std::string(4096, 'x'));
 }
 
-TEST_F(RefusedWritesTest, AReportThatIsRefusedForGoodIsNotTriedForEver) {
+TEST_F(RefusedWritesTest, APermanentlyRefusedReportIsNotRetried) {
   Refuse({Code::kInternal, "never"});
   ASSERT_TRUE(rig_.Report("n1", session_, "t1", pb::FAILED).ok());
   rig_.sim.RunFor(5s);
@@ -95,7 +95,7 @@ TEST_F(RefusedWritesTest, AReportThatIsTooLargeHoldsUpNoOtherAndKeepsItsState) {
   EXPECT_EQ(rig_.store.Read()->GetTask("t1")->status.err, "the status is too large to be stored");
 }
 
-TEST_F(RefusedWritesTest, TasksOfALostNodeAreGivenUpOnceThereIsRoom) {
+TEST_F(RefusedWritesTest, TasksOfALostNodeAreOrphanedOnceTheDiskHasSpace) {
   rig_.sim.RunFor(16s);
   rig_.sim.RunFor(24h - 10s);
   EXPECT_EQ(State("t1"), pb::RUNNING);

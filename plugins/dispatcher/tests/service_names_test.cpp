@@ -51,7 +51,7 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
   static std::vector<Names> OneMessage(const Names& changes) { return {changes}; }
 };
 
-TEST_F(ServiceNamesTest, TheyComeBeforeTheTaskAndFollowOnlyItsNetworks) {
+TEST_F(ServiceNamesTest, NamesPrecedeTheTaskAndCoverOnlyItsNetworks) {
   UseDefaults3();
   PutService("shop_db", "back");
   AssignTask();
@@ -70,7 +70,7 @@ TEST_F(ServiceNamesTest, TheyComeBeforeTheTaskAndFollowOnlyItsNetworks) {
   EXPECT_EQ(ChangesAfterASecond(), OneMessage({"-config:service-names/back/", "-task:t"}));
 }
 
-TEST_F(ServiceNamesTest, OnACrowdedNetworkANodeHearsOnlyOfItsStacks) {
+TEST_F(ServiceNamesTest, OnALargeNetworkANodeGetsOnlyTheNamesOfItsStacks) {
   UseDefaults3();
   PutService("shop_db", "back");
   PutService("blog_large", "back", 5000);
@@ -93,7 +93,7 @@ TEST_F(ServiceNamesTest, AStackWithTooManyNamesHasNoList) {
   EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
 }
 
-TEST_F(ServiceNamesTest, TheyBeginWithTheDefaults3) {
+TEST_F(ServiceNamesTest, NamesAreSentOnlyFromDefaults3On) {
   PutService("shop_db", "back");
   AssignTask();
   EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+task:t"}));
@@ -101,7 +101,7 @@ TEST_F(ServiceNamesTest, TheyBeginWithTheDefaults3) {
   EXPECT_EQ(ChangesAfterASecond(), OneMessage({"+config:service-names/back/"}));
 }
 
-TEST_F(ServiceNamesTest, ADockerEngineGetsNone) {
+TEST_F(ServiceNamesTest, ADockerEngineGetsNoNames) {
   UseDefaults3();
   rig.Edit<pb::Node>("n1", [](auto& node) { node.mutable_description()->mutable_engine(); });
   PutService("shop_db", "back");

@@ -83,7 +83,7 @@ TEST_F(SilentMachinesTest, TheSilenceTimeoutHoldsWithAndWithoutAConfirmation) {
   EXPECT_TRUE(IsDown("2"));
 }
 
-TEST_F(SilentMachinesTest, ANewLeaderDoesNotUndercutALongerPeriod) {
+TEST_F(SilentMachinesTest, ANewLeaderWaitsAtLeastOneHeartbeatPeriod) {
   cluster_.mutable_spec()->mutable_dispatcher()->mutable_heartbeat_period()->set_seconds(15);
   Start();
   rig_.Stop();
@@ -97,14 +97,14 @@ TEST_F(SilentMachinesTest, ANewLeaderDoesNotUndercutALongerPeriod) {
   EXPECT_TRUE(IsDown("1"));
 }
 
-TEST_F(SilentMachinesTest, AnEarlierClusterWaitsForThreePeriods) {
+TEST_F(SilentMachinesTest, EarlierDefaultsWaitForThreeHeartbeatPeriods) {
   Start(2);
   Report("1");
   RunWithHeartbeatsOf({"2", "3", "4"}, 13);
   EXPECT_FALSE(IsDown("1"));
 }
 
-TEST_F(SilentMachinesTest, AnUnconfirmedReportAndOneThatAHeartbeatFollowsCountForNothing) {
+TEST_F(SilentMachinesTest, AReportIsIgnoredIfUnconfirmedOrFollowedByAHeartbeat) {
   Start();
   Report("1", false);
   Report("2");
@@ -131,7 +131,7 @@ TEST_F(SilentMachinesTest, AfterAShortOutageOfMostNodesTheLastToReturnStaysUp) {
   EXPECT_FALSE(IsDown("1"));
 }
 
-TEST_F(SilentMachinesTest, AMachineThatAnswersAgainHasItsThreePeriods) {
+TEST_F(SilentMachinesTest, AMachineThatAnswersAgainGetsTheFullHeartbeatTimeout) {
   Start();
   Report("1");
   networks_.Tell({"10.0.1.1", {}, true, true});

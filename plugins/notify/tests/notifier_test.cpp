@@ -172,7 +172,7 @@ class NotifierTest : public testing::Test {
   const pki::RootCa root_ = pki::RootCa::Create(Now() - 8760h).value();
 };
 
-TEST_F(NotifierTest, AFailureAndItsEndAreToldOnceWhoeverLeads) {
+TEST_F(NotifierTest, AFailureAndItsRecoveryAreSentOnceAcrossLeaders) {
   world_.AddService("fine", 2);
   EXPECT_THAT(After(1min), IsEmpty());
   broken_ = {"web"};
@@ -218,7 +218,7 @@ TEST_F(NotifierTest, AJobFailsUntilARunCompletes) {
   EXPECT_THAT(After(1min), ElementsAre(HasSubstr("🟢 Job `dump` has completed")));
 }
 
-TEST_F(NotifierTest, APausedUpdateIsToldOnce) {
+TEST_F(NotifierTest, APausedUpdateIsReportedOnce) {
   world_.AddService("web", 2);
   EXPECT_THAT(After(1min), IsEmpty());
   ReleaseBadImage(pb::UpdateConfig::PAUSE);
@@ -227,7 +227,7 @@ TEST_F(NotifierTest, APausedUpdateIsToldOnce) {
   EXPECT_THAT(After(5min), IsEmpty());
 }
 
-TEST_F(NotifierTest, EachAutomaticRollbackIsToldButNoneThatAUserAsksFor) {
+TEST_F(NotifierTest, OnlyAutomaticRollbacksAreReported) {
   world_.AddService("web", 2);
   EXPECT_THAT(After(1min), IsEmpty());
   for (int i = 0; i < 2; ++i) {
@@ -274,7 +274,7 @@ TEST_F(NotifierTest, AThousandServicesThatFailAtOnceMakeOneMessage) {
   EXPECT_THAT(After(1min), IsEmpty());
 }
 
-TEST_F(NotifierTest, ANodeThatIsDownKeepsItsFullDisk) {
+TEST_F(NotifierTest, AFullDiskAlertStaysOpenWhileItsNodeIsDown) {
   const auto set_disk = [this](const char* message) {
     world_.EditNode("n1", [&](pb::Node& node) {
       node.mutable_description()->mutable_engine();
@@ -295,7 +295,7 @@ TEST_F(NotifierTest, ANodeThatIsDownKeepsItsFullDisk) {
                                              HasSubstr("no longer has the fault disk-full"))));
 }
 
-TEST_F(NotifierTest, AGrantIsToldAWeekBeforeItsEnd) {
+TEST_F(NotifierTest, AGrantIsReportedAWeekBeforeItExpires) {
   AddGrant("ci", 2000h, 168h + 5min);
   AddGrant("short", 23h, 1h);
   AddGrant("over", 2000h, -1h);
@@ -303,7 +303,7 @@ TEST_F(NotifierTest, AGrantIsToldAWeekBeforeItsEnd) {
   EXPECT_THAT(After(4min), ElementsAre(HasSubstr("Grant `ci` expires at 20")));
 }
 
-TEST_F(NotifierTest, ACertificateThatIsNotRenewedIsTold) {
+TEST_F(NotifierTest, ACertificateThatIsNotRenewedIsReported) {
   SetNodeCertificate(2160h * 85 / 100);
   EXPECT_THAT(After(1min), IsEmpty());
   SetNodeCertificate(2160h * 95 / 100);
@@ -312,7 +312,7 @@ TEST_F(NotifierTest, ACertificateThatIsNotRenewedIsTold) {
   EXPECT_THAT(After(1min), ElementsAre(HasSubstr("`n1` was renewed")));
 }
 
-TEST_F(NotifierTest, TheGatewaysAlertsAreTold) {
+TEST_F(NotifierTest, TheGatewaysAlertsAreReported) {
   api::CertificateAlerts alerts;
   alerts.add_alerts()->set_text("no uacme");
   alerts.add_alerts()->set_secret_name("wildcard");
@@ -339,7 +339,7 @@ TEST_F(NotifierTest, TheGatewaysAlertsAreTold) {
   EXPECT_THAT(After(2min), ElementsAre(HasSubstr("`shop.test` is no longer waiting")));
 }
 
-TEST_F(NotifierTest, TheRootIsToldAMonthBeforeItsEnd) {
+TEST_F(NotifierTest, TheRootCertificateIsReportedBeforeItExpires) {
   const Duration life = root_.roots().front().not_after() - root_.roots().front().not_before();
   const auto old = pki::RootCa::Create(Now() - life + 240h).value();
   world_.Write([&](Transaction& tx) {
@@ -350,7 +350,7 @@ TEST_F(NotifierTest, TheRootIsToldAMonthBeforeItsEnd) {
   EXPECT_THAT(After(1min), ElementsAre(HasSubstr("root certificate expires at")));
 }
 
-TEST_F(NotifierTest, ASilentReceiverDelaysNoOtherAndANewOneGetsWhatIsWrong) {
+TEST_F(NotifierTest, AHangingWebhookDelaysNoOtherAndANewWebhookGetsOpenAlerts) {
   ASSERT_TRUE(Add("silent", "http://silent").ok());
   SetNodeState(pb::NodeStatus::DOWN);
   EXPECT_EQ(After(5s).size(), 1U);
@@ -360,7 +360,7 @@ TEST_F(NotifierTest, ASilentReceiverDelaysNoOtherAndANewOneGetsWhatIsWrong) {
   EXPECT_EQ(got_["http://silent"].size(), 1U);
 }
 
-TEST_F(NotifierTest, AnAlertThatWasRefusedComesFromTheNextLeader) {
+TEST_F(NotifierTest, TheNextLeaderSendsAnUndeliveredAlert) {
   status_ = 500;
   SetNodeState(pb::NodeStatus::DOWN);
   After(1min);

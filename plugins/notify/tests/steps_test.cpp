@@ -56,7 +56,7 @@ class StepsTest : public testing::Test {
   std::vector<News> sent_;
 };
 
-TEST_F(StepsTest, AShortFailureIsNotTold) {
+TEST_F(StepsTest, AShortFailureIsNotReported) {
   Run(10s, failing_);
   Run(1h, healthy_);
   EXPECT_EQ(attempts_, 0);
@@ -90,7 +90,7 @@ TEST_F(StepsTest, AnUndecidedObjectHasNotRecovered) {
   EXPECT_TRUE(sent_[1].ended.contains("service/web/fails"));
 }
 
-TEST_F(StepsTest, FlappingAtAnyPaceSendsFewMessagesAndTheLastIsTrue) {
+TEST_F(StepsTest, FlappingSendsFewMessagesAndEndsWithTheRecovery) {
   for (const std::chrono::seconds half : {20s, 30s, 60s, 180s, 600s, 1200s}) {
     sent_.clear();
     Run(24h, [&](Duration at) { return at % (2 * half) < half ? failing_ : healthy_; });
@@ -163,7 +163,7 @@ TEST_F(StepsTest, RetryAfterIsObeyedUpToAnHour) {
   EXPECT_EQ(attempts_, 2);
 }
 
-TEST_F(StepsTest, WhateverHappensAReceiverEndsUpKnowingTheTruthAndHearsNothingTwice) {
+TEST_F(StepsTest, RandomFaultsLoseAndDuplicateNoAlert) {
   std::mt19937 random(1);
   std::set<std::string> wrong;
   const auto find_problems = [&](Duration) {
@@ -193,7 +193,7 @@ TEST_F(StepsTest, WhateverHappensAReceiverEndsUpKnowingTheTruthAndHearsNothingTw
   EXPECT_GT(messages, 100U);
 }
 
-TEST(ResumedAlerts, ALeaderThatMayLackAPluginEndsNoneOfItsProblems) {
+TEST(ResumedAlerts, APluginsAlertsKeepFiringIfTheLeaderMayLackThePlugin) {
   Alerts alerts;
   for (const char* key : {"lease/shop/bad", "service/web/fails"}) alerts.Resume(key);
   const auto at = [](int minutes) { return SteadyTime(std::chrono::minutes(minutes)); };

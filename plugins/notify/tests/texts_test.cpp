@@ -16,13 +16,13 @@ namespace {
 using testing::HasSubstr;
 using testing::Not;
 
-TEST(TextsTest, UsersTextMentionsNobodyAndStaysInItsSpan) {
+TEST(TextsTest, LiteralEscapesMentionsAndMarkup) {
   EXPECT_EQ(Literal("<!channel> @everyone `*a*`\n&lt;"), "`‹!channel› ＠everyone '*a*' ＆lt;`");
   EXPECT_EQ(Literal(""), "` `");
   EXPECT_EQ(Literal("äöü", 2), "`äö…`");
 }
 
-TEST(TextsTest, AnyTextMakesAValidRequestAndAnyUrlAnAnswer) {
+TEST(TextsTest, RandomTextsGiveValidRequestsAndRandomUrlsAreChecked) {
   std::mt19937 random(1);
   const std::vector<std::string> parts = {"`",  "<",  "@", "\n", "\xff",    "\xe2\x80\xae",
                                           "\"", "\\", "ä", "[",  "http://", ":",

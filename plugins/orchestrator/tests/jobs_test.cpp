@@ -84,7 +84,7 @@ class JobsTest : public testing::Test {
 };
 
 // The expected behaviour is that of SwarmKit.
-TEST_F(JobsTest, AsManyTasksAsMayRunAtOnce) {
+TEST_F(JobsTest, CreatesUpToMaxConcurrentTasks) {
   world_.AddCluster([](pb::Cluster& cluster) {
     cluster.mutable_spec()->mutable_task_defaults()->mutable_log_driver()->set_name("cluster's");
   });
@@ -119,7 +119,7 @@ TEST_F(JobsTest, EndsOnceAllHaveCompleted) {
   EXPECT_THAT(world_.Tasks("job"), SizeIs(7));
 }
 
-TEST_F(JobsTest, NothingRunsIfNothingMayRunAtOnce) {
+TEST_F(JobsTest, NothingRunsIfMaxConcurrentIsZero) {
   StartOrchestrator(world_);
   AddJob(3, 0);
   EXPECT_THAT(world_.Tasks("job"), IsEmpty());
@@ -185,7 +185,7 @@ TEST_F(JobsTest, AfterTheLastAttemptASlotIsGivenUp) {
   EXPECT_TRUE(world_.Until([&] { return Completed() == 4; })) << "a new run tries again";
 }
 
-TEST_F(JobsTest, ALeaderKnowsTheAttemptsBefore) {
+TEST_F(JobsTest, ANewLeaderCountsEarlierAttempts) {
   StartOrchestrator(world_);
   world_.RunTasks([](const Task&) { return true; });
   AddJob(1, 1, [](pb::Service& service) { PolicyOf(service).set_max_attempts(3); });
@@ -312,7 +312,7 @@ INSTANTIATE_TEST_SUITE_P(, DrainedJobTest, testing::Values(pb::SHUTDOWN, pb::COM
 class JobHistoryTest : public JobsTest,
                        public testing::WithParamInterface<std::pair<int, std::size_t>> {};
 
-TEST_P(JobHistoryTest, IsTrimmedButNotWhatCounts) {
+TEST_P(JobHistoryTest, IsTrimmedButKeepsCompletedTasks) {
   world_.AddCluster([](pb::Cluster& cluster) {
     cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(
         GetParam().first);
@@ -347,7 +347,7 @@ class GlobalJobsTest : public JobsTest {
 };
 
 // As in SwarmKit, except that there new nodes wait for the next change of the service.
-TEST_F(GlobalJobsTest, OnceOnEachNodeThatTakesTasks) {
+TEST_F(GlobalJobsTest, RunsOnceOnEachEligibleNode) {
   AddLabelledNode("a", "a");
   AddLabelledNode("b", "b");
   AddLabelledNode("paused", "a");
@@ -372,7 +372,7 @@ TEST_F(GlobalJobsTest, OnceOnEachNodeThatTakesTasks) {
   EXPECT_TRUE(world_.Until([this] { return world_.Tasks("job").size() == 3; }));
 }
 
-TEST_F(GlobalJobsTest, ADrainedNodeDoesItLaterAndOneThatIsAwayGoesOn) {
+TEST_F(GlobalJobsTest, ADrainedNodeRerunsItsTaskAndADownNodeKeepsIt) {
   for (const char* id : {"away", "drained"}) AddLabelledNode(id, "a");
   StartOrchestrator(world_);
   AddGlobalJob();
@@ -406,7 +406,7 @@ TEST_F(GlobalJobsTest, AFailedTaskIsStartedAgainOnItsNodeWithinTheLimit) {
   EXPECT_THAT(Nodes(), UnorderedElementsAre("b"));
 }
 
-TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsItsTasksInPortions) {
+TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsABoundedNumberOfTasks) {
   AddJob(UINT64_MAX, UINT64_MAX, [](pb::Service& service) {
     service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(300'000, 'x'));
   });

@@ -73,13 +73,13 @@ TEST(AffinityJudgeTest, OtherKeysAreLabelsOfContainersOrServices) {
 }
 
 // The classic Docker Swarm behaves the same way.
-TEST(AffinityJudgeTest, AnEmptyNodeHasNothingInCommon) {
+TEST(AffinityJudgeTest, AnEmptyNodeMatchesOnlyNegatedAffinities) {
   const FakeNode node("n1");
   EXPECT_EQ(ByAffinity(node, {"image==nginx"}), Fit::kNo);
   EXPECT_EQ(ByAffinity(node, {"image!=nginx"}), Fit::kYes);
 }
 
-TEST(AffinityJudgeTest, AWishIsNoCondition) {
+TEST(AffinityJudgeTest, AnUnmetSoftAffinityDoesNotExcludeANode) {
   FakeNode node("n1");
   node.AddTask("t1", "s1", WithImage("nginx"));
   EXPECT_EQ(ByAffinity(node, {"image==~nginx"}), Fit::kYes);
@@ -93,7 +93,7 @@ TEST(AffinityJudgeTest, TasksThatAreBeingStoppedDoNotCount) {
   EXPECT_EQ(ByAffinity(node, {"image!=nginx"}), Fit::kYes);
 }
 
-TEST(AffinityJudgeTest, FindsAllAmongManyAlike) {
+TEST(AffinityJudgeTest, FindsMatchesAmongTasksThatShareASpec) {
   FakeNode node("n1");
   for (int i = 0; i < 3; ++i) node.AddTask("w" + std::to_string(i), "s1", {}, Named("web"));
   for (std::size_t i = 1; i < 3; ++i) {

@@ -29,7 +29,7 @@ TEST(RebalancePolicyTest, LabelsDecide) {
             "label swarm.rebalance of service web is \"no\"; use true or false");
 }
 
-TEST(RebalancePolicyTest, DataStaysUnlessALabelSaysOtherwise) {
+TEST(RebalancePolicyTest, TasksWithDataMoveOnlyWithTheLabel) {
   for (const auto type : {pb::Mount::BIND, pb::Mount::VOLUME, pb::Mount::CLUSTER}) {
     pb::Service service = Replicated();
     service.mutable_spec()->mutable_task()->mutable_container()->add_mounts()->set_type(type);
@@ -43,7 +43,7 @@ TEST(RebalancePolicyTest, DataStaysUnlessALabelSaysOtherwise) {
   EXPECT_TRUE(MayMove(service, kNow));
 }
 
-TEST(RebalancePolicyTest, OnlyTasksThatRunForEver) {
+TEST(RebalancePolicyTest, GlobalAndNeverRestartedTasksDoNotMove) {
   pb::Service global = Replicated();
   global.mutable_spec()->mutable_global();
   EXPECT_FALSE(MayMove(global, kNow));

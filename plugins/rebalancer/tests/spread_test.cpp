@@ -81,7 +81,7 @@ TEST_F(SpreadTest, NotToANodeThatIsShortOfSpace) {
   EXPECT_EQ(with("disk-slow"), "a>b");
 }
 
-TEST_F(SpreadTest, OneMoreIsEven) {
+TEST_F(SpreadTest, ADifferenceOfOneTaskCausesNoMove) {
   for (const char* node : {"a", "b"}) AddNode(node);
   world_.AddService("web", 3);
   AddTasks("web", "a", 2);
@@ -90,7 +90,7 @@ TEST_F(SpreadTest, OneMoreIsEven) {
 }
 
 // Several services with one replica each, all on one node.
-TEST_F(SpreadTest, AllTasksOfANodeCountIfTheServiceDoesNotMind) {
+TEST_F(SpreadTest, TotalTaskCountsDecideIfTheServiceIsEvenlySpread) {
   for (const char* node : {"a", "b"}) AddNode(node);
   for (int i = 0; i < 4; ++i) {
     world_.AddService("s" + std::to_string(i), 1);

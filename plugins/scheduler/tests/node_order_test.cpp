@@ -18,7 +18,7 @@ class NodeOrderTest : public testing::Test {
   std::unique_ptr<Random> random_ = simulation_.AddMachine("m").runtime().NewRandom();
 };
 
-TEST_F(NodeOrderTest, FindsWhatASortedListHas) {
+TEST_F(NodeOrderTest, MatchesASortedList) {
   std::vector<std::unique_ptr<NodeState>> states;
   std::vector<std::unique_ptr<NodeOrder::Item>> items;
   std::vector<NodeOrder::Item*> sorted;
@@ -94,7 +94,7 @@ class NodeSearchTest : public NodeOrderTest {
 };
 
 // The result must hold however many tasks the service has, and wherever they are.
-TEST_F(NodeSearchTest, FindsTheNodeThatALookAtAllWouldFind) {
+TEST_F(NodeSearchTest, FindsTheSameRankAsAFullScan) {
   constexpr ServiceNumber kService = 3;
   AddNodes(300);
   for (int round = 0; round < 1'500; ++round) {

@@ -71,7 +71,7 @@ TEST_F(PluginFiltersTest, RefusalsAreExplainedLikeAllOthers) {
   EXPECT_NE(NodeOf("other0"), "");
 }
 
-TEST_F(PluginFiltersTest, TheBestOfTheOthersIsTaken) {
+TEST_F(PluginFiltersTest, TasksGoOnlyToAcceptedNodes) {
   filter_.judge = [](const NodeFacts& node) {
     return node.node().id() == "n2" ? Fit::kYes : Fit::kNo;
   };
@@ -79,7 +79,7 @@ TEST_F(PluginFiltersTest, TheBestOfTheOthersIsTaken) {
   EXPECT_EQ(PerNode("judged"), (std::map<std::string, int>{{"n2", 4}}));
 }
 
-TEST_F(PluginFiltersTest, NodesForNeedComeLast) {
+TEST_F(PluginFiltersTest, NodesJudgedIfNeededAreUsedLast) {
   filter_.judge = [](const NodeFacts& node) {
     return node.node().id() == "n2" && node.task_count() < 2 ? Fit::kYes : Fit::kIfNeeded;
   };
@@ -89,7 +89,7 @@ TEST_F(PluginFiltersTest, NodesForNeedComeLast) {
   EXPECT_EQ(PerNode("judged").size(), 3U);
 }
 
-TEST_F(PluginFiltersTest, FactsSayWhatRunsThere) {
+TEST_F(PluginFiltersTest, NodeFactsListTasksAndFreeResources) {
   world_.EditNode("n1", [](pb::Node& node) { Offer(node, 4, 1'000); });
   world_.AddService("web", 1, [](pb::Service& service) { Reserve(service, 1, 100); });
   AddTasks("web", 2, "web", [](Task& task) { task.node_id = "n1"; });
@@ -159,7 +159,7 @@ TEST_F(PluginFiltersTest, AFilterThatTakesTooLongIsNotAskedForAWhile) {
 }
 
 // If JudgeFor is skipped, the scheduler cannot know which tasks the filter concerns.
-TEST_F(PluginFiltersTest, NoTaskIsPlacedWithoutAFilterThatThinksTooLong) {
+TEST_F(PluginFiltersTest, NoTaskIsPlacedWhileASlowJudgeForIsPaused) {
   filter_.judge_for_time = 1s;
   AddTasks("other", 1, "other");
   EXPECT_NE(NodeOf("other0"), "");

@@ -96,7 +96,7 @@ class LastName final : public PlacementRanking {
   const Duration takes_;
 };
 
-TEST_F(StrategiesTest, APluginMayProvideOne) {
+TEST_F(StrategiesTest, APluginMayProvideAStrategy) {
   Duration time{};
   LastName ranking(time);
   Start({.strategy = "last-name", .rankings = {&ranking}});
@@ -106,7 +106,7 @@ TEST_F(StrategiesTest, APluginMayProvideOne) {
   EXPECT_EQ(Place("next", 6), "n4");
 }
 
-TEST_F(StrategiesTest, OneThatTakesTooLongIsReplaced) {
+TEST_F(StrategiesTest, ASlowStrategyIsReplaced) {
   Duration time{};
   LastName ranking(time, std::chrono::milliseconds(30));
   Start({.strategy = "last-name", .rankings = {&ranking}, .stopwatch = [&time] {
@@ -122,7 +122,7 @@ TEST_F(StrategiesTest, OneThatTakesTooLongIsReplaced) {
   EXPECT_EQ(PerNode("web").size(), 5U);
 }
 
-TEST_F(StrategiesTest, AnUnknownOneIsRefused) {
+TEST_F(StrategiesTest, AnUnknownStrategyIsRefused) {
   const PluginDescriptor& plugin = swarm_plugin_scheduler;
   world_.context().values =
       fakes::SettingReader::Read({plugin.settings, plugin.setting_count}, {{"strategy", "binpak"}});

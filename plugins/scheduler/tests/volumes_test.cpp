@@ -261,7 +261,7 @@ TEST_F(VolumesTest, ANewLeaderKnowsWhatIsInUse) {
 }
 
 // As in SwarmKit, a volume stays on a node as long as any task there uses it.
-TEST_F(VolumesTest, NodesGiveBackWhatTheyDoNotUse) {
+TEST_F(VolumesTest, AVolumeIsUnpublishedFromANodeThatNoLongerUsesIt) {
   Start();
   world_.RemoveNode("n2");
   AddVolume("data");
@@ -279,7 +279,7 @@ TEST_F(VolumesTest, NodesGiveBackWhatTheyDoNotUse) {
   EXPECT_EQ(NodeOf("late0"), "n1");
 }
 
-TEST_F(VolumesTest, AVolumeThatArrivesTooLateIsGivenBack) {
+TEST_F(VolumesTest, AVolumePublishedAfterItsTaskEndedIsUnpublished) {
   Start();
   AddVolume("data");
   AddServiceWith("db", {MountOf("data")});
@@ -291,7 +291,7 @@ TEST_F(VolumesTest, AVolumeThatArrivesTooLateIsGivenBack) {
   EXPECT_EQ(NodesWith("data"), std::set<std::string>{node + " PENDING_NODE_UNPUBLISH"});
 }
 
-TEST_F(VolumesTest, ANewLeaderTakesBackWhatTheLastOneForgot) {
+TEST_F(VolumesTest, ANewLeaderUnpublishesUnusedVolumes) {
   AddVolume("data", [](pb::Volume& volume) {
     auto& status = *volume.add_publish_status();
     status.set_node_id("n1");
@@ -302,7 +302,7 @@ TEST_F(VolumesTest, ANewLeaderTakesBackWhatTheLastOneForgot) {
 }
 
 // The successor of an exiting task keeps the volume on its node.
-TEST_F(VolumesTest, WhatWaitsForAVolumeGetsItBeforeTheNodeGivesItBack) {
+TEST_F(VolumesTest, AWaitingTaskGetsAVolumeBeforeItIsUnpublished) {
   Start();
   AddVolume("data", [](pb::Volume& volume) {
     volume.mutable_spec()->mutable_access_mode()->set_sharing(Mode::NONE);

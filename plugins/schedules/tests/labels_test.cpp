@@ -32,7 +32,7 @@ TEST(ScheduleLabelsTest, HaveDefaults) {
   EXPECT_EQ(job->missed, Missed::kOnce);
 }
 
-TEST(ScheduleLabelsTest, SayWhatTheyMean) {
+TEST(ScheduleLabelsTest, SetZoneOverlapAndMissed) {
   const auto schedule = *ReadSchedule(SpecWith({{"", "0 3 * * *"},
                                                 {".zone", "Asia/Tokyo"},
                                                 {".overlap", "replace"},

@@ -33,7 +33,7 @@ TEST_F(RunsTest, AServiceIsRestartedAtEachTime) {
   EXPECT_EQ(world_.Restarts("other"), 0u);
 }
 
-TEST_F(RunsTest, ViewsFindTheNextRunInTheLeadersZone) {
+TEST_F(RunsTest, NextRunUsesTheLeadersTimeZone) {
   world_.AddJob("backup", {{"", "0 3 * * *"}});
   const auto next = [this] { return cron::NextRun(*world_.view(), *world_.Service("backup")); };
   EXPECT_FALSE(next()) << "no leader has recorded the schedule yet";
@@ -81,7 +81,7 @@ TEST_F(RunsTest, ARunThatHoldsUpTheNextOneIsAProblem) {
   }
 }
 
-TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {
+TEST(RecordedRunsTest, RunsAreAuditedButSkippedRunsAreNot) {
   struct Runs final : audit::Recorder {
     void Record(swarmd::v1::AuditRecord /*record*/) noexcept override { ADD_FAILURE(); }
     void RecordChange(audit::AutomaticChange run) noexcept override {
@@ -221,7 +221,7 @@ TEST_F(RunsTest, DoesNotRestartAServiceInTheMiddleOfAnUpdate) {
 }
 
 // Resuming the update would spread the version that failed.
-TEST_F(RunsTest, NeverGoesOnWithAPausedUpdate) {
+TEST_F(RunsTest, NeverResumesAPausedUpdate) {
   world_.Lead();
   world_.AddRestarted("web", {{"", "0 * * * *"}, {".overlap", "replace"}});
   world_.SetUpdate("web", pb::UpdateStatus::PAUSED);
@@ -247,7 +247,7 @@ TEST_F(RunsTest, AChangeOfLeaderLosesNoRunAndDoublesNone) {
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
 
-TEST_F(RunsTest, WhatWasMissedRunsOnceOrNotAtAll) {
+TEST_F(RunsTest, MissedRunsAreMadeUpOnceOrSkipped) {
   world_.Lead();
   world_.AddJob("backup", {{"", "0 * * * *"}});
   world_.AddJob("report", {{"", "0 * * * *"}, {".missed", "skip"}});
@@ -286,7 +286,7 @@ TEST_F(RunsTest, AScheduleBeginsWhenItIsGiven) {
   EXPECT_EQ(world_.Iteration("backup"), iteration + 1);
 }
 
-TEST_F(RunsTest, AWrongScheduleIsNone) {
+TEST_F(RunsTest, AnInvalidScheduleIsIgnoredUntilCorrected) {
   world_.Lead();
   world_.AddRestarted("web", {{"", "* * * * * *"}});
   world_.sim().RunFor(1h);
@@ -339,7 +339,7 @@ TEST_F(RunsTest, AServiceThatIsTooLargeSkipsItsRunsAndHoldsUpNoOther) {
   EXPECT_FALSE(record->last_run);
 }
 
-TEST_F(RunsTest, StoredTimesMayBeAnything) {
+TEST_F(RunsTest, ExtremeStoredTimesDoNotStopRuns) {
   world_.Lead();
   world_.AddJob("job", {{"", "* * * * *"}});
   world_.sim().RunFor(2s);

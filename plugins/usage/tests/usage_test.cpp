@@ -195,7 +195,7 @@ TEST_F(UsageTest, EachReportReplacesTheLastAndCountsATaskOnce) {
   EXPECT_EQ(cpus_after({{"w3", 16}}), 16);
 }
 
-TEST_F(UsageTest, SumsAndMetricsLookAtNoTask) {
+TEST_F(UsageTest, SumsAndMetricsReadNoTaskFromTheStore) {
   KeptMetrics metrics;
   Reports reports;
   reports.Begin(*world_.view());

@@ -135,7 +135,7 @@ TEST_F(VolumeManagerTest, CreatesTheStorage) {
   EXPECT_EQ(Get("after")->volume_info().volume_id(), "storage-name-after");
 }
 
-TEST_F(VolumeManagerTest, FollowsItsTask) {
+TEST_F(VolumeManagerTest, AVolumeFollowsItsTaskToAnotherNode) {
   Start();
   AddVolume("v");
   Assign("t1", "n1", "v");
@@ -153,7 +153,7 @@ TEST_F(VolumeManagerTest, FollowsItsTask) {
                           "m1: ControllerUnpublishVolume", "m1: ControllerPublishVolume"));
 }
 
-TEST_F(VolumeManagerTest, ATaskThatComesBackGetsTheVolumeAnew) {
+TEST_F(VolumeManagerTest, AReplacementOnTheSameNodeGetsTheVolumePublishedAgain) {
   Start();
   AddVolume("v");
   Assign("t1", "n1", "v");
@@ -188,7 +188,7 @@ TEST_F(VolumeManagerTest, SeveralNodesShareAVolumeThatAllowsIt) {
   EXPECT_EQ(Get("v")->publish_status(0).message(), "");
 }
 
-TEST_F(VolumeManagerTest, ErrorsThatAlwaysReadDifferentlyAreNoNews) {
+TEST_F(VolumeManagerTest, AChangingErrorTextDoesNotBypassTheBackoff) {
   Start();
   AddVolume("v");
   int calls = 0;
@@ -201,7 +201,7 @@ TEST_F(VolumeManagerTest, ErrorsThatAlwaysReadDifferentlyAreNoNews) {
   EXPECT_LT(calls, 12);
 }
 
-TEST_F(VolumeManagerTest, PluginsWithoutTheseCallsAreNotAsked) {
+TEST_F(VolumeManagerTest, APluginWithoutAControllerIsNotCalled) {
   storage_.has_controller = false;
   Start();
   AddVolume("v");
@@ -226,7 +226,7 @@ TEST_F(VolumeManagerTest, DeletesTheStorageOnceItIsUnused) {
   EXPECT_THAT(storage_.volumes(), IsEmpty());
 }
 
-TEST_F(VolumeManagerTest, DeletesWhatWasNeverMade) {
+TEST_F(VolumeManagerTest, DeletesAVolumeWhoseStorageWasNeverCreated) {
   const auto to_delete = [](pb::Volume& volume) { volume.set_pending_delete(true); };
   Start();
   AddVolume("unknown", [&](pb::Volume& volume) {
@@ -274,7 +274,7 @@ TEST_F(VolumeManagerTest, DrainingEndsTheTasks) {
   EXPECT_THAT(Places("v"), ElementsAre("n1 PENDING_NODE_UNPUBLISH"));
 }
 
-TEST_F(VolumeManagerTest, ARemovedNodeHasNothingToSay) {
+TEST_F(VolumeManagerTest, DetachesFromARemovedNodeWithoutItsConfirmation) {
   Start();
   AddVolume("v");
   Assign("t1", "n1", "v");
@@ -318,7 +318,7 @@ TEST_F(VolumeManagerTest, ANewLeaderContinues) {
   EXPECT_EQ(storage_.volumes().size(), 1U);
 }
 
-TEST_F(VolumeManagerTest, WritesNothingBesideAManagerOf2021) {
+TEST_F(VolumeManagerTest, WritesNothingWhileADocker20ManagerIsPresent) {
   world_.AddNode("old", [](pb::Node& node) {
     node.set_role(pb::MANAGER);
     node.mutable_description()->mutable_engine()->set_engine_version("20.10.24");
@@ -428,7 +428,7 @@ TEST_F(VolumeManagerTest, TheTimeoutIsASetting) {
   EXPECT_EQ(network_.last_timeout, 3min);
 }
 
-TEST_F(VolumeManagerTest, DrainingEndsTasksThatNoTransactionHoldsTogether) {
+TEST_F(VolumeManagerTest, DrainingEndsTasksTooLargeForOneTransaction) {
   Start();
   AddVolume("v");
   for (const char* id : {"t1", "t2", "t3"}) {
@@ -445,7 +445,7 @@ TEST_F(VolumeManagerTest, DrainingEndsTasksThatNoTransactionHoldsTogether) {
   EXPECT_THAT(Places("v"), ElementsAre("n1 PENDING_NODE_UNPUBLISH"));
 }
 
-TEST_F(VolumeManagerTest, AVolumeWithoutANameIsNotWrittenForEver) {
+TEST_F(VolumeManagerTest, AVolumeWithoutANameIsNotRewrittenEndlessly) {
   storage_.has_controller = false;
   Start();
   AddVolume("v", [](pb::Volume& volume) { volume.mutable_spec()->clear_annotations(); });

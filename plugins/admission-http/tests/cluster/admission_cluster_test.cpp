@@ -205,7 +205,7 @@ TEST_F(AdmissionClusterTest, OnlyAdminsChangeTheServersAndNobodyGetsSecrets) {
       Not(HasSubstr("hunter2")));
 }
 
-TEST_F(AdmissionClusterTest, TrustsOnlyTheGivenAuthority) {
+TEST_F(AdmissionClusterTest, TrustsOnlyTheGivenCa) {
   ASSERT_TRUE(MakeCertificates(files_.path(), "127.0.0.1"));
   ASSERT_TRUE(cluster_.StartNode("n1"));
   TestNode& manager = cluster_["n1"];
@@ -221,7 +221,7 @@ TEST_F(AdmissionClusterTest, TrustsOnlyTheGivenAuthority) {
   EXPECT_THAT(WarningsOf(manager.Ctl(Creation("web"))), HasSubstr(kNoTeam));
 }
 
-TEST_F(AdmissionClusterTest, TheAutoscalerIsAskedAboutToo) {
+TEST_F(AdmissionClusterTest, TheAutoscalersChangesNeedAdmissionToo) {
   cluster_.defaults().plugins = {
       "components: [{use: defaults}, {use: usage, interval: 1s}, {use: autoscaler, interval: 1s}]"};
   ASSERT_TRUE(cluster_.StartNode("n1"));

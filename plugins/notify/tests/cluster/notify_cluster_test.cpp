@@ -45,7 +45,7 @@ class NotifyClusterTest : public testing::Test {
   TestCluster cluster_{{.executor = "{use: sim}"}, AtEnd::kKill};
 };
 
-TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
+TEST_F(NotifyClusterTest, TheNextLeaderReportsTheDeadLeaderAndRepeatsNoAlert) {
   for (const char* name : {"n1", "n2", "n3"}) ASSERT_TRUE(cluster_.StartNode(name));
   ASSERT_TRUE(cluster_.AwaitManagers(3));
   Member* leader = cluster_.Leader();
@@ -69,7 +69,7 @@ TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
   EXPECT_EQ(chat.find("`web`"), chat.rfind("`web`")) << chat;
 }
 
-TEST_F(NotifyClusterTest, TheUrlIsShownNowhereAndOnlyAdminsGetIn) {
+TEST_F(NotifyClusterTest, TheUrlIsNeverShownAndOnlyAdminsManageWebhooks) {
   ASSERT_TRUE(cluster_.StartNode("n1"));
   TestNode& manager = cluster_["n1"];
   WriteText(manager.folder() / "url", url_ + "\r\n");
