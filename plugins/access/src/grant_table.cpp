@@ -17,13 +17,14 @@ constexpr Duration kExpiryCheckInterval = std::chrono::milliseconds(500);
 constexpr Duration kServerLifetime = std::chrono::days(90);
 constexpr std::size_t kMaxServerCertificates = 16;
 
-Status Ended(const std::string& name, std::string_view how) {
+Status GrantEndedError(const std::string& name, std::string_view how) {
   return {Code::kUnauthenticated, "the grant " + name + " " + std::string(how) +
                                       "\nhint: ask an administrator for new credentials, from "
                                       "`swarmctl access renew` or `grant`"};
 }
 
-// Returns nullopt if role and stacks do not fit together: the resource may be written by hand.
+// Returns nullopt if the grant's role and stacks contradict each other, which can happen if the
+// resource was written by hand.
 std::optional<Role> RoleOf(const api::Grant& grant) {
   if (grant.role() == api::Grant::VIEWER) return Role::kViewer;
   if (grant.role() == api::Grant::DEPLOYER && !grant.stacks().empty()) return Role::kDeployer;
@@ -36,7 +37,7 @@ bool ConcernsGrants(const Event& event) {
   return static_cast<const pb::Resource&>(*event.object).kind() == kGrantKind;
 }
 
-Status NotManaging() {
+Status NotManagerError() {
   return {Code::kUnavailable,
           "this node accepts no grants now: it is not a manager, or it is starting or "
           "stopping\nhint: ask another manager",
@@ -84,13 +85,14 @@ Result<pki::RootCa> SignerOf(const pb::Cluster& cluster, WallTime now) {
                            now);
 }
 
-class GrantTable::Waiting final : public Registration {
+class GrantTable::WaiterRegistration final : public Registration {
  public:
-  Waiting(std::weak_ptr<GrantTable> table, std::uint64_t id) : table_(std::move(table)), id_(id) {}
-  ~Waiting() override {
+  WaiterRegistration(std::weak_ptr<GrantTable> table, std::uint64_t id)
+      : table_(std::move(table)), id_(id) {}
+  ~WaiterRegistration() override {
     const auto table = table_.lock();
     if (!table) return;
-    std::map<std::uint64_t, Waiter>::node_type gone;  // destroyed after the lock
+    std::map<std::uint64_t, Waiter>::node_type gone;  // destroyed after the lock is released
     const std::lock_guard lock(table->mutex_);
     gone = table->waiters_.extract(id_);
   }
@@ -123,22 +125,23 @@ void GrantTable::Detach() {
 
 Result<ViewPtr> GrantTable::Read() const {
   const std::shared_lock lock(store_mutex_);
-  if (store_ == nullptr) return NotManaging();
+  if (store_ == nullptr) return NotManagerError();
   return store_->Read();
 }
 
 Result<Caller> GrantTable::WithRights(Caller caller, const Reader& objects) const {
   const auto cluster = ClusterOf(objects);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   const auto grant = FindGrant(objects, caller.name);
   const auto role = grant ? RoleOf(*grant) : std::nullopt;
-  if (!role) return Ended(caller.name, "was revoked");
+  if (!role) return GrantEndedError(caller.name, "was revoked");
   if (grant->serial() != caller.serial)
-    return Ended(caller.name, "was revoked or renewed, and has other credentials now");
+    return GrantEndedError(caller.name, "was revoked or renewed, and has other credentials now");
   const api::Grant::State state = StateOf(*grant, *cluster, clock_.Now());
-  if (state == api::Grant::EXPIRED) return Ended(caller.name, "has expired");
+  if (state == api::Grant::EXPIRED) return GrantEndedError(caller.name, "has expired");
   if (state != api::Grant::VALID) {
-    return Ended(caller.name, "became invalid when the cluster's root certificate was rotated");
+    return GrantEndedError(caller.name,
+                           "became invalid when the cluster's root certificate was rotated");
   }
   caller.role = *role;
   caller.stacks.assign(grant->stacks().begin(), grant->stacks().end());
@@ -148,7 +151,7 @@ Result<Caller> GrantTable::WithRights(Caller caller, const Reader& objects) cons
 Result<Caller> GrantTable::FromCertificate(std::string_view certificate_pem) noexcept {
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, Read());
   const auto cluster = ClusterOf(*view);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   SWARM_ASSIGN_OR_RETURN(const auto roots, pki::ParseCertificates(cluster->root_ca().ca_cert()));
   const auto chain = pki::ParseCertificates(certificate_pem);
   // An expired certificate passes here. The stored grant decides about expiry, with a better
@@ -207,7 +210,7 @@ std::unique_ptr<Registration> GrantTable::OnEnd(const Caller& caller,
   if (begins) loop_->Post([this] { Tick(); });
   // Check only after the waiter was added, so that no revocation can be missed in between.
   if (!Check(caller).ok()) EndWaiters();
-  return std::make_unique<Waiting>(weak_from_this(), id);
+  return std::make_unique<WaiterRegistration>(weak_from_this(), id);
 }
 
 void GrantTable::EndWaiters() {
@@ -216,7 +219,7 @@ void GrantTable::EndWaiters() {
     const std::lock_guard lock(mutex_);
     for (const auto& [id, waiter] : waiters_) callers.emplace(id, waiter.caller);
   }
-  std::map<std::string, Status> verdicts;  // a grant may have thousands of streams
+  std::map<std::string, Status> verdicts;  // cached: a grant may have thousands of streams
   for (const auto& [id, caller] : callers) {
     const auto [verdict, fresh] = verdicts.try_emplace(caller.name + ":" + caller.serial);
     if (fresh) verdict->second = Check(caller);
@@ -243,12 +246,13 @@ Result<std::shared_ptr<const Credentials>> GrantTable::ServerCredentials(
     const std::vector<std::string>& names) noexcept {
   SWARM_ASSIGN_OR_RETURN(const ViewPtr view, Read());
   const auto cluster = ClusterOf(*view);
-  if (!cluster) return NotManaging();
+  if (!cluster) return NotManagerError();
   const WallTime now = clock_.Now();
   {
     const std::lock_guard lock(mutex_);
     const auto known = servers_.find(names);
-    // A certificate that was signed while the clock was ahead is not valid yet.
+    // Do not reuse a certificate whose renewal is too far away: it was signed while the clock was
+    // ahead, so it is not valid yet.
     if (known != servers_.end() && now < known->second.renew_at &&
         known->second.renew_at - now < kServerLifetime / 2 + std::chrono::minutes(1) &&
         known->second.credentials->roots_pem == cluster->root_ca().ca_cert()) {

@@ -18,7 +18,7 @@ namespace {
 
 // Names of official images and publishers on Docker Hub, which could also be names of stacks.
 // "sha256" is listed because image IDs begin with it.
-constexpr std::string_view kWellKnown =
+constexpr std::string_view kWellKnownImages =
     " adminer alpine amazon apache bitnami busybox caddy cassandra centos clickhouse cloudflare "
     "confluentinc consul couchdb debian docker drupal eclipse-mosquitto eclipse-temurin elastic "
     "elasticsearch fedora fluent fluentd ghost gitea gitlab golang grafana haproxy hashicorp "
@@ -103,8 +103,8 @@ void AddVolumeUser(const std::string& volume, const std::string& stack, SharedNa
 }
 
 void AddMounts(const Reader& store, SharedNames& shared, OwnerTable* table) {
-  // The first user of a volume is the stack in its name, if that stack writes to it. Otherwise it
-  // is the oldest service.
+  // The first user of a volume decides its owner. So sort the uses: services that write to a volume
+  // named after their own stack come first, and otherwise older services.
   std::vector<std::tuple<bool, WallTime, std::string, std::string>> uses;
   for (const auto& service : All<pb::Service>(store, By::All())) {
     const pb::Annotations& annotations = service->spec().annotations();
@@ -236,7 +236,7 @@ std::string RepositoryOf(const std::string& image) {
 
 bool IsWellKnownImage(std::string_view repository) {
   const std::string first(repository.substr(0, repository.find('/')));
-  return kWellKnown.find(" " + first + " ") != std::string_view::npos;
+  return kWellKnownImages.find(" " + first + " ") != std::string_view::npos;
 }
 
 bool BeginsWithStack(std::string_view name, std::string_view stack, std::string_view separators) {

@@ -15,7 +15,7 @@ namespace {
 constexpr Duration kInterval = std::chrono::seconds(20);
 // The minimum age of a record before removal. A name is claimed before its data arrives, and an
 // upload may be slow.
-constexpr Duration kLeastAge = std::chrono::hours(1);
+constexpr Duration kMinRecordAge = std::chrono::hours(1);
 constexpr std::size_t kMaxWritesAtOnce = 500;
 
 bool HasRecords(const Reader& store) {
@@ -23,8 +23,8 @@ bool HasRecords(const Reader& store) {
   return records.ok() && !records->empty();
 }
 
-// A Docker Engine does not report its volumes, and while an Engine leads, no node's data is
-// recorded.
+// Returns whether the store lists the volumes of all nodes. It does not if any node is a Docker
+// Engine: an Engine reports no volumes, and records none while it leads.
 bool KnowsAllData(const Reader& store) {
   const auto nodes = store.Find<pb::Node>(By::All());
   return nodes.ok() && std::ranges::all_of(*nodes, [](const auto& node) {
@@ -34,7 +34,7 @@ bool KnowsAllData(const Reader& store) {
 }
 
 // Returns the owners that must be stored before the record of `pattern` can be removed.
-std::vector<Owner> OwnersOnlyBy(const OwnerTable& table, const std::string& pattern) {
+std::vector<Owner> OwnersToStoreFirst(const OwnerTable& table, const std::string& pattern) {
   std::vector<Owner> owners;
   if (!IsPattern(pattern)) return owners;
   const std::string fixed(FixedPart(pattern));
@@ -43,8 +43,8 @@ std::vector<Owner> OwnersOnlyBy(const OwnerTable& table, const std::string& patt
     if (IsPattern(*at) || at->size() > kLongestName || !MayBeSameVolume(pattern, *at)) continue;
     const auto known = table.owners.find(*at);
     if (known == table.owners.end()) {
-      // The data's owner is unknown. With a further `_`, the name may begin with another stack's
-      // name.
+      // The volume inherits the pattern's owner, unless its name has a further `_`. Such a name may
+      // begin with another stack's name, so no stack gets it.
       const bool doubtful = at->find('_', fixed.size()) != std::string::npos;
       owners.push_back({kOwnedVolume, *at, doubtful ? "" : table.owners.at(pattern).stack});
     } else if (!known->second.record) {
@@ -84,8 +84,8 @@ OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
           due.missing.push_back({kind, name, entry.stack});
         }
       } else if (forgets && !entry.SetByAdministrator() && !table.present.contains(name) &&
-                 ToWallTime(entry.record->meta().updated_at()) + kLeastAge < now) {
-        std::vector<Owner> first = OwnersOnlyBy(table, name);
+                 ToWallTime(entry.record->meta().updated_at()) + kMinRecordAge < now) {
+        std::vector<Owner> first = OwnersToStoreFirst(table, name);
         if (first.empty()) due.obsolete.push_back(entry.record->id());
         first.resize(std::min(first.size(), kMaxWritesAtOnce));
         due.missing.insert(due.missing.end(), first.begin(), first.end());
@@ -99,7 +99,10 @@ OwnerChanges DueOwnerChanges(const Reader& store, WallTime now) {
 
 OwnerUpkeep::OwnerUpkeep(const Clock& clock, std::shared_ptr<Loop> loop,
                          std::shared_ptr<GrantTable> table, std::shared_ptr<Channel> own)
-    : clock_(clock), loop_(std::move(loop)), table_(std::move(table)), own_(std::move(own)) {}
+    : clock_(clock),
+      loop_(std::move(loop)),
+      table_(std::move(table)),
+      own_channel_(std::move(own)) {}
 
 void OwnerUpkeep::Start() {
   loop_->Post([this] { Wait(); });
@@ -107,7 +110,7 @@ void OwnerUpkeep::Start() {
 
 void OwnerUpkeep::Stop() {
   timer_.reset();
-  own_.reset();
+  own_channel_.reset();
 }
 
 void OwnerUpkeep::Wait() {
@@ -118,14 +121,15 @@ void OwnerUpkeep::Wait() {
   });
 }
 
-// A write also fails if another manager has been quicker. The next round finds what is left.
+// A failed write ends the round, and the next round finds the remaining changes. Failures are
+// normal, because another manager may have made the same write first.
 void OwnerUpkeep::WriteNext() {
   const auto view = table_->Read();
   if (!view.ok() || (due_.missing.empty() && due_.obsolete.empty())) return Wait();
   if (!due_.missing.empty()) {
     const Owner owner = std::move(due_.missing.back());
     due_.missing.pop_back();
-    return StoreOwner(own_, **view, owner,
+    return StoreOwner(own_channel_, **view, owner,
                       Bind(loop_, weak_from_this(), [this](const Result<Owner>& stored) {
                         stored.ok() ? WriteNext() : Wait();
                       }));
@@ -133,10 +137,11 @@ void OwnerUpkeep::WriteNext() {
   pb::RemoveResourceRequest request;
   request.set_resource_id(due_.obsolete.back());
   due_.obsolete.pop_back();
-  own_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
-             Payload::Of(std::move(request)),
-             Bind(loop_, weak_from_this(),
-                  [this](const Result<Payload>& removed) { removed.ok() ? WriteNext() : Wait(); }));
+  own_channel_->Call("/docker.swarmkit.v1.Control/RemoveResource", OwnerCallOptions(),
+                     Payload::Of(std::move(request)),
+                     Bind(loop_, weak_from_this(), [this](const Result<Payload>& removed) {
+                       removed.ok() ? WriteNext() : Wait();
+                     }));
 }
 
 }  // namespace swarm::access

@@ -1,4 +1,5 @@
-// Stored owners, and the property that one deployer's calls change nothing for another team.
+// Tests the stored owners of volumes and images, and that one deployer's calls change nothing for
+// another team (the holder of another grant).
 #include <gmock/gmock.h>
 
 #include <iostream>
@@ -64,7 +65,7 @@ class OwnersTest : public GuardTest {
 
   static const rpc::Method& MethodCalled(const std::string& name) {
     return *std::ranges::find_if(rpc::MethodTable::Get().methods(), [&name](const auto& method) {
-      return method.short_name == name && RuleFor(method.name).value_or(Rule()).least;
+      return method.short_name == name && RuleFor(method.name).value_or(Rule()).min_role;
     });
   }
 
@@ -147,8 +148,9 @@ class OwnersTest : public GuardTest {
 
   const std::shared_ptr<OwnerClaims> claims_ =
       std::make_shared<OwnerClaims>(guard_, loop_, table_, own_);
-  bool only_checks_ = false;              // nothing is written
-  std::vector<pb::Resource> on_the_way_;  // records that the leader has and this manager lacks
+  bool only_checks_ = false;  // nothing is written
+  std::vector<pb::Resource>
+      unreplicated_records_;  // records that the leader has and this manager lacks
 
  private:
   std::string NewId() { return "id" + std::to_string(1'000'000 + ++ids_); }
@@ -190,7 +192,7 @@ class OwnersTest : public GuardTest {
     const auto named = [this](const std::string& name) {
       pb::ListResourcesResponse found;
       for (const auto& one : All<pb::Resource>(By::Name(name))) *found.add_resources() = *one;
-      for (const pb::Resource& one : on_the_way_) {
+      for (const pb::Resource& one : unreplicated_records_) {
         if (one.annotations().name() == name) *found.add_resources() = one;
       }
       return found;
@@ -269,7 +271,7 @@ class OwnersTest : public GuardTest {
   std::uint64_t ids_ = 0;
 };
 
-TEST(VolumeNames, ATemplateStandsForWhatItCanWrite) {
+TEST(VolumeNames, ATemplatedSourceBecomesAPatternOfItsPossibleNames) {
   for (const auto& [source, name] : std::vector<std::pair<std::string, std::string>>{
            {"shop_data", "shop_data"},
            {"{{.Service.Name}}_data", "shop_db_data"},
@@ -315,9 +317,9 @@ TEST_F(OwnersTest, AWiderGrantReservesNothing) {
 
 TEST_F(OwnersTest, OfTwoClaimsThroughTwoManagersOnlyTheFirstHolds) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
-  on_the_way_ = {RecordOf(NewOwnerRecord({kOwnedVolume, "shop_eu_data", "shop_eu"})),
-                 RecordOf(NewOwnerRecord({kOwnedImage, "shop-eu", "shop-eu"})),
-                 RecordOf(NewOwnerRecord({kOwnedVolume, "shop_data", "shop"}))};
+  unreplicated_records_ = {RecordOf(NewOwnerRecord({kOwnedVolume, "shop_eu_data", "shop_eu"})),
+                           RecordOf(NewOwnerRecord({kOwnedImage, "shop-eu", "shop-eu"})),
+                           RecordOf(NewOwnerRecord({kOwnedVolume, "shop_data", "shop"}))};
   const auto taken = HasSubstr("has just been taken by another stack");
   EXPECT_THAT(Send("ci", "CreateService", ServiceText("shop_db", "shop", "shop_eu_data")), taken);
   EXPECT_THAT(Send("ci", "ImportLocalVolume", "name: 'shop_eu_data'"), taken);
@@ -343,7 +345,7 @@ TEST_F(OwnersTest, ADeployerOwnsALimitedNumberOfNames) {
   EXPECT_EQ(Send("blog", "LoadImages", "name: 'blog:1'"), "allowed");
 }
 
-TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
+TEST_F(OwnersTest, UpkeepRecordsOwnersAndRemovesThemOnceTheDataIsGone) {
   Put(Parsed<pb::Service>("id: 'a' " + ServiceText("dump", "", "shop_data", "app")));
   Put(Parsed<pb::Service>("id: 'b' " + ServiceText("shop_db", "shop", "shop_data", "shop-db")));
   Put(Parsed<pb::Service>("id: 'c' " + ServiceText("tool", "", "shop_tool")));
@@ -374,7 +376,7 @@ TEST_F(OwnersTest, WhatExistsGetsItsOwnerWhichGoesWithTheData) {
                                      "volume shop_us_data: shop_us"));
 }
 
-TEST_F(OwnersTest, NoDeployerDecidesWhatOthersPull) {
+TEST_F(OwnersTest, ADeployerCannotLoadAnImageNameThatOthersPull) {
   Grant("ci", api::Grant::DEPLOYER, {"shop", "grafana", "team-*", "quay.io"});
   Grant("any", api::Grant::DEPLOYER, {"e*"});
   Grant("blog", api::Grant::DEPLOYER, {"blog"});
@@ -416,7 +418,7 @@ TEST_F(OwnersTest, AnOverlongNameGetsNoRecord) {
   EXPECT_EQ(Send("ci", "CreateLocalVolume", "name: '" + name.substr(0, 255) + "'"), "allowed");
 }
 
-TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
+TEST_F(OwnersTest, APatternExcludesLaterStacksAndIsRemovedWithItsService) {
   Grant("ci", api::Grant::DEPLOYER, {"shop"});
   const std::string source = "shop_{{`my_data`}}";
   ASSERT_EQ(Send("ci", "CreateService", ServiceText("shop_a", "shop", source)), "allowed");
@@ -437,11 +439,11 @@ TEST_F(OwnersTest, APatternTakesNoNamesOfALaterStackAndGoesWithItsService) {
   Upkeep(std::chrono::minutes(1));
   EXPECT_THAT(Records(), ElementsAre("volume shop_my_data: shop", "volume shop_plain: shop",
                                      "volume shop_who_knows: "));
-  Grant("eu2", api::Grant::DEPLOYER, {"shop_eu"});  // the first has expired
+  Grant("eu2", api::Grant::DEPLOYER, {"shop_eu"});  // the grant "eu" has expired
   EXPECT_EQ(Send("eu2", "CreateLocalVolume", "name: 'shop_eu_data'"), "allowed");
 }
 
-TEST_F(OwnersTest, AGrantKeepsWhatItsStacksShareAndNoOtherGainsIt) {
+TEST_F(OwnersTest, NamesSharedByAGrantsStacksAreOwnedOnlyByThatGrant) {
   Grant("ci", api::Grant::DEPLOYER, {"shop*"});
   Put(Parsed<pb::Service>("id: 'a' " + ServiceText("shop_a", "shop", "shop_data", "shop-web")));
   Put(Parsed<pb::Service>("id: 'b' " + ServiceText("shop2_a", "shop2", "shop_cache", "shop-web")));
@@ -499,7 +501,8 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
   const std::string& Pick(const std::vector<std::string>& choices) {
     return choices[random_() % choices.size()];
   }
-  // A request with many doubtful parts would always be refused, and so show nothing.
+  // Returns whether the next part of a request should be one that may be refused. That is rare,
+  // because a request with many such parts would always be refused, and so test nothing.
   bool Doubtful() { return random_() % 6 == 0; }
   std::string Stack() {
     return Doubtful() ? Pick({teams_.other_stack, teams_.other_stack, teams_.stack + "x"})
@@ -613,7 +616,7 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
     const std::string name = stack + (next ? "_new" : "_key");
     for (const char* method : {"CreateNetwork", "CreateSecret", "CreateConfig"}) {
       send(method, "spec { annotations " + Annotated(name, stack) + "}");
-      // The guard does not look for names that are in use.
+      // The guard does not check whether a name is already taken, so check that here.
       if (next &&
           !(All<pb::Network>(By::Name(name)).empty() && All<pb::Secret>(By::Name(name)).empty() &&
             All<pb::Config>(By::Name(name)).empty() && All<pb::Service>(By::Name(name)).empty())) {
@@ -635,7 +638,7 @@ class TwoTeamsTest : public OwnersTest, public testing::WithParamInterface<Teams
   }
 
   // Returns all that the other team sees, which includes its objects and each use of its data.
-  std::string Seen() {
+  std::string OtherTeamsView() {
     std::string seen;
     const auto channel = As("ci-other");
     for (const char* list : {"ListServices", "ListTasks", "ListNetworks", "ListSecrets",
@@ -659,12 +662,12 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
   Grant("ci-other", api::Grant::DEPLOYER, {teams_.other_pattern});
   ASSERT_EQ(Deploy(false), "");
   if (teams_.removed) RemoveServices();
-  const std::string seen = Seen();
+  const std::string seen = OtherTeamsView();
   ASSERT_THAT(seen, HasSubstr(teams_.other_stack + "_db-1"));
 
   std::vector<std::string> methods;
   for (const rpc::Method& method : rpc::MethodTable::Get().methods()) {
-    if (RuleFor(method.name).value_or(Rule()).least != Role::kDeployer) continue;
+    if (RuleFor(method.name).value_or(Rule()).min_role != Role::kDeployer) continue;
     const std::string& name = method.short_name;
     methods.insert(methods.end(), name == "CreateService" || name == "UpdateService" ? 9 : 1, name);
   }
@@ -677,7 +680,7 @@ TEST_P(TwoTeamsTest, AcceptedCallsChangeNothingForTheOtherTeam) {
     if (Send("ci", method, *request) != "allowed") continue;
     SCOPED_TRACE(method + " " + request->ShortDebugString());
     ++accepted[method];
-    ASSERT_EQ(Seen(), seen);
+    ASSERT_EQ(OtherTeamsView(), seen);
     if (++total % 25 != 0) continue;
     only_checks_ = true;
     ASSERT_EQ(Deploy(true), "");

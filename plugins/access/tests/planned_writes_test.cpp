@@ -1,4 +1,4 @@
-// How the guard treats the writes of a validation.
+// Tests how the guard checks the writes in a ValidateDeployment request.
 #include <gmock/gmock.h>
 
 #include "guard_fixture.h"
@@ -10,7 +10,7 @@ namespace {
 
 class PlannedWritesTest : public GuardTest {
  protected:
-  // Keeps what the guard passes on.
+  // A fake leader that records the request that the guard passes on.
   struct Leader final : UnaryHandler {
     void Handle(CallContextPtr /*context*/, Payload request, UnaryReply reply) noexcept override {
       got = *request.As<validation::Request>().value();
@@ -91,7 +91,7 @@ TEST_F(PlannedWritesTest, EachWriteGetsTheCheckOfItsMethod) {
   EXPECT_FALSE(got.writes(4).has_update_service());
 }
 
-TEST_F(PlannedWritesTest, AServiceMayUsePlannedObjectsOnly) {
+TEST_F(PlannedWritesTest, AServiceMayUseANewNetworkOnlyIfThePlanCreatesIt) {
   const std::string joins =
       Update("of-shop", Spec("shop_web", "shop", "networks { target: 'new shop_net' }"));
   EXPECT_THAT(Refused(New("network", "shop_net") + joins), testing::IsEmpty());
@@ -114,7 +114,7 @@ TEST_F(PlannedWritesTest, PlannedServicesCountTogetherAgainstALimit) {
               testing::ElementsAre(1));
 }
 
-TEST_F(PlannedWritesTest, NewNamesCountTogetherAndEachOnce) {
+TEST_F(PlannedWritesTest, DistinctNewNamesCountTogetherAgainstTheOwnerLimit) {
   Put(Parsed<pb::Extension>("id: 'owners' annotations { name: 'swarm-owner' }"));
   for (std::size_t i = 2; i < kMaxOwnedNames;) {
     Write([&](Transaction& tx) {
@@ -160,7 +160,7 @@ TEST_F(PlannedWritesTest, AGrantHasOneValidationAtATime) {
   sim_.Settle();
 }
 
-TEST_F(PlannedWritesTest, APlanMayUpdateMoreServicesThanOneWriteMayName) {
+TEST_F(PlannedWritesTest, FoundObjectsDoNotCountAgainstTheFetchLimit) {
   std::string writes;
   for (int i = 1000; i < 1250; ++i) {
     const std::string name = "shop_" + std::to_string(i);

@@ -1,4 +1,5 @@
-// Every method of the rpc table, with every role, for the caller's stack and for another.
+// Calls every method of the RPC table with every role, for the caller's stack and for another
+// stack.
 #include <gmock/gmock.h>
 
 #include "access/task_error.h"
@@ -87,19 +88,19 @@ class RulesTest : public GuardTest {
     PutCopy("stack: '" + stack + "' volume { name: '" + stack +
             "_data' options {key: 'o' value: 'VALUE'} } services: ['shop_x', 'blog_x'] "
             "tasks: ['shop_x.1', 'blog_x.1'] claims { service: 'blog_removed' }");
-    Know<swarmd::v1::VolumeNotice>("stack: '" + stack + "'");
-    Know<swarmd::v1::Release>("stack: '" + stack + "' services { key: 'x' value { spec { task " +
-                              task + " } } }");
-    Know<swarmd::v1::ReleaseNeeds>("stack: '" + stack + "'");
-    Know<swarmd::v1::ServiceUsage>("stack: '" + stack + "'");
-    Know<swarmd::v1::TaskUsage>("stack: '" + stack + "'");
-    Know<swarmd::v1::AuditRecord>("stack: '" + stack + "'");
-    Know<swarmd::v1::Image>("id: 'image' name: 'docker.io/library/" + stack + "-web:1'");
-    Know<pb::LogMessage>("attrs { key: 'KEY' value: 'VALUE' }");
+    AddToLeader<swarmd::v1::VolumeNotice>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::Release>(
+        "stack: '" + stack + "' services { key: 'x' value { spec { task " + task + " } } }");
+    AddToLeader<swarmd::v1::ReleaseNeeds>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::ServiceUsage>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::TaskUsage>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::AuditRecord>("stack: '" + stack + "'");
+    AddToLeader<swarmd::v1::Image>("id: 'image' name: 'docker.io/library/" + stack + "-web:1'");
+    AddToLeader<pb::LogMessage>("attrs { key: 'KEY' value: 'VALUE' }");
   }
 
   template <class M>
-  void Know(const std::string& text) {
+  void AddToLeader(const std::string& text) {
     known_.push_back(std::make_shared<M>(Parsed<M>(text)));
   }
 
@@ -115,7 +116,7 @@ class RulesTest : public GuardTest {
   }
 
   // Makes the message refer to the objects of `stack`.
-  void Aim(const std::string& stack, const std::string& name, Message* message) {
+  void FillForStack(const std::string& stack, const std::string& name, Message* message) {
     const auto* fields = message->GetReflection();
     for (int i = 0; i < message->GetDescriptor()->field_count(); ++i) {
       const FieldDescriptor* field = message->GetDescriptor()->field(i);
@@ -125,7 +126,7 @@ class RulesTest : public GuardTest {
             ->CopyFrom(Parsed<pb::Annotations>(
                 Annotated(name, stack).substr(1, Annotated(name, stack).size() - 2)));
       } else if (word == "spec" || word == "selector") {
-        Aim(stack, name, fields->MutableMessage(message, field));
+        FillForStack(stack, name, fields->MutableMessage(message, field));
       } else if (word == "task") {
         fields->MutableMessage(message, field)
             ->CopyFrom(Parsed<pb::TaskSpec>("container { image: 'busybox' }"));
@@ -133,12 +134,13 @@ class RulesTest : public GuardTest {
         fields->MutableMessage(message, field)
             ->CopyFrom(store_.Read()->Get<pb::Service>(stack + "-service")->meta().version());
       } else if (field->type() == FieldDescriptor::TYPE_STRING) {
-        AimText(stack, field, message);
+        FillStringForStack(stack, field, message);
       }
     }
   }
 
-  static void AimText(const std::string& stack, const FieldDescriptor* field, Message* message) {
+  static void FillStringForStack(const std::string& stack, const FieldDescriptor* field,
+                                 Message* message) {
     const auto* fields = message->GetReflection();
     const std::string& word = field->name();
     if (word == "service_ids" || word == "services")
@@ -159,7 +161,7 @@ class RulesTest : public GuardTest {
 
   Outcome Try(Channel& channel, const rpc::Method& method, const std::string& stack) {
     const auto request = NewMessage(Described(method).input_type());
-    Aim(stack, stack + "_x", request.get());
+    FillForStack(stack, stack + "_x", request.get());
     return Call(channel, method.name, Payload::FromBytes(request->SerializeAsString()));
   }
 
@@ -209,7 +211,7 @@ TEST_F(RulesTest, ATasksErrorShowsAViewerNoValues) {
   EXPECT_THAT(Call(*As("ci"), list, {}).answer, HasSubstr("user=VALUE,pass=VALUE: code=13"));
 }
 
-TEST_F(RulesTest, AnErrorLosesSecretValuesAndKeepsItsWords) {
+TEST_F(RulesTest, OnlySecretValuesAreHiddenInAnError) {
   const auto spec = Parsed<pb::TaskSpec>(R"(
     log_driver { options { key: 'max-size' value: 'unseen' } options { key: 'a' value: 'k3y-k3y-1' } }
     container { image: 'postgres' env: 'USER=postgres' env: 'LEVEL=error' env: 'N=1'
@@ -227,7 +229,7 @@ TEST_F(RulesTest, AnErrorLosesSecretValuesAndKeepsItsWords) {
   }
 }
 
-TEST_F(RulesTest, AnErrorShowsNoGrantTheOptionsOfTheClustersLogDriver) {
+TEST_F(RulesTest, TaskErrorsHideTheClustersLogOptionsFromGrants) {
   Put(Parsed<pb::Task>(R"(id: 'failed' service_id: 'shop-service' status { err: 'bad tag=VALUE' }
     log_driver { options { key: 'tag' value: 'VALUE' } })"));
   for (const char* grant : {"viewer", "ci"}) {
@@ -250,7 +252,7 @@ TEST_F(RulesTest, AGrantSeesOnlyItsOwnRecordsOfImages) {
               testing::AllOf(HasSubstr("shop-web"), Not(HasSubstr("shop-eu"))));
 }
 
-TEST_F(RulesTest, AnEarlierVersionIsShownLikeItsService) {
+TEST_F(RulesTest, ARollbackTargetIsRedactedLikeItsService) {
   using Answer = swarmd::v1::GetRollbackTargetResponse;
   const auto shown = [this](Role role, const std::string& stack) {
     const Rule rule = RuleFor("/swarmd.v1.Releases/GetRollbackTarget").value_or(Rule());
@@ -279,7 +281,7 @@ TEST_F(RulesTest, CountsAndSizesOfOtherStacksStayHidden) {
   EXPECT_EQ(part.value().value_or(Payload()).Bytes(), "");
 }
 
-TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
+TEST_F(RulesTest, AGrantLimitedToStacksSeesAndChangesOnlyThoseStacks) {
   int filtered = 0;
   for (const std::string grant : {"ci", "shop-viewer"}) {
     const auto channel = As(grant);
@@ -307,7 +309,7 @@ TEST_F(RulesTest, WhoIsLimitedToStacksSeesAndChangesOnlyThose) {
   EXPECT_GE(filtered, 36);
 }
 
-TEST_F(RulesTest, AnAdminMayDoAllButWhatNodesDo) {
+TEST_F(RulesTest, AnAdminMayCallEveryMethodExceptThoseForNodes) {
   const auto channel = As("admin");
   for (const rpc::Method& method : Methods()) {
     const Outcome outcome = Try(*channel, method, "blog");
@@ -317,7 +319,7 @@ TEST_F(RulesTest, AnAdminMayDoAllButWhatNodesDo) {
               HasSubstr("VALUE"));
 }
 
-TEST_F(RulesTest, NothingIsLeftOfARevokedGrantEvenIfItsNameIsGrantedAgain) {
+TEST_F(RulesTest, RevokedCredentialsStayInvalidIfTheNameIsGrantedAgain) {
   Revoke("admin");
   Grant("admin", api::Grant::ADMIN, {}, "2");
   const auto channel = As("admin");
@@ -345,7 +347,7 @@ TEST_F(RulesTest, WithoutTheGuardOnlyUnrestrictedCallsAreServed) {
   EXPECT_EQ(caller_->role, Role::kAdmin);
 }
 
-TEST_F(RulesTest, TheCallerIsWhatCertificateAndStoreSayWhateverTheMetadataSays) {
+TEST_F(RulesTest, MetadataCannotOverrideTheCallersIdentityOrRole) {
   Metadata claims{{"swarm-filtered", "true"}, {"redirect", "@"}};
   NameCaller({Caller::Kind::kGrant, "admin", "@", "1", Role::kAdmin}, &claims);
   EXPECT_FALSE(Call(*As("viewer"), "/docker.swarmkit.v1.Control/RemoveNode", {}, claims).reached);
@@ -381,21 +383,21 @@ TEST_F(RulesTest, OpenStreamsEndWithTheirGrantForClientAndHandler) {
     EXPECT_FALSE(table_->FromToken("SWMGRT-1-" + name + "-wrong").ok());
     const auto channel = As(name);
     ASSERT_TRUE(Call(*channel, "/docker.swarmkit.v1.Watch/Watch", {}).status.ok());
-    int told = 0;
-    served_->context()->OnCancel([&told] { ++told; });
+    int cancellations = 0;
+    served_->context()->OnCancel([&cancellations] { ++cancellations; });
     Status last;
     streams_.back()->Read(
         [&last](const Result<std::optional<Payload>>& next) { last = next.status(); });
     end();
     sim_.Settle();
     EXPECT_THAT(last.message(), HasSubstr("the grant " + text));
-    EXPECT_EQ(told, 1);
+    EXPECT_EQ(cancellations, 1);
     EXPECT_TRUE(served_->context()->cancelled());
     EXPECT_FALSE(table_->FromToken("SWMGRT-1-" + name + "-secret").ok());
   }
 }
 
-// Sees what an audit log would.
+// Records the calls and refusals that an audit log would see.
 class Observer final : public CallFilter {
  public:
   bool Wants(std::string_view method) const noexcept override {

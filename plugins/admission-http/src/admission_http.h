@@ -13,8 +13,8 @@
 
 namespace swarm::admission_http {
 
-// Threading: [main] for creation, Start and Stop; [any] as a client. The private functions run on
-// its loop.
+// Threading: [main] for creation, Start and Stop; [any] for Ask and Close. The private functions
+// run on its loop.
 class AdmissionHttp final : public Provides<admission::Client> {
  public:
   static Result<std::unique_ptr<AdmissionHttp>> Create(InstanceContext& context);
@@ -46,7 +46,7 @@ class AdmissionHttp final : public Provides<admission::Client> {
   Store& store_;
   const std::shared_ptr<Loop> loop_;
   const std::unique_ptr<Random> random_;
-  std::shared_ptr<Channel> own_;
+  std::shared_ptr<Channel> own_channel_;
   std::shared_ptr<LeaderFilter> filter_;
   std::vector<std::unique_ptr<Registration>> registrations_;
   // These two members are used only on the loop.

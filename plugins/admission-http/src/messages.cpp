@@ -43,8 +43,9 @@ json ReplicasOf(const pb::ServiceSpec& spec) {
   return nullptr;
 }
 
-// The fields that most rules need are top-level keys that are always present. The key `spec` is
-// null if the spec has a value that JSON cannot hold, such as a duration of over 10,000 years.
+// Returns the JSON object for a service. The fields that most admission servers need are top-level
+// keys that are always present. The key `spec` is null if the spec has a value that JSON cannot
+// hold, such as a duration of over 10,000 years.
 json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
   access::HideValues(&spec);
   json labels = json::object();
@@ -69,7 +70,7 @@ json ServiceOf(pb::ServiceSpec spec, const admission::Question& question) {
 }
 
 // Returns what is wrong with the body, or "" if it is a valid answer.
-std::string FaultOf(const json& body) {
+std::string FormatErrorOf(const json& body) {
   if (!body.is_object() || !body.contains("allowed") || !body.at("allowed").is_boolean()) {
     return R"(its answer is not a JSON object with "allowed": true or false)";
   }
@@ -107,7 +108,7 @@ admission::Answer AnswerOf(const std::string& server, const std::string& service
   if (reply->status != 200) return {.failure = "HTTP status " + std::to_string(reply->status)};
   if (reply->body.size() > kLargestAnswer) return {.failure = "its answer has more than 64 KiB"};
   const json body = base::ParseJson(reply->body);
-  std::string fault = FaultOf(body);
+  std::string fault = FormatErrorOf(body);
   const std::string subject = "the admission server " + server;
   // A refusal counts even in a malformed answer, because treating it as a failure might allow the
   // change.

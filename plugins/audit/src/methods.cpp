@@ -179,6 +179,7 @@ void AddEssentials(const pb::ServiceSpec& spec, api::AuditRecord* record) {
   AddChanges(nullptr, essentials, "task.container.", record);
 }
 
+// The functions from here to kDescribers are the values of Describer::describe.
 bool Created(const ParsedCall& parsed, api::AuditRecord* record) {
   const Message* made = Child(parsed.response, record->kind());
   SetObject(made != nullptr ? made : parsed.request, record);
@@ -262,17 +263,18 @@ bool ClusterUpdated(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* request = static_cast<const pb::UpdateClusterRequest*>(parsed.request);
   if (request == nullptr) return true;
   AddUpdate(parsed, "spec", record);
-  // Clients never see the CA's key and certificate, so their absence from a request is no change.
+  // Clients never see the CA's key and certificate, so their absence from a request is not a
+  // change. Drop those differences, and record only the values that the request sets.
   auto& changes = *record->mutable_changes();
   changes.erase(std::remove_if(changes.begin(), changes.end(),
                                [](const api::FieldChange& change) {
                                  return change.field().starts_with("ca_config.signing_ca_");
                                }),
                 changes.end());
-  pb::CAConfig authority;
-  authority.set_signing_ca_cert(request->spec().ca_config().signing_ca_cert());
-  authority.set_signing_ca_key(request->spec().ca_config().signing_ca_key());
-  AddChanges(nullptr, authority, "ca_config.", record);
+  pb::CAConfig new_ca;
+  new_ca.set_signing_ca_cert(request->spec().ca_config().signing_ca_cert());
+  new_ca.set_signing_ca_key(request->spec().ca_config().signing_ca_key());
+  AddChanges(nullptr, new_ca, "ca_config.", record);
   AddChanges(nullptr, request->rotation(), "rotation.", record);
   return true;
 }
@@ -375,7 +377,8 @@ bool GrantChanged(const ParsedCall& parsed, api::AuditRecord* record) {
 bool ImagesLoaded(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* response = static_cast<const api::LoadImagesResponse*>(parsed.response);
   if (response == nullptr) {
-    // The rule does not parse the request, because its bytes would count as a secret value.
+    // Parse the request only here. If kDescribers asked for it, ErrorText would take the archive's
+    // bytes for a secret value, and leave out the error.
     if (const auto first = parsed.call.request.As<api::LoadImagesRequest>(); first.ok())
       record->set_name((*first)->name());
     return true;
@@ -394,8 +397,8 @@ std::string HostnameOf(const FinishedCall& call, const std::string& node_id) {
   return node && !node->description().hostname().empty() ? node->description().hostname() : node_id;
 }
 
-// Returns the copy that a request names, as it was before the call. If that is not known, the
-// result has only the node of the request.
+// Returns the copy (a local volume on one node) that a request names, as it was before the call. If
+// that is not known, the result has only the node of the request.
 api::LocalVolume RequestedCopy(const ParsedCall& parsed) {
   const std::string node = TextField(parsed.request, "node_id");
   std::vector<api::LocalVolume> copies;
@@ -437,11 +440,11 @@ bool LocalVolumeUsed(const ParsedCall& parsed, api::AuditRecord* record) {
   record->set_message(base::Join(words, " "));
   AddChanges(nullptr, *parsed.request, "", record);
   auto& changes = *record->mutable_changes();
-  const auto said = [](const api::FieldChange& change) {
+  const auto is_redundant = [](const api::FieldChange& change) {
     return change.field() == "name" || change.field() == "node_id" ||
            change.field() == "target_node_id";
   };
-  changes.erase(std::remove_if(changes.begin(), changes.end(), said), changes.end());
+  changes.erase(std::remove_if(changes.begin(), changes.end(), is_redundant), changes.end());
   return true;
 }
 
@@ -461,8 +464,8 @@ void SetPlannedObject(const FinishedCall& call, const validation::Write& write,
   }
 }
 
-// A validation changes nothing. It is recorded only if the caller lacks a right, with the first
-// write that needs one.
+// A validation changes nothing. So it is recorded only if the caller lacks a right, and the record
+// names the first write that was refused for that reason.
 bool Validated(const ParsedCall& parsed, api::AuditRecord* record) {
   const auto* request = static_cast<const validation::Request*>(parsed.request);
   const auto* response = static_cast<const validation::Response*>(parsed.response);
@@ -530,14 +533,14 @@ std::string ErrorText(const Status& status, const Message* request) {
       !store_errors::Is(status, store_errors::kSequenceConflict)) {
     return std::string(CodeName(code)) + " (the text is left out: it may quote a secret value)";
   }
-  constexpr std::size_t kEnough = 4096;
+  constexpr std::size_t kMaxErrorBytes = 4096;
   constexpr std::size_t kShortestSecret = 4;  // shorter values occur in any text
-  std::string text = status.message().substr(0, kEnough);
+  std::string text = status.message().substr(0, kMaxErrorBytes);
   for (const std::string& secret : secrets) {
-    if (secret.size() < kShortestSecret || text.size() > 2 * kEnough) continue;
+    if (secret.size() < kShortestSecret || text.size() > 2 * kMaxErrorBytes) continue;
     absl::StrReplaceAll({{secret, std::string(fields::kHiddenValue)}}, &text);
   }
-  return text.size() > 2 * kEnough ? std::string(CodeName(code)) : text;
+  return text.size() > 2 * kMaxErrorBytes ? std::string(CodeName(code)) : text;
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// The log on a virtual disk, behind a real rpc table.
+// Tests the audit log on a virtual disk, behind a real RPC table.
 #include "audit_log.h"
 
 #include <gmock/gmock.h>
@@ -125,7 +125,7 @@ TEST_F(AuditLogTest, AFloodOfRefusalsHidesNoRefusalOfAnotherCaller) {
   EXPECT_EQ(Find("payroll", true).size(), 1U);
 }
 
-TEST_F(AuditLogTest, AStreamThatIsRefusedUnreadNamesItsTaskOrEndsAllTheSame) {
+TEST_F(AuditLogTest, ARefusedStreamIsRecordedWithOrWithoutItsFirstRequest) {
   struct Refusing final : StreamHandler {
     void Open(ServerStreamPtr stream) noexcept override {
       stream->Finish({Code::kPermissionDenied, "no"});
@@ -158,7 +158,7 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
     Add("lost");
     sim_.RunFor(5s);
   }
-  ASSERT_EQ(Find().size(), 2U) << "the loss is told while the disk is still full";
+  ASSERT_EQ(Find().size(), 2U) << "the loss is reported while the disk is still full";
   EXPECT_THAT(Find()[0].message(), testing::StartsWith("3 records of changes are missing"));
   machine_.disk().SetCapacity(kMaxBytes);
   sim_.RunFor(5s);
@@ -168,7 +168,7 @@ TEST_F(AuditLogTest, AFullDiskLosesRecordsAndSaysHowMany) {
   EXPECT_EQ(records[1].name(), "before");
 }
 
-TEST_F(AuditLogTest, TheOldestFileGoesIfTheDiskHasNoRoomForACopy) {
+TEST_F(AuditLogTest, TheOldestFileIsRemovedIfTheDiskIsTooFullToRewriteIt) {
   machine_.disk().SetCapacity(kMaxBytes / 4 * 3);
   for (int round = 0; round < 30; ++round) {
     for (int i = 0; i < 60; ++i) Add("payroll", kOk, "admin");

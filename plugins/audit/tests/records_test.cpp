@@ -1,4 +1,4 @@
-// What a call's record says, and what it must not say.
+// Tests what a call's audit record contains, and that it contains no secrets.
 #include <gmock/gmock.h>
 #include <google/protobuf/text_format.h>
 #include <gtest/gtest.h>
@@ -117,7 +117,7 @@ TEST_F(RecordsTest, NoSecretValueIsRecordedWhateverTheOutcome) {
   }
 }
 
-TEST_F(RecordsTest, AnUpdateThatFailsDoesNotConfirmAGuess) {
+TEST_F(RecordsTest, AFailedUpdateDoesNotRevealWhetherASecretWasGuessed) {
   const auto task = [](const std::string& value) {
     const std::string options = "options { key: 'o' value: '" + value + "' }";
     return "log_driver { " + options + " } container { env: 'PIN=" + value +
@@ -206,7 +206,7 @@ TEST_F(RecordsTest, AManagerThatLagsTakesTheOldValuesFromTheAnswer) {
               UnorderedElementsAre("replicated.replicas 4 > 5"));
 }
 
-TEST_F(RecordsTest, ChecksAndReadsWithoutTokensAreLeftOut) {
+TEST_F(RecordsTest, DryRunsAndReadsWithoutJoinTokensAreNotRecorded) {
   const std::string check =
       "service_version { index: " + std::to_string(access::kCheckVersion) + "}";
   EXPECT_FALSE(Of<pb::UpdateServiceRequest>("UpdateService", check, {Code::kUnknown, "x"}));
@@ -289,7 +289,8 @@ TEST(LinesTest, AnyRecordIsOneBoundedLineThatCanBeReadAndFound) {
     request.set_user(record.user());
     EXPECT_TRUE(LineFilter(request).Matches(line));
     request.add_visible_stacks("*");
-    EXPECT_FALSE(LineFilter(request).Matches(line)) << "no text can pass for a stack";
+    EXPECT_FALSE(LineFilter(request).Matches(line))
+        << "text inside a value must not match as the stack";
     line.resize(random() % (line.size() - 1));
     EXPECT_FALSE(LineFilter(request).Matches(line));
     EXPECT_FALSE(line.size() > 1 && ParseLine(line)) << line;
@@ -344,7 +345,7 @@ TEST(LinesTest, AGrantsImageIsFoundByTheStackInItsName) {
   EXPECT_FALSE(found("user_kind: 'socket' name: 'shop-web:1'"));
 }
 
-TEST(LinesTest, EachConditionSelects) {
+TEST(LinesTest, EachFilterConditionAcceptsAndRejectsLines) {
   const std::string line = LineOf(FromText<api::AuditRecord>(R"(time { seconds: 100 }
     user_kind: "grant" user: "ci" kind: "task" id: "abcdef" name: "shop_web.1" stack: "shop"
     outcome: "ok")"));

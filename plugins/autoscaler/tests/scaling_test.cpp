@@ -1,4 +1,4 @@
-// Services in a cluster, scaled by numbers that the test makes up.
+// Tests the autoscaler in a simulated cluster, with a fake metrics server.
 #include <gtest/gtest.h>
 
 #include <map>
@@ -97,8 +97,9 @@ TEST_F(AutoscalerTest, FollowsTheLoad) {
   EXPECT_EQ(ReplicasAfter(2min), 1u);
 }
 
-// So the orchestrator replaces no existing task, and a rollback leads to the user's last version.
-TEST_F(AutoscalerTest, ChangesNothingButTheNumber) {
+// The spec version must stay, so that the orchestrator replaces no existing task, and a rollback
+// leads to the user's last version.
+TEST_F(AutoscalerTest, ChangesOnlyTheReplicaCount) {
   world_.UpdateService("web", [](pb::ServiceSpec& spec) {
     spec.mutable_task()->mutable_container()->set_image("new");
   });
@@ -124,7 +125,7 @@ TEST_F(AutoscalerTest, WaitsForTheEndOfAnUpdate) {
   EXPECT_EQ(ReplicasAfter(16s), 10u);
 }
 
-TEST_F(AutoscalerTest, ChangesNothingWithoutNumbers) {
+TEST_F(AutoscalerTest, ChangesNothingWithoutRecentSamples) {
   numbers_.by_query.clear();
   EXPECT_EQ(ReplicasAfter(20min), 2u);
   numbers_.by_query["queue"] = 0;
@@ -140,7 +141,7 @@ TEST_F(AutoscalerTest, ChangesNothingWithoutNumbers) {
 }
 
 // A new leader does not know the earlier load, so the cool-down starts again.
-TEST_F(AutoscalerTest, ANewLeaderGoesOn) {
+TEST_F(AutoscalerTest, ANewLeaderKeepsScalingButRestartsTheCooldown) {
   numbers_.by_query["queue"] = 1;
   EXPECT_EQ(ReplicasAfter(4min), 2u);
   world_.Stop();
@@ -160,7 +161,7 @@ TEST_F(AutoscalerTest, LeavesAServiceAloneThatAUserHasStopped) {
   EXPECT_EQ(ReplicasAfter(10min), 0u);
 }
 
-TEST_F(AutoscalerTest, AWrongLabelStopsNobodyElse) {
+TEST_F(AutoscalerTest, AnInvalidLabelDoesNotAffectOtherServices) {
   world_.AddService("bad", 3, [](pb::Service& service) {
     (*service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.autoscale.min"] = "x";
   });
@@ -169,7 +170,7 @@ TEST_F(AutoscalerTest, AWrongLabelStopsNobodyElse) {
   EXPECT_EQ(world_.Service("bad")->spec().replicated().replicas(), 3u);
 }
 
-TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
+TEST_F(AutoscalerTest, SlowQueriesDoNotDelayOtherServices) {
   for (int i = 0; i < 10; ++i) {
     world_.AddService("heavy" + std::to_string(i), 3, [this](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
@@ -184,10 +185,10 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
   world_.sim().RunFor(1min);
   numbers_.by_query["queue"] = 50;
   EXPECT_EQ(ReplicasAfter(16s), 10u);
-  EXPECT_EQ(numbers_.waiting.size(), 10u) << "none is asked twice at a time";
+  EXPECT_EQ(numbers_.waiting.size(), 10u) << "each service has at most one pending query";
   time_out();
   world_.sim().RunFor(1min);
-  EXPECT_EQ(numbers_.waiting.size(), 2u) << "they leave connections for the others";
+  EXPECT_EQ(numbers_.waiting.size(), 2u) << "at most two slow queries run at once";
   world_.UpdateService("heavy9", [](pb::ServiceSpec& spec) {
     (*spec.mutable_annotations()->mutable_labels())["swarm.autoscale.query"] = "queue";
   });
@@ -195,11 +196,12 @@ TEST_F(AutoscalerTest, SlowQueriesStopNobodyElse) {
     time_out();
     world_.sim().RunFor(16s);
   }
-  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u) << "each has its turn";
+  EXPECT_EQ(world_.Service("heavy9")->spec().replicated().replicas(), 10u)
+      << "every slow service is queried eventually";
   EXPECT_EQ(world_.Service("heavy0")->spec().replicated().replicas(), 3u);
 }
 
-TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinute) {
+TEST_F(AutoscalerTest, AdmissionOverridesTheLabelsAndIsRetriedOnceAMinute) {
   struct FiveAtMost final : Admission {
     Status Check(const ServiceRequest& request) noexcept override {
       ++asked;
@@ -218,7 +220,7 @@ TEST_F(AutoscalerTest, ARuleOfAdmissionCountsBeforeTheLabelsAndIsAskedOnceAMinut
     });
   };
   set_least("6");
-  EXPECT_EQ(ReplicasAfter(1min), 6U) << "earlier defaults only warn";
+  EXPECT_EQ(ReplicasAfter(1min), 6U) << "before defaults 3, a refusal is only a warning";
   world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
   set_least("20");
   EXPECT_EQ(ReplicasAfter(10min), 6U);

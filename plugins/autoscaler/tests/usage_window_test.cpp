@@ -29,18 +29,18 @@ TEST(UsageWindowTest, AveragesOverTheWindow) {
   add(90s, 130, 40);
   EXPECT_EQ(average(Resource::kCpu), 0);
   add(120s, 1, 40);
-  EXPECT_EQ(average(Resource::kCpu), -1) << "the count has begun anew";
+  EXPECT_EQ(average(Resource::kCpu), -1) << "the CPU counter was reset";
   window.Add({}, 1min);
   EXPECT_EQ(average(Resource::kMemory), -1) << "the task is not measured any more";
 }
 
 // This happens while an update replaces the only task.
-TEST(UsageWindowTest, FiguresOfAStoppingTaskAloneGiveNoAdviceAboutPrometheus) {
+TEST(UsageWindowTest, MissingNodeReportsGiveAnErrorThatDoesNotMentionPrometheus) {
   UsageWindow window;
   window.Add({{"stopping", SteadyTime(), 1, 10}}, 1min);
   const Metric metric{"memory", "", 1, true, Resource::kMemory, true};
   EXPECT_EQ(
-      WishOf(metric, window.Average(metric.resource, {}), {}, 0.1).status().message(),
+      RecommendationOf(metric, window.Average(metric.resource, {}), {}, 0.1).status().message(),
       "memory: no running task of the service is measured yet; `swarmctl stats` shows which are");
 }
 

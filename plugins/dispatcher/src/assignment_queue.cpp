@@ -9,17 +9,19 @@
 namespace swarm::dispatcher {
 namespace {
 
-// A burst may use up the rate of this much time.
+// Unused rate is saved for at most this long, and can then be spent in a burst.
 constexpr Duration kBurst = std::chrono::seconds(1);
 constexpr Duration kServeInterval = std::chrono::milliseconds(10);
-// A busy manager lengthens the interval by this many times the delay of its timer, up to a limit.
+// On a busy manager the timer fires late. The interval grows by this multiple of that delay, up to
+// kLongestServeInterval.
 constexpr int kIntervalPerDelay = 8;
 constexpr Duration kLongestServeInterval = 4 * kServeInterval;
 // The most tasks that were sent and whose reports are not written yet. Beyond this, large services
 // wait, so that they do not fill the queues to the agents and back.
-constexpr std::size_t kMostUnderWay = 1000;
-// A node that takes longer to report is lost, or its tasks are slow to stop.
-constexpr Duration kLongestAnswer = std::chrono::seconds(1);
+constexpr std::size_t kMaxTasksUnderWay = 1000;
+// After this time without a report, a node's tasks no longer count as under way. Such a node is
+// unreachable, or its tasks are slow to stop.
+constexpr Duration kReportTimeout = std::chrono::seconds(1);
 
 }  // namespace
 
@@ -41,7 +43,7 @@ void AssignmentQueue::Serve() {
   const auto may_go = [this](std::uint64_t size) {
     return size < services::kLargeService ||
            (large_messages_ * (std::chrono::seconds(1) / kServeInterval) < parts_.rate &&
-            unanswered_tasks_ + parts_.reports.task_count() < kMostUnderWay);
+            unanswered_tasks_ + parts_.reports.task_count() < kMaxTasksUnderWay);
   };
   while (next_message_ < now) {
     const auto turn = queue_.Pop(may_go);
@@ -82,7 +84,7 @@ void AssignmentQueue::OnReport(const std::string& node_id) {
 void AssignmentQueue::ExpireUnanswered(SteadyTime now) {
   for (; !unanswered_order_.empty(); unanswered_order_.pop_front()) {
     const auto& [since, node_id] = unanswered_order_.front();
-    if (now - since < kLongestAnswer) return;
+    if (now - since < kReportTimeout) return;
     const auto node = unanswered_.find(node_id);
     if (node != unanswered_.end() && node->second.since == since) OnReport(node_id);
   }

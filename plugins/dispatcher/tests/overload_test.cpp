@@ -1,5 +1,5 @@
-// Very many tasks and nodes: messages are shared, small services pass large ones, and no node is
-// marked down because the manager is busy.
+// Tests the dispatcher with very many tasks and nodes: changes share messages, small services
+// overtake large services, and no node is marked down because the manager is busy.
 #include <span>
 
 #include "rig.h"
@@ -150,7 +150,7 @@ TEST_F(OverloadTest, UnwrittenReportsOfALargeServiceHoldUpOnlyLargeServices) {
   EXPECT_TRUE(WasSent(nodes_[1], held));
 }
 
-TEST_F(OverloadTest, OnlySmallServicesMakeUpForAnUnusedRate) {
+TEST_F(OverloadTest, OnlySmallServicesMaySpendSavedRateInABurst) {
   Connect(8);
   rig_.sim.RunFor(1s);
   for (const Node& node : std::span(nodes_).first(4)) Assign("large", node);
@@ -191,7 +191,8 @@ TEST(BusyLeaderTest, NoNodeIsDownWhileOthersKeepReturningToANewLeader) {
   EXPECT_EQ(rig.NodeStatus("n0").state(), pb::NodeStatus::READY) << "it may be connecting again";
   rig.Session("n0");
   rig.sim.RunFor(2s);
-  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN) << "a node counts only once";
+  EXPECT_EQ(rig.NodeStatus("dead").state(), pb::NodeStatus::DOWN)
+      << "a node's second session does not extend the wait";
   EXPECT_EQ(rig.NodeStatus("n1").state(), pb::NodeStatus::DOWN);
 }
 
@@ -235,7 +236,7 @@ TEST_F(StallingLeaderTest, LargeServicesGetAQuarterOfTheMessagesOnlyWhileItIsBus
   EXPECT_GE(ServedWithDelay(0ms), 190);
 }
 
-TEST_F(StallingLeaderTest, ALeaderThatHasStoodStillGivesNodesTheirTimeAgain) {
+TEST_F(StallingLeaderTest, AStalledLeaderRestartsTheHeartbeatTimeouts) {
   const std::string session = rig_.Connect("alive");
   rig_.Connect("dead");
   rig_.sim.RunFor(14500ms);

@@ -16,8 +16,8 @@
 
 namespace swarm::notify {
 
-// Alerts that are not urgent can fill only half of this limit, which leaves space for urgent
-// alerts.
+// The most alerts that are tracked at once. Alerts that are not urgent can fill only half of this
+// limit, which leaves space for urgent alerts.
 inline constexpr std::size_t kMaxAlerts = 4000;
 
 // The texts are safe to send: any user input in them has been escaped by Literal.
@@ -29,9 +29,9 @@ struct Alert {
   // For example "has recovered". If empty, the recovery is not reported, and the key must not be
   // reused.
   std::string recovery = {};
-  Duration patience = {};  // how long the problem must be seen before the alert fires
-  bool urgent = false;     // comes first in a message
-  WallTime since = {};     // zero if unknown
+  Duration fire_after = {};  // how long the problem must be seen before the alert fires
+  bool urgent = false;       // comes first in a message
+  WallTime since = {};       // zero if unknown
 };
 using AlertPtr = std::shared_ptr<const Alert>;
 
@@ -40,8 +40,8 @@ struct Findings {
   std::vector<Alert> alerts;
   // "KIND/ID" of the objects whose health is undecided at present. Their alerts keep firing.
   std::set<std::string, std::less<>> undecided;
-  // If true, this leader may lack a plugin's check. Alerts from plugins that only an earlier leader
-  // has seen then keep firing too.
+  // True if this leader may lack a plugin that checks for problems. It then cannot tell whether a
+  // plugin's alert from an earlier leader has ended, so such alerts keep firing.
   bool may_lack_checks = false;
 };
 
@@ -54,26 +54,27 @@ class Alerts {
   // Takes over an alert that an earlier leader reported. It fires until its problem is seen to be
   // gone.
   void Resume(const std::string& key);
+  // Takes the result of one check, and returns the alerts that are firing now.
   Firing Step(Findings findings, SteadyTime now);
 
  private:
-  struct Open {
+  struct OpenAlert {
     AlertPtr alert;
     bool firing = false;
     Duration seen_for = {};
     std::optional<SteadyTime> seen_at = {};  // set if the last step saw the problem
     std::optional<SteadyTime> absent_since = {};
-    int returns = 0;  // how often the problem came back soon after a recovery
+    int relapses = 0;  // how often the problem came back soon after a recovery
   };
-  struct Ended {
+  struct EndedAlert {
     SteadyTime at;
-    int returns = 0;
+    int relapses = 0;
   };
 
-  void See(Alert alert, SteadyTime now);
+  void NoteSeen(Alert alert, SteadyTime now);
 
-  std::map<std::string, Open> open_;
-  std::map<std::string, Ended> ended_;
+  std::map<std::string, OpenAlert> open_;
+  std::map<std::string, EndedAlert> ended_;
 };
 
 }  // namespace swarm::notify

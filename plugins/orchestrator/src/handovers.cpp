@@ -19,7 +19,7 @@ enum class HandoverStep : unsigned char {
   kWait,
   kStartNext,
   kStopOld,
-  kDropNext,  // the successor is no better than the task that serves
+  kDropNext,  // the old task is up to date, or the successor is not
   kOver,
 };
 
@@ -28,7 +28,8 @@ bool IsOnDrainedNode(const Task& task, const Reader& reader) {
   return node && node->spec().availability() == pb::NodeSpec::DRAIN;
 }
 
-bool IsForceLeftOver(const pb::Node& node) {
+// Whether the node still has the label of a forced drain, although it is no longer drained.
+bool HasStaleForceLabel(const pb::Node& node) {
   return constraint::IsDrainForced(node) && node.spec().availability() != pb::NodeSpec::DRAIN;
 }
 
@@ -55,14 +56,16 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
   const bool held = next->desired_state == pb::READY;
   const bool drain = IsOnDrainedNode(*old, reader);
   if (!drain) {
-    // The updater stops the old task once the new task runs.
+    // The successor has been started, so the updater takes over: it stops the old task once the
+    // successor runs.
     if (!held) return kOver;
     if (IsUpToDate(*service, *old, reader) || !IsUpToDate(*service, *next, reader))
       return kDropNext;
   }
-  const bool patient = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
-  // The restart supervisor makes another successor.
-  if (IsTerminal(state)) return drain && !patient && HasFailed(*next) ? kStopOld : kWait;
+  const bool waits_for_successor = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
+  // The successor has exited. Usually wait, because the restart supervisor creates another.
+  if (IsTerminal(state))
+    return drain && !waits_for_successor && HasFailed(*next) ? kStopOld : kWait;
   if (state < pb::RUNNING && IsLost(*next, reader)) return kWait;
 
   const bool only_moves =
@@ -71,11 +74,11 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
       (only_moves || constraint::StartsFirst(*service)) && !constraint::NeedsEndOf(*next, *old);
   if (state < pb::ASSIGNED && !next->status.err.empty()) {
     // If a network has no free address, the successor can only proceed once the old task frees its
-    // own.
+    // address.
     const bool lacks_address =
         state == pb::NEW && !overlaps && old->extras && !old->extras->networks.empty();
-    const bool gives_way = !patient && (drain || !overlaps);
-    if (lacks_address || gives_way || constraint::NeedsEndOf(*next, *old)) return kStopOld;
+    const bool old_gives_way = !waits_for_successor && (drain || !overlaps);
+    if (lacks_address || old_gives_way || constraint::NeedsEndOf(*next, *old)) return kStopOld;
   }
   if (!held) return state == pb::RUNNING ? kStopOld : kWait;
   if (!overlaps) return state >= pb::READY ? kStopOld : kWait;
@@ -115,7 +118,8 @@ bool IsDraining(const Task& task, const Reader& reader) {
 void Handovers::Follow(const std::string& next_id, const TaskPtr& old) {
   Forget(next_id);
   followed_[next_id].old = old;
-  for (const std::string& id : {next_id, old->id, old->node_id}) concerned_[id].insert(next_id);
+  for (const std::string& id : {next_id, old->id, old->node_id})
+    successors_by_object_[id].insert(next_id);
   Review(next_id);
 }
 
@@ -124,19 +128,20 @@ void Handovers::Forget(const std::string& next_id) {
   if (followed.empty()) return;
   const Task& old = *followed.mapped().old;
   for (const std::string& id : {next_id, old.id, old.node_id}) {
-    concerned_[id].erase(next_id);
-    if (concerned_[id].empty()) concerned_.erase(id);
+    successors_by_object_[id].erase(next_id);
+    if (successors_by_object_[id].empty()) successors_by_object_.erase(id);
   }
 }
 
 void Handovers::OnNode(const pb::Node& node) {
   ReviewAll(node.id());
-  if (!IsForceLeftOver(node)) return;
-  // Whichever client has ended the forced drain, the next drain must wait for successors again.
+  if (!HasStaleForceLabel(node)) return;
+  // Remove the label of the forced drain, which a client may have left behind, so that the next
+  // drain waits for successors again.
   context_.Update(
       [id = node.id()](Transaction& tx) {
         const NodePtr current = tx.Get<pb::Node>(id);
-        if (!current || !IsForceLeftOver(*current)) return Status::Ok();
+        if (!current || !HasStaleForceLabel(*current)) return Status::Ok();
         auto changed = std::make_shared<pb::Node>(*current);
         changed->mutable_spec()->mutable_annotations()->mutable_labels()->erase(
             constraint::kDrainLabel);
@@ -154,8 +159,8 @@ void Handovers::OnCluster() {
 }
 
 void Handovers::ReviewAll(const std::string& object_id) {
-  const auto found = concerned_.find(object_id);
-  if (found == concerned_.end()) return;
+  const auto found = successors_by_object_.find(object_id);
+  if (found == successors_by_object_.end()) return;
   const std::set<std::string> ids = found->second;
   for (const std::string& id : ids) Review(id);
 }
@@ -176,11 +181,11 @@ void Handovers::Review(const std::string& next_id) {
   Forget(next_id);
   if (!next || !IsWanted(*next)) {
     const TaskPtr left = view->GetTask(last->id);
-    if (left && IsDraining(*left, *view)) sequels_.replace(*left);
+    if (left && IsDraining(*left, *view)) callbacks_.replace(*left);
   } else if (next->desired_state == pb::READY) {
-    sequels_.start_after(*next, last);
+    callbacks_.start_after(*next, last);
   } else if (old && drain) {
-    sequels_.reconcile(next->service_id);
+    callbacks_.reconcile(next->service_id);
   }
 }
 

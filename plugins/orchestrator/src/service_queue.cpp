@@ -12,11 +12,13 @@ namespace {
 // This many starting tasks keep the allocator and the scheduler busy, yet pass through both in a
 // fraction of a second.
 constexpr std::size_t kMostUnderWay = 1000;
-// A task that takes longer is blocked by something that reports no error, such as a plugin.
+// After this time, a starting task no longer counts against kMostUnderWay. It is blocked by
+// something that reports no error, such as a plugin.
 constexpr Duration kLongestStart = std::chrono::seconds(2);
-// Commits queue behind a turn of the loop, so a turn ends when it reaches either of these limits.
-constexpr std::uint64_t kWorkOfTurn = 2000;
-constexpr Duration kTimeOfTurn = std::chrono::milliseconds(5);
+// Commits wait while Run occupies the loop, so one call of Run (a turn) ends at either of these
+// limits.
+constexpr std::uint64_t kWorkPerTurn = 2000;
+constexpr Duration kTimePerTurn = std::chrono::milliseconds(5);
 
 // Whether a wanted task has no node yet, and no error that says what it waits for.
 bool IsStarting(const Task& task) {
@@ -102,9 +104,9 @@ void ServiceQueue::Arm() {
 }
 
 void ServiceQueue::Run() {
-  const SteadyTime end = context_.SteadyNow() + kTimeOfTurn;
+  const SteadyTime end = context_.SteadyNow() + kTimePerTurn;
   bool spent = false;
-  for (work_ = 0; !spent; spent = work_ >= kWorkOfTurn || context_.SteadyNow() > end) {
+  for (work_ = 0; !spent; spent = work_ >= kWorkPerTurn || context_.SteadyNow() > end) {
     const auto turn =
         ready_.Pop([this](std::uint64_t size) { return under_way_[LaneOf(size)] < kMostUnderWay; });
     if (!turn) break;

@@ -66,7 +66,7 @@ class JobsTest : public testing::Test {
     world_.Stop();
     StartOrchestrator(world_);
   }
-  // The task is on the node and runs there.
+  // Assigns the task to the node, and marks it as running.
   void RunOn(const std::string& task_id, const std::string& node) {
     world_.EditTask(task_id, [&](Task& task) {
       task.node_id = node;
@@ -84,7 +84,7 @@ class JobsTest : public testing::Test {
 };
 
 // The expected behaviour is that of SwarmKit.
-TEST_F(JobsTest, AsManyTasksAsMayRunAtOnce) {
+TEST_F(JobsTest, CreatesUpToMaxConcurrentTasks) {
   world_.AddCluster([](pb::Cluster& cluster) {
     cluster.mutable_spec()->mutable_task_defaults()->mutable_log_driver()->set_name("cluster's");
   });
@@ -119,7 +119,7 @@ TEST_F(JobsTest, EndsOnceAllHaveCompleted) {
   EXPECT_THAT(world_.Tasks("job"), SizeIs(7));
 }
 
-TEST_F(JobsTest, NothingRunsIfNothingMayRunAtOnce) {
+TEST_F(JobsTest, NothingRunsIfMaxConcurrentIsZero) {
   StartOrchestrator(world_);
   AddJob(3, 0);
   EXPECT_THAT(world_.Tasks("job"), IsEmpty());
@@ -148,7 +148,7 @@ TEST_F(JobsTest, TasksThatExistAreCounted) {
   for (const char* id : {"one", "more", "each"}) add(id, 5, pb::COMPLETE, pb::RUNNING);
   world_.SetState("runs", pb::COMPLETE);
   world_.sim().RunFor(5s);
-  EXPECT_THAT(Slots(), ElementsAre(0, 1, 2, 3, 5)) << "one task a slot";
+  EXPECT_THAT(Slots(), ElementsAre(0, 1, 2, 3, 5)) << "each slot keeps only one task";
 }
 
 TEST_F(JobsTest, AFailedTaskIsStartedAgainInItsSlot) {
@@ -162,7 +162,7 @@ TEST_F(JobsTest, AFailedTaskIsStartedAgainInItsSlot) {
   world_.sim().RunFor(200ms);
   EXPECT_EQ(Wanted()[0]->desired_state, pb::COMPLETE);
   world_.SetState(Wanted()[0]->id, pb::COMPLETE);
-  EXPECT_THAT(Slots(), ElementsAre(0, 1)) << "what has completed is not started again";
+  EXPECT_THAT(Slots(), ElementsAre(0, 1)) << "a completed slot is not restarted";
 }
 
 // As in SwarmKit, except that SwarmKit restarts such tasks whenever it reconciles the service.
@@ -185,7 +185,7 @@ TEST_F(JobsTest, AfterTheLastAttemptASlotIsGivenUp) {
   EXPECT_TRUE(world_.Until([&] { return Completed() == 4; })) << "a new run tries again";
 }
 
-TEST_F(JobsTest, ALeaderKnowsTheAttemptsBefore) {
+TEST_F(JobsTest, ANewLeaderCountsEarlierAttempts) {
   StartOrchestrator(world_);
   world_.RunTasks([](const Task&) { return true; });
   AddJob(1, 1, [](pb::Service& service) { PolicyOf(service).set_max_attempts(3); });
@@ -300,7 +300,7 @@ TEST_P(DrainedJobTest, ItsTaskMovesOnceItHasStoppedUnlessItHasCompleted) {
   world_.sim().RunFor(3s);
   ChangeLeader();
   world_.sim().RunFor(3s);
-  EXPECT_EQ(world_.GetTask(next)->desired_state, pb::READY) << "the old one still runs";
+  EXPECT_EQ(world_.GetTask(next)->desired_state, pb::READY) << "the old task still runs";
   world_.SetState(old, GetParam());
   const bool done = GetParam() == pb::COMPLETE;
   EXPECT_EQ(world_.GetTask(next)->desired_state, done ? pb::SHUTDOWN : pb::COMPLETE);
@@ -308,11 +308,11 @@ TEST_P(DrainedJobTest, ItsTaskMovesOnceItHasStoppedUnlessItHasCompleted) {
 
 INSTANTIATE_TEST_SUITE_P(, DrainedJobTest, testing::Values(pb::SHUTDOWN, pb::COMPLETE));
 
-// How many ended tasks a slot may keep, and how many tasks the job then has.
+// The parameters are the history limit of a slot, and the expected number of the job's tasks.
 class JobHistoryTest : public JobsTest,
                        public testing::WithParamInterface<std::pair<int, std::size_t>> {};
 
-TEST_P(JobHistoryTest, IsTrimmedButNotWhatCounts) {
+TEST_P(JobHistoryTest, IsTrimmedButKeepsCompletedTasks) {
   world_.AddCluster([](pb::Cluster& cluster) {
     cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(
         GetParam().first);
@@ -347,7 +347,7 @@ class GlobalJobsTest : public JobsTest {
 };
 
 // As in SwarmKit, except that there new nodes wait for the next change of the service.
-TEST_F(GlobalJobsTest, OnceOnEachNodeThatTakesTasks) {
+TEST_F(GlobalJobsTest, RunsOnceOnEachEligibleNode) {
   AddLabelledNode("a", "a");
   AddLabelledNode("b", "b");
   AddLabelledNode("paused", "a");
@@ -367,12 +367,12 @@ TEST_F(GlobalJobsTest, OnceOnEachNodeThatTakesTasks) {
   SetNodeState("a", pb::NodeStatus::DOWN);
   SetNodeState("a", pb::NodeStatus::READY);
   ChangeLeader();
-  EXPECT_THAT(world_.Tasks("job"), SizeIs(4)) << "once is enough";
+  EXPECT_THAT(world_.Tasks("job"), SizeIs(4)) << "the job runs only once on each node";
   world_.RemoveNode("new");
   EXPECT_TRUE(world_.Until([this] { return world_.Tasks("job").size() == 3; }));
 }
 
-TEST_F(GlobalJobsTest, ADrainedNodeDoesItLaterAndOneThatIsAwayGoesOn) {
+TEST_F(GlobalJobsTest, ADrainedNodeRerunsItsTaskAndADownNodeKeepsIt) {
   for (const char* id : {"away", "drained"}) AddLabelledNode(id, "a");
   StartOrchestrator(world_);
   AddGlobalJob();
@@ -406,12 +406,12 @@ TEST_F(GlobalJobsTest, AFailedTaskIsStartedAgainOnItsNodeWithinTheLimit) {
   EXPECT_THAT(Nodes(), UnorderedElementsAre("b"));
 }
 
-TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsItsTasksInPortions) {
+TEST_F(JobsTest, AStoredJobBeyondTheLimitsGetsABoundedNumberOfTasks) {
   AddJob(UINT64_MAX, UINT64_MAX, [](pb::Service& service) {
     service.mutable_spec()->mutable_task()->mutable_container()->add_env(std::string(300'000, 'x'));
   });
   StartOrchestrator(world_);
-  EXPECT_THAT(world_.Tasks("job"), SizeIs(111)) << "32 MiB";
+  EXPECT_THAT(world_.Tasks("job"), SizeIs(111)) << "as many tasks as fit into 32 MiB";
 }
 
 }  // namespace

@@ -81,7 +81,7 @@ TEST_F(SpreadTest, NotToANodeThatIsShortOfSpace) {
   EXPECT_EQ(with("disk-slow"), "a>b");
 }
 
-TEST_F(SpreadTest, OneMoreIsEven) {
+TEST_F(SpreadTest, ADifferenceOfOneTaskCausesNoMove) {
   for (const char* node : {"a", "b"}) AddNode(node);
   world_.AddService("web", 3);
   AddTasks("web", "a", 2);
@@ -90,7 +90,7 @@ TEST_F(SpreadTest, OneMoreIsEven) {
 }
 
 // Several services with one replica each, all on one node.
-TEST_F(SpreadTest, AllTasksOfANodeCountIfTheServiceDoesNotMind) {
+TEST_F(SpreadTest, TotalTaskCountsDecideIfTheServiceIsEvenlySpread) {
   for (const char* node : {"a", "b"}) AddNode(node);
   for (int i = 0; i < 4; ++i) {
     world_.AddService("s" + std::to_string(i), 1);
@@ -199,8 +199,8 @@ std::vector<std::uint64_t> Unevenness(const Reader& reader, const std::set<std::
   return {squares(zones), squares(own), squares(all)};
 }
 
-// Whatever the cluster looks like, good moves end, and none brings back an earlier state: each one
-// lowers the unevenness.
+// Whatever the cluster looks like, good moves end, and no move brings back an earlier state,
+// because each move lowers the unevenness.
 TEST(SpreadPropertyTest, MovesEnd) {
   int moves = 0;
   for (std::uint64_t seed = 1; seed <= 40; ++seed) {

@@ -9,7 +9,8 @@
 
 namespace swarm::scheduler {
 
-// A separate clock, because a simulation's clock stands still while a plugin computes.
+// The clock for these measurements. It is not the runtime's clock, because a simulation's clock
+// stands still while a plugin computes.
 using Stopwatch = std::function<SteadyTime()>;
 
 // A stopwatch that stands still while the core passes a question to the plugin's thread.
@@ -20,6 +21,7 @@ Stopwatch StopwatchFor(const Role& plugin, Stopwatch now) {
   return [now = std::move(now), on_thread] { return now() - on_thread->TimeInSwitches(); };
 }
 
+// A time budget for a plugin's answers: a fixed allowance, plus a little for each answer.
 class Patience {
  public:
   explicit Patience(Stopwatch now) : now_(std::move(now)) {}
@@ -35,15 +37,15 @@ class Patience {
   }
   // Whether the plugin is too slow. Other threads may hold the CPU for a while, so only many slow
   // answers count.
-  bool IsLost() const { return spent_ > kAtOnce + answers_ * kEach; }
+  bool IsExhausted() const { return spent_ > kFixedAllowance + answers_ * kAllowancePerAnswer; }
   void Renew() {
     spent_ = {};
     answers_ = 0;
   }
 
  private:
-  static constexpr Duration kAtOnce = std::chrono::milliseconds(200);
-  static constexpr Duration kEach = std::chrono::microseconds(200);
+  static constexpr Duration kFixedAllowance = std::chrono::milliseconds(200);
+  static constexpr Duration kAllowancePerAnswer = std::chrono::microseconds(200);
 
   const Stopwatch now_;
   Duration spent_{};

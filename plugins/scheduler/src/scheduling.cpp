@@ -1,4 +1,6 @@
-// How the scheduler places the tasks that wait, and writes what it has decided.
+// The scheduler's rounds. Each round places waiting tasks, and writes the decisions to the store.
+// Tasks with equal requirements form a group, which is "stuck" while no node can take its tasks. An
+// "explanation" is the error text that tells users why a task waits.
 #include <algorithm>
 #include <chrono>
 #include <utility>
@@ -18,9 +20,9 @@ constexpr Duration kPauseAfterFailure = std::chrono::seconds(1);
 constexpr Duration kPauseAfterTrouble = std::chrono::seconds(30);
 
 // A round is written before the next begins, so a new task waits for at most this many tasks.
-constexpr std::size_t kTasksOfRound = 400;
+constexpr std::size_t kTasksPerRound = 400;
 // Examining this many nodes takes about as long as placing and writing one task.
-constexpr std::size_t kNodesLikeATask = 64;
+constexpr std::size_t kNodesCostingOneTask = 64;
 
 // If few tasks wait, their explanations are always up to date. The more tasks wait, the less often
 // their explanations are updated, since each update is a write.
@@ -56,13 +58,13 @@ void Scheduler::Schedule() {
   NoteSuccessors(*view);
   SchedulePreassigned(*view, news);
   RetryStuck(news);
-  waiting_.ServeDue(kTasksOfRound, [this](Group& group, std::size_t most) {
+  waiting_.ServeDue(kTasksPerRound, [this](Group& group, std::size_t most) {
     const std::size_t decided = decisions_.size();
     const bool was_stuck = group.stuck != nullptr;
     const bool unfinished = Try(group, most);
     const std::size_t judged =
         !was_stuck && group.stuck && !group.stuck->confined ? nodes_.size() : 0;
-    return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesLikeATask,
+    return WaitingGroups::Served{1 + decisions_.size() - decided + judged / kNodesCostingOneTask,
                                  unfinished};
   });
   PlaceSuccessors(*view, news, kAssigned);
@@ -87,7 +89,7 @@ Scheduler::News Scheduler::TakeNews() {
 void Scheduler::RetryStuck(const News& news) {
   const bool explain = std::exchange(explain_, false);
   if (news.nodes.empty() && !news.volumes && !news.plugins && !news.rules && !explain) return;
-  const std::size_t end = decisions_.size() + kTasksOfRound;
+  const std::size_t end = decisions_.size() + kTasksPerRound;
   waiting_.VisitStuck([&](const GroupKey& key, Group& group) {
     const std::size_t most = end - std::min(end, decisions_.size());
     bool unfinished = false;
@@ -96,7 +98,8 @@ void Scheduler::RetryStuck(const News& news) {
         !group.affinity.empty() && std::ranges::any_of(news.nodes, [&group](const auto& node) {
           return group.affinity.Has(node.id);
         });
-    // These changes affect all nodes: the rules, a volume, or the answers of a plugin.
+    // Judge all nodes anew after a change of an affinity's node, of the image requirements, of a
+    // volume, or of a plugin's answers.
     if (own_node || news.rules || (news.volumes && !pipeline.cluster_mounts().empty()) ||
         (news.plugins && pipeline.IsHindered())) {
       group.stuck = nullptr;
@@ -206,7 +209,7 @@ bool Scheduler::Retry(Group& group, const std::vector<NodeTable::Changed>& chang
     const pb::Placement& placement = group.tasks.begin()->second->spec->placement();
     const std::vector<NodeState*>& nodes = SpreadsOverLabels(placement) ? nodes_.All() : fit;
     if (Place(group, stuck.pipeline, &nodes, most)) {
-      // Some node may still take a task.
+      // The round's limit was reached, so the group is not stuck: some node may still take a task.
       group.stuck = nullptr;
       return true;
     }
@@ -305,7 +308,7 @@ void Scheduler::ExplainTask(const TaskPtr& task, const std::string& text) {
 }
 
 void Scheduler::Write() {
-  // The tasks placed in this round already count as users of their volumes.
+  // Take the unused volumes only now, when the tasks placed in this round count as their users.
   const std::set<std::string> unused = volumes_.TakeUnused();
   if (decisions_.empty() && unused.empty()) return Arm();
   writing_ = true;

@@ -76,7 +76,7 @@ TEST_F(StrategiesTest, RandomUsesAllNodesAndBalancesNothing) {
     }
     EXPECT_GT(least, 8);
     EXPECT_LT(most, 60);
-    EXPECT_GT(most - least, 3) << "not spread";
+    EXPECT_GT(most - least, 3) << "the counts are too even to be random";
   }
 }
 
@@ -96,7 +96,7 @@ class LastName final : public PlacementRanking {
   const Duration takes_;
 };
 
-TEST_F(StrategiesTest, APluginMayProvideOne) {
+TEST_F(StrategiesTest, APluginMayProvideAStrategy) {
   Duration time{};
   LastName ranking(time);
   Start({.strategy = "last-name", .rankings = {&ranking}});
@@ -106,7 +106,7 @@ TEST_F(StrategiesTest, APluginMayProvideOne) {
   EXPECT_EQ(Place("next", 6), "n4");
 }
 
-TEST_F(StrategiesTest, OneThatTakesTooLongIsReplaced) {
+TEST_F(StrategiesTest, ASlowStrategyIsReplaced) {
   Duration time{};
   LastName ranking(time, std::chrono::milliseconds(30));
   Start({.strategy = "last-name", .rankings = {&ranking}, .stopwatch = [&time] {
@@ -118,11 +118,11 @@ TEST_F(StrategiesTest, OneThatTakesTooLongIsReplaced) {
   AddTasks("web", 5, "second");
   const Duration before = time;
   AddTasks("web", 5, "third");
-  EXPECT_EQ(time, before) << "it is not asked any more";
+  EXPECT_EQ(time, before) << "the slow ranking is no longer called";
   EXPECT_EQ(PerNode("web").size(), 5U);
 }
 
-TEST_F(StrategiesTest, AnUnknownOneIsRefused) {
+TEST_F(StrategiesTest, AnUnknownStrategyIsRefused) {
   const PluginDescriptor& plugin = swarm_plugin_scheduler;
   world_.context().values =
       fakes::SettingReader::Read({plugin.settings, plugin.setting_count}, {{"strategy", "binpak"}});

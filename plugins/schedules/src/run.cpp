@@ -15,7 +15,7 @@ namespace {
 
 // A job still counts as busy for this long after a task, because the orchestrator needs a moment to
 // create the next task.
-constexpr Duration kBetweenTasks = std::chrono::seconds(10);
+constexpr Duration kGapBetweenTasks = std::chrono::seconds(10);
 
 bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   const std::uint64_t iteration = service.job_status().job_iteration().index();
@@ -28,7 +28,8 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
     const bool current =
         task->extras && task->extras->has_job_iteration && task->extras->job_iteration == iteration;
     if (!current || constraint::IsStandby(*task)) return true;
-    // A machine that is dead must not hold up all later runs.
+    // Ignore a task whose node has been unreachable for long, or a dead machine would hold up all
+    // later runs.
     constexpr Duration kLongestStall = std::chrono::minutes(10);
     const auto node = reader.Get<pb::Node>(task->node_id);
     if (node && constraint::KeepsTasks(*node) && !IsTerminal(task->status.state) &&
@@ -42,7 +43,7 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   if (live) return true;
   const auto& mode = service.spec().replicated_job();
   if (mode.total_completions() > 0 && completed >= mode.total_completions()) return false;
-  return latest <= ToTaskTime(now) && latest > ToTaskTime(now - kBetweenTasks);
+  return latest <= ToTaskTime(now) && latest > ToTaskTime(now - kGapBetweenTasks);
 }
 
 void BeginIteration(pb::Service* service, WallTime now) {

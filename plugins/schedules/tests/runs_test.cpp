@@ -33,10 +33,10 @@ TEST_F(RunsTest, AServiceIsRestartedAtEachTime) {
   EXPECT_EQ(world_.Restarts("other"), 0u);
 }
 
-TEST_F(RunsTest, ViewsFindTheNextRunInTheLeadersZone) {
+TEST_F(RunsTest, NextRunUsesTheLeadersTimeZone) {
   world_.AddJob("backup", {{"", "0 3 * * *"}});
   const auto next = [this] { return cron::NextRun(*world_.view(), *world_.Service("backup")); };
-  EXPECT_FALSE(next()) << "nobody follows the schedule";
+  EXPECT_FALSE(next()) << "no leader has recorded the schedule yet";
   world_.Lead({{"zone", "Asia/Tokyo"}});
   const cron::Time first = next().value_or(cron::Time());
   EXPECT_TRUE(cron::Format(first).ends_with("T18:00:00+00:00")) << cron::Format(first);
@@ -81,7 +81,7 @@ TEST_F(RunsTest, ARunThatHoldsUpTheNextOneIsAProblem) {
   }
 }
 
-TEST(RecordedRunsTest, EachRunIsInTheAuditLogAndNoSkippedOne) {
+TEST(RecordedRunsTest, RunsAreAuditedButSkippedRunsAreNot) {
   struct Runs final : audit::Recorder {
     void Record(swarmd::v1::AuditRecord /*record*/) noexcept override { ADD_FAILURE(); }
     void RecordChange(audit::AutomaticChange run) noexcept override {
@@ -168,7 +168,7 @@ TEST_F(RunsTest, SkipsARunWhileTheOneBeforeIsNotOver) {
   EXPECT_EQ(world_.Iteration("backup"), 0u);
   world_.SetState("long", pb::COMPLETE);
   world_.sim().RunFor(30s);
-  EXPECT_EQ(world_.Iteration("backup"), 0u) << "the missed ones do not wait";
+  EXPECT_EQ(world_.Iteration("backup"), 0u) << "skipped runs are not queued";
   world_.sim().RunFor(1h);
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
@@ -194,7 +194,7 @@ TEST_F(RunsTest, ReplacesTheRunBefore) {
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
 
-// Two of five completions are done, and the next task is about to be created.
+// One of five completions is done, and the next task is about to be created.
 TEST_F(RunsTest, AJobBetweenTwoTasksIsNotOver) {
   world_.Lead();
   world_.AddJob("backup", {{"", "0 * * * *"}, {".overlap", "queue"}}, 5);
@@ -221,7 +221,7 @@ TEST_F(RunsTest, DoesNotRestartAServiceInTheMiddleOfAnUpdate) {
 }
 
 // Resuming the update would spread the version that failed.
-TEST_F(RunsTest, NeverGoesOnWithAPausedUpdate) {
+TEST_F(RunsTest, NeverResumesAPausedUpdate) {
   world_.Lead();
   world_.AddRestarted("web", {{"", "0 * * * *"}, {".overlap", "replace"}});
   world_.SetUpdate("web", pb::UpdateStatus::PAUSED);
@@ -247,7 +247,7 @@ TEST_F(RunsTest, AChangeOfLeaderLosesNoRunAndDoublesNone) {
   EXPECT_EQ(world_.Iteration("backup"), 1u);
 }
 
-TEST_F(RunsTest, WhatWasMissedRunsOnceOrNotAtAll) {
+TEST_F(RunsTest, MissedRunsAreMadeUpOnceOrSkipped) {
   world_.Lead();
   world_.AddJob("backup", {{"", "0 * * * *"}});
   world_.AddJob("report", {{"", "0 * * * *"}, {".missed", "skip"}});
@@ -286,7 +286,7 @@ TEST_F(RunsTest, AScheduleBeginsWhenItIsGiven) {
   EXPECT_EQ(world_.Iteration("backup"), iteration + 1);
 }
 
-TEST_F(RunsTest, AWrongScheduleIsNone) {
+TEST_F(RunsTest, AnInvalidScheduleIsIgnoredUntilCorrected) {
   world_.Lead();
   world_.AddRestarted("web", {{"", "* * * * * *"}});
   world_.sim().RunFor(1h);
@@ -339,7 +339,7 @@ TEST_F(RunsTest, AServiceThatIsTooLargeSkipsItsRunsAndHoldsUpNoOther) {
   EXPECT_FALSE(record->last_run);
 }
 
-TEST_F(RunsTest, StoredTimesMayBeAnything) {
+TEST_F(RunsTest, ExtremeStoredTimesDoNotStopRuns) {
   world_.Lead();
   world_.AddJob("job", {{"", "* * * * *"}});
   world_.sim().RunFor(2s);

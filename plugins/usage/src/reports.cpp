@@ -13,7 +13,8 @@ namespace {
 using FiguresById = std::unordered_map<std::string_view, Figures>;
 using Histories = std::unordered_map<std::string, History>;
 
-// Values that no machine can have are unknown, so that one node cannot spoil or overflow a sum.
+// Treats values that no machine can have as unknown, so that one node cannot spoil or overflow a
+// sum.
 Figures Plausible(const api::UsageFigures& reported) {
   constexpr double kMostCpus = 100'000;
   constexpr std::uint64_t kMostBytes = std::uint64_t{1} << 47;
@@ -70,6 +71,8 @@ TaskTotal TotalOf(std::uint64_t running, const FigureSum* measured) {
   return {sum.figures(), static_cast<std::uint32_t>(running), sum.parts()};
 }
 
+// Appends one point to each history, and drops the histories of objects that are gone or have long
+// had no figures. Starts histories for new objects, up to `most` in total.
 void Extend(const View& view, Table table, FiguresById present, std::size_t most,
             Histories* histories) {
   for (auto it = histories->begin(); it != histories->end();) {
@@ -109,7 +112,7 @@ void Reports::OnCommit(const Commit& commit) {
 void Reports::DropNode(const std::string& node_id) {
   const auto node = nodes_.extract(node_id);
   if (!node) return;
-  for (const TaskReport& task : node.mapped().tasks) TakeFromService(task);
+  for (const TaskReport& task : node.mapped().tasks) SubtractFromService(task);
 }
 
 void Reports::DropTask(const Task& task) {
@@ -118,12 +121,12 @@ void Reports::DropTask(const Task& task) {
   NodeReport& node = found->second;
   const TaskReport* report = node.Find(task.id);
   if (report == nullptr) return;
-  TakeFromService(*report);
+  SubtractFromService(*report);
   node.sum.Remove(report->figures);
   node.tasks.erase(node.tasks.begin() + (report - node.tasks.data()));
 }
 
-void Reports::TakeFromService(const TaskReport& report) {
+void Reports::SubtractFromService(const TaskReport& report) {
   report.service_sum->Remove(report.figures);
   if (report.service_sum->parts() == 0) services_.erase(report.task->service_id);
 }

@@ -32,7 +32,7 @@ class NotifyClusterTest : public testing::Test {
     const std::lock_guard lock(mutex_);
     return chat_;
   }
-  bool Told(const std::string& text) {
+  bool AwaitMessage(const std::string& text) {
     return Eventually([&] { return Chat().find(text) != std::string::npos; }, kElection);
   }
 
@@ -45,7 +45,7 @@ class NotifyClusterTest : public testing::Test {
   TestCluster cluster_{{.executor = "{use: sim}"}, AtEnd::kKill};
 };
 
-TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
+TEST_F(NotifyClusterTest, TheNextLeaderReportsTheDeadLeaderAndRepeatsNoAlert) {
   for (const char* name : {"n1", "n2", "n3"}) ASSERT_TRUE(cluster_.StartNode(name));
   ASSERT_TRUE(cluster_.AwaitManagers(3));
   Member* leader = cluster_.Leader();
@@ -54,22 +54,22 @@ TEST_F(NotifyClusterTest, TheNextLeaderTellsOfTheDeadOneAndRepeatsNothing) {
   follower.GoodCtl({"notify", "add", "ops", url_});
   follower.GoodCtl({"service", "create", "--name", "web", "--image", "a", "--constraint",
                     "node.hostname==nowhere"});
-  ASSERT_TRUE(Told("Service `web` is failing: `no suitable node")) << Chat();
+  ASSERT_TRUE(AwaitMessage("Service `web` is failing: `no suitable node")) << Chat();
   for (const Words& view : {Words{"info"}, Words{"problem", "ls"}})
     EXPECT_THAT(follower.GoodCtl(view), HasSubstr("Service web is failing: no suitable node"));
-  // The leader stores a delivery before it shows the state "ok", so the next write follows that
-  // delivery.
+  // Make sure that the delivery is stored before the leader dies: the leader begins to store it
+  // before it shows the state "ok", so it is committed once a later write is.
   ASSERT_TRUE(Eventually(
       [&] { return follower.GoodCtl({"notify", "ls", "--format", "{{.State}}"}) == "ok\n"; }));
   follower.GoodCtl({"node", "pause", follower.name()});
 
   leader->Kill();
-  EXPECT_TRUE(Told("Node `" + leader->name() + "` is down")) << Chat();
+  EXPECT_TRUE(AwaitMessage("Node `" + leader->name() + "` is down")) << Chat();
   const std::string chat = Chat();
   EXPECT_EQ(chat.find("`web`"), chat.rfind("`web`")) << chat;
 }
 
-TEST_F(NotifyClusterTest, TheUrlIsShownNowhereAndOnlyAdminsGetIn) {
+TEST_F(NotifyClusterTest, TheUrlIsNeverShownAndOnlyAdminsManageWebhooks) {
   ASSERT_TRUE(cluster_.StartNode("n1"));
   TestNode& manager = cluster_["n1"];
   WriteText(manager.folder() / "url", url_ + "\r\n");
