@@ -1,4 +1,5 @@
-// All that a command uses of the machine on which it runs. Tests replace these parts with fakes.
+// A command's access to the local machine: connections, clocks, files and the terminal. Tests
+// replace these functions with fakes.
 #pragma once
 
 #include <functional>
@@ -16,29 +17,31 @@ namespace swarm::ctl {
 
 struct Environment {
   std::string program;         // argv[0] as typed
-  std::string default_socket;  // where neither -s nor SWARM_SOCKET names one, the usual path
+  std::string default_socket;  // used if neither -s nor SWARM_SOCKET names a socket
   std::function<Result<std::shared_ptr<Channel>>(const std::string& socket)> connect;
-  // The same for one remote address, without asking whether the manager has a leader.
+  // Connects to one remote address, without asking whether the manager there has a leader.
   std::function<Result<std::shared_ptr<Channel>>(const std::string& address)> connect_unchecked;
   std::function<WallTime()> now;
   std::function<SteadyTime()> steady;
-  // Waits; false when the user has interrupted the program.
+  // Sleeps. Returns false if the user has interrupted the program.
   std::function<bool(Duration)> pause;
   // Shows at once what a command has printed so far. If null, the text is shown at the end.
   std::function<void(std::string_view out, std::string_view err)> show;
-  // The content of a file; of standard input for an empty path.
+  // Returns the content of a file, or of standard input if the path is empty.
   std::function<Result<std::string>(const std::string& path)> read;
-  // Of the terminal that standard error is; 0 when it is none. Null: none.
+  // Returns the width of the terminal on standard error. If it is null or returns 0, standard error
+  // is not a terminal.
   std::function<int()> columns;
-  // The same of standard output.
+  // Like `columns`, for standard output.
   std::function<int()> output_columns;
-  // The whole terminal, if standard input and output are one; else null.
+  // Opens the terminal in full-screen mode. Returns null unless standard input and output are a
+  // terminal.
   std::function<std::unique_ptr<FullScreen>()> full_screen;
-  // Whether programs of the machine may be run: builders and credential helpers.
+  // Whether the command may run local programs, such as image builders and credential helpers.
   bool runs_programs = false;
   // How long a registry may take to answer. Zero: no registry is asked.
   Duration registry_timeout{};
-  // The folder of a grant, if --credentials names none.
+  // The folder with a grant's credentials, used if --credentials is not given.
   std::string default_credentials{};
   // Connects to a manager at "host:port", and verifies it. Null: only sockets can be reached.
   std::function<Result<std::shared_ptr<Channel>>(const std::string& address,
@@ -48,7 +51,7 @@ struct Environment {
   std::function<std::string()> read_answer{};
   // The file with the user's contexts. Empty: there are none.
   std::string contexts_file{};
-  // The context that the variables choose. Empty: the file decides.
+  // The context that environment variables select. If empty, `contexts_file` selects the context.
   std::string default_context{};
 };
 

@@ -12,7 +12,7 @@ namespace swarm::ctl {
 struct CommandPlace {
   // The top-level command that gets this command as a child. Empty for a top-level command.
   std::string_view group = {};
-  // A heading in the parent's help. The command follows those that the parent lists there itself.
+  // A heading in the parent's help. The command is listed there after the parent's own commands.
   std::string_view section = {};
 };
 

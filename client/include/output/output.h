@@ -7,8 +7,8 @@
 
 namespace swarm::ctl {
 
-// Writes control characters, bidirectional overrides and bytes that are no UTF-8 as \n, \x1b or
-// \u202e, except for the characters in `keep`. Backslashes stay, so a second pass changes nothing.
+// Writes control characters, bidirectional overrides and invalid UTF-8 bytes as \n, \x1b or \u202e,
+// except for the characters in `keep`. Backslashes stay, so a second pass changes nothing.
 // Inside the strings of JSON and of quoted YAML, the result means the same as before.
 std::string Escaped(std::string_view text, std::string_view keep = {});
 

@@ -42,7 +42,7 @@ std::string EachLine(std::string_view text, Wrap wrap) {
   return base::Join(lines, "\n");
 }
 
-// Joins the lines of each sentence that the source has broken.
+// Joins the lines of each sentence that spans several lines of the help text.
 std::string Unbroken(std::string_view help) {
   std::string out;
   bool in_sentence = false;

@@ -1,4 +1,4 @@
-// The command `swarmctl admission`. Its subcommands `ls` and `remove` are described in
+// The command `swarmctl admission`. Its subcommands `ls` and `remove` are generated from
 // admission.proto.
 #include <string>
 #include <utility>
@@ -72,7 +72,8 @@ Result<Payload> RemoveStoredServer(Invocation& run, const pb::ListResourcesRespo
   return admission::NoSuchServer(name);
 }
 
-// Every kind of leader stores the servers as resources, so they can always be listed and removed.
+// Answers `ls` and `remove` if the leader lacks the plugin. The servers are stored as resources,
+// which any leader can list and remove.
 Result<Payload> AnswerFromResources(Invocation& run, std::string_view method,
                                     const Payload& request) {
   pb::ListResourcesRequest list;

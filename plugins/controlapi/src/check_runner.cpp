@@ -14,7 +14,8 @@ namespace {
 
 constexpr Duration kCheckTimeout = std::chrono::seconds(2);
 
-// A role does not say which plugin provides it, but its type is defined in that plugin's file.
+// Returns the file name of the plugin that provides the check. A role does not name its plugin, so
+// this looks up the shared object that defines the check's type.
 std::string FileOf(const ProblemCheck& check) {
   Dl_info found{};
   if (dladdr(&typeid(check), &found) == 0 || found.dli_fname == nullptr) return "unknown";

@@ -21,7 +21,8 @@ using task_counts::State;
 using task_counts::Verdict;
 
 constexpr Duration kRootWarning = std::chrono::days(30);
-// Parsing a certificate takes up to a millisecond, and a client may be waiting.
+// Limits the parsing per request. A certificate takes up to a millisecond, and a client may be
+// waiting.
 constexpr int kParsesPerLook = 500;
 // Keep a rollback this long, because the verdict that names the failed task may come after the
 // commit that begins the rollback.
@@ -124,7 +125,7 @@ void ClusterProblems::LookAtCertificates(const std::vector<const pb::Node*>& nod
   }
 }
 
-// A node renews its certificate before four fifths of its life are over.
+// A node renews its certificate within the first 80% of its validity, so warn after 90%.
 bool ClusterProblems::LookAtCertificate(const pb::Node& node, bool may_parse, WallTime now,
                                         ProblemList* out) {
   const std::string& pem = node.certificate().certificate();

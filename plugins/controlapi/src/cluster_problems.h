@@ -21,7 +21,7 @@ class ClusterProblems {
  public:
   void OnVerdicts(const task_counts::Changes& changes);
   void OnCommit(const Commit& commit, WallTime now);
-  // Call it when OnVerdicts and OnCommit stop being called.
+  // Call this when OnVerdicts and OnCommit stop being called.
   void ForgetServices() {
     verdicts_.clear();
     rollbacks_.clear();

@@ -19,8 +19,8 @@
 namespace swarm::controlapi {
 namespace {
 
-// A transaction on the planned view. Like the store, it keeps names unique, but it does not compare
-// versions.
+// A transaction that writes only to a PlannedView in memory. Like the store, it keeps names unique,
+// but it does not compare versions.
 class PlannedTransaction final : public Transaction {
  public:
   explicit PlannedTransaction(ViewPtr stored) : view_(std::move(stored)) {}
@@ -139,7 +139,8 @@ void ValidateAside(std::unique_ptr<Validation> job) {
   backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
 }
 
-// Checks a few writes in each turn, because other reads wait for the same threads.
+// Checks a batch of writes and then posts itself again, because other reads wait for the same
+// threads.
 void ValidateSome(std::unique_ptr<Validation> job) {
   constexpr int kWritesInTurn = 20;
   constexpr std::size_t kMostWarnings = 200;

@@ -18,7 +18,8 @@ namespace swarm::controlapi {
 struct LeaderFacts {
   enum class Tunnel : unsigned char { kUnknown, kAnswers, kSilent };
 
-  // A tunnel answers while the node's tasks are connected, whether or not its swarmd runs.
+  // Returns whether the node answers probes through the overlay tunnel. It does so as long as its
+  // tasks are connected to the network, even if its swarmd has stopped.
   Tunnel TunnelTo(const pb::Node& node) const {
     if (!paths->has_tunnels || node.attachments().empty()) return Tunnel::kUnknown;
     const auto answers = [this](const pb::NetworkAttachment& one) {

@@ -43,7 +43,7 @@ bool WantsStatus(const google::protobuf::Any& asked) {
 
 using Addresses = std::set<base::IpAddress>;
 
-// Returns the first or the last address.
+// Returns the first or the last address of the subnet.
 base::IpAddress Edge(const Subnet& subnet, bool last) {
   std::array<std::uint8_t, 16> out{};
   std::copy_n(subnet.address.data(), subnet.address.size(), out.begin());

@@ -24,8 +24,8 @@ using network_report::FailingPort;
 using network_report::Fault;
 using Cause = FailingPort::Cause;
 
-// The nodes have already waited 15 seconds before reporting. Their reports outlast a repair by some
-// seconds, which must not trigger a notification.
+// The delay before a notification. Nodes report only faults that have lasted 15 seconds, but a
+// report remains for some seconds after a repair, and such a stale report must not be notified.
 constexpr Duration kNetworkPatience = std::chrono::seconds(15);
 
 void AddFaultsOfNode(const pb::Node& node, const std::vector<const Fault*>& faults,

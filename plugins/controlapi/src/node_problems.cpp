@@ -20,7 +20,7 @@
 namespace swarm::controlapi {
 namespace {
 
-// Longer than a manager's restart takes.
+// This is longer than a manager's restart takes, so a restart is not reported.
 constexpr std::chrono::milliseconds kUnreachableAfter = std::chrono::seconds(15);
 
 class NodeReview {
@@ -34,7 +34,7 @@ class NodeReview {
     const auto state = node_.status().state();
     // A new leader does not know yet which nodes are alive, and only live nodes report conditions.
     if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
-    // The leader sets the condition `cloned`, so it also applies while the served machine is down.
+    // The leader sets the condition `cloned` itself, so it is valid even if the node is not ready.
     const auto& engine = node_.description().engine().labels();
     const auto clone =
         engine.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
@@ -43,7 +43,7 @@ class NodeReview {
     // A leader in safe mode accepts no reports, so no restart of the node would help.
     if (state != pb::NodeStatus::READY && facts_.safe_mode) return AddIfUnreachable();
     if (state == pb::NodeStatus::DOWN) return AddDown();
-    // The leader waits much longer before it marks the node as down.
+    // Report the node early, because the leader waits much longer before it marks a node as down.
     if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10)) AddSilent();
     AddIfUnreachable();
     std::map<std::string, std::string> labels;
@@ -62,7 +62,8 @@ class NodeReview {
            label.starts_with(conditions::kLoggedPrefix) ||
            label.starts_with(constraint::kUnavailablePrefix);
   }
-  // A node's object has no timestamp for its state, but rarely changes for another reason.
+  // Estimates when the node's state changed. The node has no timestamp for that, but is rarely
+  // updated for another reason.
   WallTime Since() const { return ToWallTime(node_.meta().updated_at()); }
 
   Problem& Add(std::string key, std::string summary, std::string detail, std::string recovery) {
@@ -215,8 +216,8 @@ void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
                            "match again", kUpgradeTime});
 }
 
-// Only ready nodes count. Any other node is a problem already, and may be the same machine before
-// it rejoined.
+// Reports ready nodes that share a hostname. Any other node is reported already, and may be the old
+// entry of a machine that has rejoined.
 void AddEqualNames(const std::vector<const pb::Node*>& nodes, ProblemList* out) {
   std::map<std::string_view, std::vector<std::string>> ids_by_name;
   for (const pb::Node* node : nodes) {

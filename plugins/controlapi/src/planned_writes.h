@@ -1,5 +1,6 @@
-// The writing methods as a validation runs them. Each runs all checks of its method, and writes to
-// `tx`. `id` is the ID for a new object.
+// Dry runs of the control API's writing methods, for validating a deployment. Each overload of Try
+// runs all checks of its method, and writes to `tx`, which is never stored. `id` is the ID for a
+// new object.
 #pragma once
 
 #include <string>

@@ -14,8 +14,9 @@
 namespace swarm::controlapi {
 namespace {
 
+// Adds to each problem of a stack the last release before the problem began.
 void AddReleases(const View& view, swarmd::v1::ListProblemsResponse* list) {
-  // The leader records the release of an unannounced write a moment after the write.
+  // For a write outside a deployment, the leader records the release a moment after the write.
   constexpr std::int64_t kRecordingSeconds = 1;
   std::multimap<std::string, swarmd::v1::ListedProblem*> by_stack;
   for (auto& problem : *list->mutable_problems()) {

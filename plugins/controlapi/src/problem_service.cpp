@@ -16,8 +16,8 @@ namespace {
 constexpr Duration kProblemWatchTtl = std::chrono::seconds(30);
 constexpr Duration kProblemGaugeInterval = std::chrono::seconds(10);
 
-// Consensus has this manager's current address. The node's stored list of managers has the address
-// from when there last was a leader, which the other nodes know.
+// Returns this manager's address from the node's stored list of managers. That list dates from when
+// there last was a leader, so the other nodes know this address. `self` has the current address.
 std::string AddressKnownToOthers(InstanceContext& host, const Member& self) {
   Gateway* const gateway = FindGateway(host);
   const Membership* const membership = gateway != nullptr ? gateway->membership() : nullptr;
@@ -136,7 +136,7 @@ void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
                              .command = "systemctl kill --kill-who=main --signal=KILL swarmd",
                              .run_on = host_.node().node_id});
   }
-  // The core's stand-in for an optional plugin reports the same problem.
+  // Search all problems, because the core also reports hung optional plugins under this key.
   for (const Problem& problem : list.problems) {
     if (problem.key != ProblemKey("plugin", problem.name, "hung")) continue;
     list.unchecked.push_back("whatever the plugin " + problem.name + " watches");

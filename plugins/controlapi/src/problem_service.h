@@ -1,5 +1,5 @@
 // Gathers the problems of the cluster and of all plugins, for swarmd.v1.Problems, the role
-// problems/1 and the metrics. While nobody asks, it watches nothing.
+// problems/1 and the metrics. It watches the store only while there have been recent requests.
 #pragma once
 
 #include <map>

@@ -33,7 +33,7 @@ constexpr std::uint64_t kKiB = 1024;
 constexpr std::uint64_t kMaxEntries = 16'384;
 constexpr std::uint64_t kMaxPort = 65'535;
 constexpr std::uint64_t kMaxCount = 0xffff'ffff;
-// The largest log entry that a Docker Engine writes. Ours may be a little larger.
+// The largest log entry that a Docker Engine writes. Entries of swarmd may be a little larger.
 constexpr std::uint64_t kMaxObjectBytes = 1'500'000;
 // Snapshots of more tasks would come near the 2 GiB that one protobuf message can have.
 constexpr std::uint64_t kMaxClusterTasks = 2'000'000;
@@ -177,7 +177,7 @@ std::string CheckVarint(const FieldDescriptor& field, std::uint64_t value) {
   }
 }
 
-// Reads the value that follows `tag`. `field` is null if the message has none of that number.
+// Reads the value that follows `tag`. `field` is null if the value is to be skipped.
 std::string CheckValue(const FieldDescriptor* field, std::uint32_t tag, std::string_view encoded,
                        CodedInputStream& in) {
   const auto wire_type = WireFormatLite::GetTagWireType(tag);

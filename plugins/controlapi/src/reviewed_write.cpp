@@ -30,7 +30,7 @@ void AttemptWrite(const std::shared_ptr<ReviewedWrite>& write) {
       AttemptWrite(write);
     });
   };
-  // Attempts get an empty pass, because `write` keeps the call's pass until the last attempt.
+  // Attempts get an empty Gate::Pass, because `write` holds the call's pass until the last attempt.
   write->attempt({write->call.backend, {}, std::move(reply), write->call.context}, write->review);
 }
 

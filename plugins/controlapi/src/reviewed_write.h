@@ -14,8 +14,9 @@ using ReviewPtr = std::shared_ptr<admission::Review>;
 // `caller` may be null.
 ReviewPtr NewReview(const Backend& backend, const CallContext* caller, bool dry_run);
 
-// Runs `attempt`, and repeats it whenever it has failed for lack of a server's answer. So all its
-// checks run again after the wait. The servers' warnings are added to its response.
+// Runs `attempt`, which fails if it needs the answer of an admission server. Then fetches the
+// answer and runs `attempt` again, with all its checks. The servers' warnings are added to its
+// response.
 void WriteReviewed(Call call, bool dry_run, std::function<void(Call, ReviewPtr)> attempt);
 
 }  // namespace swarm::controlapi

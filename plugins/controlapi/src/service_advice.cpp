@@ -27,7 +27,8 @@ WallTime BoundedWallTime(const TaskTime& time) {
   return base::BoundedTime(stamp);
 }
 
-// The failures of a slot form a series until a task has lived for ten minutes, or was stopped.
+// Returns when the slot's current series of failures began. A task that lived for ten minutes, did
+// not fail or is outdated interrupts a series.
 WallTime BeginOfFailures(const Task& last, const pb::Service& service, const View& view) {
   if (!task_counts::HasFailed(last)) return BoundedWallTime(last.created_at);
   std::vector<TaskPtr> earlier;
@@ -63,7 +64,7 @@ TaskPtr ServingInSlot(const Task& failed, const View& view) {
   return found;
 }
 
-// A successor that has not outlived the failed task may be about to fail too.
+// Whether `task` has run clearly longer than `failed` did. Until then it may be about to fail too.
 bool HasOutlived(const Task& task, const Task& failed, WallTime now) {
   const WallTime ended = BoundedWallTime(TaskTimestamp(failed));
   const Duration lifetime = ended - std::clamp(BoundedWallTime(failed.created_at),
@@ -90,8 +91,8 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   using constraint::TaskReason;
   const TaskReason reason = constraint::ReasonOfError(error);
   if (const auto wait = constraint::DataWaitOf(error); wait && state <= pb::STARTING) {
-    // Only an inactive node has a cure to suggest. The other remedies need a file, or give up the
-    // data.
+    // Suggest the error's command only if the data's node is drained or paused. The other remedies
+    // need a file, or give up the data.
     const bool inactive =
         wait->obstacle == DataObstacle::kNodeDrained || wait->obstacle == DataObstacle::kNodePaused;
     // Only the scheduler writes a pending task's error, but the node's name in it must be checked,

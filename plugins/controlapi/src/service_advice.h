@@ -13,7 +13,8 @@ namespace swarm::controlapi {
 void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View& view,
                WallTime now, Problem* problem);
 std::string RollbackCommand(const Problem& of_service);
-// Returns a task that has been reporting for some time why it does not serve, or null.
+// Returns a task that has been blocked for some time, by an error before its start or by a closed
+// port. Returns null if there is none.
 TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now);
 
 }  // namespace swarm::controlapi

@@ -22,7 +22,7 @@ using task_counts::Verdict;
 // A task that fails once is usually replaced within this time.
 constexpr Duration kServicePatience = std::chrono::seconds(15);
 
-// No recovery is notified for an update's problem, so each update needs its own keys.
+// Each update gets its own problem key, because no recovery is notified for an update's problem.
 std::string UpdateKey(const pb::Service& service) {
   const pb::UpdateStatus& update = service.update_status();
   return ProblemKey("service", service.id(),
@@ -74,7 +74,7 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& hom
   return problem;
 }
 
-// `task` is the cause.
+// `task` is the task that causes the problem.
 void AddWithAdvice(Problem problem, const Verdict& verdict, const Task& task, const View& view,
                    const LeaderFacts& facts, WallTime now, ProblemList* out) {
   AddAdvice(verdict, task, view, now, &problem);

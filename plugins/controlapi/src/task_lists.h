@@ -39,7 +39,8 @@ class TaskLists {
   TaskLists(const TaskLists&) = delete;
   TaskLists& operator=(const TaskLists&) = delete;
 
-  // Answers ListTasks. A caller that can read parts is redirected to them unless the list is short.
+  // Answers ListTasks. If the list is long and `reads_parts` is set, the reply refers the caller to
+  // ListTasksInParts.
   void Answer(ViewPtr view, Request request, bool reads_parts, UnaryReply reply);
   // Answers ListTasksInParts. With `with_size`, the first part states the total size of the other
   // parts.
@@ -61,7 +62,7 @@ class TaskLists {
 
   const ListLimits limits_;
   const std::shared_ptr<Loop> loop_;
-  // [loop] This applies to all members below.
+  // [loop] All members below are used only on the loop.
   task_wire::TaskWriter writer_;
   std::map<std::uint64_t, Sending> sending_;
   std::uint64_t next_id_ = 0;

@@ -155,7 +155,7 @@ Status Remove(const pb::RemoveVolumeRequest& request, const std::string& self, T
   if (request.force()) return tx.Remove<pb::Volume>(id);
   if (!stored->publish_status().empty())
     return Precondition("volume is still in use", Cause::kInUse);
-  // The component removes the volume after its storage.
+  // The component `volumes` deletes the storage first, and then removes the object.
   auto volume = std::make_shared<pb::Volume>(*stored);
   volume->set_pending_delete(true);
   return tx.Update(std::move(volume));

@@ -13,7 +13,7 @@ namespace swarm::controlapi {
 namespace {
 
 // The message is on an arena: its parts are never destroyed one by one, so they may point at the
-// store's objects, which `events` keeps alive. Neither ever changes.
+// store's objects, which `events` keeps alive. Neither the message nor these objects ever change.
 struct Borrowing {
   google::protobuf::Arena arena;
   std::vector<Event> events;

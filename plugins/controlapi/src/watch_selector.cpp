@@ -22,8 +22,8 @@ std::optional<Table> TableOfKind(std::string_view kind) {
   return std::nullopt;
 }
 
-// Returns one bit for each part of an object that the filter looks at. Two filters must not share a
-// bit. Returns 0 if the filter does not apply to the table.
+// Returns one bit for each part of an object that the filter looks at. Two filters of one entry
+// conflict if they share a bit. Returns 0 if the filter does not apply to the table.
 std::uint32_t PartsOf(Case by, Table table) {
   const bool task = table == Table::kTask;
   const bool node = table == Table::kNode;

@@ -13,8 +13,8 @@
 namespace swarm::controlapi {
 namespace {
 
-// How many entries are read from the log at once, and how many are examined before other watchers
-// get a turn.
+// How many entries are read from the log at once, and how many are examined before yielding to
+// other watchers.
 constexpr std::uint64_t kPastStep = 256;
 constexpr int kPastTurn = 16;
 // The most changes of a restored snapshot in one message. Transactions have their own limit.

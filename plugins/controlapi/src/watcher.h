@@ -60,8 +60,8 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   Batch Select(std::span<const Event> events, std::optional<Index> version) const;
   void ReadPast();
   void OnPast(Result<std::vector<CommittedEntry>> entries);
-  // Sends the next past entry that has events for the client. Returns false if it found none in
-  // this turn.
+  // Sends the next past entry that has events for the client. Examines only a few entries per call,
+  // and returns false if it sent none.
   bool SendPast();
   void SendNext();
   void Send(Payload message);
@@ -79,11 +79,12 @@ class Watcher : public std::enable_shared_from_this<Watcher> {
   std::size_t waiting_bytes_ = 0;
   bool busy_ = false;  // a message is under way
 
-  // The past to send first: the unread range of the log, and the entries that were read but not
-  // sent.
+  // Past changes, which are sent first: the range of the log that is still to be read, and the
+  // entries that were read but not sent.
   Index past_;
   Index past_end_;
   std::deque<CommittedEntry> entries_;
+  // The start marker is the empty message that Begin describes.
   bool sent_start_marker_ = false;
   bool marker_after_history_ = false;
 };

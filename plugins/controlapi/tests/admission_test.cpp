@@ -208,7 +208,8 @@ TEST_F(AdmissionTest, APolicyDecidesAboutPrivileges) {
   context_.Provide<Admission>(Admission::kRole, generous);
   pb::ServiceSpec spec = WithImage("good");
   (*spec.mutable_annotations()->mutable_labels())["swarm.privileged"] = "true";
-  EXPECT_EQ(Create(spec).status().code(), Code::kPermissionDenied) << "it is not asked yet";
+  EXPECT_EQ(Create(spec).status().code(), Code::kPermissionDenied)
+      << "the policy is used only after a restart";
   Restart();
   const auto created = Create(spec);
   EXPECT_TRUE(created.ok()) << created.status();

@@ -129,7 +129,8 @@ TEST_F(RequestLimitsTest, BlankNamesAndFiltersAreRefused) {
             "annotations.name is blank; choose a name");
   pb::ListServicesRequest list;
   list.mutable_filters()->add_runtimes("");
-  EXPECT_TRUE(Call<pb::ListServicesResponse>("ListServices", list).ok()) << "engines send that";
+  EXPECT_TRUE(Call<pb::ListServicesResponse>("ListServices", list).ok())
+      << "Docker Engines send a blank runtime";
   list.mutable_filters()->add_id_prefixes("");
   EXPECT_EQ(Call<pb::ListServicesResponse>("ListServices", list).status().message(),
             "the filter id_prefixes has a blank entry; give it a value, or leave it out");

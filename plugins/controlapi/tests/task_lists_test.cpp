@@ -1,4 +1,5 @@
-// Lists of tasks in parts, and the answers that must not cost more with more tasks.
+// Tests task lists that are sent in parts, and the calls whose cost must not grow with the number
+// of tasks.
 #include "task_lists.h"
 
 #include <gmock/gmock.h>
@@ -19,7 +20,7 @@ namespace {
 
 namespace own = ::swarmd::v1;
 
-// A client that takes a part only when it is told to.
+// A client that accepts a part only when the test calls `taken`.
 class SlowReader final : public ServerStream {
  public:
   const CallContextPtr& context() const noexcept override { return context_; }

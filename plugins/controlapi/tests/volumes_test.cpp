@@ -137,13 +137,15 @@ TEST_F(VolumesTest, UpdatesLabelsAndAvailabilityOnly) {
   const pb::VolumeSpec updated = Get("data-id")->volume().spec();
   EXPECT_EQ(updated.availability(), pb::VolumeSpec::DRAIN);
   EXPECT_EQ(updated.annotations().labels().at("a"), "b");
-  EXPECT_NE(refusal().find("update out of sequence"), std::string::npos) << "its version is old";
+  EXPECT_NE(refusal().find("update out of sequence"), std::string::npos)
+      << "the request's version is stale";
 }
 
 TEST_F(VolumesTest, RemovesOnlyWhatIsUnused) {
   AddVolume("data", "", "csi-a");
   EXPECT_TRUE(Remove("data-id", false).ok());
-  EXPECT_TRUE(Get("data-id")->volume().pending_delete()) << "its storage comes first";
+  EXPECT_TRUE(Get("data-id")->volume().pending_delete())
+      << "the storage is deleted before the object";
   pb::Volume used;
   used.set_id("used-id");
   used.mutable_spec()->mutable_annotations()->set_name("used");

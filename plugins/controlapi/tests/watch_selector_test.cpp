@@ -25,7 +25,7 @@ Result<WatchSelector> Select(const std::string& request) {
   return WatchSelector::From(Parsed<pb::WatchRequest>(request));
 }
 
-// One entry of the kind for every action, with the filters.
+// Returns a request entry that selects all actions on `kind`, with these filters.
 std::string Entry(const std::string& kind, const std::string& filters) {
   return "entries { kind: '" + kind + "' action: 7 " + filters + " }";
 }
@@ -134,7 +134,7 @@ TEST(WatchSelectorTest, FindsTasksByTheirPlaceAndState) {
            {"slot { service_id: 'x' slot: 3 }", false},
            {"desired_state: RUNNING", true},
            {"desired_state: SHUTDOWN", false},
-           {"role: MANAGER", true},  // says nothing about tasks
+           {"role: MANAGER", true},  // ignored for tasks
        }) {
     ExpectFit(Entry("task", "filters { " + std::string(filter) + " }"), task, fits);
   }

@@ -40,7 +40,7 @@ class ShortLog final : public Consensus {
   Consensus& whole_;
 };
 
-// With limits that a test can reach.
+// A WatchApi with limits that a test can reach.
 struct SmallWatchApi {
   explicit SmallWatchApi(InstanceContext& context)
       : api(context.router(), **context.Require<Store>(kStoreRole),
@@ -254,7 +254,7 @@ TEST_F(WatchTest, OnlySoManyMayWatch) {
   EXPECT_EQ(late->end->code(), Code::kResourceExhausted);
   clients.pop_back();
   rig_.sim.Settle();
-  EXPECT_FALSE(Watch(All("service"))->end) << "one has left";
+  EXPECT_FALSE(Watch(All("service"))->end) << "a client has left, so there is room";
 }
 
 TEST_F(WatchTest, EndsWithTheManager) {

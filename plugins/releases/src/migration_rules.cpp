@@ -19,8 +19,8 @@ namespace {
 
 using rollout::NameOf;
 
-// Returns the rollback that has undone the release in which the job last ran, or null. A deployment
-// that has converged since then has accepted the job's work as it is.
+// Returns the rollback that has undone the release in which the job last ran, or null. Also returns
+// null if a deployment has converged since that rollback, because it has accepted the job's work.
 const api::Release* RollbackOver(const rollout::Releases& releases, const std::string& job) {
   const api::Release* rollback = nullptr;
   for (auto release = releases.rbegin(); release != releases.rend(); ++release) {

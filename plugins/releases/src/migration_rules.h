@@ -1,4 +1,5 @@
-// The rules for migrations that need the leader's store: the history, the volumes and the tasks.
+// Handles the migrations of a release as far as that requires the leader's store: the release
+// history, the volumes and the tasks. A migration is a job without a schedule.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -9,7 +9,7 @@
 namespace swarm::releases {
 namespace {
 
-// This is short, because a leader that hands over waits for its open calls.
+// This is short, because a transfer of leadership waits for the leader's open calls.
 constexpr Duration kWatchTimeout = std::chrono::seconds(1);
 constexpr std::size_t kMaxWatchers = 100;
 

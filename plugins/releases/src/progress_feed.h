@@ -22,7 +22,7 @@ class ProgressFeed {
   void End(const api::StoredRollout& record);
 
   void Watch(const api::RolloutCursor& cursor, UnaryReply reply);
-  // Returns whether a client watches, and has yet to show some events.
+  // Returns whether a client has watched this rollout, and has not confirmed all events yet.
   bool HasReaderBehind() const { return has_reader_ && shown_ < events_.size(); }
 
  private:

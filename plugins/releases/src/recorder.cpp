@@ -20,8 +20,8 @@ using task_counts::State;
 // count as running.
 constexpr Duration kSettle = std::chrono::seconds(2);
 constexpr Duration kSettleAfterFailure = std::chrono::seconds(10);
-// How long to wait for announced writes while all services are healthy. A live client then writes
-// at once, or after an election.
+// How long to wait for announced writes (see recorder.h) while all services are healthy. A client
+// that is still alive makes them at once, or after an election.
 constexpr Duration kClientPatience = std::chrono::minutes(1);
 // The longest pause between two writes of one deployment. Docker's client queries a registry
 // between writes.
@@ -131,9 +131,9 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   Record(name, service, now);
 }
 
-// Returns whether the write was announced, and ticks it off. Both lists are checked: a service that
-// changes its mode is removed before it is written, and a service that hands its data to another
-// service is stopped before it is removed.
+// Returns whether the write was announced, and removes it from the release's pending list. Both
+// lists are checked: a service that changes its mode is removed before it is written, and a service
+// that hands its data to another service is stopped before it is removed.
 bool Recorder::TakeAnnounced(const std::string& name, bool removed, const std::string& user) {
   if (!user.empty() && user != newest_.user()) return false;
   if (!removed) {
@@ -250,7 +250,7 @@ void Recorder::NoteMigrationNeeds(const rollout::MigrationNeeds& needs) {
 }
 
 void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now) {
-  // Listing the images may have failed, so keep the restarts for the next call.
+  // Listing the images may have failed, so keep `restarted_by_` for the next call.
   if (tags.by_tag.empty()) return;
   const bool has_converged = number == newest_.number() && newest_.state() == Release::CONVERGED;
   std::map<std::string, std::string> renewed;  // digests by name

@@ -1,5 +1,6 @@
 // Groups the changes of one stack's services into releases, and determines each release's outcome.
-// The recorder has no clock, and does not write to the store.
+// A write is "announced" if Begin has listed its service in `to_write` or `to_remove`. The recorder
+// has no clock, and does not write to the store.
 #pragma once
 
 #include <map>
@@ -45,8 +46,8 @@ class Recorder {
   void AddDigests(std::uint64_t number, const rollout::TagDigests& tags, WallTime now);
   // Like AddDigests, for clusters whose leader pins tags. `pins` maps service names to digests.
   void AddPins(const std::map<std::string, std::string>& pins, WallTime now);
-  // Updates the outcome. Call this after each call above and each change of a verdict. Returns
-  // whether it must be called again soon.
+  // Updates the outcome. Call this after each call above and each change of a verdict. Returns true
+  // if the outcome depends on a timeout, so that Assess must be called again soon.
   bool Assess(const Verdicts& verdicts, WallTime now);
 
   // Returns the releases that changed since the last call, the oldest first.

@@ -128,8 +128,9 @@ void ReleaseService::OnCommit(const Commit& commit) {
 void ReleaseService::Observe(const std::string& stack, const std::string& name,
                              const ServicePtr& before, const ServicePtr& service,
                              std::string user) {
-  // Otherwise the recorder would mistake another command's write for the write that the rollout
-  // announced.
+  // Another command has written a service that the rollout has yet to write. A restart counts as
+  // automatic, and any other change ends the rollout. Otherwise the recorder would attribute the
+  // write to the rollout.
   if ((!service || !user.empty()) && rollouts_.WillWrite(stack, name)) {
     const bool is_restart = before && service && IsAutomatic(*before, *service);
     is_restart ? user.clear() : rollouts_.Supersede(stack);
@@ -178,7 +179,7 @@ void ReleaseService::OnVerdicts(const task_counts::Changes& changes) {
 }
 
 void ReleaseService::LookSoon(const std::string& stack) {
-  // A cluster without stacks does not pay for verdicts.
+  // Subscribe lazily, so that a cluster without stacks does not compute verdicts.
   if (!watch_) {
     watch_ = monitor_->Watch(
         context_.Bind([this](const task_counts::Changes& changes) { OnVerdicts(changes); }));

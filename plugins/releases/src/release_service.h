@@ -45,7 +45,7 @@ class ReleaseService final : public ComponentLogic {
   void EndRelease(const CallContext& call, const api::EndReleaseRequest& request, UnaryReply reply);
   void GetTarget(const CallContext& call, const api::GetRollbackTargetRequest& request,
                  UnaryReply reply);
-  // Records are written after the changes that they describe, but an answer must cover all changes
+  // Releases are stored after the changes that they describe, but an answer must cover all changes
   // made before its call. So every answer goes through one of these functions. AnswerWhenSaved
   // waits until the stack's releases are stored. AnswerAfterWrites waits for the writes that have
   // already begun.

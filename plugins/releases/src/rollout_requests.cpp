@@ -19,6 +19,7 @@ namespace {
 constexpr std::size_t kMaxNameBytes = 255;
 constexpr std::size_t kMaxSubmissions = 16;
 constexpr std::size_t kMaxFailureBytes = 4096;
+// How many request IDs are remembered, so that a repeated request is recognised.
 constexpr int kEarlierIds = 8;
 
 Status CheckRequest(const api::ApplyReleaseRequest& request) {
@@ -47,8 +48,8 @@ Status Superseded(const std::string& stack) {
                                        "` shows who made the change")};
 }
 
-// Returns the reason for the history, which viewers can read. They may see task errors, but not the
-// refusal of a write, which may quote secret values.
+// Returns the failure's text for the release history, which viewers can read. They may see task
+// errors, but not the refusal of a write, which may quote secret values.
 std::string ReasonFor(const Status& failure) {
   if (failure.code() == Code::kDeadlineExceeded) return "the release timed out";
   return failure.code() == Code::kAborted ? kit::PrintableLine(failure.message(), 300)
@@ -172,7 +173,7 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   const bool is_retry =
       begin.to_remove().empty() && std::ranges::none_of(plan.steps(), rollout::ChangesService);
   *record.mutable_release() = recorder.Begin(begin, caller.Text(), context_.Now(), is_retry);
-  // A rollback's plan has no `depends_on`.
+  // A rollback's plan has no `depends_on`, so it must not replace the recorded dependencies.
   if (request.target() == 0) recorder.NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
   recorder.LeaveToRollout();
   entry.record = std::move(record);

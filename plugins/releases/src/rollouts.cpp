@@ -1,4 +1,4 @@
-// Drives the step function of each rollout with the store's events and the control API.
+// Drives each stack's rollout::Rollout with the store's events and the control API.
 #include "rollouts.h"
 
 #include <algorithm>
@@ -31,6 +31,7 @@ constexpr Duration kTimeAfterElection = 10s;
 constexpr Duration kTimeToReadOutput = 6s;
 // The outcome is kept this long, because a client that has lost its manager retries for a minute.
 constexpr Duration kOutcomeTtl = 2min;
+// Throttles the observation of large services.
 constexpr Duration kPausePerObservedTask = 200us;
 
 Reconciled AgainAtOnce() { return Reconciled::AgainAfter(Duration::zero()); }

@@ -1,5 +1,6 @@
-// Runs the releases that clients submit, one for each stack. The reconciler gives each stack one
-// call or one write at a time, so a release that has ended has no write under way.
+// Runs the releases that clients submit, one for each stack. Each stack has at most one call to the
+// control API or one write to the store in flight, so a release that has ended has no write under
+// way.
 // Threading: [loop].
 #pragma once
 
@@ -37,7 +38,7 @@ class Rollouts {
   bool WillWrite(const std::string& stack, const std::string& name);
   // Ends the stack's rollout, if it has one, because another client changes the stack.
   void Supersede(const std::string& stack);
-  // Gives the recorder the current digests of its release's tags, if it needs them.
+  // Gives the recorder the current image digests of its services, if it needs them.
   void RecordDigests(Recorder& recorder);
 
   Status Apply(const CallContext& call, const api::ApplyReleaseRequest& request, UnaryReply& reply);
@@ -95,7 +96,7 @@ class Rollouts {
 
   ComponentContext& context_;
   const Parts parts_;
-  std::shared_ptr<Channel> own_;          // null without a node
+  std::shared_ptr<Channel> own_;          // to this node; null outside swarmd
   std::map<std::string, Entry> entries_;  // by stack
   kit::Reconciler reconciler_{
       context_, {.name = "rollouts"}, std::bind_front(&Rollouts::Reconcile, this)};

@@ -10,7 +10,8 @@ namespace {
 
 constexpr const char* kTriedLabel = "swarm.image-updates.tried";
 
-// Defaults are filled in, because some clients write them out and others omit them.
+// Returns the bytes that SameVersion compares. Defaults are filled in, because some clients write
+// them out and others omit them.
 std::string ComparedBytes(pb::ServiceSpec spec) {
   services::InsertServiceDefaults(&spec);
   spec.mutable_task()->clear_force_update();

@@ -18,7 +18,7 @@ std::optional<rollout::Observation> ObserveService(const Reader& store, const st
 // Returns whether the recorder has caught up with the store. A write's event arrives later than its
 // answer.
 bool HasSeenAllWrites(const Recorder& recorder, const Reader& store);
-// Returns whether the stack's services are those that the planner has seen.
+// Returns whether the stack's services are unchanged since the plan was made.
 bool IsCurrent(const api::ReleasePlan& plan, const Recorder& recorder);
 
 // Returns the stored releases, followed by the recorder's newest release.

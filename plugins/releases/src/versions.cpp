@@ -23,7 +23,7 @@ bool HasRun(const pb::Service& service, const Reader& reader) {
   const pb::ServiceSpec& spec = service.spec();
   const auto state = service.update_status().state();
   if (state == Update::PAUSED || state == Update::ROLLBACK_PAUSED) return false;
-  // With `continue`, an update completes whatever its tasks do.
+  // A completed update shows that the tasks ran, unless its failure_action is `continue`.
   if (state == Update::COMPLETED && spec.update().failure_action() != pb::UpdateConfig::CONTINUE) {
     return true;
   }

@@ -1,6 +1,6 @@
 // Finds the specification that `swarmctl service rollback` returns to. Normally this is the
-// service's previous_spec. Earlier specifications are recorded only if previous_spec is the same
-// version as the current specification, or never ran.
+// service's previous_spec. Earlier specifications are recorded only if previous_spec is no useful
+// target: it never ran, or SameVersion finds it equal to the current specification.
 #pragma once
 
 #include <optional>

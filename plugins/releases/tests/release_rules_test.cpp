@@ -1,5 +1,5 @@
-// Tests what a release waits for, and what decides its outcome, by running the leader's rules and
-// the step function on a store.
+// Tests what a release waits for, and what decides its outcome, by running ApplyMigrationRules and
+// a Rollout on a store.
 #include <gmock/gmock.h>
 
 #include <chrono>
@@ -110,7 +110,7 @@ class ReleaseRulesTest : public testing::Test {
     return plan;
   }
 
-  // Returns what the release writes before it has to wait.
+  // Starts a release. Returns the services that it writes before it has to wait.
   Names Begin(api::ReleasePlan plan, std::uint64_t target = 0) {
     said_.clear();
     for (const std::string& text : ApplyMigrationRules(*recorder_, *world_.view(), &plan))
@@ -131,7 +131,7 @@ class ReleaseRulesTest : public testing::Test {
     return Begin(PlanThatChanges(changed, true), 1);
   }
 
-  // Drives the release for ten seconds, and returns what it has written.
+  // Drives the release for ten seconds, and returns the services that it has written.
   Names GoOn() {
     Names written;
     for (int second = 0; second < 10; ++second) {
@@ -264,7 +264,8 @@ TEST_F(ReleaseRulesTest, AnUndoneMigrationRunsAgainAfterARestore) {
   Conclude(api::Release::FAILED);
   RollBack({"web"});
   Conclude(api::Release::CONVERGED);
-  EXPECT_THAT(Deploy({"web"}), ElementsAre("web")) << "it has run on the restored data";
+  EXPECT_THAT(Deploy({"web"}), ElementsAre("web"))
+      << "migrate has already run on the restored data";
 }
 
 TEST_F(ReleaseRulesTest, AnUndoneMigrationOnlyCausesAWarningIfItsDataWasNotRestored) {
@@ -298,7 +299,7 @@ TEST_F(ReleaseRulesTest, AOneOffServiceIsNamedWhileItRuns) {
   EXPECT_THAT(said_, HasSubstr("service worker still runs, and this release stops it"));
   plan = PlanThatChanges({"worker"}, false);
   plan.mutable_steps(4)->mutable_spec()->mutable_replicated_job();
-  EXPECT_THAT(Begin(plan), IsEmpty()) << "the release that follows the hint waits for it";
+  EXPECT_THAT(Begin(plan), IsEmpty()) << "a release that makes worker a job waits for its task";
   EXPECT_EQ(said_, "");
   world_.SetState(tasks_["worker"], pb::COMPLETE);
   EXPECT_THAT(at_the_end(), IsEmpty());

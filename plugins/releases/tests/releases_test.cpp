@@ -78,7 +78,7 @@ class RecorderTest : public testing::Test {
     recorder_->End(request);
   }
 
-  // Returns the history after that time.
+  // Lets `time` pass, and returns the origin and the state of each release.
   std::vector<std::string> After(Duration time) {
     const WallTime end = now_ + time;
     while (recorder_->Assess(verdicts_, now_) && now_ < end) now_ += 500ms;
@@ -148,7 +148,7 @@ TEST_F(RecorderTest, AServiceThatWasAlreadyFailingDoesNotDecideARelease) {
   EXPECT_EQ(After(3s).back(), "DEPLOY CONVERGED");
   Begin({"mailer"});
   Write("mailer", "2", State::kFailing);
-  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED") << "this release has changed it";
+  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED") << "this release has changed mailer";
 }
 
 TEST_F(RecorderTest, AnUnchangedServiceThatBeginsToFailDecidesTheRelease) {
@@ -242,7 +242,8 @@ TEST_F(RecorderTest, AHistoryOutlastsAFailureBetweenTheRemovalAndTheCreationOfTh
     EXPECT_EQ(After(1h).back(), killed ? "DEPLOY INTERRUPTED" : "DEPLOY FAILED");
     NewLeader();
     EXPECT_FALSE(recorder_->gone(now_));
-    EXPECT_TRUE(recorder_->Assess(verdicts_, now_)) << "somebody must notice the expiry";
+    EXPECT_TRUE(recorder_->Assess(verdicts_, now_))
+        << "Assess must be repeated until the history expires";
   }
   After(23h);
   EXPECT_TRUE(recorder_->gone(now_));

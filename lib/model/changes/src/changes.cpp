@@ -19,7 +19,7 @@ std::string WordFor(Enum value) {
 
 std::string WordFor(bool value) { return value ? "true" : "false"; }
 
-// If the value has changed, adds the attribute "NAME.new", and "NAME.old" if `before` is known.
+// If the value has changed, adds the attributes "NAME.old" and "NAME.new", unless they are empty.
 void Note(const std::string& name, const std::string& before, const std::string& after,
           Attributes* out) {
   if (before == after) return;

@@ -25,7 +25,7 @@ struct Term {
   Form form = Form::kText;
 };
 
-// The first matching entry is used.
+// Maps the fields of a specification to Compose keys. The first matching entry is used.
 constexpr Term kTerms[] = {
     {"task.container.image", "image", Form::kImage},
     {"task.container.command", "entrypoint"},
@@ -95,8 +95,9 @@ bool IsInternalLabel(std::string_view label) {
          });
 }
 
-// A deployment derives these labels from the file's keys, so the user has not written them. Returns
-// "" for any other label. `value` is the new value, and empty if the label is removed.
+// Describes a change of a label that a deployment derives from keys of the Compose file, and that
+// the user therefore does not know. Returns "" for any other label. `value` is the new value, and
+// empty if the label is removed.
 std::string DerivedLabelLine(std::string_view label, const std::string& value) {
   if (label == "swarm.may-complete") {
     return value == "true" ? "restart: a task that exits with code 0 is not restarted"

@@ -118,6 +118,7 @@ std::string ProjectFileOf(const std::string& secret, const std::string& target,
   return "";
 }
 
+// Describes a secret or a config. `kind` is "secret" or "config".
 Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
   const std::string name = WithoutVersion(parts.Take(kind + "_name"));
   const std::string target = parts.Take("file.name");
@@ -126,6 +127,7 @@ Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
   parts.Take(kind + "_id");
   parts.DropIf("file.uid", "0");
   parts.DropIf("file.gid", "0");
+  // 292 is the default mode, 0444.
   parts.DropIf("file.mode", "292");
   // By default, the file has the name of the secret without its stack.
   const std::string place = target.starts_with('/')  ? " at " + target

@@ -16,7 +16,7 @@ bool HasOutage(const pb::NodeDescription& node) {
 }
 
 std::optional<Outage> OutageOf(const pb::NodeDescription& node, std::string_view executor) {
-  // The scheduler calls this function for every task, and a lookup by key would allocate.
+  // Return early: the scheduler calls this for every task, and the lookups below allocate.
   if (!HasOutage(node)) return std::nullopt;
   const auto& labels = node.engine().labels();
   if (executor.empty()) {

@@ -60,8 +60,8 @@ void SetFoundingDefaults(int version, pb::Cluster* cluster) {
   if (version >= 3) labels[std::string(kDefaultsLabel)] = std::to_string(version);
 }
 
-// Uses the node's description, which no client can write. A node label would not be safe, because a
-// leading Docker Engine passes on any node label that a client sets.
+// Writes to the node's description, which no client can write. A node label would not be safe,
+// because a leading Docker Engine passes on any node label that a client sets.
 void SetDefaults(int defaults, pb::Node* node) {
   if (DefaultsOf(*node) == defaults) return;
   Labels& labels = *node->mutable_description()->mutable_engine()->mutable_labels();

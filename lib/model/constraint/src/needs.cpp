@@ -20,7 +20,8 @@ constexpr std::size_t kLongestName = 100;
 
 using LabelMap = google::protobuf::Map<std::string, std::string>;
 
-// Returns null if the label is absent. These maps are small, and a lookup by key would allocate.
+// Returns null if the label is absent. Searches linearly, because the maps are small and a lookup
+// by key would allocate.
 const std::string* FindLabel(const LabelMap& labels, std::string_view key) {
   for (const auto& [name, value] : labels) {
     if (name == key) return &value;

@@ -18,7 +18,7 @@ std::vector<std::string> ItemsOf(const pb::ServiceSpec& spec, const std::string&
   return base::SplitNonEmpty(label != nullptr ? *label : "", ", \t\r\n");
 }
 
-// The ranges that `after` allows, and that no range of `before` includes.
+// Returns the address ranges that `after` allows, and that no range of `before` includes.
 std::vector<std::string> AddedRanges(const pb::ServiceSpec& before, const pb::ServiceSpec& after) {
   std::vector<std::string> added = ItemsOf(after, "allow");
   for (const std::string& text : ItemsOf(before, "allow")) {

@@ -50,7 +50,7 @@ bool HasMeasured(const Node& node) {
 
 const std::string& NameOf(const Node& node) { return node.description().hostname(); }
 
-// A "circle" is a group of nodes that exchange gossip.
+// A group of nodes that exchange gossip.
 struct GossipGroup {
   const Node* reporter = nullptr;  // the node that reports the group
   std::set<std::string> addresses;
@@ -114,7 +114,7 @@ class Reading {
                               "`swarmctl network create --name ingress --ingress`");
   }
 
-  // Among equally large circles, prefers a circle that a manager reports.
+  // Among equally large groups, prefers a group that a manager reports.
   void FindLargestGossipGroup() {
     const auto rank = [](const GossipGroup& circle) {
       const Node& reporter = *circle.reporter;
@@ -167,17 +167,17 @@ class Reading {
     }
   }
 
-  // If the node is not in the largest circle, adds a fault or a note and returns true.
+  // If the node is not in the largest gossip group, adds a fault or a note and returns true.
   bool AddOutsider(const Node& node) {
     if (gossip_group_.reporter == nullptr || gossip_group_.Has(node)) return false;
-    // A node also drops out of the gossip while its swarmd restarts. The speaker's label has then
-    // changed only recently.
+    // A node also drops out of the gossip while its swarmd restarts. So it is no fault yet if this
+    // node or the group's reporter has changed only recently.
     const auto is_new = [this](const Node& one) {
       return now_ - ToWallTime(one.meta().updated_at()) < kUntilLabelsKnow;
     };
     const bool says_so = HasLabel(node, kAloneLabel);
     if (!says_so && !gossip_group_.unknown_addresses.empty() && !HasLabel(node, kMembersLabel)) {
-      // A swarmd node that measures, but reports no circle, belongs to another node's circle.
+      // A swarmd node that measures, but reports no group, belongs to another node's group.
       if (HasLabel(node, kFaultsLabel)) return false;
       NoteUncertain(node,
                     " has no contact with the other nodes on port 7946, unless they know it as " +
@@ -214,7 +214,7 @@ class Reading {
         fault.to = entry.substr(0, space);
         fault.what = entry.substr(space + 1);
         const Node* peer = NodeAt(fault.to);
-        // A node that is down is no fault of the network.
+        // The network is not at fault if the peer is down.
         if (peer != nullptr && peer->status().state() == pb::NodeStatus::DOWN) continue;
         fault.peer = peer == nullptr ? fault.to : NameOf(*peer);
       }
@@ -239,9 +239,9 @@ class Reading {
     }
   }
 
-  // Drops failing ports that only repeat another fault. If a task does not even answer its own
-  // node, the paths to it are not to blame. Any other unreachable task is a fault between two
-  // nodes, unless such a fault is listed already.
+  // If a task does not even answer its own node, drops the reports of other nodes about that port.
+  // For any other task that a node cannot reach, adds a fault between the two nodes, unless they
+  // have one already.
   void DropDuplicatePortFaults() {
     std::set<std::pair<const Node*, std::uint16_t>> own;
     for (const FailingPort& one : report_.failing_ports) {

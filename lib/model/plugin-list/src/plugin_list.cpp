@@ -35,7 +35,8 @@ void Read(std::string_view entries, bool of_machine, List& list) {
 
 using Holders = std::map<std::string, std::vector<std::string>>;  // managers, keyed by version
 
-// The empty key holds the managers that lack the `subject`.
+// Returns a text such as "raft: m1 has 1.2; m2 lacks it". In `holders`, the empty key has the
+// managers that lack `subject`.
 std::string Sentence(const std::string& subject, const Holders& holders) {
   std::vector<std::string> parts;
   for (auto [what, names] : holders) {

@@ -14,7 +14,7 @@ namespace {
 
 using google::protobuf::Message;
 
-// Replaces IDs by names, which users know.
+// Normalises the specification for comparison. Names replace IDs, because users know the names.
 pb::ServiceSpec NormalService(pb::ServiceSpec spec,
                               const std::map<std::string, std::string>& network_names) {
   for (auto& use : *spec.mutable_task()->mutable_networks()) {

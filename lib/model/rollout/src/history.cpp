@@ -82,8 +82,8 @@ Release WithoutReplicas(Release release) {
   return release;
 }
 
-// Whether the release follows an incomplete release, and differs from it in no service except for
-// replicas. Scaling, or removing a migration, does not complete a release that stopped halfway.
+// Whether the release follows an incomplete release, and differs from it only in replicas or
+// migrations. Scaling, or removing a migration, does not complete a release that stopped halfway.
 bool IsHalfDeployed(const Releases& releases, int index) {
   if (index == 0 || releases.Get(index).origin() != Release::UPDATE) return false;
   const Release& before = releases.Get(index - 1);
@@ -171,7 +171,8 @@ const Release* DefaultTarget(const Releases& releases) {
     const Release* target = NumberedRelease(releases, newest.target());
     if (target != nullptr && target->state() == Release::CONVERGED) return target;
   }
-  // If the newest release has failed, any earlier release is better.
+  // If the newest release runs, prefer a target that differs in more than replicas. If it has
+  // failed, any converged release will do.
   const bool runs =
       converged || (newest.origin() == Release::UPDATE && newest.state() == Release::DEPLOYING);
   const Release* other_scale = nullptr;

@@ -22,7 +22,7 @@ MigrationNeeds DirectNeedsOf(const api::ReleasePlan& plan) {
 namespace {
 
 // Makes migrations wait for the updates of their dependencies. The condition `service_started` is
-// met as soon as an update is stored, so the update would replace the database's task while the
+// met as soon as an update is stored, so a database's task could otherwise be replaced while the
 // migration runs. The added dependencies are optional, because the user has not asked for a healthy
 // dependency.
 void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {

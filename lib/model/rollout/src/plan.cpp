@@ -29,7 +29,7 @@ void ChangeMode(ServiceStep* step, ServicePlan* plan) {
   const std::string change =
       absl::StrCat(step->where, ": the mode of service ", step->name(), " changes from ",
                    ModeName(stored), " to ", ModeName(step->spec));
-  // Refuse to recreate a running service: nobody expects a deployment to take it away for a moment.
+  // Refuse to recreate a service that is not a job, because users do not expect the outage.
   if (!task_counts::IsJob(stored) && !task_counts::IsJob(step->spec)) {
     return plan->errors.push_back(absl::StrCat(change,
                                                ", which an update cannot do; remove it first with ",

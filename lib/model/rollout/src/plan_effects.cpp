@@ -55,8 +55,8 @@ void WarnOfEndingAddresses(ServicePlan* plan) {
   }
 }
 
-// The leader warns when an update weakens protection, but it cannot see that a domain passes from
-// one service to another.
+// Warns if a domain moves to a service that protects it less. The leader cannot give this warning,
+// because it compares only two versions of the same service.
 void WarnOfOpenedDomains(ServicePlan* plan) {
   std::vector<const pb::Service*> before = plan->orphans;
   for (const ServiceStep& step : plan->services) before.push_back(step.stored);

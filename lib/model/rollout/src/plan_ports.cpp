@@ -69,7 +69,8 @@ std::set<std::string> ClaimsOf(const pb::ServiceSpec& spec, bool rivals = false)
   return out;
 }
 
-// Conflicts that no order solves are left for the manager to report.
+// Makes a step that claims a domain wait for the step that gives the domain up. Conflicts that no
+// order solves are left for the manager to report.
 void OrderDomains(ServicePlan* plan) {
   std::multimap<std::string, std::size_t> given_up;
   for (std::size_t i = 0; i < plan->services.size(); ++i) {
@@ -123,7 +124,8 @@ std::vector<bool> BlockedSteps(const std::vector<ServiceStep>& steps) {
   return blocked;
 }
 
-// The Compose files have no cycles, so a cycle comes from a port or domain that is handed over.
+// Reports dependency cycles. The Compose files have none, so a cycle comes from a port or domain
+// that is handed over.
 void CheckHandOvers(ServicePlan* plan) {
   const std::vector<bool> blocked = BlockedSteps(plan->services);
   for (std::size_t i = 0; i < blocked.size(); ++i) {

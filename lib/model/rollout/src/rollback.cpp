@@ -41,8 +41,8 @@ bool RunsOtherContent(const api::ReleasedService& then, const pb::Service* store
          now.spec().task().force_update() != task.force_update();
 }
 
-// Returns a spec that runs the release's image content. If nodes do not follow pins, the digest has
-// to be part of the image's name.
+// Returns a spec that runs the release's image content. If some nodes ignore the leader's pinned
+// digests, the digest has to be part of the image's name.
 pb::ServiceSpec WithSameContent(const api::ReleasedService& service, const pb::Service* stored,
                                 const TagDigests& tags) {
   pb::ServiceSpec spec = service.spec();
@@ -85,8 +85,8 @@ void KeepNodeOfFolders(const pb::ServiceSpec& now, pb::ServiceSpec* kept) {
   }
 }
 
-// Without these changes, a viewer's dry run would call a service unchanged although its variables
-// differ.
+// Adds the changes of values that are hidden from viewers. Otherwise a viewer's dry run would call
+// a service unchanged although its environment variables differ.
 void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, ServiceStep* step) {
   if (newest == nullptr || !newest->services().contains(step->name()) ||
       (step->action != Action::kNone && step->action != Action::kUpdate))
@@ -98,8 +98,9 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
   }
 }
 
+// Plans a service that the target release does not have. It is removed, unless it is spared.
 void PlanLaterService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
-  // If a completed service were removed, the next deployment would run it again.
+  // Spare migrations: if they were removed, the next deployment would run them again.
   if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
     plan->spared[NameOf(service)] = kRunsOnce;
   if (plan->spared.contains(NameOf(service))) return;

@@ -30,7 +30,7 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
   }
 }
 
-// A release is not judged by a run that a schedule has started.
+// Whether the service's state counts for the release's outcome. Runs that a schedule starts do not.
 bool IsJudged(const api::ReleasePlan::Step& step) {
   return step.action() == api::ReleasePlan::NONE ? !constraint::IsScheduledJob(step.spec())
                                                  : !constraint::RunsOnlyOnSchedule(step.spec());
@@ -63,7 +63,7 @@ Rollout::Rollout(api::ReleasePlan plan, const std::set<std::string>& failing)
   for (int i = 0; i < plan_.steps_size(); ++i) {
     for (const api::ReleasePlan::Need& need : plan_.steps(i).needs()) {
       Node& needed = nodes_.at(need.step());
-      // An old failure blocks only the dependants that have to be written.
+      // A service that was already failing blocks only the dependants that the plan changes.
       const bool waits =
           need.waits() && !(needed.excused && plan_.steps(i).action() == api::ReleasePlan::NONE);
       (waits ? needed.waiting : needed.following).push_back({i, need.required()});

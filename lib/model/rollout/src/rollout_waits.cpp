@@ -1,4 +1,4 @@
-// What a rollout waits for.
+// The part of Rollout that waits for services.
 #include <absl/strings/str_cat.h>
 
 #include <algorithm>
@@ -11,14 +11,14 @@
 namespace swarm::rollout {
 namespace {
 
-// A task with a health check is RUNNING only once it is healthy. A task without a health check has
-// to keep running for a while.
+// Returns the stage from which the service's dependants may start. A task with a health check is
+// RUNNING only once it is healthy. A task without a health check has to keep running for a while.
 Stage UsableStage(const pb::ServiceSpec& spec) {
   if (IsJob(spec) || !constraint::HasHealthCheck(spec.task())) return Stage::kSettled;
   return spec.update().has_monitor() ? Stage::kReached : Stage::kMonitored;
 }
 
-// A task that is still starting counts too, unless something blocks it.
+// Whether a task of the job is running, or is starting without an error.
 bool IsAtWork(const Observation& job) {
   return std::ranges::any_of(job.tasks, [&job](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
@@ -96,7 +96,7 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
   const Progress& progress = wait.tracker.progress();
   const std::string& failure = wait.tracker.failure();
   const Stage stage = wait.tracker.stage();
-  // A global service wants no task until the orchestrator has seen it.
+  // A global service wants no task until the orchestrator has seen it, so let that state settle.
   const Stage usable =
       progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait.step).spec());
   const bool over = !failure.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);

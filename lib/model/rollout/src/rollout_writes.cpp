@@ -20,6 +20,7 @@ Rollout::Call ControlCall(const char* method, Request request) {
   return {std::string("/docker.swarmkit.v1.Control/") + method, Payload::Of(std::move(request))};
 }
 
+// Whether the stored service shows that the step's write has already happened.
 bool IsWrittenAs(const api::ReleasePlan::Step& step, const pb::Service& service) {
   if (service.id() != step.stored().id()) return true;
   if (service.spec_version().index() == step.stored().spec_version()) return false;
@@ -80,7 +81,7 @@ Status Rollout::OnRead(const Payload& answer) {
   write.stored.set_version(got->service().meta().version().index());
   const bool is_new = got->service().spec_version().index() != write.stored.spec_version();
   if (write.kind == Write::Kind::kStep && is_new && SameMeaning(present, write.spec)) {
-    // The call of an earlier leader has arrived late.
+    // An earlier leader's call has arrived late, and has already made this write.
     OnStored(write.step, write.stored.id());
     writes_.pop_front();
   } else if (write.kind == Write::Kind::kStep) {

@@ -15,12 +15,15 @@ using task_counts::State;
 using task_counts::Verdict;
 using Update = pb::UpdateStatus;
 
+// How long a state must last, so that a task that fails right after its start does not count as
+// running.
 constexpr Duration kSettle = std::chrono::seconds(2);
-// A first start often takes a little longer than its health check allows.
+// The grace period for a starting task that is unhealthy. A first start often takes a little longer
+// than its health check allows.
 constexpr Duration kTimeToRecover = std::chrono::seconds(15);
 
-// Returns whether a condition has held continuously for `duration`. So a task that starts and fails
-// at once does not count as running.
+// Returns whether a condition has held continuously for `duration`. `until` holds the timer's state
+// between calls.
 bool HasLasted(bool holds, Duration duration, SteadyTime now, std::optional<SteadyTime>* until) {
   if (!holds) until->reset();
   if (holds && !*until) *until = now + duration;
@@ -35,7 +38,8 @@ std::set<std::string> RunningTasks(const Observation& seen) {
   return out;
 }
 
-// Whether the manager has watched the tasks already, or they cannot fail any more.
+// Whether the wait of kSettle can be skipped, because the manager has monitored the tasks already,
+// or they cannot fail any more.
 bool NeedsNoSettling(const pb::Service& service) {
   const auto update = service.update_status().state();
   return service.spec().has_replicated_job() || constraint::AwaitsFirstRun(service) ||
@@ -84,7 +88,8 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   if (reached) stage_ = lasted || NeedsNoSettling(seen.service) ? Stage::kSettled : Stage::kReached;
 }
 
-// Counts failures itself, because the store keeps too few tasks per slot to reach --max-failures.
+// The tracker keeps its own count, because the store keeps too few tasks per slot to reach
+// --max-failures.
 void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
   for (const auto& [name, tasks] : slots) {
     const Task* last = nullptr;

@@ -155,7 +155,7 @@ class LabelJudge {
   std::string WhyNotListed(const std::string& plugin) const {
     if (plugin.empty()) return ": the leader's release does not know it; upgrade the managers";
     if (answered_) return ": the leader lacks the plugin " + plugin + "; " + HowToLoad(plugin);
-    // Clients already give this warning for the service's volumes.
+    // No warning: clients already warn of the missing plugin when they check the service's volumes.
     if (plugin == "local-volumes") return "";
     return " unless a swarmd with the plugin " + plugin +
            " leads, and the leader has not reported its plugins";

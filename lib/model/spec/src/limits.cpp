@@ -11,13 +11,15 @@ constexpr std::size_t kFixedTaskBytes = 400;
 // The encoded size of a port number that the cluster chooses.
 constexpr std::size_t kPortNumberBytes = 4;
 
-// The allocator repeats the options and subnets of a network, and adds ids and addresses.
+// Estimates a network's size after allocation. The allocator repeats its options and subnets, and
+// adds ids and addresses.
 std::size_t AllocatedBytes(const pb::Network& network) {
   constexpr std::size_t kFixedNetworkBytes = 256;
   return 2 * network.spec().ByteSizeLong() + kFixedNetworkBytes;
 }
 
-// A task holds its ports three times: as requested, as allocated, and in its status.
+// Estimates what ports add to a task, beyond the specification: a copy as allocated, a copy in the
+// status, and the ingress network.
 std::size_t FurtherPortBytes(const pb::EndpointSpec& endpoint, const Reader& reader) {
   if (endpoint.ports().empty()) return 0;
   const auto chosen = std::ranges::count(endpoint.ports(), 0U, &pb::PortConfig::published_port);

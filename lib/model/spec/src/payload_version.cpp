@@ -71,9 +71,10 @@ template <class Object>
 std::vector<VersionWrite<Object>> WritesToDeploy(const std::vector<Object>& all,
                                                  const SpecOf<Object>& wanted, WallTime now) {
   const std::string& name = wanted.annotations().name();
-  // Earlier releases named a version after its content, and the earliest gave it no labels.
+  // Earlier releases of swarmctl named a version after its content, and some set no labels.
   const std::string earlier_name = NameOfVersion(name, wanted.data());
-  // Ignore objects with a lower claim: their timestamp could be too high to exceed.
+  // Ignore objects with a lower ClaimToName. Their owner could have forged a timestamp that no
+  // deployment can exceed.
   const auto is_version = [&](const Object& object) {
     return NameInStack(object) == name &&
            ClaimToName(object.spec().annotations()) >= ClaimToName(wanted.annotations());

@@ -21,7 +21,8 @@ ExecutorNeed NeedOf(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   return {spec.task(), &spec.annotations(), cluster.requires_images};
 }
 
-// Nodes that are down or paused count, because they will take tasks again.
+// Returns the nodes that meet the constraints and are not drained. Nodes that are down or paused
+// count, because they will take tasks again.
 NodeList AllowedNodes(const pb::ServiceSpec& spec, const ClusterFacts& cluster) {
   const auto constraints = constraint::Parse(spec.task().placement().constraints());
   NodeList out;

@@ -63,7 +63,9 @@ bool WaitsForAnotherExecutor(const pb::Service& service, const Task& task) {
 
 bool IsAllocated(const Task& task) { return task.endpoint && task.status.state >= pb::PENDING; }
 
-// A task that was created before its service had domains may be on a node that cannot serve them.
+// Whether the task has a mesh port for exactly the target ports of the service's domains, and was
+// created with a domain label. A task that was created before its service had domains may be on a
+// node that cannot serve them.
 bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
   if (!IsAllocated(task)) return true;
   const auto targets = domains::TargetsOf(spec);
@@ -73,7 +75,8 @@ bool HasTargetsOfDomains(const pb::ServiceSpec& spec, const Task& task) {
           constraint::ExecutorNeed(*task.spec, task.service_annotations.get(), false).has_domain());
 }
 
-// A leader that does not know mesh ports creates tasks of the current version without them.
+// Whether the task has the same mesh ports as its service. A leader that does not know mesh ports
+// creates tasks of the current version without them.
 bool HasPortsOfDomains(const pb::Service& service, const Task& task) {
   const mesh::MeshPorts ports = mesh::MeshPortsOf(service.endpoint());
   if (ports.empty() || !IsAllocated(task)) return true;

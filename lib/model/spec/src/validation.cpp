@@ -27,7 +27,7 @@ bool Fits(std::string_view name, std::string_view inner) {
          });
 }
 
-// SwarmKit's limits are exclusive.
+// As in SwarmKit, the size must be strictly below `limit`.
 Status CheckData(std::string_view data, const std::string& word, std::size_t limit) {
   if (!data.empty() && data.size() < limit) return Status::Ok();
   return Invalid(word + " data must be larger than 0 and less than " + std::to_string(limit) +

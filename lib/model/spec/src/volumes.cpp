@@ -11,7 +11,7 @@ namespace {
 
 constexpr int kFirstEngineWithVolumes = 23;
 
-// Whether every manager is a swarmd, according to the label that the managers maintain.
+// Whether every manager is a swarmd, which the cluster's label for fast election timing implies.
 bool OnlySwarmdManages(const Reader& reader) {
   const auto clusters = reader.Find<pb::Cluster>(By::Name(base::kClusterName));
   if (!clusters.ok() || clusters->empty()) return false;

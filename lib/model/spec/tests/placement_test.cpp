@@ -96,10 +96,10 @@ TEST_F(PlacementWarningsTest, AnotherExecutorReplacesNoTaskByItself) {
 }
 
 TEST_F(PlacementWarningsTest, OnlyContainersDoWithoutOverlayAndOnlyIfTheyMust) {
-  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "nothing is known of the nodes";
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the cluster has no nodes";
   AddNode("manager", "process");
   AddNode("engine", "docker");
-  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "it could become a process";
+  EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the task could run as a process";
   Name("process");
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
   Name("docker");

@@ -16,7 +16,7 @@ struct Pair {
     task.desired_state = pb::RUNNING;
     Sync();
   }
-  // The task gets what the service asks for now.
+  // Gives the task the service's current specification.
   void Sync() { task.spec = std::make_shared<const pb::TaskSpec>(service.spec().task()); }
   pb::TaskSpec& wanted() { return *service.mutable_spec()->mutable_task(); }
   bool Dirty(const pb::Node* node = nullptr) { return !IsUpToDate(service, task, node); }
@@ -74,7 +74,7 @@ TEST(UpToDateTest, ANodeThatStillFitsKeepsTasksWhoseConstraintsChanged) {
   node.set_id("n1");
   p.wanted().mutable_placement()->add_constraints("node.id == n1");
   EXPECT_FALSE(p.Dirty(&node));
-  EXPECT_TRUE(p.Dirty()) << "without a node nothing is known";
+  EXPECT_TRUE(p.Dirty()) << "without a node, the constraints cannot be checked";
   p.wanted().mutable_placement()->set_constraints(0, "node.id == n2");
   EXPECT_TRUE(p.Dirty(&node));
   p.wanted().mutable_placement()->set_constraints(0, "this is no constraint");

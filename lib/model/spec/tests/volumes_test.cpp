@@ -43,7 +43,7 @@ TEST_F(VolumesMayChangeTest, NotBesideAnEngineOf2021) {
     node.set_role(pb::WORKER);
     node.mutable_spec()->set_desired_role(pb::WORKER);
   });
-  EXPECT_TRUE(Check().ok()) << "a worker may be of any age: " << Check();
+  EXPECT_TRUE(Check().ok()) << "a worker's version does not matter: " << Check();
 }
 
 TEST_F(VolumesMayChangeTest, NotBeforeANewManagerHasSaidWhatItIs) {

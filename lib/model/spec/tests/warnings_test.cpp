@@ -22,7 +22,7 @@ TEST(WarningsTest, TellOfALimitOfRestartsThatIsNeverReached) {
   EXPECT_EQ(WarningAbout(spec), "");
   policy.mutable_window()->set_seconds(1);
   policy.mutable_delay();
-  EXPECT_EQ(WarningAbout(spec), "") << "without a delay they come as fast as tasks fail";
+  EXPECT_EQ(WarningAbout(spec), "") << "without a delay, the restarts can fit into any window";
 }
 
 }  // namespace

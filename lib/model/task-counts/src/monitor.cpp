@@ -66,7 +66,8 @@ class StoreMonitor final : public Monitor {
     auto out = std::make_unique<Listening>();
     out->listener = std::make_shared<Listener>(std::move(changed));
     loop_->Post([this, weak = std::weak_ptr(out->listener)] {
-      // From here on no change is missed. The listener gets no change before it has all verdicts.
+      // While `joining_` is set, OnCommit records changes, so the new listener misses none. The
+      // listener is added only when it gets all verdicts.
       ++joining_;
       all_changed_ = all_changed_ || ViewLags();
       TellSoon();
@@ -110,7 +111,7 @@ class StoreMonitor final : public Monitor {
   // For a moment, the tally may have a commit that views do not show yet.
   bool ViewLags() const { return store_.Read()->index() < counted_; }
 
-  // Call this before the event is applied to the tally.
+  // Records which services need a new verdict. Call this before the event is applied to the tally.
   void Note(const Event& event) {
     if (event.table == Table::kTask) {
       if (!event.task->service_id.empty()) changed_.insert(event.task->service_id);

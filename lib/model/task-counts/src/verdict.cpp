@@ -27,8 +27,10 @@ namespace {
 constexpr std::array kStateNames = {"failing",  "paused",  "degraded", "updating",
                                     "starting", "running", "complete", "stopped"};
 
+// How many of a service's newest failed tasks are examined.
 constexpr std::size_t kFailuresRead = 8;
-// If the service lacks tasks and none is starting, an older failure may be the cause.
+// More are examined if the service lacks tasks and none is starting, because an older failure may
+// be the cause.
 constexpr std::size_t kFailuresReadAtRest = 1000;
 // A slot is in a crash loop if it has three failures within kLoopSeconds, or two of which the last
 // is at most kLastFailureSeconds old.
@@ -62,7 +64,7 @@ std::pair<std::string, std::string> DescribeCrashLoop(const std::string& error) 
           error.substr(std::min(end + std::strlen("): "), error.size()))};
 }
 
-// What has become of the slot of a failed task.
+// A summary of all tasks in the slot of a failed task.
 struct SlotHistory {
   bool recovered = false;    // a later task runs or has completed
   bool live = false;         // some task runs or is starting
@@ -192,6 +194,7 @@ class Judgement {
     return out;
   }
 
+  // Makes this task the reason for the verdict, unless another task already is.
   void Blame(const TaskPtr& task, bool in_loop = false) {
     if (out_.task) return;
     out_.task = task;
@@ -281,7 +284,8 @@ class Judgement {
     return "run `swarmctl service restart " + service_.spec().annotations().name() + "`";
   }
 
-  // `last` is the newest failure of its slot.
+  // `last` is the newest failure of its slot. `lacks` says whether the service may have fewer tasks
+  // than it wants.
   void JudgeSlot(const TaskPtr& last, bool lacks) {
     const SlotHistory slot = HistoryOf(*last);
     const int loop = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
@@ -331,7 +335,8 @@ class Judgement {
     return reached ? State::kComplete : State::kStarting;
   }
 
-  // The first failure is the most useful, because later failures are often its consequences.
+  // Returns the earliest task that failed in the last update, because later failures are often its
+  // consequences.
   TaskPtr FirstFailureOfUpdate() const {
     if (!service_.update_status().has_started_at()) return nullptr;
     const auto& started = service_.update_status().started_at();

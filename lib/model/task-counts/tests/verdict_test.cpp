@@ -126,7 +126,7 @@ TEST_F(VerdictTest, ALoopIsOfOneSlotAndEndsWithTimeOrAnUpdate) {
   EXPECT_EQ(Now(), "running 2/2");
   end("t5");
   world_.sim().RunFor(3min);
-  EXPECT_EQ(Now(), loop) << "three in ten minutes";
+  EXPECT_EQ(Now(), loop) << "three failures within ten minutes are a crash loop";
   Release();
   EXPECT_EQ(Now(), "updating 2/2");
 }

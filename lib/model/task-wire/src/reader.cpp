@@ -93,8 +93,8 @@ class UsualFields {
  public:
   explicit UsualFields(Task& task) : task_(task) {}
 
-  // Returns false for input that is left to protobuf's parser: malformed bytes, unknown numbers,
-  // and fields that occur more than once.
+  // Returns false for input that is left to protobuf's parser: malformed bytes, unknown numeric
+  // fields, and fields that occur more than once.
   bool Read(std::string_view bytes) {
     return ForEachField(bytes, [this](const FieldReader& field) {
       return field.type() == FieldReader::Type::kBytes ? TakeBytes(field) : TakeNumber(field);

@@ -79,7 +79,7 @@ TEST(TaskWireTest, WritesTheBytesOfProtobuf) {
   for (const pb::Task& sample : Samples()) {
     const Task task = TaskFromProto(sample);
     EXPECT_EQ(ByWriter(writer, task), ByProtobuf(task));
-    EXPECT_EQ(ByWriter(writer, task), ByProtobuf(task)) << "with the parts known";
+    EXPECT_EQ(ByWriter(writer, task), ByProtobuf(task)) << "the second write uses the cached parts";
   }
 }
 

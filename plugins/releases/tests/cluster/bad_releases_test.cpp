@@ -53,7 +53,7 @@ class BadReleasesTest : public testing::Test {
     WriteText(manager().folder() / "shop.tar", ShopArchive());
     manager().GoodCtl({"image", "load", manager().folder() / "shop.tar"});
   }
-  // Its task is on n1.
+  // Creates the service with its task on the worker.
   void CreateShop(const Words& more) {
     manager().GoodCtl({"node", "pause", "n0"});
     manager().GoodCtl(Words{"service", "create", "--name", "shop_web", "--label",

@@ -19,7 +19,8 @@ struct Change {
   std::map<std::string, std::string> attributes;
 };
 
-// Returns nothing for an event that only concerns the managers. Threading: [any].
+// Returns nothing for an event that is not reported to users, such as a change of an internal
+// secret. Threading: [any].
 std::optional<Change> Describe(const ::docker::swarmkit::v1::WatchMessage::Event& event);
 
 }  // namespace swarm::changes

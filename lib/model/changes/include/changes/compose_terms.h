@@ -20,8 +20,8 @@ struct Hints {
 };
 
 // Returns lines such as "image: shop:1 → shop:2", "ports: added 8080:80" and "site/index.html
-// changed". Internal labels get no line. A field without a Compose key keeps its name. Elements of
-// lists are understood in the form of fields::Detail::kWholeElements, which audit records store.
+// changed". Internal labels get no line. A field without a Compose key keeps its name. Differences
+// in lists must have the form of fields::Detail::kWholeElements, as they do in audit records.
 std::vector<std::string> InComposeTerms(const std::vector<fields::Difference>& differences,
                                         const Hints& hints = {});
 

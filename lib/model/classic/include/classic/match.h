@@ -19,17 +19,18 @@ namespace pb = ::docker::swarmkit::v1;
 bool MatchesNode(const Expression& wanted, const pb::Node& node);
 // Tries the image's name with and without its tag and digest.
 bool MatchesImage(const Pattern& pattern, std::string_view image);
-// Whether the node's hostname is in each of the lists.
+// Whether the node's hostname is in each of the whitelists.
 bool IsListed(const std::vector<std::vector<std::string>>& lists, const pb::Node& node);
 // Returns how many containers the node's label "containerslots" allows, or nothing if unlimited.
 std::optional<std::uint32_t> SlotsOf(const pb::Node& node);
 
 struct Judgement {
   Fit fit = Fit::kYes;
-  const Expression* missed = nullptr;  // the expression that decided; null if all are satisfied
+  const Expression* missed = nullptr;  // the unsatisfied expression that set `fit`, or null
 };
 
-// `matches(i)` returns whether the pattern of expression i matches, regardless of == or !=.
+// Decides whether a node satisfies the expressions. `matches(i)` returns whether the pattern of
+// expression i matches, regardless of == or !=.
 template <class Matches>
 Judgement Judge(const std::vector<Expression>& wanted, const Matches& matches) {
   Judgement out;

@@ -1,5 +1,6 @@
-// The placement rules of classic Swarm that a service or container has in its labels or
-// environment.
+// Reads classic Swarm's placement rules (affinities, constraints and whitelists) from the labels
+// and the environment of a service or container. `Wishes` holds both mandatory rules and
+// preferences.
 #pragma once
 
 #include <optional>

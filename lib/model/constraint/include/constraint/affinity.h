@@ -1,5 +1,6 @@
-// A role that takes part in choosing nodes, beside the two in swarm/placement.h. A filter judges
-// all tasks of a service alike, whereas an affinity ties single tasks to nodes, based on the store.
+// A plugin role that takes part in choosing nodes, like the filters and rankings in
+// swarm/placement.h. A filter judges all tasks of a service alike, whereas an affinity ties single
+// tasks to nodes, based on the store.
 #pragma once
 
 #include <algorithm>
@@ -17,12 +18,14 @@ struct Affinity {
   bool required = false;
   // The text for the error of a waiting task.
   std::string reason{};
-  // The nodes to avoid, because other slots that are tied to them will use up their `max_replicas`.
+  // The nodes to avoid: other slots of the service are tied to them, and need all the replicas that
+  // `max_replicas` allows there.
   // Sorted.
   std::vector<std::string> reserved{};
-  // There is no answer yet, because nodes are being asked. The task waits without an error.
+  // If true, the plugin is still querying nodes and has no answer yet. The task waits without an
+  // error.
   bool pending = false;
-  // The answer can change without a write to the store.
+  // If true, the answer can change without a write to the store.
   bool expires = false;
 
   bool empty() const { return nodes.empty() && !required && reserved.empty(); }

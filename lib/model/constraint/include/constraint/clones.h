@@ -1,4 +1,4 @@
-// The marker that dispatcher and agent use if two machines have the identity of the same node.
+// A clone is a second machine with the identity of an existing node. The dispatcher refuses it.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -6,8 +6,8 @@
 
 namespace swarm::constraint {
 
-// A refused agent reports this as the ID of its last session, even after a restart. That keeps the
-// agent from taking the node over while the other machine is away.
+// The agent of a refused clone reports this as the ID of its last session, even after a restart. So
+// the dispatcher recognises the clone even while the original machine is disconnected.
 inline constexpr std::string_view kRefusedCloneSession = "refused-clone";
 
 }  // namespace swarm::constraint

@@ -20,7 +20,8 @@ int DefaultsOf(const Reader& store);
 // Executor::Configure.
 int DefaultsOf(const pb::Node& node);
 
-// Labels a new cluster. `version` comes from the YAML file of the manager that creates it.
+// Sets the version labels of a new cluster. `version` comes from the YAML file of the manager that
+// creates it.
 void SetFoundingDefaults(int version, pb::Cluster* cluster);
 // Writes the defaults into the copy of a node that its agent gets. That copy is never stored.
 void SetDefaults(int defaults, pb::Node* node);
@@ -52,7 +53,7 @@ constexpr bool ListsOnlyOwnContainers(int defaults) { return defaults >= 3; }
 // Whether the AppArmor profile also applies to containers with bind mounts or added capabilities.
 constexpr bool ConfinesEveryContainer(int defaults) { return defaults >= 3; }
 
-// Whether a new deployer has limits.
+// Whether a new grant with the role deployer gets default limits.
 constexpr bool LimitsDeployers(int defaults) { return defaults >= 3; }
 
 // Whether an admission plugin can also refuse the changes that automation makes.

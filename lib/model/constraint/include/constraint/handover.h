@@ -1,5 +1,6 @@
 // In an update or a drain, a slot has two tasks for a while: the *predecessor* serves until its
-// *successor* can start. The orchestrator and the scheduler agree on that through the store.
+// *successor* can start. The orchestrator and the scheduler coordinate this handover through the
+// store.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -12,12 +13,13 @@ namespace swarm::constraint {
 // The scheduler sets this label on a successor that needs the ports, reservations or volumes of its
 // predecessor. The value is the predecessor's ID.
 inline constexpr const char* kNeedsEndLabel = "swarm.needs-end-of";
-// With this label and the value "force", the tasks of a drained node wait for no successor.
+// With this label and the value "force", a drained node's tasks stop without waiting for their
+// successors.
 inline constexpr const char* kDrainLabel = "swarm.drain";
 inline constexpr const char* kForcedDrain = "force";
 
 // Returns the slot's other task that has a node and the desired state RUNNING, or null. Tasks of
-// jobs have no predecessor, and standbys take no part in handovers.
+// jobs have no predecessor, and standbys (see silence.h) take no part in handovers.
 inline TaskPtr PredecessorOf(const Task& next, const Reader& store) {
   const bool job = next.extras && next.extras->has_job_iteration;
   if (job || IsStandby(next) || next.service_id.empty() || (next.slot == 0 && next.node_id.empty()))

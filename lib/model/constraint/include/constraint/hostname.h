@@ -27,7 +27,8 @@ inline std::string HostnameToInherit(const Task& task) {
   std::string inherited = task.extras ? InheritedHostname(task.extras->annotations) : "";
   if (!inherited.empty() || task.status.state < pb::ASSIGNED || task.status.state == pb::REJECTED)
     return inherited;
-  // The container's ID comes from a worker, which must not be able to choose a name such as "db".
+  // Accept only a container ID in Docker's format. The ID comes from a worker, which must not be
+  // able to choose a hostname such as "db".
   constexpr std::size_t kEngineIdLength = 64;
   const std::string reported = task.status.container ? task.status.container->container_id : "";
   const bool is_of_engine = reported.size() == kEngineIdLength &&

@@ -26,7 +26,7 @@ class ExecutorNeed {
  public:
   enum class Lack : std::uint8_t {
     kNone,
-    kExecutor,    // the node lacks the named executor, or one that knows the task's labels
+    kExecutor,    // the node lacks the named executor, or would ignore the task's labels
     kImages,      // the default executor would ignore the image
     kPermission,  // the executor's `allow` lacks a privilege, a device or GPUs
   };

@@ -9,9 +9,10 @@ namespace swarm::constraint {
 
 // The job's label. Its value names the service that the job was copied from.
 inline constexpr const char* kRunOfLabel = "swarm.run-of";
-// The engine label of a node that knows these rules. Another node would run the command unattended.
+// The engine label of a node that supports these jobs. Any other node would start the command
+// without waiting for a client.
 inline constexpr const char* kRunsLabel = "swarm.runs";
-// An Exec of this program attaches to the task's own command.
+// An Exec request with this pseudo-program starts no process, and attaches to the task's command.
 inline constexpr const char* kAttachProgram = "(attach)";
 
 inline bool IsOneOff(const ::docker::swarmkit::v1::ServiceSpec& spec) {

@@ -21,7 +21,8 @@ namespace pb = ::docker::swarmkit::v1;
 
 // The message of a RUNNING task about which there is nothing more to say.
 inline constexpr const char* kStartedMessage = "started";
-// The message of a RUNNING task whose domain's port is closed. After a timeout it is the error too.
+// The message of a RUNNING task whose domain's port is closed. After a timeout, the task's error
+// has this text too.
 inline constexpr const char* kClosedPortPrefix = "it accepts no connection on port ";
 // The message of a RUNNING task that its agent has restarted by itself.
 inline constexpr std::string_view kRestartedPrefix = "restarted ";
@@ -56,7 +57,7 @@ inline std::string OutOfMemoryError(int exit_code, bool ended_by_kill) {
       .append(ended_by_kill ? markers::kKilled : markers::kKilledEarlier);
 }
 
-// What keeps a task from its volume or folder.
+// Why a task cannot use its volume or folder. A "writer" is another task that still writes to it.
 enum class DataObstacle : std::uint8_t {
   kOther,
   kWriter,
@@ -75,7 +76,8 @@ inline constexpr std::pair<DataObstacle, std::string_view> kNodeStates[] = {
     {DataObstacle::kNodeRemoved, ", which was removed"}};
 }  // namespace markers
 
-// These three return the beginning of a task's error. `data` is a volume's name or a folder's path.
+// The next three functions return the beginning of a waiting task's error. `data` is a volume's
+// name or a folder's path.
 inline std::string DataWaitText(std::string_view data) {
   return std::string(data.starts_with('/') ? markers::kFolder : markers::kVolume).append(data);
 }
@@ -99,7 +101,7 @@ inline std::string WriterWaitText(std::string_view data, const std::string& writ
 // The views point into the task's error.
 struct DataWait {
   DataObstacle obstacle = DataObstacle::kOther;
-  std::string_view text;       // the error without the scheduler's own words
+  std::string_view text;       // the error without the scheduler's prefix
   std::string_view writer_id;  // the ID of the task that this task waits for, or empty
   bool is_brief = false;       // the writer is stopping, so the text has no advice
 };

@@ -16,11 +16,12 @@ inline bool HasSchedule(const pb::ServiceSpec& spec) {
 inline bool IsScheduledJob(const pb::ServiceSpec& spec) {
   return (spec.has_replicated_job() || spec.has_global_job()) && HasSchedule(spec);
 }
-// Whether the service is a job that runs once each time it is written, like a migration.
+// Whether the service is a job that runs once each time it is created or updated, like a migration.
 inline bool RunsOnce(const pb::ServiceSpec& spec) {
   return (spec.has_replicated_job() || spec.has_global_job()) && !HasSchedule(spec);
 }
-// Whether writing the job starts no run. Only its schedule or a restart does.
+// Whether only the job's schedule or a restart starts a run, and creating or updating the job does
+// not.
 inline bool RunsOnlyOnSchedule(const pb::ServiceSpec& spec) {
   if (!IsScheduledJob(spec)) return false;
   const auto label = spec.annotations().labels().find(kOnDeployLabel);

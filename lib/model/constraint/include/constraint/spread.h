@@ -10,7 +10,8 @@ namespace swarm::constraint {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// Later preferences are ignored, because each one adds a level of recursion to placement.
+// Preferences beyond this number are ignored, because each preference adds a level of recursion to
+// placement.
 inline constexpr int kMaxPreferences = 64;
 
 // Returns the node's value for each spread preference, most important first, with "" for a label

@@ -39,7 +39,7 @@ bool IsPath(std::string_view path);
 Result<std::vector<Route>> Parse(std::string_view value);
 // Returns the value of swarm.domain, or null if the service has no such label.
 const std::string* LabelOf(const pb::ServiceSpec& spec);
-// Like LabelOf, for a rule's label such as swarm.domain.allow.
+// Like LabelOf, for a related label such as swarm.domain.allow.
 const std::string* RuleLabelOf(const pb::ServiceSpec& spec, const std::string& key);
 // Returns no routes if the label is absent or invalid (a Docker Engine accepts any value), if the
 // service is a job, or if its containers have the label swarm.network-mode.
@@ -49,8 +49,9 @@ std::vector<Route> RoutesOf(const pb::ServiceSpec& spec);
 // routing mesh: see mesh/ports.h.
 std::set<std::uint16_t> TargetsOf(const pb::ServiceSpec& spec);
 
-// Returns 80 or 443 if the service publishes that TCP port on every node, where the proxy needs it,
-// and otherwise 0. A port that `before` already publishes in this way is ignored.
+// Returns 80 or 443 if the service publishes that TCP port on every node, and so conflicts with the
+// gateway's proxy. Otherwise returns 0. A port that `before` already publishes in this way is
+// ignored.
 std::uint16_t ProxyPortOf(const pb::ServiceSpec& spec, const pb::ServiceSpec* before = nullptr);
 
 // Returns a URL such as "https://shop.example.com/api".

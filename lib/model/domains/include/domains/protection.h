@@ -19,8 +19,8 @@ struct Protection {
   bool IsOpen() const { return !password && !allow; }
   // `path` must satisfy IsPath. /admin covers /admin/users and /admin.json.
   bool CoversPath(const std::string& path) const;
-  // Whether this protection makes every check that `other` makes. Logins and ranges are not
-  // compared.
+  // Whether this protection makes every check that `other` makes. Passwords and address ranges are
+  // not compared.
   bool Covers(const Protection& other) const;
   // Returns a text such as "password+allow" or "password /admin,/metrics", or "" if unprotected.
   std::string Text() const;

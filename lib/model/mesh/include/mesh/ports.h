@@ -1,6 +1,6 @@
 // The internal ports of the routing mesh. A node publishes such a port only at some loopback
 // addresses, so that a proxy on the node reaches a service which has no published port. The
-// allocator assigns one to each port that a service names in swarm.domain.
+// allocator assigns a mesh port to each task port that a service names in swarm.domain.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -19,7 +19,7 @@ namespace pb = ::docker::swarmkit::v1;
 // was withdrawn a second ago. 127.76.X.Y prefers the task whose ingress address ends with X.Y.
 inline constexpr std::string_view kMeshSubnet = "127.76.0.0/15";
 
-// The range from which the ports of the mesh come.
+// The range from which mesh ports are allocated.
 inline constexpr std::uint16_t kFirstMeshPort = 30'000;
 inline constexpr std::uint16_t kLastMeshPort = 32'767;
 

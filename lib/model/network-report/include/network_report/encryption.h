@@ -1,4 +1,5 @@
-// The cluster's setting that encrypts all overlay traffic, and the nodes that can follow it.
+// The cluster's setting that encrypts all overlay traffic, and checks of whether a node can
+// encrypt.
 // Threading: [any]; pure functions.
 #pragma once
 

@@ -11,7 +11,7 @@ inline constexpr const char* kFaultsLabel = "swarm.network.faults";
 // The addresses of a group of nodes that exchange gossip: "10.0.0.1 10.0.0.2". Only one node of the
 // group has this label.
 inline constexpr const char* kMembersLabel = "swarm.network.members";
-// The address of the node's tunnels, if an operator has named it.
+// The address that the node's tunnels use, if an operator has configured one.
 inline constexpr const char* kDataPathLabel = "swarm.network.data-path";
 // Set if the node knows of other nodes, but has received no gossip from any of them for a while.
 inline constexpr const char* kAloneLabel = "swarm.network.alone";
@@ -19,7 +19,8 @@ inline constexpr const char* kAloneLabel = "swarm.network.alone";
 // the first round, and nodes of older releases lack the label.
 inline constexpr const char* kTriedLabel = "swarm.network.tried";
 // The ports of the routing mesh that fail at this node: "10.0.0.3/8080,30001 self/81 taken-tcp/80".
-// The part before the slash is the node whose tasks do not answer, or one of the next three words.
+// The part before the slash is the node whose tasks do not answer, or one of the next three
+// constants.
 inline constexpr const char* kFailingPortsLabel = "swarm.network.failing-ports";
 inline constexpr std::string_view kOwnTasks = "self";
 inline constexpr std::string_view kTakenTcp = "taken-tcp";  // the node cannot open the port
@@ -29,7 +30,7 @@ inline constexpr std::string_view kProblemLabels = "swarm.network.problem.";
 inline constexpr const char* kRefusedPortsLabel = "swarm.network.problem.ports";
 inline constexpr const char* kHungHelperLabel = "swarm.network.problem.helper";
 
-// Whether the label should be reported to the leader at once.
+// Whether the label reports a fault, and so should be sent to the leader at once.
 inline bool ReportsFault(std::string_view label, std::string_view value) {
   return !value.empty() && (label == kFaultsLabel || label == kAloneLabel ||
                             label == kFailingPortsLabel || label.starts_with(kProblemLabels));

@@ -15,6 +15,7 @@ namespace swarm::network_report {
 
 using Node = docker::swarmkit::v1::Node;
 
+// The value of Fault::what for a node that has no gossip contact with the other nodes.
 inline constexpr const char* kNoGossip = "gossip/7946";
 
 struct Fault {
@@ -22,7 +23,7 @@ struct Fault {
   std::string peer;  // a name, or an address that belongs to no node
   std::string from;  // `from` and `to` are addresses
   std::string to;
-  std::string what;          // "udp/4789"
+  std::string what;          // what fails, such as "udp/4789" or "mtu/1450"
   int path_mtu = 0;          // as the node has measured it, or 0 if unknown
   std::string problem = {};  // in the node's own words
 };
@@ -54,7 +55,7 @@ struct Report {
   bool ipv6_needs_fragments = false;
 };
 
-// Returns the address by which faults name the node.
+// Returns the address that identifies the node in the network labels.
 std::string NodeAddress(const Node& node);
 
 // The report holds pointers to the nodes.

@@ -14,7 +14,8 @@
 namespace swarm::plugin_list {
 
 // The value looks like "agent,house-rules@1.2,raft;executor-oci". The plugins after the semicolon
-// are chosen to fit the machine. To save space, a version is omitted if it equals swarmd's version.
+// are executors and network plugins, which depend on the machine. To save space, a version is
+// omitted if it equals swarmd's version.
 inline constexpr char kLabel[] = "swarm.plugins";
 
 struct Plugin {
@@ -43,6 +44,7 @@ const std::string& NameOf(const docker::swarmkit::v1::Node& node);
 // `nodes` has no effect.
 std::vector<std::string> DifferencesOfManagers(
     const std::vector<const docker::swarmkit::v1::Node*>& nodes);
+// The advice that accompanies these differences.
 inline constexpr char kWhyEqual[] =
     "Any manager can lead, so give all of them the same version of swarmd and the same `plugins`, "
     "apart from executors and networks";

@@ -20,7 +20,7 @@ inline bool HasNodeLabel(const docker::swarmkit::v1::ServiceSpec& spec) {
 // The prefix of the label of a service that mounts a path of its project. The path follows.
 inline constexpr std::string_view kMountLabelPrefix = "swarm.mount:";
 
-// Returns the value of that label for a path that lies on a node.
+// Returns the value of a mount label whose files are in `source` on the node `node_id`.
 inline std::string MountLabelValue(const std::string& node_id, const std::string& source) {
   return node_id + ":" + source;
 }

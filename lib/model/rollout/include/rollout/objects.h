@@ -1,4 +1,4 @@
-// The objects of a stack, and the errors of their writes.
+// Helpers that tell which stack an object belongs to, and that classify the errors of writes.
 #pragma once
 
 #include <string>

@@ -1,4 +1,4 @@
-// What a release will do to the services of a stack.
+// Plans what a release will do to the services of a stack.
 // Threading: [any]; pure functions.
 #pragma once
 
@@ -44,7 +44,7 @@ struct ServiceStep {
   bool renews_image = false;
   bool replaces_tasks = false;
   std::vector<Need> needs;
-  // Published ports that other services of the stack have now and give up.
+  // The published ports that this step takes over from other services of the stack.
   std::set<std::uint32_t> taken_ports;
   // Pruned services that must be removed first, because they hold a port that this step needs.
   std::set<const pb::Service*> displaces;
@@ -81,9 +81,10 @@ std::vector<std::string> SparedLines(const ServicePlan& plan);
 
 // Converts the plan to its message. The caller adds the timeout and what to wait for.
 api::ReleasePlan MessageOf(const ServicePlan& plan);
-// Returns false if the step writes nothing, or only repeats a failed attempt.
+// Returns false if the step writes nothing, or only restarts failed tasks.
 bool ChangesService(const api::ReleasePlan::Step& step);
-// Sets the names of the services that the plan writes, removes and ignores.
+// Lists in `request` the services that the plan writes, removes and ignores. The leader uses the
+// lists to attribute later writes to this release.
 void AnnounceWrites(const api::ReleasePlan& plan, api::BeginReleaseRequest* request);
 
 }  // namespace swarm::rollout

@@ -19,7 +19,7 @@ std::vector<std::string> ServiceLines(const ServicePlan& plan,
 // downtime, and about jobs that run outside their schedule.
 std::vector<std::string> DescribeEffects(ServicePlan* plan);
 // Returns a note about the downtime of an update that replaces tasks, or "" if the service's
-// addresses stay reachable throughout.
+// addresses stay reachable throughout. `cure` is the setting that the note recommends.
 std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& spec,
                          const std::string& cure);
 

@@ -15,9 +15,11 @@ namespace swarm::rollout {
 
 // Returns the image's digest, "sha256:...", or "" if it has none.
 std::string DigestIn(const std::string& image);
-// Copies the stored login, unless the image is now on another registry, which must not see it.
+// Copies the stored registry login into `spec`, unless the image is on another registry, which must
+// not receive that login.
 void KeepLogin(const pb::ServiceSpec& stored, pb::ServiceSpec* spec);
-// Returns `kept`, plus the parts of `stored` that a rollback does not change, such as the login.
+// Returns the specification that a rollback writes: `kept`, from the target release, with the parts
+// of the current service `stored` that a rollback preserves, such as the registry login.
 // `stored` may be null.
 pb::ServiceSpec EarlierSpec(pb::ServiceSpec kept, const pb::Service* stored);
 // Returns a warning if `kept` had a registry login and `spec` has none, and otherwise "".

@@ -16,7 +16,7 @@
 
 namespace swarm::rollout {
 
-// A plan has to fit into an entry of the log.
+// A plan has to fit into one entry of the consensus log.
 inline constexpr std::size_t kMaxPlanBytes = std::size_t{900} << 10;
 
 api::RolloutEvent EventOf(api::RolloutEvent::Kind kind, const std::string& text);
@@ -32,21 +32,22 @@ class Rollout {
   };
 
   // Every dependency in the plan must name one of its steps. `failing` has the names of the
-  // services that were failing before the release. Unless the plan changes them, they only cause a
-  // warning.
+  // services that were failing before the release. Unless the plan changes such a service, its
+  // failure only causes a warning.
   explicit Rollout(api::ReleasePlan plan, const std::set<std::string>& failing = {});
 
   // Resumes a plan that an earlier leader has begun. Call this first, for each service of the
   // stack. `rolled_back` is true if the service's failure_action has undone the plan's write.
   void Adopt(const pb::Service& service, bool rolled_back);
 
-  // Call this after each change. If it returns a call, make the call and pass its result to
-  // OnAnswer before anything else.
+  // Returns the next call to the control API, if one is due. Ask again after each answer or
+  // observation. Make the returned call, and pass its result to OnAnswer before anything else.
   std::optional<Call> NextCall(SteadyTime now);
   void OnAnswer(const Result<Payload>& answer, SteadyTime now);
   // Returns the IDs of the services that the rollout waits for, in the plan's order.
   std::vector<std::string> Watched() const;
-  // `seen` is null if the service is gone. The times are those of Tracker::Advance.
+  // Passes in the current state of a watched service. `seen` is null if the service is gone. The
+  // times are those of Tracker::Advance.
   void Observe(const std::string& id, const Observation* seen, SteadyTime now, WallTime date);
   // Returns when to observe the service again, even if nothing has changed.
   std::optional<SteadyTime> ObservationDue(const std::string& id) const;
@@ -96,6 +97,7 @@ class Rollout {
     bool observed = false;
     std::optional<SteadyTime> due = SteadyTime();
   };
+  // A run of a migration that began before this release, and must end before the rollout writes.
   struct EarlierRun {
     std::string name;
     bool seen = false;

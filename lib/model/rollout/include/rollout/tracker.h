@@ -1,4 +1,4 @@
-// Waits for one service: follows its verdict over time, until the service has converged or cannot.
+// Waits for one service: follows its verdict over time, until the service has converged or failed.
 #pragma once
 
 #include <cstdint>
@@ -20,7 +20,7 @@ enum class Stage : unsigned char {
   kSettled,    // the service has stayed in that state for a while, with the same tasks
 };
 
-// A rollback counts as success only if it was asked for.
+// What the command has requested. With kSpec, a rollback of the service counts as a failure.
 enum class Aim : unsigned char { kSpec, kRollback };
 
 class Tracker {
@@ -29,9 +29,8 @@ class Tracker {
     Aim aim = Aim::kSpec;
     std::uint64_t most_failures = 0;  // allowed per slot during the wait; 0 is unlimited
     bool fresh = false;               // the tasks are new, so failures before the wait count too
-    // If the command did not change the service, this is the version of the service's
-    // specification. The outcome of an earlier update then does not count as a failure of the
-    // command.
+    // Set if the command did not change the service: the version of its specification. The outcome
+    // of an earlier update then does not count as a failure of the command.
     std::optional<std::uint64_t> unchanged_version = std::nullopt;
   };
 
@@ -61,7 +60,7 @@ class Tracker {
   std::string latest_failure_;                     // "web.1: exit code 1"
   std::optional<SteadyTime> fails_at_;
   std::optional<SteadyTime> settles_at_;
-  std::set<std::string> running_;  // the IDs of the tasks with which the service is complete
+  std::set<std::string> running_;  // task IDs; a change restarts the timer `settles_at_`
   Stage stage_ = Stage::kUnderWay;
   Progress progress_;
   std::string failure_;

@@ -1,6 +1,6 @@
-// Checks whether all managers know cluster volumes. The SwarmKit of 2021, in Docker Engines before
-// version 23, does not. A change of a volume makes such a manager drop the whole log entry, and
-// from then on its state differs from that of the other managers.
+// Checks whether all managers support cluster volumes. The SwarmKit of 2021, in Docker Engines
+// before version 23, does not. A change of a volume makes such a manager drop the whole log entry,
+// and from then on its state differs from that of the other managers.
 #pragma once
 
 #include <string_view>

@@ -18,7 +18,8 @@ inline constexpr kit::Records<swarmd::v1::ImagePins> kImagePins(
      .description = "The images to which the tags of services resolve",
      .max_count = kit::kNoLimit});
 
-// Both functions return a pin without digests, which only says to which tasks a pin applies.
+// A pin's scope identifies the tasks to which it applies: by image name, `force_update` and job
+// iteration. Both functions return a pin with only these fields.
 swarmd::v1::ImagePin PinScopeOf(const pb::Service& service);
 swarmd::v1::ImagePin PinScopeOf(const Task& task);
 bool SameScope(const swarmd::v1::ImagePin& a, const swarmd::v1::ImagePin& b);

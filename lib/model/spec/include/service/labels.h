@@ -10,7 +10,8 @@ namespace swarm::services {
 inline constexpr std::string_view kOwnLabelPrefix = "swarm.";
 
 struct OwnLabel {
-  // Bits for the objects that users can label. kElsewhere means tasks, engines or the like.
+  // Bits for the kinds of object on which the label belongs. kElsewhere stands for all other kinds,
+  // such as tasks, engines and the cluster.
   enum Place : unsigned { kService = 1, kContainer = 2, kNode = 4, kElsewhere = 0 };
   enum Kind {
     kValue,    // users set it

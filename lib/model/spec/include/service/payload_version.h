@@ -1,5 +1,6 @@
-// Secrets and configs are immutable. If a stack's files change, the stack gets new objects beside
-// the old objects. They are versions of one name, and the version deployed last is current.
+// Secrets and configs are immutable. If a stack's files change, the stack gets new objects in
+// addition to the old objects. All are versions of one name, and the version deployed last is
+// current.
 // swarmctl and Docker's API follow the same rule, so either can update a stack that the other has
 // deployed. `Object` is pb::Secret or pb::Config.
 #pragma once
@@ -16,6 +17,7 @@
 
 namespace swarm::services {
 
+// These labels hold the name of which the object is a version, and the time of its last deployment.
 inline constexpr const char* kVersionOfLabel = "swarm.version-of";
 inline constexpr const char* kDeployedLabel = "swarm.version-deployed";
 

@@ -10,7 +10,7 @@
 
 namespace swarm::services {
 
-// What a client has read of the cluster.
+// The state of the cluster, as a client has read it.
 struct ClusterFacts {
   std::vector<::docker::swarmkit::v1::Node> nodes;
   std::map<std::string, std::string> network_drivers;  // by the networks' ids
@@ -28,7 +28,8 @@ std::vector<PlacementWarning> PlacementWarnings(const ::docker::swarmkit::v1::Se
                                                 const ::docker::swarmkit::v1::ServiceSpec* before,
                                                 const ClusterFacts& cluster);
 
-// Whether the service can run only without overlay networks, and then always in a container.
+// Whether none of the nodes that could run the service supports overlay networks. Returns false if
+// the service needs the ingress network, or might run as a plain process.
 bool RunsOnlyWithoutOverlay(const ::docker::swarmkit::v1::ServiceSpec& spec,
                             const ClusterFacts& cluster);
 

@@ -23,7 +23,8 @@ inline constexpr kit::Records<swarmd::v1::Release> kReleases(HistoryKind(kReleas
 inline constexpr kit::Records<swarmd::v1::ServiceVersions> kVersions(
     HistoryKind(kVersionsKind, "service-versions-"));
 
-// Uses a derived ID, because stack names are case-sensitive and the store's names are not.
+// The key uses an ID that is derived from the stack's name, because stack names are case-sensitive
+// and the store's names are not.
 inline std::string ReleaseKeyPrefix(const std::string& stack) {
   return kit::DerivedId(stack) + "-";
 }

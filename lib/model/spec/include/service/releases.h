@@ -14,7 +14,8 @@ namespace swarm::services {
 inline constexpr const char* kReleaseKind = "swarmd.release";
 inline constexpr const char* kVersionsKind = "swarmd.service-versions";
 
-// Also visits the pinned images of service/image_pins.h, which restarts need.
+// Visits each specification in the history of stacks and services. Also visits the pinned images of
+// service/image_pins.h, which restarts need.
 void ForEachKeptSpec(const Reader& reader,
                      const std::function<void(const pb::ServiceSpec& spec)>& visit);
 // Returns the IDs of the secrets and configs that the kept specifications use.

@@ -1,4 +1,5 @@
-// Tells servers from programs that may be meant to exit. Threading: [any]; pure functions.
+// Guesses whether a service is a server, or a command that may exit. Threading: [any]; pure
+// functions.
 #pragma once
 
 #include "swarmkit/v1/specs.pb.h"

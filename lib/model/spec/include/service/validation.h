@@ -1,5 +1,5 @@
-// What a manager demands of names, networks, secrets and configs. The control API applies these
-// checks, and swarmctl applies them to a whole stack before it writes anything.
+// Validates names, networks, secrets and configs. The control API applies these checks, and
+// swarmctl applies them to a whole stack before it writes anything.
 // Threading: [any]; pure functions.
 #pragma once
 

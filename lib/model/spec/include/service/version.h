@@ -1,4 +1,4 @@
-// Changes of a service's specification.
+// Replaces a service's specification with a new version.
 #pragma once
 
 #include "swarmkit/v1/objects.pb.h"

@@ -58,7 +58,8 @@ inline FieldPaths FieldsHandledBy(const ExecutorOutcome& outcome) {
   return handled;
 }
 
-// `left_out` is added to the fields that no executor acts on.
+// `left_out` names the fields that this executor ignores. The function adds those that all
+// executors ignore.
 inline testing::AssertionResult ExecutorCoversEveryField(
     const ExecutorOutcome& outcome, std::map<std::string, std::string> left_out) {
   for (const char* path : {"annotations", "replicated", "global", "replicated_job", "global_job",

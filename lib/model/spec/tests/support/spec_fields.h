@@ -12,22 +12,23 @@
 
 namespace swarm::test {
 
-// Each is a path of field names, such as "task.container.mounts.bind_options.propagation". A path
-// ends at a scalar, a map, a type of protobuf's own, or a message without fields.
+// Each entry is a path of field names, such as "task.container.mounts.bind_options.propagation". A
+// path ends at a scalar, a map, a type of protobuf's own, or a message without fields.
 using FieldPaths = std::set<std::string>;
 
 FieldPaths AllSpecFields();
 
-// A field counts if it has another value than its default, in any entry of a list.
+// Returns the fields that differ from their default. Within a list, any entry counts.
 FieldPaths FieldsSetIn(const docker::swarmkit::v1::ServiceSpec& spec);
 
-// Gives the field another value than it has: "x" is appended to a text, a number grows by one, a
-// bool is inverted, an enum takes its next value, a duration grows by a second, and a map or a list
-// of scalars gets another entry. On the way, the first entry of each list is used or created.
+// Changes the field's value: "x" is appended to a text, a number grows by one, a bool is inverted,
+// an enum takes its next value, a duration grows by a second, and a map or a list of scalars gets
+// another entry. On the way, the first entry of each list is used or created.
 void ChangeField(const std::string& path, docker::swarmkit::v1::ServiceSpec* spec);
 
-// `left_out` has a reason for each path, which stands for the fields below it too. Fails for a
-// field that is neither handled nor left out, and for a path of `left_out` that is not needed.
+// `left_out` maps paths to the reason why they are not handled. A path includes the fields below
+// it. Fails for a field that is neither handled nor left out, and for a path of `left_out` that is
+// not needed.
 testing::AssertionResult CoversEveryField(const FieldPaths& handled,
                                           const std::map<std::string, std::string>& left_out);
 

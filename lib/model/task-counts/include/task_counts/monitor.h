@@ -44,8 +44,9 @@ class Monitor {
 // Creates a monitor with its own loop. It starts counting at the first query. Destroy it on any
 // thread but that loop.
 std::unique_ptr<Monitor> MakeMonitor(Store& store, Runtime& runtime);
-// Returns the node's monitor, or a new monitor if no plugin provides the role, as in a test. A unit
-// of the scope kManager must name "controlapi" in its `after`.
+// Returns the node's monitor, or a new monitor if no plugin provides the role, as in a test. A
+// calling unit in the scope kManager must name "controlapi" in its `after`, so that the monitor
+// exists first.
 std::shared_ptr<Monitor> FindMonitor(InstanceContext& context, Store& store);
 
 }  // namespace swarm::task_counts

@@ -19,7 +19,7 @@
 
 namespace swarm::task_counts {
 
-// Whether the task is to run or to complete, and has not ended.
+// Whether the task has not ended, and has not been told to stop.
 inline bool IsLive(const Task& task) {
   return task.desired_state <= pb::COMPLETE && !IsTerminal(task.status.state);
 }
@@ -68,7 +68,7 @@ struct ServiceTasks {
   // For a service that is not a job: how many tasks have completed, by slot or node.
   std::map<std::pair<std::uint64_t, std::string>, std::uint64_t> completed_slots;
   std::set<TaskPtr, NewestFirst> failed;
-  std::set<TaskPtr, NewestFirst> stopped;   // stopped without a fault, if restarts are limited
+  std::set<TaskPtr, NewestFirst> stopped;   // shut down without failing; only with limited restarts
   std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
   std::set<TaskPtr, NewestFirst> unready;   // see constraint::IsUnready
   std::uint64_t awaiting_port = 0;

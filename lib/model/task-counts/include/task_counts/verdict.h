@@ -50,7 +50,8 @@ struct Counts {
 struct Verdict {
   std::shared_ptr<const pb::Service> service;  // as it was judged
   State state = State::kRunning;
-  // Set if the state needs attention. It contains no values of variables, so viewers may read it.
+  // Set if the state needs attention. It contains no values of environment variables, so viewers
+  // may read it.
   std::string reason = {};
   // The beginning of `reason` if that is a crash loop, such as "keeps crashing (exit code 1)".
   std::string crash_loop = {};

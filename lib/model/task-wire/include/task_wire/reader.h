@@ -39,6 +39,7 @@ class TaskReader {
     std::size_t bytes_in_use_ = 0;  // `bytes_` after expired parts were last dropped
   };
 
+  // ReadUsual is the fast path, and returns null for unusual input. ReadAny uses protobuf's parser.
   TaskPtr ReadUsual(std::string_view bytes);
   TaskPtr ReadAny(std::string_view bytes);
 
