@@ -43,7 +43,7 @@ std::string EachLine(std::string_view text, Wrap wrap) {
 }
 
 // Joins the lines of each sentence that spans several lines of the help text.
-std::string Unbroken(std::string_view help) {
+std::string JoinBrokenSentences(std::string_view help) {
   std::string out;
   bool in_sentence = false;
   for (const std::string& line : base::Split(help, '\n')) {
@@ -90,17 +90,17 @@ std::string WrappedNotices(std::string_view text, std::size_t width) {
 }
 
 std::string WrappedHelp(std::string_view text, std::size_t width) {
-  constexpr std::size_t kLeastDescription = 30;
+  constexpr std::size_t kMinDescriptionWidth = 30;
   constexpr std::size_t kNarrowIndent = 10;
   if (width == 0) return std::string(text);
-  return EachLine(Unbroken(text), [width](const std::string& line) {
+  return EachLine(JoinBrokenSentences(text), [width](const std::string& line) {
     const std::size_t indent = IndentOf(line);
     if (indent == 0) return WrappedLine(line, width, 0);
     // An indented line is either a row of two columns, or an example, which is not wrapped.
     const std::size_t gap = line.find("  ", indent);
     if (gap == kNone || line.find("  swarmctl ") != kNone) return line;
     const std::size_t column = gap + IndentOf(line.substr(gap));
-    if (column + kLeastDescription <= width) return WrappedLine(line, width, column);
+    if (column + kMinDescriptionWidth <= width) return WrappedLine(line, width, column);
     return line.substr(0, gap) + "\n" +
            WrappedLine(std::string(kNarrowIndent, ' ') + line.substr(column), width, kNarrowIndent);
   });

@@ -93,9 +93,9 @@ Command AdmissionCommands() {
       "on-failure", 0, FlagKind::kString, "refuse",
       "What to do with a change if the server gives no valid answer: refuse or allow"};
   on_failure.choices = {"refuse", "allow"};
-  FlagSpec authority{"tls-ca", 0, FlagKind::kString, "",
-                     "Trust only the CA certificates in this PEM file"};
-  authority.completes = Completes::kFiles;
+  FlagSpec tls_ca{"tls-ca", 0, FlagKind::kString, "",
+                  "Trust only the CA certificates in this PEM file"};
+  tls_ca.completes = Completes::kFiles;
   Command group{
       "admission",
       {},
@@ -106,7 +106,7 @@ Command AdmissionCommands() {
         {},
         "<name> <url>",
         "Add an admission server",
-        {timeout, on_failure, authority},
+        {timeout, on_failure, tls_ca},
         {},
         AddAdmissionServer,
         Completes::kNothing,

@@ -20,10 +20,10 @@ namespace {
 using task_counts::State;
 using task_counts::Verdict;
 
-constexpr Duration kRootWarning = std::chrono::days(30);
+constexpr Duration kRootExpiryWarningTime = std::chrono::days(30);
 // Limits the parsing per request. A certificate takes up to a millisecond, and a client may be
 // waiting.
-constexpr int kParsesPerLook = 500;
+constexpr int kMaxParsesPerRequest = 500;
 // Keep a rollback this long, because the verdict that names the failed task may come after the
 // commit that begins the rollback.
 constexpr Duration kRollbackTtl = std::chrono::seconds(6);
@@ -43,26 +43,26 @@ Problem& AddUrgent(Problem problem, WallTime since, ProblemList* out) {
   return out->problems.emplace_back(std::move(problem));
 }
 
-void LookAtRoot(const pb::Cluster& cluster, WallTime now, ProblemList* out) {
+void CheckRootCertificateExpiry(const pb::Cluster& cluster, WallTime now, ProblemList* out) {
   const auto roots = pki::ParseCertificates(cluster.root_ca().ca_cert());
   if (!roots.ok()) return;
   const WallTime end = roots->front().not_after();
-  if (now < end - kRootWarning) return;
+  if (now < end - kRootExpiryWarningTime) return;
   AddUrgent(
       {ProblemKey("cluster", "root", "ends"), "The cluster's root certificate", "",
        "expires at " + kit::DateText(end) + ": run `swarmctl cluster update default --rotate-ca`",
        "", "was replaced"},
-      end - kRootWarning, out);
+      end - kRootExpiryWarningTime, out);
 }
 
 }  // namespace
 
 void ClusterProblems::OnVerdicts(const task_counts::Changes& changes) {
   for (const Verdict& verdict : changes.verdicts) {
-    const bool well = verdict.state > State::kRunning ||
-                      (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
-                       !task_counts::IsJob(verdict.service->spec()));
-    if (well && !verdict.task) {
+    const bool is_healthy = verdict.state > State::kRunning ||
+                            (verdict.state == State::kRunning && verdict.counts.missing == 0 &&
+                             !task_counts::IsJob(verdict.service->spec()));
+    if (is_healthy && !verdict.task) {
       verdicts_.erase(verdict.service->id());
     } else {
       verdicts_.insert_or_assign(verdict.service->id(), verdict);
@@ -88,22 +88,24 @@ void ClusterProblems::OnCommit(const Commit& commit, WallTime now) {
   }
 }
 
-ProblemList ClusterProblems::Look(const View& view, const LeaderFacts& facts, WallTime now) {
+ProblemList ClusterProblems::FindProblems(const View& view, const LeaderFacts& facts,
+                                          WallTime now) {
   ProblemList out;
   std::vector<const pb::Node*> nodes;
   VisitAll<pb::Node>(view, By::All(), [&nodes](const pb::Node& node) { nodes.push_back(&node); });
   FindNodeProblems(nodes, facts, now, &out);
   // In safe mode the nodes cannot report, so their labels are out of date.
   if (!facts.safe_mode) FindNetworkProblems(nodes, view, now, &out);
-  LookAtCertificates(nodes, view, now, &out);
-  VisitAll<pb::Cluster>(view, By::All(),
-                        [&](const pb::Cluster& cluster) { LookAtRoot(cluster, now, &out); });
-  LookAtRollbacks(now, &out);
+  CheckNodeCertificates(nodes, view, now, &out);
+  VisitAll<pb::Cluster>(view, By::All(), [&](const pb::Cluster& cluster) {
+    CheckRootCertificateExpiry(cluster, now, &out);
+  });
+  AddRollbackProblems(now, &out);
   for (const auto& one : verdicts_) FindServiceProblems(one.second, view, facts, now, &out);
   return out;
 }
 
-void ClusterProblems::LookAtRollbacks(WallTime now, ProblemList* out) {
+void ClusterProblems::AddRollbackProblems(WallTime now, ProblemList* out) {
   for (auto& [id, rollback] : rollbacks_) {
     const auto verdict = verdicts_.find(id);
     const TaskPtr failed = verdict != verdicts_.end() ? verdict->second.task : nullptr;
@@ -114,20 +116,20 @@ void ClusterProblems::LookAtRollbacks(WallTime now, ProblemList* out) {
                 [now](const auto& one) { return now - one.second.seen_at >= kRollbackTtl; });
 }
 
-void ClusterProblems::LookAtCertificates(const std::vector<const pb::Node*>& nodes,
-                                         const View& view, WallTime now, ProblemList* out) {
+void ClusterProblems::CheckNodeCertificates(const std::vector<const pb::Node*>& nodes,
+                                            const View& view, WallTime now, ProblemList* out) {
   if (certificates_.size() > nodes.size())
     std::erase_if(certificates_,
                   [&view](const auto& one) { return !view.Get<pb::Node>(one.first); });
   int parsed = 0;
   for (const pb::Node* node : nodes) {
-    if (LookAtCertificate(*node, parsed < kParsesPerLook, now, out)) ++parsed;
+    if (CheckNodeCertificate(*node, parsed < kMaxParsesPerRequest, now, out)) ++parsed;
   }
 }
 
 // A node renews its certificate within the first 80% of its validity, so warn after 90%.
-bool ClusterProblems::LookAtCertificate(const pb::Node& node, bool may_parse, WallTime now,
-                                        ProblemList* out) {
+bool ClusterProblems::CheckNodeCertificate(const pb::Node& node, bool may_parse, WallTime now,
+                                           ProblemList* out) {
   const std::string& pem = node.certificate().certificate();
   const std::size_t hash = std::hash<std::string>()(pem);
   NodeCertificate& known = certificates_[node.id()];

@@ -26,7 +26,7 @@ class ClusterProblems {
     verdicts_.clear();
     rollbacks_.clear();
   }
-  ProblemList Look(const View& view, const LeaderFacts& facts, WallTime now);
+  ProblemList FindProblems(const View& view, const LeaderFacts& facts, WallTime now);
 
  private:
   struct Rollback {
@@ -39,11 +39,11 @@ class ClusterProblems {
     WallTime end = {};
   };
 
-  void LookAtRollbacks(WallTime now, ProblemList* out);
-  void LookAtCertificates(const std::vector<const pb::Node*>& nodes, const View& view, WallTime now,
-                          ProblemList* out);
+  void AddRollbackProblems(WallTime now, ProblemList* out);
+  void CheckNodeCertificates(const std::vector<const pb::Node*>& nodes, const View& view,
+                             WallTime now, ProblemList* out);
   // Returns whether it had to parse the certificate.
-  bool LookAtCertificate(const pb::Node& node, bool may_parse, WallTime now, ProblemList* out);
+  bool CheckNodeCertificate(const pb::Node& node, bool may_parse, WallTime now, ProblemList* out);
 
   // These three maps are keyed by ID. Healthy services have no entry, so they cost no time.
   std::map<std::string, task_counts::Verdict> verdicts_;

@@ -132,22 +132,22 @@ struct Validation {
   int next = 0;
 };
 
-void ValidateSome(std::unique_ptr<Validation> job);
+void ValidateBatch(std::unique_ptr<Validation> job);
 
-void ValidateAside(std::unique_ptr<Validation> job) {
+void PostNextBatch(std::unique_ptr<Validation> job) {
   const Backend& backend = job->backend;
-  backend.Aside([job = std::move(job)]() mutable { ValidateSome(std::move(job)); });
+  backend.Aside([job = std::move(job)]() mutable { ValidateBatch(std::move(job)); });
 }
 
 // Checks a batch of writes and then posts itself again, because other reads wait for the same
 // threads.
-void ValidateSome(std::unique_ptr<Validation> job) {
-  constexpr int kWritesInTurn = 20;
+void ValidateBatch(std::unique_ptr<Validation> job) {
+  constexpr int kWritesPerBatch = 20;
   constexpr std::size_t kMostWarnings = 200;
   if (job->call && job->call->cancelled()) {
     return job->reply(Status(Code::kCancelled, "the call was cancelled"));
   }
-  for (int turn = 0; turn < kWritesInTurn; ++turn, ++job->next) {
+  for (int turn = 0; turn < kWritesPerBatch; ++turn, ++job->next) {
     if (job->next == job->request->writes_size() ||
         job->response.refusals_size() == validation::kMaxRefusals) {
       return job->reply(
@@ -157,7 +157,7 @@ void ValidateSome(std::unique_ptr<Validation> job) {
     const Status verdict =
         TryWrite({job->backend, job->call.get(), write.id(), job->tx, *job->review}, write);
     if (const ReviewPtr review = job->review; review->open()) {
-      return review->Ask([job = std::move(job)]() mutable { ValidateAside(std::move(job)); });
+      return review->Ask([job = std::move(job)]() mutable { PostNextBatch(std::move(job)); });
     }
     for (std::string& warning : job->review->TakeWarnings()) {
       if (job->warnings.size() < kMostWarnings) job->warnings.push_back(std::move(warning));
@@ -166,7 +166,7 @@ void ValidateSome(std::unique_ptr<Validation> job) {
     *job->response.add_refusals() = validation::RefusalOf(job->next, verdict);
     job->tx.view().PutStandIn(write);
   }
-  ValidateAside(std::move(job));
+  PostNextBatch(std::move(job));
 }
 
 void ValidateDeployment(const Backend& backend, const CallContextPtr& call,
@@ -174,7 +174,7 @@ void ValidateDeployment(const Backend& backend, const CallContextPtr& call,
   if (const Status bad = validation::CheckRequest(*request); !bad.ok()) return reply(bad);
   std::unique_ptr<Validation> job(
       new Validation{backend, call, std::move(request), std::move(reply)});
-  ValidateAside(std::move(job));
+  PostNextBatch(std::move(job));
 }
 
 // Only collects the refusals, because the plugin `access` has already checked the writes.

@@ -44,7 +44,7 @@ bool WantsStatus(const google::protobuf::Any& asked) {
 using Addresses = std::set<base::IpAddress>;
 
 // Returns the first or the last address of the subnet.
-base::IpAddress Edge(const Subnet& subnet, bool last) {
+base::IpAddress BoundaryAddress(const Subnet& subnet, bool last) {
   std::array<std::uint8_t, 16> out{};
   std::copy_n(subnet.address.data(), subnet.address.size(), out.begin());
   for (int bit = subnet.bits; bit < subnet.address.bits(); ++bit) {
@@ -56,12 +56,12 @@ base::IpAddress Edge(const Subnet& subnet, bool last) {
 }
 
 // The set of used addresses within one subnet.
-class Taken {
+class UsedAddresses {
  public:
-  explicit Taken(const Subnet& subnet) : subnet_(subnet) {
-    all_.insert(Edge(subnet, false));
+  explicit UsedAddresses(const Subnet& subnet) : subnet_(subnet) {
+    all_.insert(BoundaryAddress(subnet, false));
     // In IPv4, the last address is the broadcast address.
-    if (!subnet.address.ipv6()) all_.insert(Edge(subnet, true));
+    if (!subnet.address.ipv6()) all_.insert(BoundaryAddress(subnet, true));
   }
   // `text` may have a prefix length. Addresses outside of the subnet are ignored.
   void Add(std::string_view text) {
@@ -81,14 +81,14 @@ class Taken {
 };
 
 template <class Attachments>
-void AddAll(const Attachments& attachments, const std::string& network, Taken& taken) {
+void AddAll(const Attachments& attachments, const std::string& network, UsedAddresses& taken) {
   for (const auto& attachment : attachments) {
     if (attachment.network().id() != network) continue;
     for (const std::string& address : attachment.addresses()) taken.Add(address);
   }
 }
 
-void AddUsersOf(const pb::Network& network, const Reader& reader, Taken& taken) {
+void AddUsersOf(const pb::Network& network, const Reader& reader, UsedAddresses& taken) {
   for (const auto& config : network.ipam().configs()) taken.Add(config.gateway());
   (void)reader.FindMessages(Table::kService, By::All(), [&](const MessagePtr& message) {
     for (const auto& vip : static_cast<const pb::Service&>(*message).endpoint().virtual_ips()) {
@@ -113,8 +113,8 @@ std::uint64_t AddressCountOf(const Subnet& subnet) {
   return bits < 64 ? std::uint64_t{1} << bits : std::numeric_limits<std::uint64_t>::max();
 }
 
-std::string StatusOf(const Subnet& subnet, const Subnet& range, const Taken& taken) {
-  const auto first = Edge(subnet, false);
+std::string StatusOf(const Subnet& subnet, const Subnet& range, const UsedAddresses& taken) {
+  const auto first = BoundaryAddress(subnet, false);
   std::string prefix(first.data(), first.data() + first.size());
   prefix += static_cast<char>(subnet.bits);
   UnknownFieldSet status;
@@ -134,7 +134,7 @@ std::shared_ptr<const pb::Network> WithAddressStatus(std::shared_ptr<const pb::N
   for (const pb::IPAMConfig& config : network->ipam().configs()) {
     const auto subnet = constraint::ParseSubnet(config.subnet());
     if (!subnet) continue;
-    Taken taken(*subnet);
+    UsedAddresses taken(*subnet);
     AddUsersOf(*network, reader, taken);
     const auto range = constraint::ParseSubnet(config.range());
     extra.AddLengthDelimited(1, StatusOf(*subnet, range.value_or(*subnet), taken));

@@ -26,7 +26,7 @@ using Cause = FailingPort::Cause;
 
 // The delay before a notification. Nodes report only faults that have lasted 15 seconds, but a
 // report remains for some seconds after a repair, and such a stale report must not be notified.
-constexpr Duration kNetworkPatience = std::chrono::seconds(15);
+constexpr Duration kNetworkNotifyDelay = std::chrono::seconds(15);
 
 void AddFaultsOfNode(const pb::Node& node, const std::vector<const Fault*>& faults,
                      ProblemList* out) {
@@ -42,7 +42,7 @@ void AddFaultsOfNode(const pb::Node& node, const std::vector<const Fault*>& faul
        .summary = "has a network fault",
        .detail = std::move(detail),
        .recovery = "no longer has a network fault",
-       .notify_after = kNetworkPatience,
+       .notify_after = kNetworkNotifyDelay,
        .urgent = harmful != faults.end(),
        .severity = harmful != faults.end() ? Severity::kDegraded : Severity::kWarning,
        .since = ToWallTime(node.meta().updated_at()),
@@ -138,7 +138,7 @@ void AddFailingPorts(const std::vector<FailingPort>& all, const View& view, Prob
     if (nodes.size() > 1)
       absl::StrAppend(&problem.detail, " (", nodes.size(), " nodes are affected)");
     problem.recovery = "can be reached again";
-    problem.notify_after = kNetworkPatience;
+    problem.notify_after = kNetworkNotifyDelay;
     problem.severity = Severity::kDegraded;
     out->problems.push_back(std::move(problem));
     return true;
@@ -157,13 +157,13 @@ void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View
   if (carriers < 2 || exposed.empty()) return;
   const auto clusters = view.Find<pb::Cluster>(By::All());
   const auto networks = view.Find<pb::Network>(By::All());
-  const auto is_clear = [](const auto& network) {
+  const auto is_unencrypted = [](const auto& network) {
     return constraint::DriverOf(*network) == "overlay" &&
            !network_report::HasEncryptedOption(network->spec());
   };
   if (!clusters.ok() || clusters->empty() || !networks.ok() ||
       network_report::EncryptionSetting(clusters->front()->spec()).has_value() ||
-      std::ranges::none_of(*networks, is_clear))
+      std::ranges::none_of(*networks, is_unencrypted))
     return;
   std::string obstacle;
   for (const pb::Node* node : nodes) {
@@ -182,7 +182,7 @@ void AddUnencryptedTraffic(const std::vector<const pb::Node*>& nodes, const View
                  "update --encrypt=false`" +
                  obstacle,
        .recovery = "is encrypted now, or was accepted as it is",
-       .notify_after = kNetworkPatience,
+       .notify_after = kNetworkNotifyDelay,
        .command = "swarmctl cluster update --encrypt"});
 }
 

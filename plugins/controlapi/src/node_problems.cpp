@@ -44,7 +44,8 @@ class NodeReview {
     if (state != pb::NodeStatus::READY && facts_.safe_mode) return AddIfUnreachable();
     if (state == pb::NodeStatus::DOWN) return AddDown();
     // Report the node early, because the leader waits much longer before it marks a node as down.
-    if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10)) AddSilent();
+    if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10))
+      AddNotReporting();
     AddIfUnreachable();
     std::map<std::string, std::string> labels;
     if (node_.id() == facts_.node_id) labels = facts_.own_labels;
@@ -77,13 +78,14 @@ class NodeReview {
                                                .severity = Severity::kDegraded,
                                                .since = Since()});
   }
-  void TypeThere(std::string command, Problem& problem) const {
+  void SuggestCommandOnNode(std::string command, Problem& problem) const {
     problem.command = std::move(command);
     problem.run_on = node_.id();
   }
   void AdviseReconnecting(Problem& problem) const {
-    TypeThere(constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
-              problem);
+    SuggestCommandOnNode(
+        constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
+        problem);
   }
 
   void AddDown() {
@@ -100,7 +102,7 @@ class NodeReview {
                            "is ready again"));
   }
 
-  void AddSilent() {
+  void AddNotReporting() {
     Problem& problem =
         Add(ProblemKey("node", node_.id(), "silent"), "has not reported to the leader",
             constraint::HasMissedMove(node_) ? "the manager's address has changed" : "",
@@ -129,7 +131,7 @@ class NodeReview {
     problem.notify_after = std::chrono::seconds(30);
     problem.since = now_ - silence;
     problem.command = "swarmctl node ls";
-    if (!seen_at.empty() && seen_at != old) TypeThere(kRestartSwarmd, problem);
+    if (!seen_at.empty() && seen_at != old) SuggestCommandOnNode(kRestartSwarmd, problem);
   }
 
   // The label is sanitized, because a node can send any labels.
@@ -145,14 +147,14 @@ class NodeReview {
       Problem& problem = Add(ProblemKey("node", node_.id(), "plugin-" + plugin),
                              "has a failing plugin", text, "runs its plugin " + plugin + " again");
       problem.urgent = false;
-      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
+      SuggestCommandOnNode("journalctl --unit swarmd --priority warning --lines 20", problem);
     } else if (label.starts_with(conditions::kLoggedPrefix)) {
       Problem& problem = Add(ProblemKey("node", node_.id(), "logged-" + name),
                              "keeps logging a fault", name + ": " + text, "no longer logs a fault");
       problem.urgent = false;
       problem.severity = Severity::kWarning;
       problem.notify_after = std::chrono::minutes(2);
-      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
+      SuggestCommandOnNode("journalctl --unit swarmd --priority warning --lines 20", problem);
     } else {
       Problem& problem =
           Add(ProblemKey("node", node_.id(), "executor-" + name), "cannot start tasks",
@@ -165,13 +167,13 @@ class NodeReview {
   void AddCondition(const std::string& name, const std::string& message) {
     Problem& problem = Add(ProblemKey("node", node_.id(), name), "has the fault " + name, message,
                            "no longer has the fault " + name);
-    const bool short_of_room = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
+    const bool low_on_disk = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
     const bool stops_tasks = name == conditions::kDiskFull || name == conditions::kDiskStalled ||
                              name == conditions::kGatewayFailed;
     if (stops_tasks) problem.severity = Severity::kOutage;
-    if (short_of_room || name == conditions::kLowMemory) problem.severity = Severity::kWarning;
+    if (low_on_disk || name == conditions::kLowMemory) problem.severity = Severity::kWarning;
     problem.command = "swarmctl node inspect " + argument_;
-    if (short_of_room || name == conditions::kDiskFull)
+    if (low_on_disk || name == conditions::kDiskFull)
       problem.command = "swarmctl image prune; swarmctl volume ls --node " + argument_;
     if (name == conditions::kLowMemory) {
       problem.command = "swarmctl stats";
@@ -248,7 +250,7 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
   if (facts.safe_mode) AddSafeMode(facts, out);
   std::map<std::string_view, int> uses;
   for (const pb::Node* node : nodes) ++uses[node->description().hostname()];
-  std::vector<std::string> unheard;
+  std::vector<std::string> not_ready;
   for (const pb::Node* node : nodes) {
     // A node chooses its own name, which must not reach a shell unchecked.
     const std::string& name = node->description().hostname();
@@ -256,10 +258,10 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
                            kit::CheckName(name, "").ok();
     NodeReview(*node, is_usable ? name : node->id(), facts, now, out).Run();
     if (node->status().state() != pb::NodeStatus::READY)
-      unheard.push_back(plugin_list::NameOf(*node));
+      not_ready.push_back(plugin_list::NameOf(*node));
   }
-  if (!unheard.empty())
-    out->unchecked.push_back("the tasks and the visitors of " + SomeNames(unheard) +
+  if (!not_ready.empty())
+    out->unchecked.push_back("the tasks and the visitors of " + SomeNames(not_ready) +
                              ", from which the leader has no report");
   AddEqualNames(nodes, out);
   AddIfManagersDiffer(nodes, out);

@@ -44,7 +44,7 @@ void ProblemService::Start(Function<void(Status)> done) noexcept {
   consensus_ = host_.Find<Consensus>();
   conditions_ = host_.Find<conditions::Registry>();
   paths_ = dynamic_cast<attachment::Paths*>(host_.Find<TaskNetworks>());
-  if (FindMetrics(host_).shown()) loop_->Post([this] { Measure(); });
+  if (FindMetrics(host_).shown()) loop_->Post([this] { UpdateGauges(); });
   const auto list = [this](const CallContextPtr&, const auto& /*request*/, UnaryReply reply) {
     List([this, reply = std::move(reply)](ProblemList found) mutable {
       reply(Payload::Of(ListingOf(std::move(found), *store_.Read())));
@@ -78,7 +78,7 @@ void ProblemService::Stop(Function<void()> done) noexcept {
   registrations_.clear();
   loop_->Stop();
   checks_.reset();
-  measure_timer_.reset();
+  gauge_timer_.reset();
   watching_.reset();
   waiting_.clear();
   answering_.clear();
@@ -120,7 +120,7 @@ void ProblemService::EndAnswer(CheckRunner::Results of_plugins) {
     watching_.reset();
     cluster_.ForgetServices();
   });
-  ProblemList list = cluster_.Look(*store_.Read(), Facts(), host_.runtime().clock().Now());
+  ProblemList list = cluster_.FindProblems(*store_.Read(), Facts(), host_.runtime().clock().Now());
   // The problems of plugins come first, so that a long list of failing services does not hide them.
   list.problems.insert(list.problems.begin(), of_plugins.problems.begin(),
                        of_plugins.problems.end());
@@ -193,8 +193,8 @@ void ProblemService::Discard(const std::string& id, const ProblemList& list, Una
       });
 }
 
-void ProblemService::Measure() {
-  measure_timer_ = loop_->After(kProblemGaugeInterval, [this] { Measure(); });
+void ProblemService::UpdateGauges() {
+  gauge_timer_ = loop_->After(kProblemGaugeInterval, [this] { UpdateGauges(); });
   if (!store_.CurrentWriter().ok()) return gauges_.clear();
   List([this](const ProblemList& list) {
     std::map<std::string, int> counts = {{"node", 0}, {"service", 0}};

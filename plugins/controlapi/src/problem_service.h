@@ -48,7 +48,7 @@ class ProblemService final : public Provides<Problems> {
   LeaderFacts Facts() const;
   swarmd::v1::ListManagersResponse ListManagers() const;
   void Discard(const std::string& id, const ProblemList& list, UnaryReply reply);
-  void Measure();
+  void UpdateGauges();
 
   InstanceContext& host_;
   Store& store_;
@@ -66,7 +66,7 @@ class ProblemService final : public Provides<Problems> {
   std::vector<Function<void(ProblemList)>> waiting_;
   std::vector<Function<void(ProblemList)>> answering_;
   std::map<std::string, std::shared_ptr<Gauge>> gauges_;  // by kind
-  std::unique_ptr<Timer> measure_timer_;
+  std::unique_ptr<Timer> gauge_timer_;
 };
 
 }  // namespace swarm::controlapi

@@ -100,7 +100,7 @@ std::uint64_t LimitOf(const FieldDescriptor& field, std::uint64_t otherwise) {
 }
 
 // The functions below return what follows the field's name in an error, or "" if all is well.
-std::string Beyond(const std::string& what, std::uint64_t limit, std::string_view advice) {
+std::string OverLimitText(const std::string& what, std::uint64_t limit, std::string_view advice) {
   return " " + what + ", and the limit is " + std::to_string(limit) + "; " + std::string(advice);
 }
 
@@ -110,14 +110,16 @@ bool IsBlankText(std::string_view text) {
 
 std::string CheckNumber(const FieldDescriptor& field, std::uint64_t value) {
   const std::uint64_t limit = LimitOf(field, UINT64_MAX);
-  return value <= limit ? "" : Beyond("is " + std::to_string(value), limit, "use a smaller number");
+  return value <= limit
+             ? ""
+             : OverLimitText("is " + std::to_string(value), limit, "use a smaller number");
 }
 
 std::string CheckDuration(const FieldDescriptor& field, std::int64_t seconds) {
   const auto limit = static_cast<std::int64_t>(LimitOf(field, kMaxStoredDuration.count()));
   if (seconds >= -limit && seconds <= limit) return "";
-  return Beyond("is " + std::to_string(seconds) + " seconds", static_cast<std::uint64_t>(limit),
-                "use a shorter time");
+  return OverLimitText("is " + std::to_string(seconds) + " seconds",
+                       static_cast<std::uint64_t>(limit), "use a shorter time");
 }
 
 // Checks only the enums that decide what a manager does. For other enums, a newer peer may know
@@ -145,8 +147,8 @@ std::string CheckPart(const FieldDescriptor& field, std::string_view encoded) {
   if (std::string wrong = CheckFields(type, encoded); !wrong.empty()) return wrong;
   const std::uint64_t limit = field.is_repeated() ? 0 : LimitOf(field, 0);
   if (limit == 0 || encoded.size() <= limit) return "";
-  return Beyond("has " + std::to_string(encoded.size()) + " bytes", limit,
-                "use fewer or shorter labels and options");
+  return OverLimitText("has " + std::to_string(encoded.size()) + " bytes", limit,
+                       "use fewer or shorter labels and options");
 }
 
 std::string CheckBytes(const FieldDescriptor& field, std::string_view bytes) {
@@ -211,7 +213,7 @@ std::string CheckFields(const Descriptor& type, std::string_view encoded) {
       if (!of_value.empty()) wrong = list ? "[" + std::to_string(count) + "]" + of_value : of_value;
     }
     if (const std::uint64_t limit = list ? LimitOf(*field, kMaxEntries) : count; count > limit) {
-      wrong = Beyond("has " + std::to_string(count) + " entries", limit, "use fewer");
+      wrong = OverLimitText("has " + std::to_string(count) + " entries", limit, "use fewer");
     }
     if (field != nullptr && !wrong.empty()) return "." + field->name() + wrong;
   }
@@ -250,32 +252,34 @@ std::string CheckClusterDemand(const Demand& own, const pb::Service* stored, con
   });
   constexpr std::string_view kAdvice = "scale this service or others down";
   if (all.tasks > kMaxClusterTasks) {
-    return "all services" +
-           Beyond("would have " + std::to_string(all.tasks) + " tasks", kMaxClusterTasks, kAdvice);
+    return "all services" + OverLimitText("would have " + std::to_string(all.tasks) + " tasks",
+                                          kMaxClusterTasks, kAdvice);
   }
   if (all.bytes <= kMaxClusterTaskBytes) return "";
-  return "the tasks of all services" + Beyond("would need " + std::to_string(all.bytes) + " bytes",
-                                              kMaxClusterTaskBytes, kAdvice);
+  return "the tasks of all services" +
+         OverLimitText("would need " + std::to_string(all.bytes) + " bytes", kMaxClusterTaskBytes,
+                       kAdvice);
 }
 
 std::string CheckTasks(const pb::ServiceSpec& spec, const pb::Service* stored, const Reader& view) {
   const std::size_t bytes = services::TaskBytes(spec, view);
   if (bytes > services::kMaxTaskBytes) {
-    return "each task" + Beyond("would need " + std::to_string(bytes) + " bytes",
-                                services::kMaxTaskBytes,
-                                "move large values into configs, or use fewer ports or networks");
+    return "each task" +
+           OverLimitText("would need " + std::to_string(bytes) + " bytes", services::kMaxTaskBytes,
+                         "move large values into configs, or use fewer ports or networks");
   }
   const std::uint64_t wanted = services::WantedTasks(spec);
   const std::uint64_t asked = std::max(wanted, spec.replicated_job().max_concurrent());
   if (asked > services::kMaxTasks) {
-    return "the service" + Beyond("asks for " + std::to_string(asked) + " tasks",
-                                  services::kMaxTasks, "ask for fewer replicas");
+    return "the service" + OverLimitText("asks for " + std::to_string(asked) + " tasks",
+                                         services::kMaxTasks, "ask for fewer replicas");
   }
   if (wanted > services::AllowedTasks(bytes)) {
-    return "the service" + Beyond("asks for " + std::to_string(wanted) + " tasks of " +
-                                      std::to_string(bytes) + " bytes",
-                                  services::AllowedTasks(bytes),
-                                  "ask for fewer replicas, or move large values into configs");
+    return "the service" +
+           OverLimitText("asks for " + std::to_string(wanted) + " tasks of " +
+                             std::to_string(bytes) + " bytes",
+                         services::AllowedTasks(bytes),
+                         "ask for fewer replicas, or move large values into configs");
   }
   return CheckClusterDemand({wanted, wanted * bytes}, stored, view);
 }
@@ -300,10 +304,11 @@ Status CheckObjectSize(const Message& object) {
   const std::size_t bytes = object.ByteSizeLong();
   if (bytes <= kMaxObjectBytes) return Status::Ok();
   const bool service = object.GetDescriptor() == pb::Service::descriptor();
-  return Invalid("the object" +
-                 Beyond("would have " + std::to_string(bytes) + " bytes", kMaxObjectBytes,
-                        service ? "it keeps its previous version, so remove it and create it again"
-                                : "make its labels or its data smaller"));
+  return Invalid(
+      "the object" +
+      OverLimitText("would have " + std::to_string(bytes) + " bytes", kMaxObjectBytes,
+                    service ? "it keeps its previous version, so remove it and create it again"
+                            : "make its labels or its data smaller"));
 }
 
 Status CheckFiltersNotBlank(const Message& filters) {

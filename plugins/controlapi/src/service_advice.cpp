@@ -97,10 +97,11 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
         wait->obstacle == DataObstacle::kNodeDrained || wait->obstacle == DataObstacle::kNodePaused;
     // Only the scheduler writes a pending task's error, but the node's name in it must be checked,
     // because the node has chosen it.
-    const std::string cure = inactive && state == pb::PENDING ? QuotedCommand(error) : "";
-    const bool is_plain = kit::CheckName(cure.substr(cure.rfind(' ') + 1), "").ok() &&
-                          std::ranges::count(cure, ' ') == 3;
-    return is_plain ? cure : "swarmctl volume ls --local";
+    const std::string quoted_command = inactive && state == pb::PENDING ? QuotedCommand(error) : "";
+    const bool is_safe =
+        kit::CheckName(quoted_command.substr(quoted_command.rfind(' ') + 1), "").ok() &&
+        std::ranges::count(quoted_command, ' ') == 3;
+    return is_safe ? quoted_command : "swarmctl volume ls --local";
   }
   const std::int64_t limit = task.spec->resources().limits().memory_bytes();
   if (state == pb::FAILED && reason == TaskReason::kOutOfMemory) {

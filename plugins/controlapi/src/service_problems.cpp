@@ -20,7 +20,7 @@ using task_counts::State;
 using task_counts::Verdict;
 
 // A task that fails once is usually replaced within this time.
-constexpr Duration kServicePatience = std::chrono::seconds(15);
+constexpr Duration kServiceNotifyDelay = std::chrono::seconds(15);
 
 // Each update gets its own problem key, because no recovery is notified for an update's problem.
 std::string UpdateKey(const pb::Service& service) {
@@ -41,25 +41,25 @@ std::string WhyUpdateStopped(const pb::Service& service, const TaskPtr& failed) 
 std::shared_ptr<const pb::Node> UnreachableNodeOf(const pb::Service& service, const View& view,
                                                   const LeaderFacts& facts) {
   constexpr int kTasksRead = 100;
-  std::shared_ptr<const pb::Node> home;
+  std::shared_ptr<const pb::Node> unreachable_node;
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool ran = task->status.state == pb::RUNNING && task->desired_state <= pb::COMPLETE;
     const auto node = ran ? view.Get<pb::Node>(task->node_id) : nullptr;
     if (node && constraint::KeepsTasks(*node) &&
         facts.TunnelTo(*node) != LeaderFacts::Tunnel::kSilent)
-      home = node;
-    return !home && ++read < kTasksRead;
+      unreachable_node = node;
+    return !unreachable_node && ++read < kTasksRead;
   });
-  return home;
+  return unreachable_node;
 }
 
-Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& home,
+Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& unreachable_node,
                                  const LeaderFacts& facts) {
-  const bool answers = facts.TunnelTo(home) == LeaderFacts::Tunnel::kAnswers;
+  const bool answers = facts.TunnelTo(unreachable_node) == LeaderFacts::Tunnel::kAnswers;
   Problem problem =
       ProblemOf(service, ProblemKey("service", service.id(), "unwatched"), "is not monitored",
-                "its node " + plugin_list::NameOf(home) +
+                "its node " + plugin_list::NameOf(unreachable_node) +
                     " does not report to the leader, and no other node can take over. " +
                     (answers ? "The machine answers, so the task probably still serves"
                              : "The task may still serve"));
@@ -67,10 +67,10 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& hom
   // The node's own problem is notified at once, and says enough about a short outage.
   problem.notify_after = std::chrono::minutes(5);
   problem.severity = Severity::kDegraded;
-  problem.since = ToWallTime(home.meta().updated_at());
-  problem.command =
-      constraint::HasMissedMove(home) ? "swarmctl join " + facts.address : kRestartSwarmd;
-  problem.run_on = home.id();
+  problem.since = ToWallTime(unreachable_node.meta().updated_at());
+  problem.command = constraint::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address
+                                                                : kRestartSwarmd;
+  problem.run_on = unreachable_node.id();
   return problem;
 }
 
@@ -78,10 +78,11 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& hom
 void AddWithAdvice(Problem problem, const Verdict& verdict, const Task& task, const View& view,
                    const LeaderFacts& facts, WallTime now, ProblemList* out) {
   AddAdvice(verdict, task, view, now, &problem);
-  if (const auto home = UnreachableNodeOf(*verdict.service, view, facts)) {
-    const bool is_the_cause = task.node_id == home->id() ||
+  if (const auto unreachable_node = UnreachableNodeOf(*verdict.service, view, facts)) {
+    const bool is_the_cause = task.node_id == unreachable_node->id() ||
                               (constraint::IsStandby(task) && task.status.state < pb::ASSIGNED);
-    if (is_the_cause) problem = ProblemOfUnreachableNode(*verdict.service, *home, facts);
+    if (is_the_cause)
+      problem = ProblemOfUnreachableNode(*verdict.service, *unreachable_node, facts);
     problem.severity = std::min(problem.severity, Severity::kDegraded);
   }
   out->problems.push_back(std::move(problem));
@@ -130,7 +131,7 @@ void FindServiceProblems(const Verdict& verdict, const View& view, const LeaderF
       problem.detail.erase(0, (verdict.crash_loop + ": ").size());
     }
     problem.recovery = job ? "has completed" : "has recovered";
-    problem.notify_after = kServicePatience;
+    problem.notify_after = kServiceNotifyDelay;
     AddWithAdvice(std::move(problem), verdict, *verdict.task, view, facts, now, out);
   } else if (verdict.state == State::kStarting || verdict.state == State::kUpdating ||
              verdict.counts.missing > 0 || (job && verdict.state == State::kRunning)) {

@@ -10,7 +10,7 @@
 namespace swarm::controlapi {
 namespace {
 
-bool StillWanted(const Reader& view, const Task& task) {
+bool MatchesItsService(const Reader& view, const Task& task) {
   const auto service = view.Get<pb::Service>(task.service_id);
   if (!service) return false;
   return services::IsUpToDate(*service, task, view.Get<pb::Node>(task.node_id).get());
@@ -51,7 +51,7 @@ bool TaskSelection::Fits(const Task& task) const {
          (nodes_.empty() || nodes_.contains(task.node_id)) &&
          (f.runtimes().empty() || FitsAny(f.runtimes(), RuntimeName(*task.spec))) &&
          FitsEnum(f.desired_states(), task.desired_state) &&
-         (!f.up_to_date() || StillWanted(view_, task));
+         (!f.up_to_date() || MatchesItsService(view_, task));
 }
 
 }  // namespace swarm::controlapi

@@ -15,8 +15,8 @@ namespace {
 
 // How many entries are read from the log at once, and how many are examined before yielding to
 // other watchers.
-constexpr std::uint64_t kPastStep = 256;
-constexpr int kPastTurn = 16;
+constexpr std::uint64_t kEntriesPerLogRead = 256;
+constexpr int kEntriesBeforeYield = 16;
 // The most changes of a restored snapshot in one message. Transactions have their own limit.
 constexpr std::size_t kMostEvents = 200;
 // The estimated size of a stored task, without the parts that it shares with other tasks.
@@ -114,7 +114,7 @@ Watcher::Batch Watcher::Select(std::span<const Event> events, std::optional<Inde
 
 void Watcher::ReadPast() {
   busy_ = true;
-  const Index to = std::min(Index(past_.value() + kPastStep), past_end_);
+  const Index to = std::min(Index(past_.value() + kEntriesPerLogRead), past_end_);
   source_.consensus->ReadLog(past_, to, Later([this](Result<std::vector<CommittedEntry>> entries) {
                                OnPast(std::move(entries));
                              }));
@@ -132,7 +132,7 @@ void Watcher::OnPast(Result<std::vector<CommittedEntry>> entries) {
 }
 
 bool Watcher::SendPast() {
-  for (int i = 0; i < kPastTurn && !entries_.empty(); ++i) {
+  for (int i = 0; i < kEntriesBeforeYield && !entries_.empty(); ++i) {
     const CommittedEntry entry = std::move(entries_.front());
     entries_.pop_front();
     Batch batch = Select(EventsOf(entry.data), entry.index);

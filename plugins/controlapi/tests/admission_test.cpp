@@ -18,9 +18,9 @@ namespace swarm::controlapi {
 namespace {
 
 // Refuses images that begin with "bad", unless the stored service has the same one.
-class Censor final : public Admission {
+class BadImageRefuser final : public Admission {
  public:
-  explicit Censor(std::string refusal) : refusal_(std::move(refusal)) {}
+  explicit BadImageRefuser(std::string refusal) : refusal_(std::move(refusal)) {}
 
   Status Check(const ServiceRequest& request) noexcept override {
     ++asked;
@@ -57,20 +57,20 @@ class AdmissionTest : public ApiTest {
   ~AdmissionTest() override { Stop(); }
 
   void Stop() {
-    if (!asking_) return;
+    if (!api_with_admission_) return;
     bool stopped = false;
-    asking_->Stop([&stopped] { stopped = true; });
+    api_with_admission_->Stop([&stopped] { stopped = true; });
     sim_.Settle();
     EXPECT_TRUE(stopped);
-    asking_.reset();
+    api_with_admission_.reset();
   }
   // The control API looks up the admission plugins only when it is created.
   void Restart() {
     Stop();
     auto made = ControlApi::Create(context_);
     ASSERT_TRUE(made.ok()) << made.status();
-    asking_ = std::move(*made);
-    asking_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
+    api_with_admission_ = std::move(*made);
+    api_with_admission_->Start([](const Status& status) { EXPECT_TRUE(status.ok()) << status; });
   }
 
   Result<pb::Service> Create(const pb::ServiceSpec& spec) {
@@ -93,14 +93,14 @@ class AdmissionTest : public ApiTest {
   }
 
   fakes::FakeContext context_{machine_.runtime()};
-  Censor first_{"the first says no"};
-  Censor second_{"the second says no"};
-  std::unique_ptr<ControlApi> asking_;
+  BadImageRefuser first_{"the first says no"};
+  BadImageRefuser second_{"the second says no"};
+  std::unique_ptr<ControlApi> api_with_admission_;
 };
 
 const Status kRefused(Code::kPermissionDenied, "the first says no");
 
-TEST_F(AdmissionTest, AValidationAsksThemToo) {
+TEST_F(AdmissionTest, AValidationAlsoAsksTheAdmissionPlugins) {
   validation::Request request;
   validation::Write& write = *request.add_writes();
   write.set_id("new web");
@@ -159,7 +159,7 @@ TEST_F(AdmissionTest, AnUpdateIsComparedWithWhatIsStored) {
 }
 
 // The spec in a rollback request is ignored; the previous spec is checked.
-TEST_F(AdmissionTest, ARollbackIsCheckedForWhatComesBack) {
+TEST_F(AdmissionTest, ARollbackIsCheckedWithThePreviousSpec) {
   pb::Service service;
   service.set_id("web-id");
   *service.mutable_spec() = WithImage("good");
@@ -171,7 +171,7 @@ TEST_F(AdmissionTest, ARollbackIsCheckedForWhatComesBack) {
   EXPECT_TRUE(Update(*forward, WithImage("bad"), true).ok());
 }
 
-TEST_F(AdmissionTest, KnowsWhoAsks) {
+TEST_F(AdmissionTest, PluginsAreToldTheCaller) {
   caller_ = std::make_shared<fakes::RemoteCall>();
   const auto created = Create(WithImage("good"));
   ASSERT_TRUE(created.ok()) << created.status();
@@ -182,7 +182,7 @@ TEST_F(AdmissionTest, KnowsWhoAsks) {
 }
 
 // No plugin here decides about privileges, so no service may have them.
-TEST_F(AdmissionTest, WithoutAPolicyNobodyGetsMoreThanDockerSwarmGives) {
+TEST_F(AdmissionTest, WithoutAPolicyPrivilegesBeyondDockerSwarmAreRefused) {
   pb::ServiceSpec spec = WithImage("good");
   spec.mutable_task()->mutable_container()->add_capability_add("NET_ADMIN");
   const auto created = Create(spec);

@@ -35,7 +35,7 @@ TEST_F(AdviceTest, TextThatIsNotUtf8IsRefusedByTheNameOfItsField) {
              R"(spec.task.container.env[0] is not UTF-8 text: "CITY=K\xf6ln"; write it as UTF-8)"));
 }
 
-TEST_F(AdviceTest, AWrongNameIsToldWhatIsAllowed) {
+TEST_F(AdviceTest, TheErrorForAnInvalidNameSaysWhatIsAllowed) {
   pb::CreateNetworkRequest request;
   request.mutable_spec()->mutable_annotations()->set_name("-net");
   EXPECT_THAT(Call<pb::CreateNetworkResponse>("CreateNetwork", request).status().message(),

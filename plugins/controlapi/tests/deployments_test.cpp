@@ -74,7 +74,7 @@ TEST_F(DeploymentsTest, AnInternalSecretCannotBeUsedChangedOrRemoved) {
             Code::kNotFound);
 }
 
-TEST_F(DeploymentsTest, AllRefusalsComeAtOnceButNotTheirConsequences) {
+TEST_F(DeploymentsTest, ReportsAllRefusalsWithoutFollowUpErrors) {
   Put(Read<pb::Network>("id: 'in' spec { annotations { name: 'ingress' } ingress: true }"));
   EXPECT_THAT(
       Refusals(NewSecret("pw", "") + NewService("web", Uses("pw"), port_) + NewService("WEB") +

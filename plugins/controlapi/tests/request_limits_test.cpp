@@ -85,7 +85,7 @@ TEST_F(RequestLimitsTest, TheRefusalNamesTheField) {
   EXPECT_THAT(Create(spec), testing::HasSubstr("update-maxfailureratio"));
 }
 
-TEST_F(RequestLimitsTest, MapsAreListsAndBrokenTextIsRefusedFirst) {
+TEST_F(RequestLimitsTest, MapsHaveTheListLimitAndInvalidUtf8IsReportedFirst) {
   pb::ServiceSpec spec = ASpec("web");
   auto& labels = *spec.mutable_annotations()->mutable_labels();
   for (int i = 0; i <= 16'384; ++i) labels[std::to_string(i)] = "";
@@ -97,7 +97,7 @@ TEST_F(RequestLimitsTest, MapsAreListsAndBrokenTextIsRefusedFirst) {
   EXPECT_THAT(Create(spec), testing::StartsWith(broken));
 }
 
-TEST_F(RequestLimitsTest, FieldsOfANewerClientHideNoOthers) {
+TEST_F(RequestLimitsTest, UnknownFieldsDoNotDisableTheChecks) {
   pb::ServiceSpec spec = ASpec("web");
   pb::TaskSpec& task = *spec.mutable_task();
   auto& unknown = *task.GetReflection()->MutableUnknownFields(&task);

@@ -156,7 +156,7 @@ TEST_F(TaskListsTest, OnlyALongListIsReferredToParts) {
   EXPECT_EQ(Whole(false)->As<pb::ListTasksResponse>().value()->tasks_size(), 11);
 }
 
-TEST_F(TaskListsTest, PartsAreMadeAsTheyAreTakenAndAreOfOneState) {
+TEST_F(TaskListsTest, PartsAreEncodedOnDemandFromOneSnapshot) {
   Run("web", 100);
   const std::string whole = Whole(false)->Bytes();
   const auto reader = Open(true);
@@ -186,7 +186,7 @@ TEST_F(TaskListsTest, ReadersThatStopOrLeaveMakeRoomForOthers) {
   EXPECT_FALSE(Open()->end);
 }
 
-TEST_F(TaskListsTest, CountsAndSamplesLookAtNoMoreTasksIfThereAreMore) {
+TEST_F(TaskListsTest, TheCostOfCountsAndSamplesDoesNotGrowWithTheTasks) {
   const auto cost = [this] {
     counting_.TakeCount();
     pb::ListServiceStatusesRequest request;
@@ -204,7 +204,7 @@ TEST_F(TaskListsTest, CountsAndSamplesLookAtNoMoreTasksIfThereAreMore) {
   EXPECT_EQ(cost(), 10U);
 }
 
-TEST_F(TaskListsTest, TasksOnANodeThatIsDownDoNotRun) {
+TEST_F(TaskListsTest, TasksOnADownNodeDoNotCountAsRunning) {
   Run("web", 10);
   SetNode("n0", pb::NodeStatus::DOWN);
   EXPECT_EQ(Summary().services(0).running(), 5U);
@@ -218,7 +218,7 @@ TEST_F(TaskListsTest, TasksOnANodeThatIsDownDoNotRun) {
   EXPECT_EQ(Summary().services(0).running(), 4U);
 }
 
-TEST_F(TaskListsTest, ASampleHasWhatIsInTroubleAndSomeOfEachService) {
+TEST_F(TaskListsTest, ASampleHasFailedTasksAndSomeTasksOfEachService) {
   Run("big", 90);
   Run("small", 2);
   Edit("t77", [](Task& task) { task.status.state = pb::REJECTED; });

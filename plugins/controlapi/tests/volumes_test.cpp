@@ -41,7 +41,7 @@ class VolumesTest : public ApiTest {
 
 // A Docker Engine that is a manager makes these calls for every local volume. `docker compose up`
 // creates a volume only after "not found", and `docker volume rm --force` tolerates no other error.
-TEST_F(VolumesTest, AVolumeThatNobodyHasIsNotFound) {
+TEST_F(VolumesTest, AnUnknownVolumeIsNotFound) {
   const Status missing(Code::kNotFound, "volume data not found");
   EXPECT_EQ(Get("data").status(), missing);
   EXPECT_EQ(Remove("data", true), missing);
@@ -71,7 +71,7 @@ TEST_F(VolumesTest, ShowsWhatEnginesHaveStored) {
   EXPECT_TRUE(Names(request).empty());
 }
 
-TEST_F(VolumesTest, CreatesWhatIsComplete) {
+TEST_F(VolumesTest, CreatesAVolumeOnlyFromACompleteSpec) {
   pb::CreateVolumeRequest request;
   const auto refusal = [&] {
     return Call<pb::CreateVolumeResponse>("CreateVolume", request).status();

@@ -55,7 +55,7 @@ void ExpectRefusal(const std::string& request, const std::string& text) {
 }
 
 // SwarmKit behaves the same way.
-TEST(WatchSelectorTest, RefusesWhatMakesNoSense) {
+TEST(WatchSelectorTest, RefusesIncompleteEntriesAndConflictingFilters) {
   ExpectRefusal("entries { action: 1 }", "no kind of object specified");
   ExpectRefusal("entries { kind: 'node' }", "unrecognized action");
   ExpectRefusal("entries { kind: 'node' action: 8 }", "unrecognized action");
@@ -140,7 +140,7 @@ TEST(WatchSelectorTest, FindsTasksByTheirPlaceAndState) {
   }
 }
 
-TEST(WatchSelectorTest, FindsWhatRefersToSomething) {
+TEST(WatchSelectorTest, FiltersByReferencedNetworkSecretOrConfig) {
   const std::string spec =
       "networks { target: 'net' } container { secrets { secret_id: 'sec' } "
       "configs { config_id: 'con' } }";

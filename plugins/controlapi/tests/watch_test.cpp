@@ -90,7 +90,7 @@ class WatchTest : public testing::Test {
   std::uint64_t Now() { return rig_.store.Read()->index().value(); }
 
   // Returns the events of each message as texts such as "create a".
-  static std::vector<std::vector<std::string>> Told(const Client& client) {
+  static std::vector<std::vector<std::string>> EventsReceivedBy(const Client& client) {
     std::vector<std::vector<std::string>> out;
     for (const auto& message : client.messages) {
       auto& events = out.emplace_back();
@@ -110,7 +110,7 @@ class WatchTest : public testing::Test {
   ShortLog log_;
 };
 
-TEST_F(WatchTest, TellsWhatAnObjectWasOnlyToThoseWhoAsk) {
+TEST_F(WatchTest, SendsTheOldObjectOnlyOnRequest) {
   PutService("a");
   pb::WatchRequest request = All("service");
   const auto brief = Watch(request);
@@ -124,7 +124,7 @@ TEST_F(WatchTest, TellsWhatAnObjectWasOnlyToThoseWhoAsk) {
   EXPECT_EQ(whole->messages[1]->events(0).old_object().service().spec().annotations().name(), "a");
 }
 
-TEST_F(WatchTest, SelectsOnTheManager) {
+TEST_F(WatchTest, FiltersEventsBeforeSendingThem) {
   pb::WatchRequest request = All("task");
   request.mutable_entries(0)->add_filters()->set_service_id("web");
   const auto client = Watch(request);
@@ -134,7 +134,7 @@ TEST_F(WatchTest, SelectsOnTheManager) {
     task.service_id = service;
     rig_.PutTask(std::move(task));
   }
-  EXPECT_THAT(Told(*client), ElementsAre(Line{}, Line{"create t1"}, Line{"create t3"}));
+  EXPECT_THAT(EventsReceivedBy(*client), ElementsAre(Line{}, Line{"create t1"}, Line{"create t3"}));
   EXPECT_EQ(client->messages[1]->events(0).object().task().service_id(), "web");
 }
 
@@ -147,11 +147,11 @@ TEST_F(WatchTest, ResumesWithTheChangeThatWroteAnObject) {
   PutService("c");
   const auto client = WatchFrom(VersionOf("b"), "service");
   PutService("d");
-  EXPECT_THAT(Told(*client),
+  EXPECT_THAT(EventsReceivedBy(*client),
               ElementsAre(Line{}, Line{"update b"}, Line{"create c"}, Line{"create d"}));
   EXPECT_EQ(client->messages[1]->version().index(), renamed);
   const auto next = WatchFrom(renamed, "service");
-  EXPECT_THAT(Told(*next), ElementsAre(Line{}, Line{"create c"}, Line{"create d"}));
+  EXPECT_THAT(EventsReceivedBy(*next), ElementsAre(Line{}, Line{"create c"}, Line{"create d"}));
 }
 
 TEST_F(WatchTest, ResumesOverMoreThanOneReadOfTheLog) {
@@ -163,7 +163,7 @@ TEST_F(WatchTest, ResumesOverMoreThanOneReadOfTheLog) {
   EXPECT_THAT(client->messages, SizeIs(1 + 1 + 10 + 100)) << "s5, s50 to s59, s500 to s599";
   PutService("s5x");
   ASSERT_THAT(client->messages, SizeIs(113));
-  EXPECT_EQ(Told(*client).back(), Line{"create s5x"});
+  EXPECT_EQ(EventsReceivedBy(*client).back(), Line{"create s5x"});
 }
 
 TEST_F(WatchTest, BeginsWithAllThatTheLogHas) {
@@ -174,7 +174,7 @@ TEST_F(WatchTest, BeginsWithAllThatTheLogHas) {
   const auto client = rig_.Open<pb::WatchMessage>(rig_.As("client", ""), "Watch/Watch",
                                                   All("service"), true, options);
   PutService("e");
-  EXPECT_THAT(Told(*client),
+  EXPECT_THAT(EventsReceivedBy(*client),
               ElementsAre(Line{"create c"}, Line{"create d"}, Line{}, Line{"create e"}));
 }
 
@@ -201,12 +201,12 @@ TEST_F(WatchTest, AManagerThatFollowsServesToo) {
   action->mutable_service()->mutable_spec()->mutable_annotations()->set_name("a");
   rig_.store.consensus().CommitForeign(entry.SerializeAsString());
   rig_.sim.Settle();
-  EXPECT_THAT(Told(*client), ElementsAre(Line{}, Line{"create a"}));
+  EXPECT_THAT(EventsReceivedBy(*client), ElementsAre(Line{}, Line{"create a"}));
   EXPECT_EQ(client->messages[1]->version().index(), Now());
   EXPECT_FALSE(client->end);
 }
 
-TEST_F(WatchTest, TellsARestoredSnapshotInPieces) {
+TEST_F(WatchTest, SendsARestoredSnapshotInSeveralMessages) {
   fakes::ReferenceStore other(rig_.runtime);
   rig_.sim.Settle();
   ASSERT_TRUE(other
@@ -232,7 +232,7 @@ TEST_F(WatchTest, TellsARestoredSnapshotInPieces) {
   other.consensus().Stop();
 }
 
-TEST_F(WatchTest, AClientThatDoesNotReadIsLetGoAndNobodyElseNotices) {
+TEST_F(WatchTest, ASlowClientIsDisconnectedWithoutAffectingOthers) {
   const auto slow = Watch(All("service"), false);
   const auto quick = Watch(All("service"));
   for (int i = 0; i < 30; ++i) PutService("s" + std::to_string(i), 1000);
@@ -245,7 +245,7 @@ TEST_F(WatchTest, AClientThatDoesNotReadIsLetGoAndNobodyElseNotices) {
   EXPECT_THAT(slow->end->message(), HasSubstr("reads too slowly"));
 }
 
-TEST_F(WatchTest, OnlySoManyMayWatch) {
+TEST_F(WatchTest, LimitsTheNumberOfClients) {
   std::vector<std::unique_ptr<Client>> clients;
   clients.reserve(3);
   for (int i = 0; i < 3; ++i) clients.push_back(Watch(All("service")));

@@ -22,19 +22,19 @@ Result<swarmd::v1::ListDomainsResponse> ReadDomains(Invocation& run) {
                                                       swarmd::v1::ListDomainsRequest());
 }
 
-Result<std::string> ReadAuthorityFile(Invocation& run, const std::string& flag) {
+Result<std::string> ReadCredentialFile(Invocation& run, const std::string& flag) {
   if (!run.flags.Given(flag)) return std::string();
   const auto bytes = run.environment.read(run.flags.String(flag));
   if (!bytes.ok()) return bytes.status().WithContext("cannot read the file of --" + flag);
   return DecodeCredential(*bytes, run.flags.String(flag));
 }
 
-Status AddAuthorityCredentials(Invocation& run, swarmd::v1::EnableAuthorityRequest* request) {
+Status AddAcmeCredentials(Invocation& run, swarmd::v1::EnableAuthorityRequest* request) {
   if (run.flags.Given("dns") != run.flags.Given("dns-credentials") ||
       (run.flags.Given("dns-wait") && !run.flags.Given("dns")))
     return run.Misused("DNS challenges need both --dns and --dns-credentials");
   request->set_eab_key_id(run.flags.String("eab-kid"));
-  SWARM_ASSIGN_OR_RETURN(const std::string key, ReadAuthorityFile(run, "eab-key-file"));
+  SWARM_ASSIGN_OR_RETURN(const std::string key, ReadCredentialFile(run, "eab-key-file"));
   if (!key.empty()) request->mutable_credentials()->set_eab_key(Trim(key));
   if (!run.flags.Given("dns")) return Status::Ok();
   request->set_dns_provider(ToLower(run.flags.String("dns")));
@@ -42,7 +42,7 @@ Status AddAuthorityCredentials(Invocation& run, swarmd::v1::EnableAuthorityReque
       run.flags.Given("dns-wait") ? run.flags.Time("dns-wait") / std::chrono::seconds(1) : 60;
   request->set_dns_wait_seconds(
       static_cast<std::uint32_t>(std::clamp<std::int64_t>(wait, 0, UINT32_MAX)));
-  SWARM_ASSIGN_OR_RETURN(const std::string lines, ReadAuthorityFile(run, "dns-credentials"));
+  SWARM_ASSIGN_OR_RETURN(const std::string lines, ReadCredentialFile(run, "dns-credentials"));
   for (const std::string& line : base::SplitNonEmpty(lines, "\n")) {
     if (line.starts_with('#')) continue;
     const std::size_t equals = line.find('=');
@@ -64,7 +64,7 @@ Status EnableAuthority(Invocation& run) {
   swarmd::v1::EnableAuthorityRequest request;
   request.set_email(run.flags.String("email"));
   request.set_directory(run.flags.String("acme"));
-  SWARM_RETURN_IF_ERROR(AddAuthorityCredentials(run, &request));
+  SWARM_RETURN_IF_ERROR(AddAcmeCredentials(run, &request));
   if (run.flags.Given("acme-ca")) {
     if (!run.flags.Given("acme")) return run.Misused("--acme-ca needs --acme");
     const auto roots = run.environment.read(run.flags.String("acme-ca"));

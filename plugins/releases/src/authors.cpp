@@ -10,15 +10,15 @@ Status Authors::Check(const ServiceRequest& request) noexcept {
   constexpr std::size_t kMostRequests = 64;
   if (request.caller == nullptr || StackOf(request.spec).empty()) return Status::Ok();
   const std::lock_guard lock(mutex_);
-  if (asked_.size() == kMostRequests) asked_.clear();
-  asked_[request.spec.annotations().name()] = {access::CallerOf(*request.caller).Text(),
-                                               WithoutLogin(request.spec)};
+  if (requests_.size() == kMostRequests) requests_.clear();
+  requests_[request.spec.annotations().name()] = {access::CallerOf(*request.caller).Text(),
+                                                  WithoutLogin(request.spec)};
   return Status::Ok();
 }
 
 std::string Authors::Take(const pb::ServiceSpec& spec) {
   std::unique_lock lock(mutex_);
-  const auto asked = asked_.extract(spec.annotations().name());
+  const auto asked = requests_.extract(spec.annotations().name());
   lock.unlock();
   return asked && SameVersion(asked.mapped().second, spec) ? asked.mapped().first : "";
 }

@@ -28,7 +28,8 @@ class Authors final : public Provides<Admission> {
 
  private:
   std::mutex mutex_;
-  std::map<std::string, std::pair<std::string, pb::ServiceSpec>> asked_;  // by the service's name
+  std::map<std::string, std::pair<std::string, pb::ServiceSpec>>
+      requests_;  // by the service's name
 };
 
 }  // namespace swarm::releases

@@ -21,7 +21,7 @@ using rollout::NameOf;
 
 // Returns the rollback that has undone the release in which the job last ran, or null. Also returns
 // null if a deployment has converged since that rollback, because it has accepted the job's work.
-const api::Release* RollbackOver(const rollout::Releases& releases, const std::string& job) {
+const api::Release* RollbackThatUndid(const rollout::Releases& releases, const std::string& job) {
   const api::Release* rollback = nullptr;
   for (auto release = releases.rbegin(); release != releases.rend(); ++release) {
     const auto service = release->services().find(job);
@@ -50,7 +50,7 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
     if (step.action() != api::ReleasePlan::NONE || !constraint::RunsOnce(step.spec()) ||
         job == recorder.services().end())
       continue;
-    const api::Release* rollback = RollbackOver(releases, name);
+    const api::Release* rollback = RollbackThatUndid(releases, name);
     if (rollback == nullptr) continue;
     const WallTime ran_at = ToWallTime(job->second->job_status().last_execution());
     const auto is_restored = [&](const std::string& service) {
@@ -82,10 +82,11 @@ bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
   return runs;
 }
 
-std::string UnawaitedWarning(const std::string& name, const std::string& stack, const char* fate) {
+std::string UnawaitedWarning(const std::string& name, const std::string& stack,
+                             const char* consequence) {
   const std::string key = name.substr(name.starts_with(stack + "_") ? stack.size() + 1 : 0);
   return absl::StrCat(
-      "service ", name, " still runs, and ", fate,
+      "service ", name, " still runs, and ", consequence,
       ". If it is a migration, give a service `depends_on: {", key,
       ": {condition: service_completed_successfully}}`, so that releases wait for it");
 }

@@ -49,7 +49,7 @@ void ProgressFeed::Watch(const api::RolloutCursor& cursor, UnaryReply reply) {
   const bool continues = cursor.epoch() == state_.cursor().epoch();
   Watcher watcher{continues ? cursor.events() : 0, std::move(reply)};
   has_reader_ = true;
-  shown_ = std::max(shown_, watcher.events);
+  confirmed_events_ = std::max(confirmed_events_, watcher.events);
   if (!continues || cursor.revision() != state_.cursor().revision() || state_.done())
     return Answer(std::move(watcher));
   if (watchers_.size() == kMaxWatchers)

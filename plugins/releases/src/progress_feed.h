@@ -23,7 +23,7 @@ class ProgressFeed {
 
   void Watch(const api::RolloutCursor& cursor, UnaryReply reply);
   // Returns whether a client has watched this rollout, and has not confirmed all events yet.
-  bool HasReaderBehind() const { return has_reader_ && shown_ < events_.size(); }
+  bool HasReaderBehind() const { return has_reader_ && confirmed_events_ < events_.size(); }
 
  private:
   struct Watcher {
@@ -40,7 +40,7 @@ class ProgressFeed {
   std::deque<api::RolloutEvent> events_;
   std::deque<Watcher> watchers_;
   std::unique_ptr<Timer> timeout_;
-  std::size_t shown_ = 0;
+  std::size_t confirmed_events_ = 0;
   bool has_reader_ = false;
 };
 

@@ -22,12 +22,12 @@ constexpr Duration kSettle = std::chrono::seconds(2);
 constexpr Duration kSettleAfterFailure = std::chrono::seconds(10);
 // How long to wait for announced writes (see recorder.h) while all services are healthy. A client
 // that is still alive makes them at once, or after an election.
-constexpr Duration kClientPatience = std::chrono::minutes(1);
+constexpr Duration kAnnouncedWritesTimeout = std::chrono::minutes(1);
 // The longest pause between two writes of one deployment. Docker's client queries a registry
 // between writes.
 constexpr Duration kLongestPause = std::chrono::seconds(10);
 // A deployment that left its stack without services can be undone for this long after its start.
-constexpr Duration kKeepEmptied = std::chrono::hours(24);
+constexpr Duration kEmptyStackRetention = std::chrono::hours(24);
 
 bool EraseName(const std::string& name, google::protobuf::RepeatedPtrField<std::string>* names) {
   const auto found = std::find(names->begin(), names->end(), name);
@@ -125,7 +125,7 @@ void Recorder::Observe(const std::string& name, const ServicePtr& service, const
   const bool scales =
       service && known != nullptr && DiffersOnlyInReplicas(known->spec(), service->spec());
   if (has_rollout_ && (automatic || scales)) return Record(name, service, now);
-  if (!Joins(known, user, now)) StartRelease(Release::UPDATE, user, now);
+  if (!JoinsNewestRelease(known, user, now)) StartRelease(Release::UPDATE, user, now);
   if (!user.empty()) newest_.set_user(user);
   SetState(Release::DEPLOYING, "");
   Record(name, service, now);
@@ -145,8 +145,8 @@ bool Recorder::TakeAnnounced(const std::string& name, bool removed, const std::s
 }
 
 // Returns whether an unannounced write belongs to the same deployment as the previous write.
-bool Recorder::Joins(const api::ReleasedService* known, const std::string& user,
-                     WallTime now) const {
+bool Recorder::JoinsNewestRelease(const api::ReleasedService* known, const std::string& user,
+                                  WallTime now) const {
   return !has_rollout_ && newest_.origin() == Release::UPDATE && !newest_.incomplete() &&
          written_at_ && now - *written_at_ < kLongestPause &&
          (known == nullptr || !known->changed()) &&
@@ -195,7 +195,7 @@ void Recorder::StartRelease(Release::Origin origin, const std::string& user, Wal
       (*next.mutable_migration_needs())[name] = needs->second;
   }
   if (newest_.number() != 0) {
-    GiveUpWrites();
+    AbandonPendingWrites();
     if (newest_.state() == Release::DEPLOYING) SetState(Release::SUPERSEDED, "");
     if (unsaved_) superseded_.push_back(std::move(newest_));
   }
@@ -265,7 +265,7 @@ void Recorder::AddDigests(std::uint64_t number, const rollout::TagDigests& tags,
       renewed[name] = tag->second;
     }
   }
-  RecordRenewed(renewed, now);
+  RecordNewDigests(renewed, now);
   restarted_by_.clear();
 }
 
@@ -286,11 +286,11 @@ void Recorder::AddPins(const std::map<std::string, std::string>& pins, WallTime 
     recorded.mutable_spec()->mutable_task()->set_force_update(restarts);
     unsaved_ = true;
   }
-  RecordRenewed(renewed, now);
+  RecordNewDigests(renewed, now);
 }
 
 // `digests` has the new digest of each service whose restart changed its image, by service name.
-void Recorder::RecordRenewed(const std::map<std::string, std::string>& digests, WallTime now) {
+void Recorder::RecordNewDigests(const std::map<std::string, std::string>& digests, WallTime now) {
   if (digests.empty()) return;
   // The services no longer run this release, although their specifications are the same.
   for (const auto& [name, digest] : digests) newest_.mutable_services()->at(name).clear_version();
@@ -308,15 +308,15 @@ void Recorder::End(const api::EndReleaseRequest& request, const std::string& rea
   has_rollout_ = false;
   if (request.number() == 0) return;
   if (request.state() == Release::FAILED && newest_.state() != Release::FAILED) {
-    SetState(Release::FAILED, health_ == Health::kFailing ? trouble_ : reason);
+    SetState(Release::FAILED, health_ == Health::kFailing ? failure_reason_ : reason);
   }
-  GiveUpWrites();
+  AbandonPendingWrites();
   if (request.state() == Release::CONVERGED && !newest_.incomplete()) {
     SetState(Release::CONVERGED, "");
   }
 }
 
-void Recorder::GiveUpWrites() {
+void Recorder::AbandonPendingWrites() {
   if (!awaits_writes()) return;
   const int count = newest_.to_write_size() + newest_.to_remove_size();
   const std::string rest =
@@ -344,7 +344,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
   std::set<std::string> ignored(newest_.ignored().begin(), newest_.ignored().end());
   ignored.insert(newest_.to_write().begin(), newest_.to_write().end());
   ignored.insert(newest_.to_remove().begin(), newest_.to_remove().end());
-  Health out = Health::kWell;
+  Health out = Health::kHealthy;
   failing_.clear();
   for (const auto& [name, service] : services_) {
     api::ReleasedService& recorded = (*newest_.mutable_services())[name];
@@ -372,11 +372,12 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
         constraint::RunsOnlyOnSchedule(service->spec()))
       continue;
     if (fails) {
-      if (out != Health::kFailing) trouble_ = "service " + name + ": " + found->second.reason;
+      if (out != Health::kFailing)
+        failure_reason_ = "service " + name + ": " + found->second.reason;
       out = Health::kFailing;
     } else if (state == State::kUpdating || state == State::kStarting ||
                (job && state == State::kRunning)) {
-      if (out == Health::kWell) out = Health::kUnderWay;
+      if (out == Health::kHealthy) out = Health::kUnderWay;
     }
   }
   return out;
@@ -387,9 +388,9 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
   if (std::exchange(health_, health) != health) health_since_ = now;
   if (has_rollout_) return false;
   const Duration lasted = now - health_since_;
-  if (health == Health::kWell && awaits_writes()) {
-    if (lasted < kClientPatience) return true;
-    GiveUpWrites();
+  if (health == Health::kHealthy && awaits_writes()) {
+    if (lasted < kAnnouncedWritesTimeout) return true;
+    AbandonPendingWrites();
   }
   if (services_.empty() && newest_.incomplete()) return !gone(now);
   // A failure after a release has converged does not change that release's outcome.
@@ -399,10 +400,10 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
   const bool failed = newest_.state() == Release::FAILED;
   if (health == Health::kUnderWay || (health == Health::kFailing && failed)) return false;
   if (lasted < (failed ? kSettleAfterFailure : kSettle)) return true;
-  if (health == Health::kWell) {
+  if (health == Health::kHealthy) {
     SetState(Release::CONVERGED, "");
   } else {
-    SetState(Release::FAILED, trouble_);
+    SetState(Release::FAILED, failure_reason_);
   }
   return false;
 }
@@ -410,7 +411,7 @@ bool Recorder::Assess(const Verdicts& verdicts, WallTime now) {
 bool Recorder::gone(WallTime now) const {
   if (!services_.empty() || awaits_writes() || has_rollout_) return false;
   return !newest_.incomplete() || newest_.number() == 1 ||
-         now - ToWallTime(newest_.created_at()) >= kKeepEmptied;
+         now - ToWallTime(newest_.created_at()) >= kEmptyStackRetention;
 }
 
 std::vector<Release> Recorder::Unsaved() const {

@@ -61,7 +61,7 @@ class Recorder {
   bool gone(WallTime now) const;
 
  private:
-  enum class Health : unsigned char { kUnderWay, kWell, kFailing };
+  enum class Health : unsigned char { kUnderWay, kHealthy, kFailing };
 
   bool awaits_writes() const { return !newest_.to_write().empty() || !newest_.to_remove().empty(); }
   void StartRelease(api::Release::Origin origin, const std::string& user, WallTime now,
@@ -69,9 +69,10 @@ class Recorder {
   bool IsRepeated(const api::BeginReleaseRequest& request, const std::string& user) const;
   void Record(const std::string& name, const ServicePtr& service, WallTime now);
   bool TakeAnnounced(const std::string& name, bool removed, const std::string& user);
-  bool Joins(const api::ReleasedService* known, const std::string& user, WallTime now) const;
-  void RecordRenewed(const std::map<std::string, std::string>& digests, WallTime now);
-  void GiveUpWrites();
+  bool JoinsNewestRelease(const api::ReleasedService* known, const std::string& user,
+                          WallTime now) const;
+  void RecordNewDigests(const std::map<std::string, std::string>& digests, WallTime now);
+  void AbandonPendingWrites();
   void SetState(api::Release::State state, const std::string& reason);
   Health HealthOf(const Verdicts& verdicts);
 
@@ -86,7 +87,7 @@ class Recorder {
   std::set<std::string> failing_;       // the names of services, as of the last Assess
   Health health_ = Health::kUnderWay;
   WallTime health_since_;
-  std::string trouble_;  // the reason, if `health_` is kFailing
+  std::string failure_reason_;  // the reason, if `health_` is kFailing
 };
 
 }  // namespace swarm::releases

@@ -17,7 +17,7 @@ namespace swarm::releases {
 namespace {
 
 // A release is written as a whole, so the writes of its services are gathered for this long.
-constexpr Duration kLookInterval = std::chrono::milliseconds(500);
+constexpr Duration kAssessmentDelay = std::chrono::milliseconds(500);
 
 Status CheckBegin(const api::BeginReleaseRequest& request) {
   constexpr std::size_t kLongestName = 255;
@@ -61,7 +61,7 @@ ReleaseService::ReleaseService(ComponentContext& context, InstanceContext& host,
       authors_(authors),
       keep_(static_cast<std::size_t>(host.settings().GetInteger("keep"))),
       rollouts_(context, {[this](const std::string& stack) -> Recorder& {
-                            LookSoon(stack);
+                            ScheduleAssessment(stack);
                             return RecorderOf(stack);
                           },
                           verdicts_, keep_}),
@@ -80,7 +80,7 @@ void ReleaseService::Begin(const ViewPtr& view) {
     std::vector<api::Release> stored = ReadReleases(*view, stack);
     if (stored.empty()) stored.emplace_back().set_stack(stack);
     recorders_.try_emplace(stack, std::move(stored.back()), std::move(members), context_.Now());
-    LookSoon(stack);
+    ScheduleAssessment(stack);
   }
   for (const std::string& id : kVersions.Keys(*view)) {
     if (view->Get<pb::Service>(id)) continue;
@@ -112,7 +112,7 @@ void ReleaseService::OnCommit(const Commit& commit) {
     if (const std::string left = before ? StackOf(before->spec()) : "";
         !left.empty() && left != stack) {
       Observe(left, name, before, nullptr, "");
-      if (RecorderOf(left).gone(context_.Now())) Collect(left);
+      if (RecorderOf(left).gone(context_.Now())) CollectUnsaved(left);
     }
     if (stack.empty()) continue;
     Observe(stack, name, before, service,
@@ -120,7 +120,7 @@ void ReleaseService::OnCommit(const Commit& commit) {
   }
   for (const std::string& id : services::kImagePins.Changed(commit)) {
     const auto service = context_.Read()->Get<pb::Service>(id);
-    if (service && !StackOf(service->spec()).empty()) LookSoon(StackOf(service->spec()));
+    if (service && !StackOf(service->spec()).empty()) ScheduleAssessment(StackOf(service->spec()));
   }
   rollouts_.OnCommit(commit);
 }
@@ -138,12 +138,12 @@ void ReleaseService::Observe(const std::string& stack, const std::string& name,
   Recorder& recorder = RecorderOf(stack);
   const std::uint64_t newest = recorder.newest().number();
   recorder.Observe(name, service, user, context_.Now());
-  LookSoon(stack);
+  ScheduleAssessment(stack);
   if (recorder.newest().number() == newest) return;
   rollouts_.Supersede(stack);
   // Save at once: a new release changes which releases are kept, and other plugins read them from
   // the store.
-  if (service) Look(stack);
+  if (service) AssessAndSave(stack);
 }
 
 // `after` is null if the service was removed.
@@ -174,35 +174,35 @@ void ReleaseService::OnVerdicts(const task_counts::Changes& changes) {
     const std::string stack = StackOf(verdict.service->spec());
     if (stack.empty()) continue;
     verdicts_.insert_or_assign(verdict.service->id(), verdict);
-    LookSoon(stack);
+    ScheduleAssessment(stack);
   }
 }
 
-void ReleaseService::LookSoon(const std::string& stack) {
+void ReleaseService::ScheduleAssessment(const std::string& stack) {
   // Subscribe lazily, so that a cluster without stacks does not compute verdicts.
   if (!watch_) {
     watch_ = monitor_->Watch(
         context_.Bind([this](const task_counts::Changes& changes) { OnVerdicts(changes); }));
   }
   if (!due_.insert(stack).second || due_.size() > 1) return;
-  timer_ = context_.loop().After(kLookInterval, [this] { LookAtDue(); });
+  timer_ = context_.loop().After(kAssessmentDelay, [this] { AssessDueStacks(); });
 }
 
-void ReleaseService::LookAtDue() {
-  for (const std::string& stack : std::exchange(due_, {})) Look(stack);
+void ReleaseService::AssessDueStacks() {
+  for (const std::string& stack : std::exchange(due_, {})) AssessAndSave(stack);
 }
 
-void ReleaseService::Look(const std::string& stack) {
+void ReleaseService::AssessAndSave(const std::string& stack) {
   const auto found = recorders_.find(stack);
   if (found != recorders_.end()) {
-    if (found->second.Assess(verdicts_, context_.Now())) LookSoon(stack);
+    if (found->second.Assess(verdicts_, context_.Now())) ScheduleAssessment(stack);
     rollouts_.RecordDigests(found->second);
-    Collect(stack);
+    CollectUnsaved(stack);
   }
   if (unsaved_.contains(stack)) saver_.Enqueue(stack);
 }
 
-void ReleaseService::Collect(const std::string& stack) {
+void ReleaseService::CollectUnsaved(const std::string& stack) {
   Recorder& recorder = RecorderOf(stack);
   if (recorder.gone(context_.Now())) {
     unsaved_[stack].removes = true;
@@ -257,7 +257,7 @@ void ReleaseService::AnswerWhenSaved(const std::string& stack, UnaryReply reply,
         if (!status.ok()) return reply(status);
         reply(answer());
       });
-  Look(stack);
+  AssessAndSave(stack);
 }
 
 void ReleaseService::List(const CallContext& call, const api::ListReleasesRequest& request,
@@ -312,7 +312,7 @@ api::ListReleaseNeedsResponse ReleaseService::Needs() const {
 
 void ReleaseService::ListNeeds(const CallContext&, const api::ListReleaseNeedsRequest&,
                                UnaryReply reply) {
-  LookAtDue();
+  AssessDueStacks();
   // Errors are ignored, so that one stack's failed write does not block the deployments of other
   // stacks. Needs() includes unsaved releases anyway.
   const auto count_down = [this, left = std::make_shared<std::size_t>(unsaved_.size() + 1),

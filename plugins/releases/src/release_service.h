@@ -59,10 +59,10 @@ class ReleaseService final : public ComponentLogic {
                const ServicePtr& service, std::string user);
   void TrackVersions(const ServicePtr& before, const ServicePtr& after);
   void OnVerdicts(const task_counts::Changes& changes);
-  void LookSoon(const std::string& stack);
-  void LookAtDue();
-  void Look(const std::string& stack);
-  void Collect(const std::string& stack);
+  void ScheduleAssessment(const std::string& stack);
+  void AssessDueStacks();
+  void AssessAndSave(const std::string& stack);
+  void CollectUnsaved(const std::string& stack);
   void Save(const std::string& stack, kit::Reconciler::Done done);
 
   ComponentContext& context_;

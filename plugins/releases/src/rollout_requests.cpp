@@ -60,7 +60,7 @@ std::string ReasonFor(const Status& failure) {
 
 Status Rollouts::Apply(const CallContext& call, const api::ApplyReleaseRequest& request,
                        UnaryReply& reply) {
-  if (!own_) return {Code::kUnimplemented, "this plugin can only run inside swarmd"};
+  if (!local_channel_) return {Code::kUnimplemented, "this plugin can only run inside swarmd"};
   SWARM_RETURN_IF_ERROR(CheckRequest(request));
   auto& submissions = entries_[request.stack()].submissions;
   if (submissions.size() == kMaxSubmissions)
@@ -131,8 +131,9 @@ void Rollouts::PlanSubmission(Entry& entry, const rollout::TagDigests& tags, Don
     if (!answer.ok() || (*answer)->refusals().empty()) return finish(answer.status());
     finish({Code::kFailedPrecondition, (*answer)->refusals(0).message()});
   };
-  CallUnary<validation::Response>(*own_, validation::kValidateDeployment, AsCallerOf(record),
-                                  std::move(planned->writes), context_.Bind(std::move(on_answer)));
+  CallUnary<validation::Response>(*local_channel_, validation::kValidateDeployment,
+                                  AsCallerOf(record), std::move(planned->writes),
+                                  context_.Bind(std::move(on_answer)));
 }
 
 void Rollouts::Admit(Entry& entry, Submission submission) {
@@ -181,7 +182,7 @@ void Rollouts::Start(Entry& entry, api::StoredRollout record) {
   entry.unsaved = true;
   entry.undo_at.reset();
   entry.retries = 0;
-  MakeSteps(entry, false);
+  CreateRollout(entry, false);
 }
 
 bool Rollouts::WillWrite(const std::string& stack, const std::string& name) {

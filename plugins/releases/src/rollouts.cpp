@@ -28,7 +28,7 @@ constexpr Duration kMaxTimeout = std::chrono::days(365);
 // A new leader waits this long for the nodes to report before it lets a release time out.
 constexpr Duration kTimeAfterElection = 10s;
 // A rollback removes the failed tasks, so a client first gets this long to read their logs.
-constexpr Duration kTimeToReadOutput = 6s;
+constexpr Duration kTimeToReadLogs = 6s;
 // The outcome is kept this long, because a client that has lost its manager retries for a minute.
 constexpr Duration kOutcomeTtl = 2min;
 // Throttles the observation of large services.
@@ -40,7 +40,7 @@ Reconciled AgainAtOnce() { return Reconciled::AgainAfter(Duration::zero()); }
 
 Rollouts::Rollouts(ComponentContext& context, Parts parts)
     : context_(context), parts_(std::move(parts)) {
-  if (Gateway* gateway = FindGateway(context.host())) own_ = gateway->OpenChannel();
+  if (Gateway* gateway = FindGateway(context.host())) local_channel_ = gateway->OpenChannel();
 }
 
 void Rollouts::Begin(const View& view) {
@@ -112,11 +112,11 @@ void Rollouts::Reconcile(const std::string& stack, Done done) {
       concludes && !entry.steps->result().ok() && entry.record.request().plan().atomic();
   if (undoes && entry.feed->HasReaderBehind()) {
     const SteadyTime now = context_.SteadyNow();
-    if (!entry.undo_at) entry.undo_at = now + kTimeToReadOutput;
+    if (!entry.undo_at) entry.undo_at = now + kTimeToReadLogs;
     if (now < *entry.undo_at) return done(Reconciled::AgainAfter(*entry.undo_at - now));
   }
   if (concludes ? undoes : !entry.submissions.front().record.request().has_plan()) {
-    return AskForTags(
+    return FetchTagDigests(
         [this, &entry, undoes, done = std::move(done)](const rollout::TagDigests& tags) mutable {
           if (!undoes) return PlanSubmission(entry, tags, std::move(done));
           if (entry.runs()) Conclude(entry, tags);
@@ -133,12 +133,12 @@ void Rollouts::Reconcile(const std::string& stack, Done done) {
 }
 
 void Rollouts::Drive(Entry& entry, Done done) {
-  if (!entry.steps) MakeSteps(entry, true);
+  if (!entry.steps) CreateRollout(entry, true);
   const Duration left = entry.record.has_deadline()
                             ? ToWallTime(entry.record.deadline()) - context_.Now()
                             : Duration(1h);
   const SteadyTime now = context_.SteadyNow();
-  const SteadyTime next_look = Look(entry);
+  const SteadyTime next_observation = ObserveServices(entry);
   const std::size_t watched = entry.steps->Watched().size();
   auto call = entry.steps->NextCall(now);
   if (left <= Duration::zero()) entry.steps->TimeOut();
@@ -148,11 +148,12 @@ void Rollouts::Drive(Entry& entry, Done done) {
   // An unchanged service needs no write, and has just been added to the watched services. Observe
   // it now.
   if (entry.steps->Watched().size() != watched) return done(AgainAtOnce());
-  const SteadyTime due = std::min(next_look, entry.steps->CallDue().value_or(next_look));
+  const SteadyTime due =
+      std::min(next_observation, entry.steps->CallDue().value_or(next_observation));
   done(Reconciled::AgainAfter(std::min<Duration>(left, due - now)));
 }
 
-void Rollouts::MakeSteps(Entry& entry, bool resumes) {
+void Rollouts::CreateRollout(Entry& entry, bool resumes) {
   const auto& recorded = parts_.recorder_of(entry.stack()).newest().services();
   std::set<std::string> failing;
   for (const auto& [name, service] : recorded) {
@@ -169,10 +170,10 @@ void Rollouts::MakeSteps(Entry& entry, bool resumes) {
   });
 }
 
-SteadyTime Rollouts::Look(Entry& entry) {
+SteadyTime Rollouts::ObserveServices(Entry& entry) {
   const SteadyTime now = context_.SteadyNow();
-  if (now < entry.next_look) return entry.next_look;
-  entry.next_look = now;
+  if (now < entry.next_observation) return entry.next_observation;
+  entry.next_observation = now;
   const ViewPtr view = context_.Read();
   SteadyTime due = now + 1h;
   for (const std::string& id : entry.steps->Watched()) {
@@ -180,7 +181,7 @@ SteadyTime Rollouts::Look(Entry& entry) {
         entry.steps->ObservationDue(id).value_or(SteadyTime::max()) <= now) {
       const auto seen = ObserveService(*view, entry.stack(), id);
       entry.steps->Observe(id, seen ? &*seen : nullptr, now, context_.Now());
-      if (seen) entry.next_look += std::ssize(seen->tasks) * kPausePerObservedTask;
+      if (seen) entry.next_observation += std::ssize(seen->tasks) * kPausePerObservedTask;
     }
     due = std::min(due, entry.steps->ObservationDue(id).value_or(due));
   }
@@ -214,8 +215,8 @@ void Rollouts::Send(Entry& entry, rollout::Rollout::Call call, Done done) {
     if (entry.steps->done()) Publish(entry);
     done(AgainAtOnce());
   };
-  own_->Call(call.method, AsCallerOf(entry.record), std::move(call.request),
-             context_.Bind(std::move(on_answer)));
+  local_channel_->Call(call.method, AsCallerOf(entry.record), std::move(call.request),
+                       context_.Bind(std::move(on_answer)));
 }
 
 void Rollouts::Publish(Entry& entry) {
@@ -285,13 +286,13 @@ void Rollouts::Expire(const std::string& stack, Done done) {
       std::move(done));
 }
 
-void Rollouts::AskForTags(Function<void(rollout::TagDigests)> done) {
+void Rollouts::FetchTagDigests(Function<void(rollout::TagDigests)> done) {
   using Answer = Result<std::shared_ptr<const api::ListImagesResponse>>;
-  if (!own_) return;
+  if (!local_channel_) return;
   CallOptions options;
   options.timeout = 5s;
   CallUnary<api::ListImagesResponse>(
-      *own_, "/swarmd.v1.Images/ListImages", std::move(options), api::ListImagesRequest(),
+      *local_channel_, "/swarmd.v1.Images/ListImages", std::move(options), api::ListImagesRequest(),
       context_.Bind([done = std::move(done)](const Answer& listed) mutable {
         done(listed.ok() ? rollout::DigestsOfTags(**listed) : rollout::TagDigests());
       }));
@@ -308,8 +309,8 @@ void Rollouts::RecordDigests(Recorder& recorder) {
     return recorder.AddPins(pins, context_.Now());
   }
   if (!recorder.TakeNeedOfDigests()) return;
-  AskForTags([this, stack = recorder.newest().stack(),
-              number = recorder.newest().number()](const rollout::TagDigests& tags) {
+  FetchTagDigests([this, stack = recorder.newest().stack(),
+                   number = recorder.newest().number()](const rollout::TagDigests& tags) {
     parts_.recorder_of(stack).AddDigests(number, tags, context_.Now());
   });
 }

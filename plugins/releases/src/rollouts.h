@@ -63,7 +63,7 @@ class Rollouts {
     std::unique_ptr<ProgressFeed> feed;  // null if there is no record
     std::optional<rollout::Rollout> steps;
     std::set<std::string> changed;  // IDs of services to observe
-    SteadyTime next_look = {};
+    SteadyTime next_observation = {};
     int retries = 0;
     std::optional<SteadyTime> undo_at;
   };
@@ -84,20 +84,20 @@ class Rollouts {
   // In rollouts.cpp: how a rollout is driven.
   void Reconcile(const std::string& stack, Done done);
   void Drive(Entry& entry, Done done);
-  void MakeSteps(Entry& entry, bool resumes);
+  void CreateRollout(Entry& entry, bool resumes);
   // Observes the services that changed. Returns when to observe again.
-  SteadyTime Look(Entry& entry);
+  SteadyTime ObserveServices(Entry& entry);
   void Send(Entry& entry, rollout::Rollout::Call call, Done done);
   static CallOptions AsCallerOf(const api::StoredRollout& record);
   void Publish(Entry& entry);
   void Save(Entry& entry, Done done);
   void Expire(const std::string& stack, Done done);
-  void AskForTags(Function<void(rollout::TagDigests)> done);
+  void FetchTagDigests(Function<void(rollout::TagDigests)> done);
 
   ComponentContext& context_;
   const Parts parts_;
-  std::shared_ptr<Channel> own_;          // to this node; null outside swarmd
-  std::map<std::string, Entry> entries_;  // by stack
+  std::shared_ptr<Channel> local_channel_;  // to this node; null outside swarmd
+  std::map<std::string, Entry> entries_;    // by stack
   kit::Reconciler reconciler_{
       context_, {.name = "rollouts"}, std::bind_front(&Rollouts::Reconcile, this)};
 };

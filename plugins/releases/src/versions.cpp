@@ -12,7 +12,8 @@ namespace {
 
 // Returns whether the record is current. A leader without this plugin may have updated the service
 // since the record was written.
-bool Describes(const std::optional<api::ServiceVersions>& record, const pb::Service& service) {
+bool IsRecordCurrent(const std::optional<api::ServiceVersions>& record,
+                     const pb::Service& service) {
   return record && record->version() == service.spec_version().index();
 }
 
@@ -29,17 +30,17 @@ bool HasRun(const pb::Service& service, const Reader& reader) {
   }
   if (spec.has_replicated() && spec.replicated().replicas() == 0) return true;
   // A task that runs between two crashes proves nothing about a new version.
-  const bool on_trial = state == Update::UPDATING || state == Update::COMPLETED;
+  const bool is_new_version = state == Update::UPDATING || state == Update::COMPLETED;
   bool ran = false;
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool failed = task_counts::HasFailed(*task);
     const bool works = task->status.state == pb::RUNNING || task->status.state == pb::COMPLETE;
-    if (failed ? !on_trial : !works) return true;
+    if (failed ? !is_new_version : !works) return true;
     if (!services::IsUpToDate(service, *task, reader.Get<pb::Node>(task->node_id).get())) {
       return true;
     }
     ran = !failed;
-    return on_trial && ran;
+    return is_new_version && ran;
   });
   return ran;
 }
@@ -50,7 +51,7 @@ std::optional<api::ServiceVersions> VersionsAfter(const pb::Service& before, boo
   if (before_ran && after.has_previous_spec() && !SameVersion(before.spec(), after.spec())) {
     return std::nullopt;
   }
-  if (!Describes(record, before)) {
+  if (!IsRecordCurrent(record, before)) {
     record.emplace();
     if (before.has_previous_spec()) *record->add_specs() = WithoutLogin(before.previous_spec());
   }
@@ -81,7 +82,7 @@ bool HasRenewedItsImage(const pb::Service& service, const Reader& reader) {
 api::GetRollbackTargetResponse RollbackTarget(const pb::Service& service,
                                               const std::optional<api::ServiceVersions>& record) {
   api::GetRollbackTargetResponse out;
-  if (!Describes(record, service)) return out;
+  if (!IsRecordCurrent(record, service)) return out;
   for (const pb::ServiceSpec& spec : record->specs()) {
     if (SameVersion(spec, service.spec())) continue;
     if (service.has_previous_spec() && SameVersion(spec, service.previous_spec())) return out;

@@ -77,7 +77,7 @@ class ReleaseRulesTest : public testing::Test {
     });
   }
 
-  void GiveUp(const std::string& name) {
+  void FailForGood(const std::string& name) {
     world_.EditTask(tasks_[name], [](Task& task) {
       task.desired_state = pb::SHUTDOWN;
       task.status.state = pb::FAILED;
@@ -112,9 +112,9 @@ class ReleaseRulesTest : public testing::Test {
 
   // Starts a release. Returns the services that it writes before it has to wait.
   Names Begin(api::ReleasePlan plan, std::uint64_t target = 0) {
-    said_.clear();
+    output_.clear();
     for (const std::string& text : ApplyMigrationRules(*recorder_, *world_.view(), &plan))
-      said_ += text + "\n";
+      output_ += text + "\n";
     api::BeginReleaseRequest request;
     request.set_target(target);
     rollout::AnnounceWrites(plan, &request);
@@ -122,7 +122,7 @@ class ReleaseRulesTest : public testing::Test {
     if (target == 0) recorder_->NoteMigrationNeeds(rollout::DirectNeedsOf(plan));
     plan_ = plan;
     steps_.emplace(std::move(plan), failing_);
-    return GoOn();
+    return DriveRollout();
   }
   Names Deploy(const std::set<std::string>& changed) {
     return Begin(PlanThatChanges(changed, false));
@@ -132,7 +132,7 @@ class ReleaseRulesTest : public testing::Test {
   }
 
   // Drives the release for ten seconds, and returns the services that it has written.
-  Names GoOn() {
+  Names DriveRollout() {
     Names written;
     for (int second = 0; second < 10; ++second) {
       world_.sim().RunFor(std::chrono::seconds(1));
@@ -147,7 +147,7 @@ class ReleaseRulesTest : public testing::Test {
       }
     }
     const api::RolloutProgress progress = steps_->TakeProgress();
-    for (const api::RolloutEvent& event : progress.events()) said_ += event.text() + "\n";
+    for (const api::RolloutEvent& event : progress.events()) output_ += event.text() + "\n";
     return written;
   }
 
@@ -185,7 +185,7 @@ class ReleaseRulesTest : public testing::Test {
   void MigrateAndRollBack() {
     Deploy({"migrate", "web"});
     world_.SetState(tasks_["migrate"], pb::COMPLETE);
-    GoOn();
+    DriveRollout();
     Conclude(api::Release::FAILED);
     RollBack({"web"});
     Conclude(api::Release::CONVERGED);
@@ -198,7 +198,7 @@ class ReleaseRulesTest : public testing::Test {
   std::optional<Recorder> recorder_;
   api::ReleasePlan plan_;
   std::optional<rollout::Rollout> steps_;
-  std::string said_;
+  std::string output_;
 
  private:
   // Returns the name of the service that the call is about.
@@ -235,9 +235,9 @@ TEST_F(ReleaseRulesTest, ARollbackWaitsForTheMigrationOnlyIfItRestartsADependenc
   Conclude(api::Release::CONVERGED);
   EXPECT_THAT(RollBack({"db"}), IsEmpty());
   steps_.emplace(plan_);
-  EXPECT_THAT(GoOn(), IsEmpty()) << "a new leader has the same plan";
+  EXPECT_THAT(DriveRollout(), IsEmpty()) << "a new leader has the same plan";
   world_.SetState(tasks_["migrate"], pb::COMPLETE);
-  EXPECT_THAT(GoOn(), ElementsAre("db"));
+  EXPECT_THAT(DriveRollout(), ElementsAre("db"));
 }
 
 TEST_F(ReleaseRulesTest, ALaterReleaseNeitherReplacesNorPrunesNorDisturbsAMigration) {
@@ -250,17 +250,17 @@ TEST_F(ReleaseRulesTest, ALaterReleaseNeitherReplacesNorPrunesNorDisturbsAMigrat
   pruning.add_orphans()->set_id("migrate");
   pruning.mutable_orphans(0)->set_name("migrate");
   EXPECT_THAT(Begin(pruning), IsEmpty());
-  GiveUp("migrate");
-  EXPECT_THAT(GoOn(), ElementsAre("migrate"));
+  FailForGood("migrate");
+  EXPECT_THAT(DriveRollout(), ElementsAre("migrate"));
 }
 
 TEST_F(ReleaseRulesTest, AnUndoneMigrationRunsAgainAfterARestore) {
   MigrateAndRollBack();
   RestoreVolumeOf("db");
   EXPECT_THAT(Deploy({"web"}), ElementsAre("migrate"));
-  EXPECT_THAT(said_, HasSubstr("its data was restored"));
+  EXPECT_THAT(output_, HasSubstr("its data was restored"));
   world_.SetState(tasks_["migrate"], pb::COMPLETE);
-  EXPECT_THAT(GoOn(), ElementsAre("web"));
+  EXPECT_THAT(DriveRollout(), ElementsAre("web"));
   Conclude(api::Release::FAILED);
   RollBack({"web"});
   Conclude(api::Release::CONVERGED);
@@ -272,10 +272,10 @@ TEST_F(ReleaseRulesTest, AnUndoneMigrationOnlyCausesAWarningIfItsDataWasNotResto
   MigrateAndRollBack();
   RestoreVolumeOf("worker");
   EXPECT_THAT(Deploy({"web"}), ElementsAre("web"));
-  EXPECT_THAT(said_, HasSubstr("job migrate does not run again"));
+  EXPECT_THAT(output_, HasSubstr("job migrate does not run again"));
   Conclude(api::Release::CONVERGED);
   Deploy({"web"});
-  EXPECT_THAT(said_, testing::Not(HasSubstr("does not run again")));
+  EXPECT_THAT(output_, testing::Not(HasSubstr("does not run again")));
 }
 
 TEST_F(ReleaseRulesTest, ARestoreWithoutARollbackRepeatsNoMigration) {
@@ -286,7 +286,7 @@ TEST_F(ReleaseRulesTest, ARestoreWithoutARollbackRepeatsNoMigration) {
   EXPECT_THAT(Deploy({"web"}), ElementsAre("web"));
 }
 
-TEST_F(ReleaseRulesTest, AOneOffServiceIsNamedWhileItRuns) {
+TEST_F(ReleaseRulesTest, ARunningServiceThatMayBeAMigrationCausesAWarning) {
   api::ReleasePlan plan = PlanThatChanges({"worker"}, false);
   plan.mutable_steps(4)->mutable_spec()->mutable_task()->mutable_restart()->set_condition(
       pb::RestartPolicy::NONE);
@@ -294,29 +294,29 @@ TEST_F(ReleaseRulesTest, AOneOffServiceIsNamedWhileItRuns) {
   const auto at_the_end = [this] { return UnawaitedWarnings(*recorder_, *world_.view(), plan_); };
   EXPECT_THAT(at_the_end(), ElementsAre(HasSubstr("{worker: {condition: service_completed_")));
   Deploy({"web"});
-  EXPECT_THAT(said_, testing::Not(HasSubstr("still runs")));
+  EXPECT_THAT(output_, testing::Not(HasSubstr("still runs")));
   Deploy({"worker"});
-  EXPECT_THAT(said_, HasSubstr("service worker still runs, and this release stops it"));
+  EXPECT_THAT(output_, HasSubstr("service worker still runs, and this release stops it"));
   plan = PlanThatChanges({"worker"}, false);
   plan.mutable_steps(4)->mutable_spec()->mutable_replicated_job();
   EXPECT_THAT(Begin(plan), IsEmpty()) << "a release that makes worker a job waits for its task";
-  EXPECT_EQ(said_, "");
+  EXPECT_EQ(output_, "");
   world_.SetState(tasks_["worker"], pb::COMPLETE);
   EXPECT_THAT(at_the_end(), IsEmpty());
 }
 
 TEST_F(ReleaseRulesTest, AnOldFailureOnlyCausesAWarning) {
-  GiveUp("worker");
+  FailForGood("worker");
   Deploy({"web"});
   EXPECT_THAT(steps_->result().message(), HasSubstr("service worker does not converge"));
   failing_ = {"worker"};
   Deploy({"web"});
   EXPECT_TRUE(steps_->done() && steps_->result().ok());
-  EXPECT_THAT(said_, HasSubstr("service worker was already failing"));
+  EXPECT_THAT(output_, HasSubstr("service worker was already failing"));
 }
 
 TEST_F(ReleaseRulesTest, AnOldFailureHoldsUpOnlyAChangedDependant) {
-  GiveUp("migrate");
+  FailForGood("migrate");
   failing_ = {"migrate"};
   EXPECT_THAT(Deploy({"worker"}), ElementsAre("worker"));
   EXPECT_TRUE(steps_->done() && steps_->result().ok());

@@ -123,7 +123,7 @@ TEST_F(RecorderTest, AKilledClientLeavesAnInterruptedRelease) {
   EXPECT_EQ(saved_[1].reason(), "not deployed: b");
 }
 
-TEST_F(RecorderTest, AFailureThatPassesConvergesButACrashLoopDoesNot) {
+TEST_F(RecorderTest, AReleaseConvergesAfterATransientFailureButNotInACrashLoop) {
   Begin({"a"});
   for (int i = 0; i < 3; ++i) {
     Write("a", "1", State::kFailing);
@@ -161,7 +161,7 @@ TEST_F(RecorderTest, AnUnchangedServiceThatBeginsToFailDecidesTheRelease) {
   EXPECT_EQ(After(3s).back(), "DEPLOY FAILED");
 }
 
-TEST_F(RecorderTest, TheSameFileAgainDoesNotHideWhatItHasBroken) {
+TEST_F(RecorderTest, RepeatingADeploymentDoesNotExcuseTheServicesThatItBroke) {
   const auto is_excused = [this] { return recorder_->newest().services().at("web").was_failing(); };
   Begin({"web", "late"});
   Write("web", "1", State::kFailing);
@@ -219,7 +219,7 @@ TEST_F(RecorderTest, RestartsAndEmptyDeploymentsMakeNoRelease) {
   EXPECT_THAT(After(1min), ElementsAre("DEPLOY CONVERGED"));
 }
 
-TEST_F(RecorderTest, ANewLeaderRecordsWhatAForeignOneHasLeft) {
+TEST_F(RecorderTest, ANewLeaderRecordsChangesMadeUnderALeaderWithoutThePlugin) {
   services_["a"] = std::make_shared<pb::Service>(Updated({}, "1"));
   NewLeader();
   EXPECT_THAT(After(1s), ElementsAre("FOUND DEPLOYING"));
@@ -305,7 +305,7 @@ TEST_F(RecorderTest, OnlyARepeatedRollbackKeepsItsNumber) {
   EXPECT_EQ(Begin({"a"}, 1).number(), 4U);
 }
 
-TEST(SpecsTest, TheJobOfARunIsNoPartOfItsStack) {
+TEST(SpecsTest, AOneOffJobBelongsToNoStack) {
   pb::ServiceSpec job;
   job.mutable_replicated_job();
   auto& labels = *job.mutable_annotations()->mutable_labels();

@@ -20,16 +20,16 @@ std::string WordFor(Enum value) {
 std::string WordFor(bool value) { return value ? "true" : "false"; }
 
 // If the value has changed, adds the attributes "NAME.old" and "NAME.new", unless they are empty.
-void Note(const std::string& name, const std::string& before, const std::string& after,
-          Attributes* out) {
+void AddIfChanged(const std::string& name, const std::string& before, const std::string& after,
+                  Attributes* out) {
   if (before == after) return;
   if (!before.empty()) (*out)[name + ".old"] = before;
   if (!after.empty()) (*out)[name + ".new"] = after;
 }
 
-void NoteNode(const pb::Node& old, const pb::Node& node, Attributes* out) {
+void AddNodeChanges(const pb::Node& old, const pb::Node& node, Attributes* out) {
   const auto compare = [&](const std::string& name, auto get) {
-    Note(name, WordFor(get(old)), WordFor(get(node)), out);
+    AddIfChanged(name, WordFor(get(old)), WordFor(get(node)), out);
   };
   compare("availability", [](const pb::Node& n) { return n.spec().availability(); });
   compare("role", [](const pb::Node& n) { return n.spec().desired_role(); });
@@ -40,20 +40,20 @@ void NoteNode(const pb::Node& old, const pb::Node& node, Attributes* out) {
   }
 }
 
-void NoteService(const pb::Service& old, const pb::Service& service, Attributes* out) {
+void AddServiceChanges(const pb::Service& old, const pb::Service& service, Attributes* out) {
   const auto image = [](const pb::Service& s) { return s.spec().task().container().image(); };
-  Note("image", image(old), image(service), out);
+  AddIfChanged("image", image(old), image(service), out);
   if (service.spec().has_replicated() && old.spec().has_replicated()) {
-    Note("replicas", std::to_string(old.spec().replicated().replicas()),
-         std::to_string(service.spec().replicated().replicas()), out);
+    AddIfChanged("replicas", std::to_string(old.spec().replicated().replicas()),
+                 std::to_string(service.spec().replicated().replicas()), out);
   }
   const auto state = [](const pb::Service& s) {
     return s.has_update_status() ? WordFor(s.update_status().state()) : "";
   };
-  Note("updatestate", state(old), state(service), out);
+  AddIfChanged("updatestate", state(old), state(service), out);
 }
 
-void NoteTask(const pb::Task& task, Attributes* out) {
+void AddTaskAttributes(const pb::Task& task, Attributes* out) {
   (*out)["service"] = task.service_annotations().name();
   (*out)["serviceid"] = task.service_id();
   if (!task.node_id().empty()) (*out)["nodeid"] = task.node_id();
@@ -85,10 +85,10 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
   if (now.has_node()) {
     name("node", now.node());
     out.attributes["name"] = now.node().description().hostname();
-    if (changed) NoteNode(event.old_object().node(), now.node(), &out.attributes);
+    if (changed) AddNodeChanges(event.old_object().node(), now.node(), &out.attributes);
   } else if (now.has_service()) {
     name("service", now.service());
-    if (changed) NoteService(event.old_object().service(), now.service(), &out.attributes);
+    if (changed) AddServiceChanges(event.old_object().service(), now.service(), &out.attributes);
   } else if (now.has_task()) {
     const pb::Task& task = now.task();
     const pb::Task& old = changed ? event.old_object().task() : pb::Task::default_instance();
@@ -99,9 +99,9 @@ std::optional<Change> Describe(const pb::WatchMessage::Event& event) {
     out.attributes["name"] = NameOf(task);
     // A task that is created or removed has no earlier state.
     const bool updated = changed && event.action() == pb::WATCH_ACTION_UPDATE;
-    Note("state", updated ? WordFor(old.status().state()) : "", WordFor(task.status().state()),
-         &out.attributes);
-    NoteTask(task, &out.attributes);
+    AddIfChanged("state", updated ? WordFor(old.status().state()) : "",
+                 WordFor(task.status().state()), &out.attributes);
+    AddTaskAttributes(task, &out.attributes);
   } else if (now.has_network()) {
     name("network", now.network());
   } else if (now.has_secret() && !now.secret().internal()) {

@@ -122,11 +122,11 @@ std::string SizeText(std::int64_t bytes) {
 }
 
 std::string WithNodeName(const std::string& constraints, const Hints& hints) {
-  constexpr std::string_view kTie = "node.id==";
+  constexpr std::string_view kNodeIdPrefix = "node.id==";
   std::vector<std::string> words = base::Split(constraints, ' ');
   for (std::string& word : words) {
-    if (!word.starts_with(kTie) || !hints.name_of) continue;
-    const std::string name = hints.name_of(word.substr(kTie.size()));
+    if (!word.starts_with(kNodeIdPrefix) || !hints.name_of) continue;
+    const std::string name = hints.name_of(word.substr(kNodeIdPrefix.size()));
     if (!name.empty()) word = "node " + name;
   }
   return base::Join(words, " ");

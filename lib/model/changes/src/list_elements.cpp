@@ -23,10 +23,10 @@ std::string Octal(const std::string& decimal) {
 }
 
 // The fields of one element. Fields with their default value are absent.
-class Parts {
+class ElementFields {
  public:
   // Values are not quoted, so a word without "=" continues the value before it.
-  explicit Parts(const std::string& stored) {
+  explicit ElementFields(const std::string& stored) {
     std::string* last = nullptr;
     for (const std::string& word : base::Split(stored, ' ')) {
       const std::size_t end = word.find('=');
@@ -119,7 +119,7 @@ std::string ProjectFileOf(const std::string& secret, const std::string& target,
 }
 
 // Describes a secret or a config. `kind` is "secret" or "config".
-Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
+Element DescribeSecretOrConfig(const std::string& kind, ElementFields parts, const Hints& hints) {
   const std::string name = WithoutVersion(parts.Take(kind + "_name"));
   const std::string target = parts.Take("file.name");
   if (const std::string path = ProjectFileOf(name, target, hints); !path.empty())
@@ -136,7 +136,7 @@ Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
   return {target.empty() ? name : target, absl::StrCat(name, place, parts.Rest())};
 }
 
-Element Port(Parts parts) {
+Element DescribePort(ElementFields parts) {
   const std::string published = parts.Take("published_port");
   const std::string protocol = base::ToLower(parts.Take("protocol"));
   const std::string text =
@@ -146,7 +146,7 @@ Element Port(Parts parts) {
   return {text, absl::StrCat(text, of_host ? " (mode: host)" : "", parts.Rest())};
 }
 
-Element Mount(Parts parts) {
+Element DescribeMount(ElementFields parts) {
   const std::string target = parts.Take("target");
   const bool is_tmpfs = parts.Take("type") == "TMPFS";
   const std::string source = parts.Take("source", is_tmpfs ? "tmpfs" : "");
@@ -160,7 +160,7 @@ Element Mount(Parts parts) {
           absl::StrCat(source, source.empty() ? "" : ":", target, read_only ? ":ro" : "", rest)};
 }
 
-Element Network(Parts parts, const Hints& hints) {
+Element DescribeNetwork(ElementFields parts, const Hints& hints) {
   constexpr std::size_t kIdLength = 25;
   const std::string target = parts.Take("target");
   std::string name = hints.name_of ? hints.name_of(target) : "";
@@ -172,12 +172,12 @@ Element Network(Parts parts, const Hints& hints) {
 }  // namespace
 
 Element DescribeElement(std::string_view key, const std::string& stored, const Hints& hints) {
-  Parts parts(stored);
-  if (key == "secrets") return Payload("secret", std::move(parts), hints);
-  if (key == "configs") return Payload("config", std::move(parts), hints);
-  if (key == "ports") return Port(std::move(parts));
-  if (key == "volumes") return Mount(std::move(parts));
-  if (key == "networks") return Network(std::move(parts), hints);
+  ElementFields parts(stored);
+  if (key == "secrets") return DescribeSecretOrConfig("secret", std::move(parts), hints);
+  if (key == "configs") return DescribeSecretOrConfig("config", std::move(parts), hints);
+  if (key == "ports") return DescribePort(std::move(parts));
+  if (key == "volumes") return DescribeMount(std::move(parts));
+  if (key == "networks") return DescribeNetwork(std::move(parts), hints);
   if (key != "ulimits") return {stored, stored};
   const std::string name = parts.Take("name");
   return {name, absl::StrCat(name, "=", parts.Take("soft", "0"), ":", parts.Take("hard", "0"))};

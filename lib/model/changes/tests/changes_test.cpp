@@ -14,7 +14,7 @@ std::optional<Change> Described(const std::string& text) {
   return Describe(event);
 }
 
-TEST(ChangesTest, SayWhatIsNewInAService) {
+TEST(ChangesTest, DescribeTheChangedAttributesOfAService) {
   const auto change = Described(R"(action: WATCH_ACTION_UPDATE
     object { service { id: "s" spec { annotations { name: "web" } replicated { replicas: 3 } }
                        update_status { state: UPDATING } } }
@@ -28,7 +28,7 @@ TEST(ChangesTest, SayWhatIsNewInAService) {
                                             {"updatestate.new", "updating"}}));
 }
 
-TEST(ChangesTest, TellOfTasksOnlyWhenTheirStateChanges) {
+TEST(ChangesTest, ReportTasksOnlyWhenTheirStateChanges) {
   const std::string task =
       "task { id: 't' slot: 2 node_id: 'n' service_id: 's' service_annotations { name: 'web' } "
       "status { state: ";
@@ -47,7 +47,7 @@ TEST(ChangesTest, TellOfTasksOnlyWhenTheirStateChanges) {
                          "RUNNING } } } old_object { " + task + "RUNNING } } }"));
 }
 
-TEST(ChangesTest, LeaveOutWhatOnlyConcernsTheManagers) {
+TEST(ChangesTest, OmitChangesOfTheCluster) {
   EXPECT_FALSE(Described("action: WATCH_ACTION_UPDATE object { cluster { id: 'c' } }"));
 }
 

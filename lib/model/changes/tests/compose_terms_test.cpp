@@ -63,7 +63,7 @@ TEST(ComposeTermsTest, ASecretOfAProjectFileIsNamedByItsPath) {
               ElementsAre("secrets: added shop_other.6d42fd1d (mode=0400)"));
 }
 
-TEST(ComposeTermsTest, WhatTheUserHasNotWrittenIsExplained) {
+TEST(ComposeTermsTest, DerivedLabelsAndDefaultValuesAreExplained) {
   EXPECT_THAT(
       InComposeTerms({{"annotations.labels.swarm.publish-address", "127.0.0.1", ""},
                       {"annotations.labels.swarm.project-node", "n1", ""},

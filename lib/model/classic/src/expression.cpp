@@ -8,8 +8,8 @@
 namespace swarm::classic {
 namespace {
 
-constexpr std::size_t kLongest = 1'000;
-constexpr std::int64_t kMostMemory = 1 << 18;  // of one regular expression, in bytes
+constexpr std::size_t kMaxExpressionLength = 1'000;
+constexpr std::int64_t kMaxRegexBytes = 1 << 18;  // of one regular expression, in bytes
 
 bool IsLetter(char c) { return (c >= 'a' && c <= 'z') || (c >= 'A' && c <= 'Z'); }
 bool IsDigit(char c) { return c >= '0' && c <= '9'; }
@@ -54,7 +54,7 @@ Result<Pattern> Pattern::Parse(std::string_view text) {
   }
   re2::RE2::Options options;
   options.set_log_errors(false);
-  options.set_max_mem(kMostMemory);
+  options.set_max_mem(kMaxRegexBytes);
   const auto compiled = std::make_shared<const re2::RE2>(expression, options);
   if (!compiled->ok()) return Invalid(compiled->error());
   out.expression_ = compiled;
@@ -67,8 +67,8 @@ bool Pattern::Matches(std::string_view text) const {
 }
 
 Result<Expression> ParseExpression(std::string_view text) {
-  if (text.size() > kLongest) {
-    return Invalid("an expression can have at most " + std::to_string(kLongest) +
+  if (text.size() > kMaxExpressionLength) {
+    return Invalid("an expression can have at most " + std::to_string(kMaxExpressionLength) +
                    " characters: " + std::string(text.substr(0, 50)) + "...");
   }
   Expression out;

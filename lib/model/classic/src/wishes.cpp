@@ -9,7 +9,7 @@
 namespace swarm::classic {
 namespace {
 
-constexpr std::size_t kMost = 100;
+constexpr std::size_t kMaxExpressions = 100;
 
 enum class Kind : unsigned char { kAffinity, kConstraint, kWhitelist };
 struct Source {
@@ -39,8 +39,8 @@ std::vector<std::string> NamesIn(std::string_view text) {
 class Reader {
  public:
   Status Add(Kind kind, std::string_view text) {
-    if (++count_ > kMost) {
-      return {Code::kInvalidArgument, "there may be at most " + std::to_string(kMost) +
+    if (++count_ > kMaxExpressions) {
+      return {Code::kInvalidArgument, "there may be at most " + std::to_string(kMaxExpressions) +
                                           " affinities, constraints and whitelists"};
     }
     SWARM_ASSIGN_OR_RETURN(Expression expression, ParseExpression(text));
@@ -59,9 +59,9 @@ class Reader {
       const auto label = labels.find(std::string(source.label));
       if (label == labels.end()) continue;
       const auto list = base::ParseJson(label->second);
-      if (!list.is_array()) return NoList(source);
+      if (!list.is_array()) return NotAListError(source);
       for (const auto& entry : list) {
-        if (!entry.is_string()) return NoList(source);
+        if (!entry.is_string()) return NotAListError(source);
         SWARM_RETURN_IF_ERROR(Add(source.kind, entry.template get_ref<const std::string&>()));
       }
     }
@@ -82,7 +82,7 @@ class Reader {
   Wishes wishes;
 
  private:
-  static Status NoList(const Source& source) {
+  static Status NotAListError(const Source& source) {
     return {Code::kInvalidArgument, "label " + std::string(source.label) +
                                         " must be a JSON list of expressions, such as "
                                         "[\"image==nginx*\"]"};

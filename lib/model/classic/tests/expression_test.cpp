@@ -37,7 +37,7 @@ TEST(ExpressionTest, Accepts) {
   }
 }
 
-TEST(ExpressionTest, HasItsParts) {
+TEST(ExpressionTest, ParsesKeyOperatorPreferenceAndValue) {
   const auto parsed = ParseExpression("zone!=~eu");
   ASSERT_TRUE(parsed.ok());
   EXPECT_EQ(parsed->key, "zone");
@@ -109,7 +109,7 @@ TEST_F(WishesTest, ComeFromLabelsAndTheEnvironment) {
   EXPECT_EQ(wishes->whitelists, (std::vector<std::vector<std::string>>{{"n1", "n2"}}));
 }
 
-TEST_F(WishesTest, WrongOnesAreErrors) {
+TEST_F(WishesTest, InvalidOrTooManyExpressionsAreErrors) {
   for (const char* text : {"", "image==nginx", "[1]", "{}", "[\"image==nginx\""}) {
     Label("affinities", text);
     EXPECT_EQ(Error(),
@@ -125,7 +125,7 @@ TEST_F(WishesTest, WrongOnesAreErrors) {
   EXPECT_EQ(Error(), "there may be at most 100 affinities, constraints and whitelists");
 }
 
-TEST(CheckWishesTest, RefusesWhatIsNewAndWrong) {
+TEST(CheckWishesTest, RefusesInvalidExpressionsUnlessAlreadyStored) {
   pb::ServiceSpec stored;
   EXPECT_TRUE(CheckWishes(stored, nullptr).ok());
   stored.mutable_task()->mutable_container()->add_env("affinity:image=nginx");

@@ -28,14 +28,14 @@ bool IsPathPart(const std::string& part) {
   });
 }
 
-Status Wrong(std::string_view item, const std::string& why) {
+Status LabelError(std::string_view item, const std::string& why) {
   constexpr std::size_t kShown = 100;
   return {Code::kInvalidArgument, "label " + std::string(kLabel) + ": \"" +
                                       std::string(item.substr(0, kShown)) +
                                       (item.size() > kShown ? "..." : "") + "\" " + why};
 }
 
-std::string HostFault(std::string_view host) {
+std::string HostErrorText(std::string_view host) {
   if (host.find('*') != std::string_view::npos)
     return "has an invalid wildcard: * must be the whole first part, as in *.example.com";
   if (std::ranges::any_of(host, [](char c) { return static_cast<unsigned char>(c) > 127; })) {
@@ -48,11 +48,11 @@ Result<Route> ParseOne(std::string_view item) {
   std::string_view rest = item;
   if (base::ToLower(rest.substr(0, 8)) == "https://") rest.remove_prefix(8);
   if (rest.find("://") != std::string_view::npos) {
-    return Wrong(item, "names a protocol: write only DOMAIN:PORT");
+    return LabelError(item, "names a protocol: write only DOMAIN:PORT");
   }
   const std::size_t colon = rest.find(':');
   if (colon == std::string_view::npos) {
-    return Wrong(
+    return LabelError(
         item,
         "has no port: add the port on which the containers listen, as in shop.example.com:8000");
   }
@@ -64,15 +64,15 @@ Result<Route> ParseOne(std::string_view item) {
               std::string(rest.substr(slash, slash < colon ? colon - slash : rest.size()))};
   if (route.host.ends_with('.')) route.host.pop_back();
   if (route.path.ends_with('/')) route.path.pop_back();
-  if (!IsHost(route.host)) return Wrong(item, HostFault(route.host));
+  if (!IsHost(route.host)) return LabelError(item, HostErrorText(route.host));
   const auto [end, error] = std::from_chars(port.data(), port.data() + port.size(), route.port);
   if (error != std::errc() || end != port.data() + port.size() || route.port == 0) {
-    return Wrong(item, "has no valid port: write a number from 1 to 65535 after the colon");
+    return LabelError(item, "has no valid port: write a number from 1 to 65535 after the colon");
   }
   if (!IsPath(route.path)) {
-    return Wrong(item,
-                 "has no valid path: write a prefix such as /api, of up to 200 letters, "
-                 "digits and the characters - . _ ~ /");
+    return LabelError(item,
+                      "has no valid path: write a prefix such as /api, of up to 200 letters, "
+                      "digits and the characters - . _ ~ /");
   }
   return route;
 }
@@ -101,7 +101,7 @@ bool IsPath(std::string_view path) {
 Result<std::vector<Route>> Parse(std::string_view value) {
   const auto items = base::SplitNonEmpty(value, ", \t\r\n");
   if (items.size() > kMostRoutes) {
-    return Wrong(value, "has more than 100 domains: divide them among several services");
+    return LabelError(value, "has more than 100 domains: divide them among several services");
   }
   std::vector<Route> routes;
   for (const std::string& item : items) {
@@ -112,7 +112,7 @@ Result<std::vector<Route>> Parse(std::string_view value) {
     if (same == routes.end()) {
       routes.push_back(std::move(route));
     } else if (same->port != route.port) {
-      return Wrong(item, "gives " + UrlOf(route) + " a second port: keep one of them");
+      return LabelError(item, "gives " + UrlOf(route) + " a second port: keep one of them");
     }
   }
   return routes;

@@ -121,20 +121,21 @@ std::vector<std::string> ProtectionWarnings(const pb::ServiceSpec& before,
 }
 
 std::vector<std::string> BypassedUrls(const pb::ServiceSpec& outer, const pb::ServiceSpec& inner) {
-  const Protection promised = ProtectionOf(outer);
-  if (promised.IsOpen()) return {};
-  const Protection given = ProtectionOf(inner);
-  const std::vector<Route> around = RoutesOf(outer);
+  const Protection outer_protection = ProtectionOf(outer);
+  if (outer_protection.IsOpen()) return {};
+  const Protection inner_protection = ProtectionOf(inner);
+  const std::vector<Route> outer_routes = RoutesOf(outer);
   std::vector<std::string> urls;
   for (const Route& route : RoutesOf(inner)) {
     const auto contains = [&route](const Route& other) {
       return other.host == route.host && route.path.starts_with(other.path + "/");
     };
-    if (std::ranges::none_of(around, contains)) continue;
-    for (const std::string& path :
-         promised.CoversPath(route.path) ? std::vector{route.path} : promised.paths) {
+    if (std::ranges::none_of(outer_routes, contains)) continue;
+    for (const std::string& path : outer_protection.CoversPath(route.path)
+                                       ? std::vector{route.path}
+                                       : outer_protection.paths) {
       if ((path + "/").starts_with(route.path + "/") &&
-          !given.Covers({promised.password, promised.allow, {path}}))
+          !inner_protection.Covers({outer_protection.password, outer_protection.allow, {path}}))
         urls.push_back(UrlOf({.host = route.host, .path = path}));
     }
   }

@@ -11,7 +11,7 @@ namespace {
 using testing::ElementsAre;
 using testing::HasSubstr;
 
-TEST(DomainLabelTest, EachRouteHasOneForm) {
+TEST(DomainLabelTest, RoutesAreNormalisedAndDeduplicated) {
   const auto routes = Parse(
       "Shop.Example.com.:8000, https://shop.example.com:9000/Api/\nlocalhost/a/b:1,"
       "shop.example.com:8000/");
@@ -53,7 +53,7 @@ TEST(DomainLabelTest, HasLimits) {
   EXPECT_FALSE(Parse("a.example:80/" + std::string(200, 'a')).ok());
 }
 
-TEST(DomainLabelTest, TheServicesLabelCountsAndAWrongOneMeansNone) {
+TEST(DomainLabelTest, TheServiceLabelOverridesTheContainerLabelEvenIfInvalid) {
   pb::ServiceSpec spec;
   (*spec.mutable_task()->mutable_container()->mutable_labels())["swarm.domain"] = "a.example:80";
   EXPECT_THAT(RoutesOf(spec), ElementsAre(Route{"a.example", "", 80}));

@@ -21,7 +21,7 @@ pb::ServiceSpec SpecWith(const Rules& rules) {
   return spec;
 }
 
-std::string Warned(const Rules& before, const Rules& after) {
+std::string WarningsFor(const Rules& before, const Rules& after) {
   return base::Join(ProtectionWarnings(SpecWith(before), SpecWith(after)), "\n");
 }
 
@@ -41,13 +41,13 @@ TEST(ProtectionTest, EachWeakeningIsNamed) {
   const Rules::value_type password = {"password", "staff"};
   const Rules::value_type office = {"allow", "10.1.0.0/16"};
   EXPECT_EQ(
-      Warned({password}, {}),
+      WarningsFor({password}, {}),
       "service web: https://shop.test no longer asks for a password, and is open to everybody");
-  EXPECT_THAT(Warned({password, office}, {password}), EndsWith("checks client addresses"));
-  EXPECT_THAT(Warned({office}, {{"allow", "10.1.2.3,10.0.0.0/8,::1"}}),
+  EXPECT_THAT(WarningsFor({password, office}, {password}), EndsWith("checks client addresses"));
+  EXPECT_THAT(WarningsFor({office}, {{"allow", "10.1.2.3,10.0.0.0/8,::1"}}),
               EndsWith("from 10.0.0.0/8, ::1"));
-  EXPECT_THAT(Warned({password}, {password, {"protect", "/a"}}), EndsWith("except for /a"));
-  EXPECT_THAT(Warned({password, {"protect", "/a,/b"}}, {password, {"protect", "/a"}}),
+  EXPECT_THAT(WarningsFor({password}, {password, {"protect", "/a"}}), EndsWith("except for /a"));
+  EXPECT_THAT(WarningsFor({password, {"protect", "/a,/b"}}, {password, {"protect", "/a"}}),
               EndsWith("no longer protects /b"));
   pb::ServiceSpec published;
   EXPECT_THAT(ProtectionWarnings(SpecWith({password}), published), testing::IsEmpty());
@@ -55,7 +55,7 @@ TEST(ProtectionTest, EachWeakeningIsNamed) {
   EXPECT_THAT(ProtectionWarnings(SpecWith({password}), published), testing::SizeIs(1));
 }
 
-TEST(ProtectionTest, ALongerPathOfAnotherServiceLeadsAroundIt) {
+TEST(ProtectionTest, ALongerPathOfAnotherServiceBypassesTheProtection) {
   const auto bypassed = [](const Rules& outer, const std::string& domain, const Rules& inner) {
     pb::ServiceSpec other = SpecWith(inner);
     (*other.mutable_annotations()->mutable_labels())["swarm.domain"] = domain;
@@ -72,9 +72,9 @@ TEST(ProtectionTest, ALongerPathOfAnotherServiceLeadsAroundIt) {
 }
 
 TEST(ProtectionTest, MoreProtectionNeedsNoWarning) {
-  EXPECT_EQ(Warned({}, {{"allow", "::1"}, {"protect", "/a"}}), "");
-  EXPECT_EQ(Warned({{"allow", "10.0.0.0/8"}, {"protect", "/a/b"}},
-                   {{"allow", "10.1.0.0/16"}, {"password", "staff"}, {"protect", "/a"}}),
+  EXPECT_EQ(WarningsFor({}, {{"allow", "::1"}, {"protect", "/a"}}), "");
+  EXPECT_EQ(WarningsFor({{"allow", "10.0.0.0/8"}, {"protect", "/a/b"}},
+                        {{"allow", "10.1.0.0/16"}, {"password", "staff"}, {"protect", "/a"}}),
             "");
 }
 

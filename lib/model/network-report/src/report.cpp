@@ -18,9 +18,9 @@ namespace swarm::network_report {
 namespace {
 
 // Nodes send their description every 20 seconds, so a label may lag behind a change.
-constexpr Duration kUntilLabelsKnow = std::chrono::seconds(30);
+constexpr Duration kMaxLabelDelay = std::chrono::seconds(30);
 // The smallest MTU that a network with IPv6 can have.
-constexpr int kLeastInsideForIpv6 = 1280;
+constexpr int kMinIpv6Mtu = 1280;
 
 bool IsOwnMachine(const std::string& address) {
   return address.empty() || address.starts_with("127.") || address == "0.0.0.0";
@@ -38,7 +38,7 @@ std::string LabelOf(const Node& node, const char* label) {
   return HasLabel(node, label) ? node.description().engine().labels().at(label) : "";
 }
 
-bool HasOwnNetworksOnly(const Node& node) {
+bool GossipsOnlyOnLoopback(const Node& node) {
   return HasLabel(node, kMembersLabel) && IsOwnMachine(LabelOf(node, kMembersLabel));
 }
 
@@ -63,9 +63,9 @@ struct GossipGroup {
   }
 };
 
-class Reading {
+class ReportBuilder {
  public:
-  Reading(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now)
+  ReportBuilder(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now)
       : nodes_(nodes), now_(now) {
     report_.has_ingress = has_ingress;
     for (const Node* node : nodes) {
@@ -80,9 +80,10 @@ class Reading {
 
   Report Read() && {
     FindLargestGossipGroup();
-    report_.alone = std::ranges::count_if(nodes_, [](const Node* node) {
-                      return IsReady(*node) && CarriesNetworks(*node) && !HasOwnNetworksOnly(*node);
-                    }) < 2;
+    report_.alone =
+        std::ranges::count_if(nodes_, [](const Node* node) {
+          return IsReady(*node) && CarriesNetworks(*node) && !GossipsOnlyOnLoopback(*node);
+        }) < 2;
     for (const Node* node : nodes_) ReadNode(*node);
     for (const Node* node : nodes_) {
       if (IsReady(*node)) ReadFailingPorts(*node);
@@ -116,18 +117,18 @@ class Reading {
 
   // Among equally large groups, prefers a group that a manager reports.
   void FindLargestGossipGroup() {
-    const auto rank = [](const GossipGroup& circle) {
-      const Node& reporter = *circle.reporter;
-      return std::pair(circle.addresses.size(),
+    const auto rank = [](const GossipGroup& group) {
+      const Node& reporter = *group.reporter;
+      return std::pair(group.addresses.size(),
                        reporter.has_manager_status() || reporter.role() == pb::MANAGER);
     };
     for (const Node* node : nodes_) {
       if (!IsReady(*node) || !HasLabel(*node, kMembersLabel)) continue;
       const std::vector<std::string> addresses = base::Split(LabelOf(*node, kMembersLabel), ' ');
-      GossipGroup circle{node, {addresses.begin(), addresses.end()}, {}};
+      GossipGroup group{node, {addresses.begin(), addresses.end()}, {}};
       if (IsOwnMachine(addresses.front())) continue;
-      if (gossip_group_.reporter == nullptr || rank(circle) > rank(gossip_group_))
-        gossip_group_ = std::move(circle);
+      if (gossip_group_.reporter == nullptr || rank(group) > rank(gossip_group_))
+        gossip_group_ = std::move(group);
     }
     for (const std::string& address : gossip_group_.addresses) {
       if (NodeAt(address) == nullptr) gossip_group_.unknown_addresses.push_back(address);
@@ -140,9 +141,9 @@ class Reading {
     const bool measures = HasLabel(node, kFaultsLabel) || HasLabel(node, kMembersLabel);
     if (!CarriesNetworks(node)) return Note(node, " has no network plugin");
     if (!measures && HasLabel(node, kExecutorsLabel)) return NoteUnmeasured(node);
-    if (HasOwnNetworksOnly(node))
+    if (GossipsOnlyOnLoopback(node))
       return Note(node, " has a loopback address, so its networks connect only its own tasks");
-    if (AddOutsider(node)) return;
+    if (ReportIfOutsideGossipGroup(node)) return;
     if (!measures) {
       ++report_.engines;
       return NoteUntested(node, " does not check its connections: only swarmd does, not Docker");
@@ -168,21 +169,23 @@ class Reading {
   }
 
   // If the node is not in the largest gossip group, adds a fault or a note and returns true.
-  bool AddOutsider(const Node& node) {
+  bool ReportIfOutsideGossipGroup(const Node& node) {
     if (gossip_group_.reporter == nullptr || gossip_group_.Has(node)) return false;
     // A node also drops out of the gossip while its swarmd restarts. So it is no fault yet if this
     // node or the group's reporter has changed only recently.
-    const auto is_new = [this](const Node& one) {
-      return now_ - ToWallTime(one.meta().updated_at()) < kUntilLabelsKnow;
+    const auto changed_recently = [this](const Node& one) {
+      return now_ - ToWallTime(one.meta().updated_at()) < kMaxLabelDelay;
     };
-    const bool says_so = HasLabel(node, kAloneLabel);
-    if (!says_so && !gossip_group_.unknown_addresses.empty() && !HasLabel(node, kMembersLabel)) {
+    const bool reports_alone = HasLabel(node, kAloneLabel);
+    if (!reports_alone && !gossip_group_.unknown_addresses.empty() &&
+        !HasLabel(node, kMembersLabel)) {
       // A swarmd node that measures, but reports no group, belongs to another node's group.
       if (HasLabel(node, kFaultsLabel)) return false;
       NoteUncertain(node,
                     " has no contact with the other nodes on port 7946, unless they know it as " +
                         base::Join(gossip_group_.unknown_addresses, " or "));
-    } else if (!says_so && (is_new(node) || is_new(*gossip_group_.reporter))) {
+    } else if (!reports_alone &&
+               (changed_recently(node) || changed_recently(*gossip_group_.reporter))) {
       NoteUncertain(node, " has not contacted the other nodes yet; ask again in half a minute");
     } else {
       report_.faults.push_back({&node, NameOf(*gossip_group_.reporter), NodeAddress(node),
@@ -198,12 +201,11 @@ class Reading {
     for (const std::string& word : base::Split(LabelOf(node, kTriedLabel), ' ')) {
       if (word == "forwarding") ++report_.forwarding;
       if (word == "ports") ++report_.ports;
-      path_mtu = NumberBehind(word, "mtu/").value_or(path_mtu);
+      path_mtu = NumberAfter(word, "mtu/").value_or(path_mtu);
     }
     if (path_mtu != 0 && (report_.path_mtu == 0 || path_mtu < report_.path_mtu)) {
       report_.path_mtu = path_mtu;
-      report_.ipv6_needs_fragments =
-          path_mtu < kLeastInsideForIpv6 + TunnelBytesAt(NodeAddress(node));
+      report_.ipv6_needs_fragments = path_mtu < kMinIpv6Mtu + TunnelBytesAt(NodeAddress(node));
     }
     for (const std::string& part : base::Split(LabelOf(node, kFaultsLabel), ';')) {
       const std::string entry(base::Trim(part));
@@ -233,7 +235,7 @@ class Reading {
       if (failing.cause == Cause::kOtherNode && failing.peer != nullptr && !IsReady(*failing.peer))
         continue;
       for (const std::string& word : base::SplitNonEmpty(entry.substr(where.size()), "/,")) {
-        failing.port = static_cast<std::uint16_t>(NumberBehind(word, "").value_or(0));
+        failing.port = static_cast<std::uint16_t>(NumberAfter(word, "").value_or(0));
         if (failing.port != 0) report_.failing_ports.push_back(failing);
       }
     }
@@ -275,7 +277,7 @@ std::string NodeAddress(const Node& node) {
 }
 
 Report ReadReport(const std::vector<const Node*>& nodes, bool has_ingress, WallTime now) {
-  return Reading(nodes, has_ingress, now).Read();
+  return ReportBuilder(nodes, has_ingress, now).Read();
 }
 
 }  // namespace swarm::network_report

@@ -8,7 +8,7 @@
 namespace swarm::network_report {
 
 // Returns the number after the prefix `kind`, such as 1450 for "mtu/1450", or else nothing.
-inline std::optional<int> NumberBehind(const std::string& what, std::string_view kind) {
+inline std::optional<int> NumberAfter(const std::string& what, std::string_view kind) {
   if (!what.starts_with(kind)) return std::nullopt;
   const std::string digits = what.substr(kind.size());
   if (digits.empty() || digits.size() > 5 ||

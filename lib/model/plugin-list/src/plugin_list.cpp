@@ -17,7 +17,7 @@ constexpr std::size_t kLongestLabel = 16 << 10;
 constexpr std::size_t kMostDifferences = 20;
 
 // Sanitizes a name or version: plugin descriptors and node labels may contain any text.
-std::string Plain(std::string_view text) {
+std::string Sanitized(std::string_view text) {
   std::string out(text.substr(0, kLongestWord));
   std::ranges::replace_if(
       out, [](char c) { return c < ' ' || c > '~' || c == ',' || c == ';' || c == '@'; }, '_');
@@ -28,16 +28,17 @@ void Read(std::string_view entries, bool of_machine, List& list) {
   for (const std::string& entry : base::Split(entries, ',')) {
     const std::size_t at = entry.find('@');
     if (entry.empty() || at == 0) continue;
-    list.plugins[Plain(entry.substr(0, at))] = {
-        at == std::string::npos ? "" : Plain(entry.substr(at + 1)), of_machine};
+    list.plugins[Sanitized(entry.substr(0, at))] = {
+        at == std::string::npos ? "" : Sanitized(entry.substr(at + 1)), of_machine};
   }
 }
 
-using Holders = std::map<std::string, std::vector<std::string>>;  // managers, keyed by version
+using ManagersByVersion =
+    std::map<std::string, std::vector<std::string>>;  // managers, keyed by version
 
 // Returns a text such as "raft: m1 has 1.2; m2 lacks it". In `holders`, the empty key has the
 // managers that lack `subject`.
-std::string Sentence(const std::string& subject, const Holders& holders) {
+std::string Sentence(const std::string& subject, const ManagersByVersion& holders) {
   std::vector<std::string> parts;
   for (auto [what, names] : holders) {
     std::ranges::sort(names);
@@ -61,9 +62,9 @@ std::string LabelOf(const base::NodePlugins& node, std::string_view release) {
   std::set<std::string> common;
   std::set<std::string> of_machine;
   for (const base::NodePlugins::Plugin& plugin : node.plugins) {
-    std::string entry = Plain(plugin.name);
+    std::string entry = Sanitized(plugin.name);
     if (plugin.version != release)
-      entry += "@" + Plain(plugin.version.empty() ? "?" : plugin.version);
+      entry += "@" + Sanitized(plugin.version.empty() ? "?" : plugin.version);
     (plugin.section == "executor" || plugin.section == "network" ? of_machine : common)
         .insert(std::move(entry));
   }
@@ -78,7 +79,7 @@ std::optional<List> Of(const pb::Node& node) {
   const std::string_view text = label->second;
   const std::size_t split = text.find(';');
   if (split == std::string_view::npos || text.size() > kLongestLabel) return std::nullopt;
-  List list{Plain(release->second), {}};
+  List list{Sanitized(release->second), {}};
   Read(text.substr(split + 1), true, list);
   Read(text.substr(0, split), false, list);
   return list;
@@ -100,7 +101,7 @@ const std::string& NameOf(const pb::Node& node) {
 std::vector<std::string> DifferencesOfManagers(const std::vector<const pb::Node*>& nodes) {
   std::vector<std::pair<std::string, List>> managers;
   std::set<std::string> names;
-  Holders releases;
+  ManagersByVersion releases;
   for (const pb::Node* node : nodes) {
     std::optional<List> list = node->role() == pb::MANAGER ? Of(*node) : std::nullopt;
     if (!list) continue;
@@ -113,7 +114,7 @@ std::vector<std::string> DifferencesOfManagers(const std::vector<const pb::Node*
   std::vector<std::string> out;
   if (releases.size() > 1) out.push_back(Sentence("swarmd", releases));
   for (const std::string& name : names) {
-    Holders holders;
+    ManagersByVersion holders;
     for (const auto& [manager, list] : managers) {
       const auto found = list.plugins.find(name);
       std::string what;

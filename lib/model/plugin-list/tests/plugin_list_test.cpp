@@ -31,7 +31,7 @@ std::vector<std::string> Differences(const std::vector<pb::Node>& nodes) {
   return DifferencesOfManagers(all);
 }
 
-TEST(PluginListTest, TheLabelHasOnlyOtherVersionsAndEachPluginOnce) {
+TEST(PluginListTest, TheLabelOmitsDuplicatesAndVersionsEqualToSwarmds) {
   const std::string label = LabelOf({{{"raft", "0.3.0", "consensus"},
                                       {"executor-external", "0.3.0", "executor"},
                                       {"executor-external", "0.3.0", "executor"},
@@ -50,7 +50,7 @@ TEST(PluginListTest, EnginesAndEarlierReleasesHaveNoList) {
   EXPECT_FALSE(Of(NodeWith("huge", std::string(100'000, 'x') + ";")));
 }
 
-TEST(PluginListTest, ExecutorsWorkersAndUnknownManagersAreNoDifference) {
+TEST(PluginListTest, DifferencesIgnoreExecutorsWorkersAndManagersWithoutAList) {
   EXPECT_THAT(
       Differences({NodeWith("a", "raft;executor-oci"), NodeWith("b", "raft;executor-docker"),
                    NodeWith("old", "", "0.2.0"), NodeWith("w", "x;", "0.4.0", pb::WORKER)}),

@@ -51,7 +51,7 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
     const pb::ServiceSpec to = ComparedPart(spec);
     if (!DiffServices(from, to, network_names).empty()) {
       std::vector<std::string> lines = DescribeChanges(from, to, network_names);
-      // RunTheSame relies on a line for every difference.
+      // HaveSameServices relies on a line for every difference.
       if (lines.empty()) lines.emplace_back("only internal settings changed");
       for (const std::string& line : lines) out.push_back(absl::StrCat(name, ": ", line));
     }
@@ -62,7 +62,7 @@ std::vector<std::string> ReleaseChanges(const Release& before, const Release& af
 }
 
 // Whether a rollback between the two releases would change no service.
-bool RunTheSame(Release a, Release b) {
+bool HaveSameServices(Release a, Release b) {
   for (Release* release : {&a, &b}) {
     const auto all = release->services();
     for (const auto& [name, service] : all) {
@@ -88,7 +88,7 @@ bool IsHalfDeployed(const Releases& releases, int index) {
   if (index == 0 || releases.Get(index).origin() != Release::UPDATE) return false;
   const Release& before = releases.Get(index - 1);
   return (before.incomplete() || IsHalfDeployed(releases, index - 1)) &&
-         RunTheSame(WithoutReplicas(before), WithoutReplicas(releases.Get(index)));
+         HaveSameServices(WithoutReplicas(before), WithoutReplicas(releases.Get(index)));
 }
 
 // Whether the release only stopped a service that runs again in the newest release. Users stop a
@@ -103,7 +103,7 @@ bool IsMaintenanceStop(const Releases& releases, int index) {
   };
   return index > 0 && release.origin() == Release::UPDATE &&
          std::ranges::any_of(release.services(), stops) &&
-         RunTheSame(WithoutReplicas(releases.Get(index - 1)), WithoutReplicas(release));
+         HaveSameServices(WithoutReplicas(releases.Get(index - 1)), WithoutReplicas(release));
 }
 
 }  // namespace
@@ -179,10 +179,11 @@ const Release* DefaultTarget(const Releases& releases) {
   for (int i = releases.size() - 2; i >= 0; --i) {
     const Release& release = releases.Get(i);
     if (release.state() != Release::CONVERGED || IsHalfDeployed(releases, i)) continue;
-    const bool differs = !runs || !RunTheSame(WithoutReplicas(release), WithoutReplicas(newest));
+    const bool differs =
+        !runs || !HaveSameServices(WithoutReplicas(release), WithoutReplicas(newest));
     if (differs && !IsMaintenanceStop(releases, i)) return &release;
     // Clients spell a service in different ways, so two releases may not really differ.
-    if (other_scale == nullptr && !RunTheSame(release, newest)) other_scale = &release;
+    if (other_scale == nullptr && !HaveSameServices(release, newest)) other_scale = &release;
   }
   return other_scale;
 }

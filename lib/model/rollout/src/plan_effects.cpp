@@ -38,7 +38,7 @@ std::string FirstAddresses(const std::set<std::string>& addresses) {
   return out;
 }
 
-void WarnOfEndingAddresses(ServicePlan* plan) {
+void WarnOfLostAddresses(ServicePlan* plan) {
   std::set<std::string> kept;
   std::vector<const pb::Service*> before;
   if (plan->prune) before = plan->orphans;
@@ -76,7 +76,7 @@ void WarnOfOpenedDomains(ServicePlan* plan) {
   }
 }
 
-bool CanRunBesideItself(const pb::ServiceSpec& spec) {
+bool CanRunTwoTasksAtOnce(const pb::ServiceSpec& spec) {
   const auto is_data = [](const pb::Mount& mount) {
     return !mount.readonly() && mount.type() != pb::Mount::TMPFS;
   };
@@ -104,7 +104,7 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
   std::string note =
       absl::StrCat("service ", spec.annotations().name(), ": ", FirstAddresses(addresses),
                    " will not answer until a new task is ready");
-  if (!CanRunBesideItself(spec)) return note;
+  if (!CanRunTwoTasksAtOnce(spec)) return note;
   note += "; to avoid that, set `" + cure + "`";
   if (!constraint::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
   return note;
@@ -112,7 +112,7 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
 
 std::vector<std::string> DescribeEffects(ServicePlan* plan) {
   std::vector<std::string> notes;
-  WarnOfEndingAddresses(plan);
+  WarnOfLostAddresses(plan);
   WarnOfOpenedDomains(plan);
   for (const ServiceStep& step : plan->services) {
     const std::string downtime = step.replaces_tasks

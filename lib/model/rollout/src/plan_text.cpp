@@ -8,7 +8,7 @@
 namespace swarm::rollout {
 namespace {
 
-std::string FateOf(const ServiceStep& step, bool built) {
+std::string ActionText(const ServiceStep& step, bool built) {
   switch (step.action) {
     case Action::kNone:
       return built ? "would be updated if its image changes" : "unchanged";
@@ -40,7 +40,7 @@ std::vector<std::string> ServiceLines(const ServicePlan& plan,
   std::vector<std::string> out;
   for (const ServiceStep& step : plan.services) {
     const bool built = to_build.contains(step.key);
-    out.push_back(absl::StrCat("service ", step.name(), " ", FateOf(step, built)));
+    out.push_back(absl::StrCat("service ", step.name(), " ", ActionText(step, built)));
     if (built) out.emplace_back("  its image would be built");
     for (const std::string& line : step.description) out.push_back("  " + line);
   }

@@ -99,7 +99,7 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
 }
 
 // Plans a service that the target release does not have. It is removed, unless it is spared.
-void PlanLaterService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
+void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
   if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
     plan->spared[NameOf(service)] = kRunsOnce;
@@ -210,7 +210,7 @@ Result<ServicePlan> PlanRollback(const Release& target, const RollbackFacts& fac
     AddHiddenChanges(*service, facts.newest, &step);
   }
   for (const auto& [name, service] : stored) {
-    if (IsServiceOf(target.stack(), *service)) PlanLaterService(*service, facts, &plan);
+    if (IsServiceOf(target.stack(), *service)) PlanExtraService(*service, facts, &plan);
   }
   PlanPorts(facts.services, &plan);
   return plan;

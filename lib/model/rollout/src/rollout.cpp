@@ -59,13 +59,14 @@ api::Release::State OutcomeOf(const Status& result, bool waited) {
 Rollout::Rollout(api::ReleasePlan plan, const std::set<std::string>& failing)
     : plan_(std::move(plan)), nodes_(plan_.steps_size()) {
   for (int i = 0; i < plan_.steps_size(); ++i)
-    nodes_[i].excused = !ChangesService(plan_.steps(i)) && failing.contains(NameOf(plan_.steps(i)));
+    nodes_[i].was_failing =
+        !ChangesService(plan_.steps(i)) && failing.contains(NameOf(plan_.steps(i)));
   for (int i = 0; i < plan_.steps_size(); ++i) {
     for (const api::ReleasePlan::Need& need : plan_.steps(i).needs()) {
       Node& needed = nodes_.at(need.step());
       // A service that was already failing blocks only the dependants that the plan changes.
-      const bool waits =
-          need.waits() && !(needed.excused && plan_.steps(i).action() == api::ReleasePlan::NONE);
+      const bool waits = need.waits() &&
+                         !(needed.was_failing && plan_.steps(i).action() == api::ReleasePlan::NONE);
       (waits ? needed.waiting : needed.following).push_back({i, need.required()});
     }
     nodes_[i].missing = plan_.steps(i).needs_size();
@@ -80,7 +81,7 @@ void Rollout::Advance() {
   if (done_ || !earlier_runs_.empty()) return;
   while (writes_.empty() && !ready_.empty()) Begin(ready_.extract(ready_.begin()).value());
   if (!writes_.empty()) return;
-  if (decided_ < plan_.steps_size()) {
+  if (decided_steps_ < plan_.steps_size()) {
     if (waits_.empty())
       Abort({Code::kInvalidArgument, "the services of the plan wait for each other"});
     return;
@@ -101,7 +102,7 @@ void Rollout::Begin(int index) {
   for (const Stored& orphan : step.predecessors()) {
     // A service that is only stopped keeps its anonymous volumes for a rollback.
     if (plan_.atomic() && !removed_.contains(orphan.id())) {
-      writes_.push_back({.kind = Write::Kind::kStop, .stored = orphan, .reads = true});
+      writes_.push_back({.kind = Write::Kind::kStop, .stored = orphan, .must_read = true});
     } else {
       QueueRemoval(orphan);
     }
@@ -123,10 +124,10 @@ void Rollout::OnStored(int index, const std::string& id) {
   Emit(api::RolloutEvent::CHANGE, subject + " " + PastTenseOf(step));
   Node& node = nodes_[index];
   node.written = true;
-  ++decided_;
+  ++decided_steps_;
   Unblock(&node.following);
   if (!IsJudged(step)) return Unblock(&node.waiting);
-  if (node.excused) {
+  if (node.was_failing) {
     Emit(api::RolloutEvent::WARNING,
          absl::StrCat(subject, " was already failing before this release, which does not change ",
                       "it; see why with `swarmctl service ps ", NameOf(step), "`"));
@@ -157,7 +158,7 @@ void Rollout::Fail(int index, const std::string& id, const Status& failure) {
     if (!dependant.required) {
       unaffected.push_back(dependant);
     } else if (!std::exchange(node.skipped, true)) {
-      ++decided_;
+      ++decided_steps_;
       affected.insert(affected.end(), node.following.begin(), node.following.end());
       affected.insert(affected.end(), node.waiting.begin(), node.waiting.end());
     }

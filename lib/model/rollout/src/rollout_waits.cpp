@@ -19,7 +19,7 @@ Stage UsableStage(const pb::ServiceSpec& spec) {
 }
 
 // Whether a task of the job is running, or is starting without an error.
-bool IsAtWork(const Observation& job) {
+bool HasActiveTask(const Observation& job) {
   return std::ranges::any_of(job.tasks, [&job](const TaskPtr& task) {
     const pb::TaskState state = task->status.state;
     const bool wanted = task->desired_state == pb::COMPLETE || task->desired_state == pb::RUNNING;
@@ -75,7 +75,7 @@ void Rollout::Observe(const std::string& id, const Observation* seen, SteadyTime
                       WallTime date) {
   if (const auto run = earlier_runs_.find(id); run != earlier_runs_.end()) {
     run->second.seen = true;
-    if (seen == nullptr || !IsAtWork(*seen)) earlier_runs_.erase(run);
+    if (seen == nullptr || !HasActiveTask(*seen)) earlier_runs_.erase(run);
   }
   const auto found = waits_.find(id);
   if (found == waits_.end()) return;
@@ -101,14 +101,14 @@ Result<bool> Rollout::Assess(const Observation& seen, const Wait& wait) {
       progress.wanted == 0 ? Stage::kSettled : UsableStage(plan_.steps(wait.step).spec());
   const bool over = !failure.empty() || stage >= (plan_.wait() ? Stage::kSettled : usable);
   // A healthy, unchanged service needs no line beyond "service web unchanged".
-  const bool is_news =
+  const bool should_report =
       plan_.steps(wait.step).action() != api::ReleasePlan::NONE || !failure.empty();
-  if (over && is_news) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
+  if (over && should_report) Emit(api::RolloutEvent::PROGRESS, LogLine(progress), name);
   if (!failure.empty())
     return IsJob(seen.service.spec()) ? JobFailure(seen, failure) : NotConverged(name, failure);
   if (stage == Stage::kSettled) {
     if (!wait.tracker.note().empty()) Emit(api::RolloutEvent::PROGRESS, wait.tracker.note(), name);
-    if (is_news) Emit(api::RolloutEvent::PROGRESS, "converged", name);
+    if (should_report) Emit(api::RolloutEvent::PROGRESS, "converged", name);
   }
   if (stage >= usable) Unblock(&nodes_[wait.step].waiting);
   return over;

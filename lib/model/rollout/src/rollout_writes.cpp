@@ -21,7 +21,7 @@ Rollout::Call ControlCall(const char* method, Request request) {
 }
 
 // Whether the stored service shows that the step's write has already happened.
-bool IsWrittenAs(const api::ReleasePlan::Step& step, const pb::Service& service) {
+bool IsAlreadyWritten(const api::ReleasePlan::Step& step, const pb::Service& service) {
   if (service.id() != step.stored().id()) return true;
   if (service.spec_version().index() == step.stored().spec_version()) return false;
   // The autoscaler also changes the version. If in doubt, a service is written twice, but a job is
@@ -35,7 +35,7 @@ void Rollout::Adopt(const pb::Service& service, bool rolled_back) {
   for (int i = 0; i < plan_.steps_size(); ++i) {
     const Step& step = plan_.steps(i);
     if (step.action() == api::ReleasePlan::NONE || NameOf(step) != NameOf(service) ||
-        !(rolled_back || IsWrittenAs(step, service)))
+        !(rolled_back || IsAlreadyWritten(step, service)))
       continue;
     nodes_[i].adopted_id = service.id();
     touched_.insert(NameOf(step));
@@ -51,7 +51,7 @@ std::optional<Rollout::Call> Rollout::NextCall(SteadyTime now) {
 }
 
 Rollout::Call Rollout::CallFor(const Write& write) const {
-  if (write.reads) {
+  if (write.must_read) {
     pb::GetServiceRequest request;
     request.set_service_id(write.stored.id());
     return ControlCall("GetService", std::move(request));
@@ -77,7 +77,7 @@ Status Rollout::OnRead(const Payload& answer) {
   SWARM_ASSIGN_OR_RETURN(const auto got, answer.As<pb::GetServiceResponse>());
   const pb::ServiceSpec& present = got->service().spec();
   Write& write = writes_.front();
-  write.reads = false;
+  write.must_read = false;
   write.stored.set_version(got->service().meta().version().index());
   const bool is_new = got->service().spec_version().index() != write.stored.spec_version();
   if (write.kind == Write::Kind::kStep && is_new && SameMeaning(present, write.spec)) {
@@ -120,8 +120,8 @@ Status Rollout::OnWritten(const Payload& answer) {
 Status Rollout::OnRefused(const Status& error, SteadyTime now) {
   Write& write = writes_.front();
   // Retry a version conflict: the manager itself changes the version, as when an update progresses.
-  write.reads = IsVersionConflict(error) && ++write.attempts < kMostConflicts;
-  if (write.reads) return Status::Ok();
+  write.must_read = IsVersionConflict(error) && ++write.attempts < kMostConflicts;
+  if (write.must_read) return Status::Ok();
   // A connection error is not about the step, so its message does not name the step.
   if (write.kind != Write::Kind::kStep || IsUnanswered(error)) return error;
   const Step& step = plan_.steps(write.step);
@@ -136,7 +136,7 @@ void Rollout::OnAnswer(const Result<Payload>& answer, SteadyTime now) {
   if (done_) return;
   const Write& write = writes_.front();
   const bool is_gone =
-      answer.ok() ? write.kind == Write::Kind::kRemove && !write.reads
+      answer.ok() ? write.kind == Write::Kind::kRemove && !write.must_read
                   : write.kind != Write::Kind::kStep && answer.status().code() == Code::kNotFound;
   Status status;
   if (is_gone) {
@@ -144,7 +144,7 @@ void Rollout::OnAnswer(const Result<Payload>& answer, SteadyTime now) {
     writes_.pop_front();
   } else if (!answer.ok()) {
     status = OnRefused(answer.status(), now);
-  } else if (write.reads) {
+  } else if (write.must_read) {
     status = OnRead(*answer);
   } else {
     status = write.stored.id().empty() ? OnWritten<pb::CreateServiceResponse>(*answer)

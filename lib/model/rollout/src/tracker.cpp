@@ -17,7 +17,7 @@ using Update = pb::UpdateStatus;
 
 // How long a state must last, so that a task that fails right after its start does not count as
 // running.
-constexpr Duration kSettle = std::chrono::seconds(2);
+constexpr Duration kSettleTime = std::chrono::seconds(2);
 // The grace period for a starting task that is unhealthy. A first start often takes a little longer
 // than its health check allows.
 constexpr Duration kTimeToRecover = std::chrono::seconds(15);
@@ -38,8 +38,8 @@ std::set<std::string> RunningTasks(const Observation& seen) {
   return out;
 }
 
-// Whether the wait of kSettle can be skipped, because the manager has monitored the tasks already,
-// or they cannot fail any more.
+// Whether the wait of kSettleTime can be skipped, because the manager has monitored the tasks
+// already, or they cannot fail any more.
 bool NeedsNoSettling(const pb::Service& service) {
   const auto update = service.update_status().state();
   return service.spec().has_replicated_job() || constraint::AwaitsFirstRun(service) ||
@@ -65,11 +65,11 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   note_ = NoteOn(seen.service, verdict);
   failure_.clear();
   CountFailures(seen, slots);
-  ReadUpdate(seen.service, verdict);
+  CheckUpdateStatus(seen.service, verdict);
 
   const TaskPtr& stuck = verdict.given_up ? verdict.given_up : verdict.unready;
   const bool may_recover = stuck && stuck->status.state == pb::STARTING;
-  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettle, now, &fails_at_) &&
+  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettleTime, now, &fails_at_) &&
       failure_.empty()) {
     failure_ = SlotAndReason(seen.service, *stuck) +
                (verdict.given_up ? " (its restart policy does not start it again)" : "");
@@ -78,12 +78,12 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   // A service can be healthy while replaced tasks are still stopping. The wait lasts until they
   // stop.
   const bool reached = verdict.progress >= State::kRunning && progress_.idle();
-  const bool whole =
+  const bool tasks_are_steady =
       reached || (progress_.idle() && seen.service.update_status().state() == Update::UPDATING);
-  auto running = whole ? RunningTasks(seen) : std::set<std::string>();
+  auto running = tasks_are_steady ? RunningTasks(seen) : std::set<std::string>();
   if (running != running_) settles_at_.reset();
   running_ = std::move(running);
-  const bool lasted = HasLasted(whole, kSettle, now, &settles_at_);
+  const bool lasted = HasLasted(tasks_are_steady, kSettleTime, now, &settles_at_);
   stage_ = lasted ? Stage::kMonitored : Stage::kUnderWay;
   if (reached) stage_ = lasted || NeedsNoSettling(seen.service) ? Stage::kSettled : Stage::kReached;
 }
@@ -119,7 +119,7 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
 
 // A service may be healthy again after the command's update was paused or rolled back. The command
 // has failed all the same.
-void Tracker::ReadUpdate(const pb::Service& service, const Verdict& verdict) {
+void Tracker::CheckUpdateStatus(const pb::Service& service, const Verdict& verdict) {
   const Update::UpdateState state = service.update_status().state();
   const std::string& message = service.update_status().message();
   const std::string why = message.empty() ? "" : ": " + message;

@@ -20,13 +20,13 @@ using LabelMap = google::protobuf::Map<std::string, std::string>;
 constexpr std::size_t kMostWarnings = 10;
 constexpr std::size_t kLongestShown = 80;
 
-struct PlaceWords {
+struct LabelPlaceInfo {
   Listed::Place place;
   OwnLabel::Place bit;
   std::string_view noun;
   std::string_view how;
 };
-constexpr std::array<PlaceWords, 3> kPlaces = {{
+constexpr std::array<LabelPlaceInfo, 3> kPlaces = {{
     {Listed::SERVICE, OwnLabel::kService, "the service",
      "--label, or deploy.labels in a Compose file; in an update, --label-add"},
     {Listed::CONTAINER, OwnLabel::kContainer, "the containers",
@@ -93,11 +93,11 @@ class LabelJudge {
  public:
   // `service` is null if the labels belong to a node.
   LabelJudge(const LabelList* known, const pb::ServiceSpec* service)
-      : answered_(known != nullptr),
-        known_(answered_ ? *known : LabelsWithoutPlugins()),
+      : leader_answered_(known != nullptr),
+        known_(leader_answered_ ? *known : LabelsWithoutPlugins()),
         service_(service) {}
 
-  void Look(const LabelMap& labels, Listed::Place place) {
+  void CheckLabels(const LabelMap& labels, Listed::Place place) {
     std::map<std::string, std::string> sorted;
     for (const auto& [key, value] : labels) {
       if (key.starts_with(kOwnLabelPrefix)) sorted.emplace(key, value);
@@ -105,7 +105,7 @@ class LabelJudge {
     for (const auto& [key, value] : sorted) {
       // Limit the warnings, because the search for a similar name is slow.
       if (count_ == kMostWarnings) {
-        cut_ = true;
+        truncated_ = true;
         return;
       }
       std::string why = WhyIgnored(key, value, kPlaces[place]);
@@ -123,14 +123,14 @@ class LabelJudge {
                     (one ? " has" : " have") + " no effect" + why);
     }
     std::ranges::sort(out);
-    if (cut_) out.emplace_back("further labels were not checked; fix these first");
+    if (truncated_) out.emplace_back("further labels were not checked; fix these first");
     return out;
   }
 
  private:
   // Returns the end of the warning's sentence, or "" if the label takes effect.
   std::string WhyIgnored(const std::string& key, const std::string& value,
-                         const PlaceWords& here) const {
+                         const LabelPlaceInfo& here) const {
     const OwnLabel* own = FindOwn(key);
     const bool own_here = own != nullptr && (own->places & here.bit) != 0;
     const Listed* listed = FindListed(known_, key, here.place);
@@ -154,7 +154,8 @@ class LabelJudge {
 
   std::string WhyNotListed(const std::string& plugin) const {
     if (plugin.empty()) return ": the leader's release does not know it; upgrade the managers";
-    if (answered_) return ": the leader lacks the plugin " + plugin + "; " + HowToLoad(plugin);
+    if (leader_answered_)
+      return ": the leader lacks the plugin " + plugin + "; " + HowToLoad(plugin);
     // No warning: clients already warn of the missing plugin when they check the service's volumes.
     if (plugin == "local-volumes") return "";
     return " unless a swarmd with the plugin " + plugin +
@@ -162,11 +163,11 @@ class LabelJudge {
   }
 
   std::string WhyUnknown(const std::string& key, const OwnLabel* own,
-                         const PlaceWords& here) const {
+                         const LabelPlaceInfo& here) const {
     if (own != nullptr && own->kind == OwnLabel::kWritten) {
       return " here: only swarmd and swarmctl write such a label; remove it";
     }
-    for (const PlaceWords& other : kPlaces) {
+    for (const LabelPlaceInfo& other : kPlaces) {
       const bool belongs = (own != nullptr && (own->places & other.bit) != 0) ||
                            FindListed(known_, key, other.place) != nullptr;
       if (!belongs) continue;
@@ -203,12 +204,12 @@ class LabelJudge {
     return out;
   }
 
-  const bool answered_;
+  const bool leader_answered_;
   const LabelList known_;
   const pb::ServiceSpec* const service_;
   std::map<std::string, std::vector<std::string>> keys_by_reason_;
   std::size_t count_ = 0;
-  bool cut_ = false;
+  bool truncated_ = false;
 };
 
 }  // namespace
@@ -216,7 +217,7 @@ class LabelJudge {
 LabelList LabelsWithoutPlugins() {
   LabelList out;
   for (const OwnLabel& own : OwnLabels()) {
-    for (const PlaceWords& words : kPlaces) {
+    for (const LabelPlaceInfo& words : kPlaces) {
       if (!own.plugin.empty() || (own.places & words.bit) == 0) continue;
       Listed* label = out.add_labels();
       label->set_key(std::string(own.key));
@@ -234,14 +235,14 @@ bool HasOwnLabels(const pb::NodeSpec& spec) { return AnyIsOwn(spec.annotations()
 
 std::vector<std::string> LabelWarnings(const pb::ServiceSpec& spec, const LabelList* known) {
   LabelJudge judge(known, &spec);
-  judge.Look(spec.annotations().labels(), Listed::SERVICE);
-  judge.Look(spec.task().container().labels(), Listed::CONTAINER);
+  judge.CheckLabels(spec.annotations().labels(), Listed::SERVICE);
+  judge.CheckLabels(spec.task().container().labels(), Listed::CONTAINER);
   return judge.Warnings();
 }
 
 std::vector<std::string> LabelWarnings(const pb::NodeSpec& spec, const LabelList* known) {
   LabelJudge judge(known, nullptr);
-  judge.Look(spec.annotations().labels(), Listed::NODE);
+  judge.CheckLabels(spec.annotations().labels(), Listed::NODE);
   return judge.Warnings();
 }
 

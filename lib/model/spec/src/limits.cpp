@@ -20,7 +20,7 @@ std::size_t AllocatedBytes(const pb::Network& network) {
 
 // Estimates what ports add to a task, beyond the specification: a copy as allocated, a copy in the
 // status, and the ingress network.
-std::size_t FurtherPortBytes(const pb::EndpointSpec& endpoint, const Reader& reader) {
+std::size_t ExtraPortBytes(const pb::EndpointSpec& endpoint, const Reader& reader) {
   if (endpoint.ports().empty()) return 0;
   const auto chosen = std::ranges::count(endpoint.ports(), 0U, &pb::PortConfig::published_port);
   std::size_t bytes =
@@ -52,8 +52,7 @@ std::uint64_t WantedTasks(const pb::ServiceSpec& spec) {
 
 std::size_t TaskBytes(const pb::ServiceSpec& spec, const Reader& reader) {
   std::size_t bytes = kFixedTaskBytes + spec.ByteSizeLong() +
-                      FurtherPortBytes(spec.endpoint(), reader) +
-                      LogDriverBytes(spec.task(), reader);
+                      ExtraPortBytes(spec.endpoint(), reader) + LogDriverBytes(spec.task(), reader);
   for (const pb::NetworkAttachmentConfig& attachment : spec.task().networks()) {
     bytes += attachment.ByteSizeLong();
     if (const auto network = reader.Get<pb::Network>(attachment.target())) {

@@ -20,7 +20,7 @@ bool IsAlnum(char c) {
 }
 
 // Whether the name consists of letters and digits. Characters of `inner` may occur inside it.
-bool Fits(std::string_view name, std::string_view inner) {
+bool HasValidCharacters(std::string_view name, std::string_view inner) {
   return !name.empty() && IsAlnum(name.front()) && IsAlnum(name.back()) &&
          std::all_of(name.begin(), name.end(), [inner](char c) {
            return IsAlnum(c) || inner.find(c) != std::string_view::npos;
@@ -38,9 +38,13 @@ constexpr std::array<std::string_view, 6> kBuiltInDrivers = {"overlay", "bridge"
                                                              "ipvlan",  "host",   "cni"};
 
 // Other drivers are plugins of engines, which a manager without an engine cannot look up.
-Status NoPlugin(const std::string& name) { return Invalid("plugin " + name + " not supported"); }
+Status UnsupportedPluginError(const std::string& name) {
+  return Invalid("plugin " + name + " not supported");
+}
 
-Status NoName() { return Invalid("driver name: if driver is specified name is required"); }
+Status MissingDriverNameError() {
+  return Invalid("driver name: if driver is specified name is required");
+}
 
 Status CheckDriver(const pb::NetworkSpec& spec) {
   if (!spec.has_driver_config()) return Status::Ok();
@@ -48,17 +52,18 @@ Status CheckDriver(const pb::NetworkSpec& spec) {
   if (spec.ingress() && name != "overlay") {
     return {Code::kUnimplemented, "only overlay driver is currently supported for ingress network"};
   }
-  if (name.empty()) return NoName();
+  if (name.empty()) return MissingDriverNameError();
   const auto* end = kBuiltInDrivers.end();
-  return std::find(kBuiltInDrivers.begin(), end, base::ToLower(name)) == end ? NoPlugin(name)
-                                                                             : Status::Ok();
+  return std::find(kBuiltInDrivers.begin(), end, base::ToLower(name)) == end
+             ? UnsupportedPluginError(name)
+             : Status::Ok();
 }
 
 Status CheckIpamDriver(const pb::IPAMOptions& ipam) {
   if (!ipam.has_driver()) return Status::Ok();
   const std::string& name = ipam.driver().name();
-  if (name.empty()) return NoName();
-  return base::ToLower(name) == "default" ? Status::Ok() : NoPlugin(name);
+  if (name.empty()) return MissingDriverNameError();
+  return base::ToLower(name) == "default" ? Status::Ok() : UnsupportedPluginError(name);
 }
 
 Status BadIpam(const std::string& what) { return Invalid("ipam configuration: " + what); }
@@ -100,7 +105,7 @@ Status CheckIpam(const pb::IPAMOptions& ipam) {
 Status CheckName(std::string_view name) {
   constexpr std::size_t kLongest = 63;
   if (name.empty()) return Invalid("meta: name must be provided");
-  if (!Fits(name, "-_"))
+  if (!HasValidCharacters(name, "-_"))
     return Invalid(
         "name must be valid as a DNS name component: letters, digits, \"-\" and \"_\", beginning "
         "and ending with a letter or digit");
@@ -111,7 +116,7 @@ Status CheckName(std::string_view name) {
 Status CheckSecretName(std::string_view name) {
   constexpr std::size_t kLongest = 64;
   if (name.empty()) return Invalid("name must be provided");
-  if (name.size() > kLongest || !Fits(name, "-_.")) {
+  if (name.size() > kLongest || !HasValidCharacters(name, "-_.")) {
     return Invalid(
         "invalid name, only 64 [a-zA-Z0-9-_.] characters allowed, and the start and end character "
         "must be [a-zA-Z0-9]");

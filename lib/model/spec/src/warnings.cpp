@@ -8,7 +8,7 @@
 namespace swarm::services {
 namespace {
 
-Duration Of(const google::protobuf::Duration& duration) {
+Duration DurationFromProto(const google::protobuf::Duration& duration) {
   return std::chrono::seconds(duration.seconds()) + std::chrono::nanoseconds(duration.nanos());
 }
 
@@ -18,8 +18,8 @@ std::string WarningAbout(const ::docker::swarmkit::v1::ServiceSpec& spec) {
   auto task = spec.task();
   InsertTaskDefaults(&task);
   const auto& policy = task.restart();
-  const Duration window = Of(policy.window());
-  const Duration delay = Of(policy.delay());
+  const Duration window = DurationFromProto(policy.window());
+  const Duration delay = DurationFromProto(policy.delay());
   // Use floating point, because the user may set a huge number of attempts.
   const double needed =
       static_cast<double>(policy.max_attempts()) * static_cast<double>(delay.count());

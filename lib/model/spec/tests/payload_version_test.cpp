@@ -34,7 +34,7 @@ class PayloadVersionTest : public testing::Test {
   std::vector<pb::Secret> all_;
 };
 
-TEST_F(PayloadVersionTest, NamesStayAsReleased) {
+TEST_F(PayloadVersionTest, VersionNamesAreStableAcrossReleases) {
   EXPECT_EQ(NameOfVersion("k", "abc"), "k-ba7816bf8f");
 }
 
@@ -84,7 +84,7 @@ TEST_F(PayloadVersionTest, TheSameDeploymentChangesNothing) {
   EXPECT_EQ(all_[1].DebugString(), before);
 }
 
-TEST_F(PayloadVersionTest, ADeployersLabelsReplaceNothingOfOthers) {
+TEST_F(PayloadVersionTest, ForgedLabelsCannotReplaceTheSecretsOfOthers) {
   const auto add = [this](const std::string& stack, const std::string& name,
                           const std::string& version_of, const std::string& deployed) {
     pb::SecretSpec& spec = *all_.emplace_back().mutable_spec();

@@ -20,7 +20,7 @@ class PlacementWarningsTest : public testing::Test {
     container().add_args("serve");
   }
   pb::ContainerSpec& container() { return *spec_.mutable_task()->mutable_container(); }
-  void Name(const std::string& executor) {
+  void SetExecutor(const std::string& executor) {
     (*spec_.mutable_annotations()->mutable_labels())["swarm.executor"] = executor;
   }
   pb::Node& AddNode(const std::string& name, const std::string& executor, bool overlay = false) {
@@ -47,7 +47,7 @@ class PlacementWarningsTest : public testing::Test {
   ClusterFacts cluster_;
 };
 
-TEST_F(PlacementWarningsTest, AnIgnoredImageIsNamedWithItsCure) {
+TEST_F(PlacementWarningsTest, AnIgnoredImageCausesAWarningWithAdvice) {
   AddNode("n1", "process");
   EXPECT_THAT(Warnings(),
               ElementsAre(AllOf(HasSubstr("the image nginx is ignored on node n1,"),
@@ -58,7 +58,7 @@ TEST_F(PlacementWarningsTest, AnIgnoredImageIsNamedWithItsCure) {
                                             HasSubstr("the label swarm.executor=docker"))));
 }
 
-TEST_F(PlacementWarningsTest, NothingIsSaidIfNoImageIsIgnoredUnasked) {
+TEST_F(PlacementWarningsTest, NoWarningUnlessAnImageIsIgnoredUnexpectedly) {
   AddNode("n1", "process");
   AddNode("n2", "docker");
   cluster_.requires_images = true;
@@ -70,17 +70,17 @@ TEST_F(PlacementWarningsTest, NothingIsSaidIfNoImageIsIgnoredUnasked) {
   container().clear_args();
   EXPECT_THAT(Warnings(), IsEmpty());
   container().add_args("serve");
-  Name("process");
+  SetExecutor("process");
   EXPECT_THAT(Warnings(), IsEmpty());
 }
 
-TEST_F(PlacementWarningsTest, WhatNoNodeHasIsNamed) {
+TEST_F(PlacementWarningsTest, NamesTheExecutorOrDriverThatNoNodeHas) {
   AddNode("n1", "process");
   cluster_.requires_images = true;
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: a default executor that runs images")));
-  Name("oci");
+  SetExecutor("oci");
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: executor oci")));
-  Name("process");
+  SetExecutor("process");
   cluster_.network_drivers["id"] = "overlay";
   spec_.mutable_task()->add_networks()->set_target("id");
   EXPECT_THAT(Warnings(), ElementsAre(HasSubstr("missing: network driver overlay")));
@@ -89,20 +89,20 @@ TEST_F(PlacementWarningsTest, WhatNoNodeHasIsNamed) {
 TEST_F(PlacementWarningsTest, AnotherExecutorReplacesNoTaskByItself) {
   AddNode("n1", "docker");
   const pb::ServiceSpec before = spec_;
-  Name("docker");
+  SetExecutor("docker");
   EXPECT_THAT(Warnings(&before), ElementsAre(HasSubstr("--force web")));
   spec_.mutable_task()->set_force_update(1);
   EXPECT_THAT(Warnings(&before), IsEmpty());
 }
 
-TEST_F(PlacementWarningsTest, OnlyContainersDoWithoutOverlayAndOnlyIfTheyMust) {
+TEST_F(PlacementWarningsTest, RunsWithoutOverlayOnlyAsAContainerAndIfNoNodeHasOverlay) {
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the cluster has no nodes";
   AddNode("manager", "process");
   AddNode("engine", "docker");
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_)) << "the task could run as a process";
-  Name("process");
+  SetExecutor("process");
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));
-  Name("docker");
+  SetExecutor("docker");
   EXPECT_TRUE(RunsOnlyWithoutOverlay(spec_, cluster_));
   spec_.mutable_endpoint()->add_ports()->set_publish_mode(pb::PortConfig::INGRESS);
   EXPECT_FALSE(RunsOnlyWithoutOverlay(spec_, cluster_));

@@ -23,7 +23,7 @@ TEST(TmpfsOptionsTest, ReadsPlainText) {
   EXPECT_THAT(ParseTmpfsOptions("exec,uid=1000,"), ElementsAre("exec", "uid=1000"));
 }
 
-TEST(TmpfsOptionsTest, PassesOnWhatItCannotRead) {
+TEST(TmpfsOptionsTest, TreatsMalformedJsonAsPlainText) {
   EXPECT_THAT(ParseTmpfsOptions(R"([["exec"])"), ElementsAre(R"([["exec"])"));
   EXPECT_THAT(ParseTmpfsOptions("[[1]]"), ElementsAre("[[1]]"));
   EXPECT_THAT(ParseTmpfsOptions(R"([[]])"), ElementsAre("[[]]"));

@@ -9,8 +9,8 @@
 namespace swarm::services {
 namespace {
 
-struct Pair {
-  Pair() {
+struct ServiceAndTask {
+  ServiceAndTask() {
     service.mutable_spec()->mutable_task()->mutable_container()->set_image("image");
     task.status.state = pb::RUNNING;
     task.desired_state = pb::RUNNING;
@@ -27,7 +27,7 @@ struct Pair {
 
 // The expected behaviour is that of SwarmKit.
 TEST(UpToDateTest, EqualVersionsAreCleanWhateverTheSpecs) {
-  Pair p;
+  ServiceAndTask p;
   p.wanted().mutable_container()->set_image("new");
   p.service.mutable_spec_version()->set_index(7);
   p.task.has_spec_version = true;
@@ -39,15 +39,15 @@ TEST(UpToDateTest, EqualVersionsAreCleanWhateverTheSpecs) {
 
 // The expected behaviour is that of SwarmKit.
 TEST(UpToDateTest, AChangedImageIsDirtyAndAnEqualSpecIsNot) {
-  Pair p;
+  ServiceAndTask p;
   EXPECT_FALSE(p.Dirty());
   p.wanted().mutable_container()->set_image("new");
   EXPECT_TRUE(p.Dirty());
 }
 
 // Clients write 0 where they mean "no limit", and some write out the defaults that they were shown.
-TEST(UpToDateTest, WhatMeansTheSameIsTheSame) {
-  Pair p;
+TEST(UpToDateTest, ZeroLimitsAndExplicitDefaultsChangeNothing) {
+  ServiceAndTask p;
   p.wanted().mutable_resources()->mutable_limits()->set_nano_cpus(0);
   p.wanted().mutable_resources()->mutable_reservations();
   EXPECT_FALSE(p.Dirty());
@@ -62,14 +62,14 @@ TEST(UpToDateTest, WhatMeansTheSameIsTheSame) {
 
 // A restart policy that is present but empty means "never".
 TEST(UpToDateTest, AnEmptyRestartPolicyIsNotTheDefaultOne) {
-  Pair p;
+  ServiceAndTask p;
   p.wanted().mutable_restart();
   EXPECT_TRUE(p.Dirty());
 }
 
 // The expected behaviour is that of SwarmKit.
 TEST(UpToDateTest, ANodeThatStillFitsKeepsTasksWhoseConstraintsChanged) {
-  Pair p;
+  ServiceAndTask p;
   pb::Node node;
   node.set_id("n1");
   p.wanted().mutable_placement()->add_constraints("node.id == n1");
@@ -84,8 +84,8 @@ TEST(UpToDateTest, ANodeThatStillFitsKeepsTasksWhoseConstraintsChanged) {
 }
 
 // The expected behaviour is that of SwarmKit.
-TEST(UpToDateTest, PullOptionsCountOnlyForWhatDoesNotRun) {
-  Pair p;
+TEST(UpToDateTest, PullOptionsMatterOnlyBeforeTheImageIsPulled) {
+  ServiceAndTask p;
   p.wanted().mutable_container()->mutable_pull_options()->set_registry_auth("secret");
   EXPECT_FALSE(p.Dirty());
   p.task.status.state = pb::PREPARING;
@@ -94,7 +94,7 @@ TEST(UpToDateTest, PullOptionsCountOnlyForWhatDoesNotRun) {
 
 // A changed endpoint outdates the task, even if its specification and its placement still fit.
 TEST(UpToDateTest, AChangedEndpointIsDirtyOnceTheTaskHasOne) {
-  Pair p;
+  ServiceAndTask p;
   pb::Node node;
   node.set_id("n1");
   p.service.mutable_spec()->mutable_endpoint()->add_ports()->set_target_port(80);
@@ -108,8 +108,8 @@ TEST(UpToDateTest, AChangedEndpointIsDirtyOnceTheTaskHasOne) {
   EXPECT_FALSE(p.Dirty(&node));
 }
 
-TEST(UpToDateTest, AnEmptyEndpointIsNone) {
-  Pair p;
+TEST(UpToDateTest, AnEmptyEndpointEqualsNoEndpoint) {
+  ServiceAndTask p;
   p.task.endpoint = std::make_shared<const pb::Endpoint>();
   p.service.mutable_spec()->mutable_endpoint();
   EXPECT_FALSE(p.Dirty());
@@ -119,7 +119,7 @@ TEST(UpToDateTest, AnEmptyEndpointIsNone) {
 
 // As in SwarmKit, an empty placement equals no placement as long as nothing else differs.
 TEST(UpToDateTest, APlacementThatIsGoneConstrainsNothing) {
-  Pair p;
+  ServiceAndTask p;
   pb::Node node;
   p.wanted().mutable_placement()->add_constraints("node.id == elsewhere");
   p.Sync();
@@ -130,7 +130,7 @@ TEST(UpToDateTest, APlacementThatIsGoneConstrainsNothing) {
 }
 
 TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
-  Pair p;
+  ServiceAndTask p;
   (*p.service.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.executor"] = "oci";
   EXPECT_FALSE(p.Dirty());
   p.task.status.state = pb::PENDING;
@@ -141,7 +141,7 @@ TEST(UpToDateTest, AnotherExecutorReplacesOnlyTasksWithoutANode) {
 }
 
 TEST(UpToDateTest, OnlyThePortsOfDomainsConcernTasks) {
-  Pair p;
+  ServiceAndTask p;
   auto& annotations = *p.service.mutable_spec()->mutable_annotations();
   std::string& label = (*annotations.mutable_labels())["swarm.domain"];
   const auto endpoint = std::make_shared<pb::Endpoint>();

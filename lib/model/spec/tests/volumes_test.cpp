@@ -30,7 +30,7 @@ class VolumesMayChangeTest : public testing::Test {
   fakes::World world_;
 };
 
-TEST_F(VolumesMayChangeTest, NotBesideAnEngineOf2021) {
+TEST_F(VolumesMayChangeTest, RefusedWhileAManagerIsAnEngineBeforeVersion23) {
   SetTiming(consensus::kTimingCompatible);
   AddManager("self", "20.10.24");
   AddManager("m1", "28.5.2");
@@ -46,14 +46,14 @@ TEST_F(VolumesMayChangeTest, NotBesideAnEngineOf2021) {
   EXPECT_TRUE(Check().ok()) << "a worker's version does not matter: " << Check();
 }
 
-TEST_F(VolumesMayChangeTest, NotBeforeANewManagerHasSaidWhatItIs) {
+TEST_F(VolumesMayChangeTest, RefusedUntilANewManagerReportsItsVersion) {
   AddManager("m1", "");
   EXPECT_THAT(Check().message(), HasSubstr("has not reported its version yet"));
   EXPECT_TRUE(CheckVolumesMayChange(*world_.view(), "m1").ok());
 }
 
 // A swarmd reports the version of the engine on which it runs containers.
-TEST_F(VolumesMayChangeTest, AlwaysAmongSwarmds) {
+TEST_F(VolumesMayChangeTest, AllowedIfAllManagersRunSwarmd) {
   SetTiming(consensus::kTimingFast);
   AddManager("m1", "20.10.24");
   AddManager("m2", "");

@@ -5,7 +5,7 @@
 namespace swarm::services {
 namespace {
 
-TEST(WarningsTest, TellOfALimitOfRestartsThatIsNeverReached) {
+TEST(WarningsTest, WarnOfARestartLimitThatIsNeverReached) {
   docker::swarmkit::v1::ServiceSpec spec;
   EXPECT_EQ(WarningAbout(spec), "");
   auto& policy = *spec.mutable_task()->mutable_restart();

@@ -11,9 +11,9 @@
 namespace swarm::task_counts {
 namespace {
 
-constexpr Duration kGatherChanges = std::chrono::milliseconds(250);
+constexpr Duration kNotifyDelay = std::chrono::milliseconds(250);
 // Failures expire without any store event, so failing services are judged again periodically.
-constexpr Duration kJudgeFailingAgain = std::chrono::seconds(5);
+constexpr Duration kRejudgeInterval = std::chrono::seconds(5);
 
 using ServicePtr = std::shared_ptr<const pb::Service>;
 using Listener = Function<void(Changes)>;
@@ -40,7 +40,7 @@ Changes JudgeSome(const Ids& ids, const Tally& tally, const View& view, WallTime
   return out;
 }
 
-struct Listening final : Subscription {
+struct ListenerSubscription final : Subscription {
   std::shared_ptr<Listener> listener;
 };
 
@@ -63,14 +63,14 @@ class StoreMonitor final : public Monitor {
   }
 
   std::unique_ptr<Subscription> Watch(Listener changed) noexcept override {
-    auto out = std::make_unique<Listening>();
+    auto out = std::make_unique<ListenerSubscription>();
     out->listener = std::make_shared<Listener>(std::move(changed));
     loop_->Post([this, weak = std::weak_ptr(out->listener)] {
       // While `joining_` is set, OnCommit records changes, so the new listener misses none. The
       // listener is added only when it gets all verdicts.
       ++joining_;
       all_changed_ = all_changed_ || ViewLags();
-      TellSoon();
+      NotifySoon();
       WhenCounted([this, weak](const Tally& tally, const View& view, WallTime now) {
         --joining_;
         Changes all{JudgeAll(tally, view, now), {}};
@@ -93,7 +93,7 @@ class StoreMonitor final : public Monitor {
   }
 
   void OnCommit(const Commit& commit) {
-    counted_ = commit.index.value_or(Index());
+    counted_index_ = commit.index.value_or(Index());
     const bool watched = !listeners_.empty() || joining_ > 0;
     for (const Event& event : commit.events) {
       // A store may omit the previous version of a task. Everything must then be recounted.
@@ -102,17 +102,17 @@ class StoreMonitor final : public Monitor {
         all_changed_ = true;
         break;
       }
-      if (watched) Note(event);
+      if (watched) MarkChanged(event);
       tally_.Apply(event);
     }
-    if (watched) TellSoon();
+    if (watched) NotifySoon();
   }
 
   // For a moment, the tally may have a commit that views do not show yet.
-  bool ViewLags() const { return store_.Read()->index() < counted_; }
+  bool ViewLags() const { return store_.Read()->index() < counted_index_; }
 
   // Records which services need a new verdict. Call this before the event is applied to the tally.
-  void Note(const Event& event) {
+  void MarkChanged(const Event& event) {
     if (event.table == Table::kTask) {
       if (!event.task->service_id.empty()) changed_.insert(event.task->service_id);
     } else if (event.table == Table::kService) {
@@ -126,22 +126,22 @@ class StoreMonitor final : public Monitor {
     }
   }
 
-  void TellSoon() {
-    if (tell_ || (changed_.empty() && !all_changed_)) return;
-    tell_ = loop_->After(kGatherChanges, [this] {
-      const auto fired = std::move(tell_);
-      if (ViewLags()) return TellSoon();
+  void NotifySoon() {
+    if (notify_timer_ || (changed_.empty() && !all_changed_)) return;
+    notify_timer_ = loop_->After(kNotifyDelay, [this] {
+      const auto fired = std::move(notify_timer_);
+      if (ViewLags()) return NotifySoon();
       WhenCounted(
           [this, ids = std::exchange(changed_, {}), all = std::exchange(all_changed_, false)](
               const Tally& tally, const View& view, WallTime now) {
             Changes changes = JudgeSome(ids, tally, view, now);
             if (all) changes.verdicts = JudgeAll(tally, view, now);
-            Tell(changes);
+            NotifyListeners(changes);
           });
     });
   }
 
-  void Tell(const Changes& changes) {
+  void NotifyListeners(const Changes& changes) {
     std::erase_if(listeners_, [](const auto& listener) { return listener.expired(); });
     RememberFailing(changes);
     for (const auto& weak : listeners_) {
@@ -158,12 +158,12 @@ class StoreMonitor final : public Monitor {
       }
     }
     for (const std::string& id : changes.removed) failing_.erase(id);
-    if (again_ || failing_.empty()) return;
-    again_ = loop_->After(kJudgeFailingAgain, [this] {
-      const auto fired = std::move(again_);
+    if (rejudge_timer_ || failing_.empty()) return;
+    rejudge_timer_ = loop_->After(kRejudgeInterval, [this] {
+      const auto fired = std::move(rejudge_timer_);
       if (!listeners_.empty()) changed_.merge(failing_);
       failing_.clear();
-      TellSoon();
+      NotifySoon();
     });
   }
 
@@ -172,15 +172,15 @@ class StoreMonitor final : public Monitor {
   const std::unique_ptr<Loop> loop_;
   Tally tally_;
   std::unique_ptr<Subscription> subscription_;
-  Index counted_;
+  Index counted_index_;
   std::vector<std::weak_ptr<Listener>> listeners_;
   int joining_ = 0;  // listeners that wait for their first call
   // These members are maintained only while there is a listener.
   std::unordered_set<std::string> changed_;
   std::unordered_set<std::string> failing_;
   bool all_changed_ = false;
-  std::unique_ptr<Timer> tell_;
-  std::unique_ptr<Timer> again_;
+  std::unique_ptr<Timer> notify_timer_;
+  std::unique_ptr<Timer> rejudge_timer_;
 };
 
 }  // namespace

@@ -22,7 +22,7 @@ void RunningTasks::Begin(const View& view) {
   services_.clear();
   (void)view.FindMessages(Table::kNode, By::All(), [this](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    SetUp(node.id(), !IsDown(node));
+    SetNodeUp(node.id(), !IsDown(node));
     return true;
   });
   (void)view.FindTasks(By::All(), [this](const TaskPtr& task) {
@@ -35,7 +35,7 @@ void RunningTasks::Apply(const Event& event) {
   const bool removed = event.change == Change::kRemove;
   if (event.table == Table::kNode) {
     const auto& node = static_cast<const pb::Node&>(*event.object);
-    SetUp(node.id(), !removed && !IsDown(node));
+    SetNodeUp(node.id(), !removed && !IsDown(node));
   } else if (event.table == Table::kTask) {
     if (event.old_task && !removed) {
       if (RunsAsBefore(*event.task, *event.old_task)) return;
@@ -77,8 +77,8 @@ bool RunningTasks::IsUp(const std::string& node_id) const {
 
 void RunningTasks::Count(const Task& task, std::int64_t change) {
   if (!Runs(task)) return;
-  OfOneService& service = services_[task.service_id];
-  OnOneNode& node = nodes_[task.node_id];
+  ServiceCounts& service = services_[task.service_id];
+  NodeCounts& node = nodes_[task.node_id];
   auto share = std::ranges::lower_bound(node.services, &service, {},
                                         [](const auto& entry) { return entry.first; });
   if (share == node.services.end() || share->first != &service) {
@@ -97,8 +97,8 @@ void RunningTasks::Count(const Task& task, std::int64_t change) {
   if (node.tasks == 0 && !node.up) nodes_.erase(task.node_id);
 }
 
-void RunningTasks::SetUp(const std::string& node_id, bool up) {
-  OnOneNode& node = nodes_[node_id];
+void RunningTasks::SetNodeUp(const std::string& node_id, bool up) {
+  NodeCounts& node = nodes_[node_id];
   if (std::exchange(node.up, up) != up) {
     for (const auto& [service, tasks] : node.services) service->on_nodes_up += up ? tasks : -tasks;
   }

@@ -11,17 +11,17 @@
 namespace swarm::task_counts {
 namespace {
 
-void Step(std::uint64_t& count, bool add) { add ? ++count : --count; }
+void AdjustCount(std::uint64_t& count, bool add) { add ? ++count : --count; }
 
 template <class Map, class Key>
-void StepIn(Map& counts, const Key& key, bool add) {
+void AdjustCountIn(Map& counts, const Key& key, bool add) {
   const auto entry = counts.try_emplace(key).first;
-  Step(entry->second, add);
+  AdjustCount(entry->second, add);
   if (entry->second == 0) counts.erase(entry);
 }
 
 template <class Order>
-void Keep(std::set<TaskPtr, Order>& tasks, const TaskPtr& task, bool add) {
+void InsertOrErase(std::set<TaskPtr, Order>& tasks, const TaskPtr& task, bool add) {
   if (add) {
     tasks.insert(task);
   } else {
@@ -44,40 +44,41 @@ void CountStatus(const Task& task, bool add, ServiceTasks* tasks) {
       task.desired_state == pb::RUNNING || (task.desired_state == pb::COMPLETE && !completed);
   if (!running && !completed && !wanted) return;
   const auto entry = tasks->iterations.try_emplace(IterationOf(task)).first;
-  if (running) Step(entry->second.running, add);
-  if (completed) Step(entry->second.completed, add);
-  if (wanted) Step(entry->second.wanted, add);
+  if (running) AdjustCount(entry->second.running, add);
+  if (completed) AdjustCount(entry->second.completed, add);
+  if (wanted) AdjustCount(entry->second.wanted, add);
   if (entry->second == StatusCounts()) tasks->iterations.erase(entry);
 }
 
 void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
-  Step(tasks->live, add);
-  if (task->slot == 0) StepIn(tasks->live_by_node, task->node_id, add);
-  if (constraint::IsUnready(task->status.state, task->status.err)) Keep(tasks->unready, task, add);
+  AdjustCount(tasks->live, add);
+  if (task->slot == 0) AdjustCountIn(tasks->live_by_node, task->node_id, add);
+  if (constraint::IsUnready(task->status.state, task->status.err))
+    InsertOrErase(tasks->unready, task, add);
   if (constraint::AwaitsPort(task->status.state, task->status.message))
-    Step(tasks->awaiting_port, add);
+    AdjustCount(tasks->awaiting_port, add);
   if (IsWaiting(*task)) {
-    Step(tasks->waiting, add);
+    AdjustCount(tasks->waiting, add);
     if (task->status.state == pb::PENDING && !task->status.err.empty())
-      Keep(tasks->unplaced, task, add);
+      InsertOrErase(tasks->unplaced, task, add);
     return;
   }
   const auto entry = tasks->definitions.try_emplace(task->spec_version).first;
   if (!entry->second.example) entry->second.example = task;
-  Step(entry->second.running, add);
+  AdjustCount(entry->second.running, add);
   if (entry->second.running == 0) tasks->definitions.erase(entry);
 }
 
 void CountEnded(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   if (task->desired_state == pb::REMOVE) return;
   if (HasFailed(*task)) {
-    Keep(tasks->failed, task, add);
+    InsertOrErase(tasks->failed, task, add);
   } else if (task->status.state == pb::COMPLETE && !IterationOf(*task)) {
-    StepIn(tasks->completed_slots, std::pair(task->slot, task->slot == 0 ? task->node_id : ""),
-           add);
+    AdjustCountIn(tasks->completed_slots,
+                  std::pair(task->slot, task->slot == 0 ? task->node_id : ""), add);
   } else if (task->desired_state == pb::SHUTDOWN && !IterationOf(*task) &&
              constraint::LimitsRestarts(*task->spec)) {
-    Keep(tasks->stopped, task, add);
+    InsertOrErase(tasks->stopped, task, add);
   }
 }
 
@@ -167,13 +168,13 @@ std::vector<TaskPtr> Tally::WithContainer(std::string_view id_prefix, std::size_
 }
 
 void Tally::Count(const TaskPtr& task, bool add) {
-  if (HasForeignContainer(*task)) Keep(containers_, task, add);
-  if (IsWaiting(*task) && !task->node_id.empty()) StepIn(waiting_, task->node_id, add);
+  if (HasForeignContainer(*task)) InsertOrErase(containers_, task, add);
+  if (IsWaiting(*task) && !task->node_id.empty()) AdjustCountIn(waiting_, task->node_id, add);
   ServiceTasks& tasks = services_[task->service_id];
-  Step(tasks.all, add);
+  AdjustCount(tasks.all, add);
   // Clamp the state, because another manager may have stored any number.
   const int state = std::clamp<int>(task->status.state, 0, pb::TaskState_MAX);
-  Step(tasks.states.at(static_cast<std::size_t>(state / kTaskStateStep)), add);
+  AdjustCount(tasks.states.at(static_cast<std::size_t>(state / kTaskStateStep)), add);
   CountStatus(*task, add, &tasks);
   IsLive(*task) ? CountLive(task, add, &tasks) : CountEnded(task, add, &tasks);
 }

@@ -28,13 +28,13 @@ constexpr std::array kStateNames = {"failing",  "paused",  "degraded", "updating
                                     "starting", "running", "complete", "stopped"};
 
 // How many of a service's newest failed tasks are examined.
-constexpr std::size_t kFailuresRead = 8;
+constexpr std::size_t kMaxFailuresRead = 8;
 // More are examined if the service lacks tasks and none is starting, because an older failure may
 // be the cause.
-constexpr std::size_t kFailuresReadAtRest = 1000;
-// A slot is in a crash loop if it has three failures within kLoopSeconds, or two of which the last
-// is at most kLastFailureSeconds old.
-constexpr std::int64_t kLoopSeconds = 600;
+constexpr std::size_t kMaxFailuresReadIfStalled = 1000;
+// A slot is in a crash loop if it has three failures within kCrashLoopSeconds, or two of which the
+// last is at most kLastFailureSeconds old.
+constexpr std::int64_t kCrashLoopSeconds = 600;
 constexpr std::int64_t kLastFailureSeconds = 120;
 // A crash loop is over once a task has run this long. After three failures, the task must also have
 // outlived the last failed task by this much, or a slow loop would mostly seem over.
@@ -81,13 +81,13 @@ class Judgement {
         tasks_(tally.OfService(service.id())),
         view_(view),
         now_(ToTaskTime(now).seconds),
-        job_(IsJob(service.spec())),
-        per_node_(service.spec().has_global() || service.spec().has_global_job()) {
+        is_job_(IsJob(service.spec())),
+        is_global_(service.spec().has_global() || service.spec().has_global_job()) {
     counts().running = tally.running().OfService(service.id());
   }
 
   Verdict Decide() && {
-    job_ ? CountJob() : CountService();
+    is_job_ ? CountJob() : CountService();
     // A one-off job's failure is the exit code of a user's command, and no problem of the cluster.
     if (constraint::IsOneOff(service_.spec())) {
       out_.state = tasks_.live == 0 && !tasks_.failed.empty() ? State::kStopped : Progress();
@@ -97,9 +97,9 @@ class Judgement {
     FindFailure();
     FindUnreadyTask();
     if (!out_.given_up) FindStoppedSlot();
-    if (!out_.task) FindSlotOnSilentNode();
-    if (!job_) {
-      const std::uint64_t served = counts().running + (per_node_ ? 0 : counts().completed);
+    if (!out_.task) FindSlotOnUnreachableNode();
+    if (!is_job_) {
+      const std::uint64_t served = counts().running + (is_global_ ? 0 : counts().completed);
       counts().missing = counts().wanted - std::min(counts().wanted, served);
     }
     out_.progress = Progress();
@@ -116,15 +116,15 @@ class Judgement {
     if (constraint::AwaitsFirstRun(service_)) return;
     counts().waiting = tasks_.waiting;
     counts().completed = tasks_.Statuses(service_.job_status().job_iteration().index()).completed;
-    counts().wanted = per_node_ ? NodesWithLiveTasks() + counts().completed
-                                : service_.spec().replicated_job().total_completions();
+    counts().wanted = is_global_ ? NodesWithLiveTasks() + counts().completed
+                                 : service_.spec().replicated_job().total_completions();
   }
 
   void CountService() {
     counts().waiting = tasks_.waiting;
-    counts().wanted = per_node_ ? NodesWithLiveTasks() : service_.spec().replicated().replicas();
+    counts().wanted = is_global_ ? NodesWithLiveTasks() : service_.spec().replicated().replicas();
     counts().completed = tasks_.completed_slots.size();
-    if (!per_node_) {
+    if (!is_global_) {
       // An update restarts completed slots, so only slots without a live task count as completed.
       const std::uint64_t idle = counts().wanted - std::min(counts().wanted, tasks_.live);
       counts().completed = std::min(counts().completed, idle);
@@ -158,7 +158,8 @@ class Judgement {
 
   // Failures of earlier definitions or iterations say nothing about the current tasks.
   bool IsCurrent(const Task& task) const {
-    if (job_) return IterationOf(task).value_or(0) == service_.job_status().job_iteration().index();
+    if (is_job_)
+      return IterationOf(task).value_or(0) == service_.job_status().job_iteration().index();
     return services::IsUpToDate(service_, task, view_.Get<pb::Node>(task.node_id).get());
   }
 
@@ -175,7 +176,7 @@ class Judgement {
 
   SlotHistory HistoryOf(const Task& failed) const {
     SlotHistory out;
-    const By by = per_node_ ? By::Node(failed.node_id) : By::Slot(service_.id(), failed.slot);
+    const By by = is_global_ ? By::Node(failed.node_id) : By::Slot(service_.id(), failed.slot);
     (void)view_.FindTasks(by, [&](const TaskPtr& task) {
       if (task->service_id != service_.id()) return true;
       out.live = out.live || IsLive(*task);
@@ -183,7 +184,7 @@ class Judgement {
       if (IsLive(*task) && task->status.state == pb::RUNNING && IsCurrent(*task))
         out.uptime = std::max(out.uptime, AgeOf(*task));
       if (task_counts::HasFailed(*task)) {
-        if (AgeOf(*task) <= kLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
+        if (AgeOf(*task) <= kCrashLoopSeconds && IsCurrent(*task)) ++out.recent_failures;
       } else if (task->created_at > failed.created_at ||
                  (task->created_at == failed.created_at && task->id != failed.id)) {
         const pb::TaskState state = task->status.state;
@@ -207,34 +208,36 @@ class Judgement {
   }
 
   // A global service's counts do not show empty slots, so any of its nodes may lack a task.
-  bool HasEmptySlot() { return per_node_ || tasks_.live + counts().completed < counts().wanted; }
+  bool HasEmptySlot() { return is_global_ || tasks_.live + counts().completed < counts().wanted; }
 
   void FindFailure() {
     if (!tasks_.unplaced.empty()) Blame(*tasks_.unplaced.begin());
     // An update that continues after failures leaves the tasks that it could not replace.
     const bool given_up = service_.update_status().state() == pb::UpdateStatus::COMPLETED;
-    const std::uint64_t reached = job_ ? counts().completed : counts().running;
+    const std::uint64_t reached = is_job_ ? counts().completed : counts().running;
     // A global service always counts as lacking tasks: only its failures show which nodes have
     // none.
     const bool lacks =
-        per_node_ || reached < counts().wanted || (given_up && counts().outdated > 0);
+        is_global_ || reached < counts().wanted || (given_up && counts().outdated > 0);
     std::set<std::pair<std::uint64_t, std::string>> slots;
-    const bool at_rest = !per_node_ && HasEmptySlot() && (job_ ? tasks_.live : tasks_.waiting) == 0;
+    const bool is_stalled =
+        !is_global_ && HasEmptySlot() && (is_job_ ? tasks_.live : tasks_.waiting) == 0;
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.failed) {
-      if (read++ >= (at_rest && !out_.given_up ? kFailuresReadAtRest : kFailuresRead)) break;
-      if (!lacks && (job_ || AgeOf(*task) > kLoopSeconds)) break;
-      if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
+      if (read++ >= (is_stalled && !out_.given_up ? kMaxFailuresReadIfStalled : kMaxFailuresRead))
+        break;
+      if (!lacks && (is_job_ || AgeOf(*task) > kCrashLoopSeconds)) break;
+      if (!IsCurrent(*task) || (is_global_ && !HasSlotOn(task->node_id))) continue;
       // Ignore a failed standby if the task that it was to replace serves again.
       if (!lacks && constraint::WasStandby(*task)) continue;
-      if (slots.emplace(task->slot, per_node_ ? task->node_id : "").second) JudgeSlot(task, lacks);
+      if (slots.emplace(task->slot, is_global_ ? task->node_id : "").second) JudgeSlot(task, lacks);
     }
   }
 
   void FindUnreadyTask() {
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.unready) {
-      if (read++ == kFailuresRead) return;
+      if (read++ == kMaxFailuresRead) return;
       if (!IsCurrent(*task) || !running_.IsUp(task->node_id)) continue;
       out_.unready = task;
       return Blame(task);
@@ -245,10 +248,10 @@ class Judgement {
     if (!HasEmptySlot()) return;
     std::size_t read = 0;
     for (const TaskPtr& task : tasks_.stopped) {
-      if (read++ == kFailuresRead) return;
-      if (!IsCurrent(*task) || (per_node_ && !HasSlotOn(task->node_id))) continue;
+      if (read++ == kMaxFailuresRead) return;
+      if (!IsCurrent(*task) || (is_global_ && !HasSlotOn(task->node_id))) continue;
       if (const SlotHistory slot = HistoryOf(*task); slot.live || slot.recovered) continue;
-      if (per_node_) ++counts().wanted;
+      if (is_global_) ++counts().wanted;
       out_.given_up = task;
       if (out_.task) return;
       out_.task = task;
@@ -259,9 +262,9 @@ class Judgement {
     }
   }
 
-  void FindSlotOnSilentNode() {
+  void FindSlotOnUnreachableNode() {
     const bool runs_once = constraint::NeverRestarts(service_.spec().task());
-    if (per_node_ || tasks_.live <= counts().running || !(runs_once || job_)) return;
+    if (is_global_ || tasks_.live <= counts().running || !(runs_once || is_job_)) return;
     (void)view_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
       const auto& node = static_cast<const pb::Node&>(*message);
       if (!(runs_once ? constraint::KeepsTasks(node) : constraint::IsInMassLoss(node))) return true;
@@ -275,7 +278,7 @@ class Judgement {
       out_.reason =
           "node " + name +
           " is unreachable, and its task may still run: bring the node back, or if it is off, " +
-          (job_ ? "run `swarmctl node drain " + name + "`" : RestartHint());
+          (is_job_ ? "run `swarmctl node drain " + name + "`" : RestartHint());
       return false;
     });
   }
@@ -288,22 +291,23 @@ class Judgement {
   // than it wants.
   void JudgeSlot(const TaskPtr& last, bool lacks) {
     const SlotHistory slot = HistoryOf(*last);
-    const int loop = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
+    const int loop_threshold = AgeOf(*last) <= kLastFailureSeconds ? 2 : 3;
     const std::int64_t lifetime = std::clamp<std::int64_t>(
-        now_ - AgeOf(*last) - std::max<std::int64_t>(last->created_at.seconds, 0), 0, kLoopSeconds);
+        now_ - AgeOf(*last) - std::max<std::int64_t>(last->created_at.seconds, 0), 0,
+        kCrashLoopSeconds);
     const bool stable = slot.uptime >= kStableSeconds + (slot.recent_failures > 2 ? lifetime : 0);
     // The stable task may also be an earlier task, whose successors failed until a drain was
     // cancelled.
     const bool done = (slot.recovered && !slot.live) || (stable && !slot.waits);
-    if (slot.recent_failures >= loop && !done) Blame(last, /*in_loop=*/true);
+    if (slot.recent_failures >= loop_threshold && !done) Blame(last, /*in_loop=*/true);
     // While a task of an earlier definition serves the slot, report the pause and not the failure.
     const bool served = IsPaused() && counts().running >= counts().wanted && slot.live;
     if (slot.recovered || !lacks || served) return;
     Blame(last);
     if (slot.live) return;
-    if (per_node_) ++counts().wanted;
+    if (is_global_) ++counts().wanted;
     const bool was_done = tasks_.completed_slots.contains({last->slot, ""});
-    if (!per_node_ && was_done && counts().completed > 0) --counts().completed;
+    if (!is_global_ && was_done && counts().completed > 0) --counts().completed;
     // The desired state SHUTDOWN shows that the orchestrator has handled the failure. If the slot
     // is still empty then, it was given up.
     if (!out_.given_up && last->desired_state == pb::SHUTDOWN && HasEmptySlot())
@@ -318,7 +322,7 @@ class Judgement {
   State Progress() {
     const Counts& have = counts();
     const auto update = service_.update_status().state();
-    const bool reached = job_ ? have.completed >= have.wanted : have.missing == 0;
+    const bool reached = is_job_ ? have.completed >= have.wanted : have.missing == 0;
     // Tasks on nodes that are down cannot change, so they must not keep the service "updating".
     const std::uint64_t started = tasks_.live - tasks_.waiting;
     const std::uint64_t unreachable = started - std::min(started, have.running);
@@ -331,7 +335,7 @@ class Judgement {
     }
     if (have.wanted == 0 && have.completed == 0) return State::kStopped;
     if (tasks_.awaiting_port > unreachable) return State::kStarting;
-    if (have.running > 0 && (reached || job_)) return State::kRunning;
+    if (have.running > 0 && (reached || is_job_)) return State::kRunning;
     return reached ? State::kComplete : State::kStarting;
   }
 
@@ -342,7 +346,7 @@ class Judgement {
     const auto& started = service_.update_status().started_at();
     const TaskTime start{started.seconds(), started.nanos(), true};
     auto next = tasks_.failed.lower_bound(start);
-    for (std::size_t read = 0; read < kFailuresRead && next != tasks_.failed.begin(); ++read) {
+    for (std::size_t read = 0; read < kMaxFailuresRead && next != tasks_.failed.begin(); ++read) {
       if ((*--next)->created_at >= start) return *next;
     }
     return nullptr;
@@ -361,8 +365,8 @@ class Judgement {
   const ServiceTasks& tasks_;
   const View& view_;
   const std::int64_t now_;
-  const bool job_;
-  const bool per_node_;
+  const bool is_job_;
+  const bool is_global_;
   bool all_current_ = true;  // whether all running tasks are up to date
   Verdict out_;
 };

@@ -38,7 +38,7 @@ class VerdictTest : public testing::Test {
       if (edit) edit(*service.mutable_spec());
     });
     // The first query starts the tally.
-    Ask();
+    ReadVerdict();
   }
   // The tasks are named t1, t2 and so on, and each is a second younger than the one before.
   void Add(std::uint64_t slot, pb::TaskState state, const std::string& error = "",
@@ -59,7 +59,7 @@ class VerdictTest : public testing::Test {
     });
     world_.SetState(id, state);
   }
-  void Release() {
+  void ForceUpdate() {
     world_.UpdateService("s", [](pb::ServiceSpec& spec) {
       spec.mutable_task()->set_force_update(spec.task().force_update() + 1);
     });
@@ -79,14 +79,14 @@ class VerdictTest : public testing::Test {
                     [](pb::Node& node) { node.mutable_status()->set_state(pb::NodeStatus::DOWN); });
   }
 
-  Verdict Ask() {
+  Verdict ReadVerdict() {
     std::vector<Verdict> out;
     monitor_->Read({"s", "gone"}, [&out](std::vector<Verdict> read) { out = std::move(read); });
     world_.sim().Settle();
     EXPECT_EQ(out.size(), 1U);
     return out.at(0);
   }
-  std::string Now() { return Text(Ask()); }
+  std::string Now() { return Text(ReadVerdict()); }
 
   fakes::World world_;
   test::CountingStore store_{world_.store()};
@@ -103,12 +103,12 @@ TEST_F(VerdictTest, TasksOnANodeThatIsDownAreMissing) {
   EXPECT_EQ(Now(), "running 2/2");
   EXPECT_EQ(store_.TakeCount(), 0U);
   SetDown("b");
-  EXPECT_EQ(Ask().counts.missing, 1U);
+  EXPECT_EQ(ReadVerdict().counts.missing, 1U);
   Add(2, pb::PENDING, "no suitable node", "");
   EXPECT_EQ(Now(), "failing 1/2: no suitable node");
 }
 
-TEST_F(VerdictTest, ALoopIsOfOneSlotAndEndsWithTimeOrAnUpdate) {
+TEST_F(VerdictTest, ACrashLoopIsCountedPerSlotAndEndsWithTimeOrAnUpdate) {
   AddService(2);
   for (const std::uint64_t slot : {1U, 2U}) {
     Add(slot, pb::FAILED, "exit 1");
@@ -127,18 +127,18 @@ TEST_F(VerdictTest, ALoopIsOfOneSlotAndEndsWithTimeOrAnUpdate) {
   end("t5");
   world_.sim().RunFor(3min);
   EXPECT_EQ(Now(), loop) << "three failures within ten minutes are a crash loop";
-  Release();
+  ForceUpdate();
   EXPECT_EQ(Now(), "updating 2/2");
 }
 
-TEST_F(VerdictTest, ALoopNamesTheExitCode) {
+TEST_F(VerdictTest, ACrashLoopNamesTheExitCode) {
   AddService(1);
   for (int i = 0; i < 4; ++i) Add(1, pb::FAILED, "task: non-zero exit (137): out of memory");
   Add(1, pb::RUNNING);
   EXPECT_EQ(Now(), "failing 1/1: keeps crashing (exit code 137): out of memory");
 }
 
-TEST_F(VerdictTest, AFastLoopIsOverOnceATaskHasRunForAWhile) {
+TEST_F(VerdictTest, AFastCrashLoopEndsOnceATaskHasRunForAWhile) {
   AddService(1);
   for (int i = 0; i < 4; ++i) Add(1, pb::FAILED, "exit 1");
   Add(1, pb::RUNNING);
@@ -148,7 +148,7 @@ TEST_F(VerdictTest, AFastLoopIsOverOnceATaskHasRunForAWhile) {
   EXPECT_EQ(Now(), "running 1/1");
 }
 
-TEST_F(VerdictTest, TheFailedSuccessorsOfATaskThatStaysAreNoLoop) {
+TEST_F(VerdictTest, FailedSuccessorsOfAStableTaskAreNoCrashLoop) {
   AddService(1);
   Add(1, pb::RUNNING);
   world_.sim().RunFor(1min);
@@ -162,7 +162,7 @@ TEST_F(VerdictTest, AGlobalServiceFailsAsLongAsANodeLacksItsTask) {
   Add(0, pb::FAILED, "exit 1", "b");
   world_.sim().RunFor(1h);
   EXPECT_EQ(Now(), "failing 1/2: exit 1");
-  EXPECT_EQ(Ask().counts.missing, 1U);
+  EXPECT_EQ(ReadVerdict().counts.missing, 1U);
   world_.EditNode(
       "b", [](pb::Node& node) { node.mutable_spec()->set_availability(pb::NodeSpec::DRAIN); });
   EXPECT_EQ(Now(), "running 1/1");
@@ -172,11 +172,11 @@ TEST_F(VerdictTest, AGlobalServiceLacksNothingWhileItsOldTasksServe) {
   AddService(0, [](pb::ServiceSpec& spec) { spec.mutable_global(); });
   Add(0, pb::RUNNING);
   Add(0, pb::RUNNING, "", "b");
-  Release();
+  ForceUpdate();
   SetUpdate(pb::UpdateStatus::UPDATING);
   Add(0, pb::PREPARING);
   EXPECT_EQ(Now(), "updating 2/2");
-  EXPECT_EQ(Ask().counts.missing, 0U);
+  EXPECT_EQ(ReadVerdict().counts.missing, 0U);
   Add(0, pb::REJECTED, "no such image", "b");
   SetUpdate(pb::UpdateStatus::PAUSED);
   EXPECT_EQ(Now(), "paused 2/2: the update is paused: no such image");
@@ -187,12 +187,12 @@ TEST_F(VerdictTest, AJobIsJudgedByItsNewestRun) {
   for (int i = 0; i < 3; ++i) Add(0, pb::FAILED, "exit 1");
   Add(0, pb::COMPLETE);
   EXPECT_EQ(Now(), "complete 0/1");
-  Release();
+  ForceUpdate();
   EXPECT_EQ(Now(), "starting 0/1");
   Add(0, pb::FAILED, "exit 2");
   world_.sim().RunFor(24h);
   EXPECT_EQ(Now(), "failing 0/1: exit 2");
-  EXPECT_EQ(Ask().counts.missing, 0U);
+  EXPECT_EQ(ReadVerdict().counts.missing, 0U);
 }
 
 TEST_F(VerdictTest, AGivenUpSlotIsFoundBehindManyNewerFailures) {
@@ -203,9 +203,9 @@ TEST_F(VerdictTest, AGivenUpSlotIsFoundBehindManyNewerFailures) {
     Add(slot, pb::COMPLETE);
   }
   EXPECT_EQ(Now(), "failing 0/21: exit 1");
-  EXPECT_EQ(Ask().given_up, world_.GetTask("t1"));
+  EXPECT_EQ(ReadVerdict().given_up, world_.GetTask("t1"));
   Add(0, pb::READY);
-  EXPECT_EQ(Ask().given_up, nullptr);
+  EXPECT_EQ(ReadVerdict().given_up, nullptr);
 }
 
 TEST_F(VerdictTest, AOneOffJobNeverCountsAsFailing) {
@@ -219,16 +219,16 @@ TEST_F(VerdictTest, AOneOffJobNeverCountsAsFailing) {
   EXPECT_EQ(Now(), "stopped 0/1");
 }
 
-TEST_F(VerdictTest, AServiceThatIsDoneLacksNothingUntilItFails) {
+TEST_F(VerdictTest, ACompletedServiceMissesNoTaskUntilOneFails) {
   AddService(1, [](pb::ServiceSpec& spec) {
     (*spec.mutable_annotations()->mutable_labels())["swarm.may-complete"] = "true";
   });
   Add(1, pb::COMPLETE);
   Add(1, pb::COMPLETE);
   EXPECT_EQ(Now(), "complete 0/1");
-  EXPECT_EQ(Ask().counts, (Counts{.wanted = 1, .completed = 1}));
+  EXPECT_EQ(ReadVerdict().counts, (Counts{.wanted = 1, .completed = 1}));
   Add(1, pb::FAILED, "exit 1");
-  EXPECT_EQ(Ask().counts, (Counts{.wanted = 1, .missing = 1}));
+  EXPECT_EQ(ReadVerdict().counts, (Counts{.wanted = 1, .missing = 1}));
 }
 
 TEST_F(VerdictTest, AFailedUpdateNamesItsFirstFailureWhileTheOldTaskServes) {
@@ -236,7 +236,7 @@ TEST_F(VerdictTest, AFailedUpdateNamesItsFirstFailureWhileTheOldTaskServes) {
   Add(1, pb::FAILED, "long ago");
   Add(1, pb::RUNNING);
   world_.sim().RunFor(1s);
-  Release();
+  ForceUpdate();
   EXPECT_EQ(Now(), "updating 1/1");
   SetUpdate(pb::UpdateStatus::UPDATING);
   Add(1, pb::FAILED, "wrong PIN=12");
@@ -245,7 +245,7 @@ TEST_F(VerdictTest, AFailedUpdateNamesItsFirstFailureWhileTheOldTaskServes) {
   SetUpdate(pb::UpdateStatus::COMPLETED);
   EXPECT_EQ(Now(), "failing 1/1: wrong PIN=<hidden>");
   Add(1, pb::FAILED, "later");
-  Release();
+  ForceUpdate();
   world_.Write([](Transaction& tx) {
     auto service = std::make_shared<pb::Service>(*tx.Get<pb::Service>("s"));
     service->mutable_spec()->mutable_task()->clear_force_update();
@@ -255,7 +255,7 @@ TEST_F(VerdictTest, AFailedUpdateNamesItsFirstFailureWhileTheOldTaskServes) {
     return tx.Update(std::move(service));
   });
   EXPECT_EQ(Now(), "running 1/1");
-  EXPECT_EQ(Ask().task->id, "t3");
+  EXPECT_EQ(ReadVerdict().task->id, "t3");
 }
 
 TEST_F(VerdictTest, APauseIsOverOnceAllTasksAreCurrent) {
@@ -267,7 +267,7 @@ TEST_F(VerdictTest, APauseIsOverOnceAllTasksAreCurrent) {
   EXPECT_EQ(Now(), "running 1/1");
 }
 
-TEST_F(VerdictTest, TasksThatMayStayAreNotOutdated) {
+TEST_F(VerdictTest, TasksThatDifferOnlyInPlacementAreNotOutdated) {
   AddService(1);
   Add(1, pb::RUNNING);
   world_.UpdateService("s", [](pb::ServiceSpec& spec) {
@@ -276,7 +276,7 @@ TEST_F(VerdictTest, TasksThatMayStayAreNotOutdated) {
   EXPECT_EQ(Now(), "running 1/1");
 }
 
-TEST_F(VerdictTest, AWatcherHearsOfTasksNodesTimeAndRemovals) {
+TEST_F(VerdictTest, AWatcherIsNotifiedOfTasksNodesExpiredFailuresAndRemovals) {
   AddService(1);
   std::map<std::string, std::string> heard;
   int calls = 0;

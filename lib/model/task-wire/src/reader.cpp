@@ -15,7 +15,7 @@ using wal::FieldReader;
 constexpr std::size_t kLeastPartBytes = 1 << 20;
 constexpr std::size_t kMostPartBytes = 64 << 20;
 // The memory that a map entry takes in addition to its key.
-constexpr std::size_t kBytesBesideAKey = 256;
+constexpr std::size_t kEntryOverheadBytes = 256;
 
 template <class M>
 bool Parse(std::string_view bytes, M& message) {
@@ -141,7 +141,8 @@ class UsualFields {
         task_.has_spec_version = true;
         return ReadVersion(bytes, task_.spec_version);
       case pb::Task::kStatusFieldNumber:
-        return ForEachField(bytes, [this](const FieldReader& each) { return TakeOfStatus(each); });
+        return ForEachField(bytes,
+                            [this](const FieldReader& each) { return TakeStatusField(each); });
       case pb::Task::kSpecFieldNumber:
         return TakeOnce(bytes, spec_);
       case pb::Task::kServiceAnnotationsFieldNumber:
@@ -156,7 +157,7 @@ class UsualFields {
     }
   }
 
-  bool TakeOfStatus(const FieldReader& field) {
+  bool TakeStatusField(const FieldReader& field) {
     TaskStatusValue& status = task_.status;
     if (field.IsNumber(pb::TaskStatus::kStateFieldNumber)) status.state = StateIn(field);
     if (field.type() != FieldReader::Type::kBytes) return true;
@@ -198,7 +199,7 @@ class UsualFields {
 }  // namespace
 
 template <class M>
-std::shared_ptr<const M> TaskReader::Parts<M>::Get(std::string_view bytes) {
+std::shared_ptr<const M> TaskReader::PartCache<M>::Get(std::string_view bytes) {
   auto found = known_.find(bytes);
   if (found != known_.end()) {
     if (auto same = found->second.lock()) return same;
@@ -206,19 +207,19 @@ std::shared_ptr<const M> TaskReader::Parts<M>::Get(std::string_view bytes) {
   auto part = std::make_shared<M>();
   if (!Parse(bytes, *part)) return nullptr;
   if (found == known_.end()) {
-    if (bytes_ > 2 * bytes_in_use_ + kLeastPartBytes) Forget();
+    if (bytes_ > 2 * bytes_in_use_ + kLeastPartBytes) DropExpired();
     found = known_.try_emplace(std::string(bytes)).first;
-    bytes_ += bytes.size() + kBytesBesideAKey;
+    bytes_ += bytes.size() + kEntryOverheadBytes;
   }
   found->second = part;
   return part;
 }
 
 template <class M>
-void TaskReader::Parts<M>::Forget() {
+void TaskReader::PartCache<M>::DropExpired() {
   std::erase_if(known_, [this](const auto& entry) {
     const bool unused = entry.second.expired();
-    if (unused) bytes_ -= entry.first.size() + kBytesBesideAKey;
+    if (unused) bytes_ -= entry.first.size() + kEntryOverheadBytes;
     return unused;
   });
   if (bytes_ > kMostPartBytes / 2) {

@@ -10,7 +10,7 @@ namespace {
 
 using google::protobuf::Timestamp;
 
-constexpr std::size_t kMostKnownBytes = 8 << 20;
+constexpr std::size_t kMaxCacheBytes = 8 << 20;
 // The memory that a map entry takes in addition to the part's bytes.
 constexpr std::size_t kBytesOfAnEntry = 256;
 
@@ -73,16 +73,16 @@ void WriteLastExtras(FieldWriter& fields, const TaskExtras& extras) {
 template <class M>
 void TaskWriter::AppendShared(int field, const std::shared_ptr<const M>& part, std::string& out) {
   if (!part) return FieldWriter(out).Encoded(field, "");
-  if (known_bytes_ > kMostKnownBytes) {
-    known_.clear();
-    known_bytes_ = 0;
+  if (cache_bytes_ > kMaxCacheBytes) {
+    cache_.clear();
+    cache_bytes_ = 0;
   }
-  Known& known = known_[part.get()];
+  CachedPart& known = cache_[part.get()];
   if (known.part.expired()) {
     known.part = part;
     known.bytes.clear();
     FieldWriter(known.bytes).Message(field, *part);
-    known_bytes_ += known.bytes.size() + kBytesOfAnEntry;
+    cache_bytes_ += known.bytes.size() + kBytesOfAnEntry;
   }
   out += known.bytes;
 }

@@ -120,7 +120,7 @@ TEST_F(BadReleasesTest, StartFirstLosesNoRequest) {
   });
 }
 
-TEST_F(BadReleasesTest, StopFirstSurvivesWhatCannotBePreparedAndADrainSaysWhyItWaits) {
+TEST_F(BadReleasesTest, StopFirstSurvivesAWrongImageOrMountAndADrainSaysWhyItWaits) {
   if (const auto reason = TestCluster::NoHosts()) GTEST_SKIP() << *reason;
   ASSERT_NO_FATAL_FAILURE(StartTwoNodes());
   CreateShop({"--publish", "mode=host,target=80,published=8080", "--constraint",

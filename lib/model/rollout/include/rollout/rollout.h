@@ -78,7 +78,7 @@ class Rollout {
     std::vector<Dependant> waiting;    // unblocked when this service is healthy or complete
     int missing = 0;                   // the number of this service's unmet dependencies
     std::string adopted_id;            // set if an earlier leader has written the service
-    bool excused = false;              // was failing before, and the plan does not change it
+    bool was_failing = false;          // was failing before, and the plan does not change it
     bool written = false;
     bool skipped = false;
   };
@@ -88,7 +88,7 @@ class Rollout {
     Stored stored;
     int step = 0;
     pb::ServiceSpec spec = {};
-    bool reads = false;  // the next call reads the service, for its version
+    bool must_read = false;  // the next call reads the service, for its version
     int attempts = 0;
   };
   struct Wait {
@@ -104,7 +104,7 @@ class Rollout {
   };
 
   // In rollout.cpp: the order.
-  bool MustConverge(int index) const { return plan_.wait() && !nodes_[index].excused; }
+  bool MustConverge(int index) const { return plan_.wait() && !nodes_[index].was_failing; }
   void Advance();
   void Begin(int index);
   void QueueRemoval(const Stored& service);
@@ -130,7 +130,7 @@ class Rollout {
   const api::ReleasePlan plan_;
   std::vector<Node> nodes_;  // one for each step
   std::set<int> ready_;
-  int decided_ = 0;  // the number of steps that are written or skipped
+  int decided_steps_ = 0;  // the number of steps that are written or skipped
   std::deque<Write> writes_;
   std::optional<SteadyTime> retry_at_;
   std::set<std::string> touched_;                   // names

@@ -51,7 +51,7 @@ class Tracker {
 
  private:
   void CountFailures(const Observation& seen, const Slots& slots);
-  void ReadUpdate(const pb::Service& service, const task_counts::Verdict& verdict);
+  void CheckUpdateStatus(const pb::Service& service, const task_counts::Verdict& verdict);
 
   Options options_;
   bool counts_failures_;

@@ -34,22 +34,22 @@ class RunningTasks {
   bool IsUp(const std::string& node_id) const;
 
  private:
-  struct OfOneService {
+  struct ServiceCounts {
     std::int64_t anywhere = 0;
     std::int64_t on_nodes_up = 0;
     std::int64_t nodes = 0;
   };
-  struct OnOneNode {
+  struct NodeCounts {
     bool up = false;
     std::int64_t tasks = 0;
-    std::vector<std::pair<OfOneService*, std::int64_t>> services;  // sorted
+    std::vector<std::pair<ServiceCounts*, std::int64_t>> services;  // sorted
   };
 
   void Count(const Task& task, std::int64_t change);
-  void SetUp(const std::string& node_id, bool up);
+  void SetNodeUp(const std::string& node_id, bool up);
 
-  std::unordered_map<std::string, OfOneService> services_;
-  std::unordered_map<std::string, OnOneNode> nodes_;
+  std::unordered_map<std::string, ServiceCounts> services_;
+  std::unordered_map<std::string, NodeCounts> nodes_;
 };
 
 }  // namespace swarm::task_counts

@@ -22,7 +22,7 @@ class TaskReader {
 
  private:
   template <class M>
-  class Parts {
+  class PartCache {
    public:
     // Returns null if `bytes` are not a valid message of type M.
     std::shared_ptr<const M> Get(std::string_view bytes);
@@ -32,7 +32,7 @@ class TaskReader {
       using is_transparent = void;  // NOLINT(readability-identifier-naming)
     };
 
-    void Forget();
+    void DropExpired();
 
     std::unordered_map<std::string, std::weak_ptr<const M>, Hash, std::equal_to<>> known_;
     std::size_t bytes_ = 0;
@@ -43,9 +43,9 @@ class TaskReader {
   TaskPtr ReadUsual(std::string_view bytes);
   TaskPtr ReadAny(std::string_view bytes);
 
-  Parts<pb::TaskSpec> specs_;
-  Parts<pb::Annotations> annotations_;
-  Parts<pb::Endpoint> endpoints_;
+  PartCache<pb::TaskSpec> specs_;
+  PartCache<pb::Annotations> annotations_;
+  PartCache<pb::Endpoint> endpoints_;
 };
 
 }  // namespace swarm::task_wire

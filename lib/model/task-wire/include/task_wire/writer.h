@@ -19,7 +19,7 @@ class TaskWriter {
   void Append(int field, const Task& task, std::string& out);
 
  private:
-  struct Known {
+  struct CachedPart {
     std::weak_ptr<const void> part;  // if expired, another part may have the same address by now
     std::string bytes;               // of the whole field
   };
@@ -27,8 +27,8 @@ class TaskWriter {
   template <class M>
   void AppendShared(int field, const std::shared_ptr<const M>& part, std::string& out);
 
-  std::unordered_map<const void*, Known> known_;
-  std::size_t known_bytes_ = 0;
+  std::unordered_map<const void*, CachedPart> cache_;
+  std::size_t cache_bytes_ = 0;
 };
 
 }  // namespace swarm::task_wire
