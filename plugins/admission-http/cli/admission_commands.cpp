@@ -1,4 +1,4 @@
-// The command `swarmctl admission`. Its subcommands `ls` and `remove` are described in
+// The command `swarmctl admission`. Its subcommands `ls` and `remove` are generated from
 // admission.proto.
 #include <string>
 #include <utility>
@@ -72,7 +72,8 @@ Result<Payload> RemoveStoredServer(Invocation& run, const pb::ListResourcesRespo
   return admission::NoSuchServer(name);
 }
 
-// Every kind of leader stores the servers as resources, so they can always be listed and removed.
+// Answers `ls` and `remove` if the leader lacks the plugin. The servers are stored as resources,
+// which any leader can list and remove.
 Result<Payload> AnswerFromResources(Invocation& run, std::string_view method,
                                     const Payload& request) {
   pb::ListResourcesRequest list;
@@ -92,9 +93,9 @@ Command AdmissionCommands() {
       "on-failure", 0, FlagKind::kString, "refuse",
       "What to do with a change if the server gives no valid answer: refuse or allow"};
   on_failure.choices = {"refuse", "allow"};
-  FlagSpec authority{"tls-ca", 0, FlagKind::kString, "",
-                     "Trust only the CA certificates in this PEM file"};
-  authority.completes = Completes::kFiles;
+  FlagSpec tls_ca{"tls-ca", 0, FlagKind::kString, "",
+                  "Trust only the CA certificates in this PEM file"};
+  tls_ca.completes = Completes::kFiles;
   Command group{
       "admission",
       {},
@@ -105,7 +106,7 @@ Command AdmissionCommands() {
         {},
         "<name> <url>",
         "Add an admission server",
-        {timeout, on_failure, authority},
+        {timeout, on_failure, tls_ca},
         {},
         AddAdmissionServer,
         Completes::kNothing,

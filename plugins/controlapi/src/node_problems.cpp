@@ -20,7 +20,7 @@
 namespace swarm::controlapi {
 namespace {
 
-// Longer than a manager's restart takes.
+// This is longer than a manager's restart takes, so a restart is not reported.
 constexpr std::chrono::milliseconds kUnreachableAfter = std::chrono::seconds(15);
 
 class NodeReview {
@@ -34,7 +34,7 @@ class NodeReview {
     const auto state = node_.status().state();
     // A new leader does not know yet which nodes are alive, and only live nodes report conditions.
     if (state != pb::NodeStatus::READY) out_->undecided.insert("node/" + node_.id());
-    // The leader sets the condition `cloned`, so it also applies while the served machine is down.
+    // The leader sets the condition `cloned` itself, so it is valid even if the node is not ready.
     const auto& engine = node_.description().engine().labels();
     const auto clone =
         engine.find(std::string(conditions::kLabelPrefix).append(conditions::kCloned));
@@ -43,8 +43,9 @@ class NodeReview {
     // A leader in safe mode accepts no reports, so no restart of the node would help.
     if (state != pb::NodeStatus::READY && facts_.safe_mode) return AddIfUnreachable();
     if (state == pb::NodeStatus::DOWN) return AddDown();
-    // The leader waits much longer before it marks the node as down.
-    if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10)) AddSilent();
+    // Report the node early, because the leader waits much longer before it marks a node as down.
+    if (state == pb::NodeStatus::UNKNOWN && Since() < now_ - std::chrono::seconds(10))
+      AddNotReporting();
     AddIfUnreachable();
     std::map<std::string, std::string> labels;
     if (node_.id() == facts_.node_id) labels = facts_.own_labels;
@@ -62,7 +63,8 @@ class NodeReview {
            label.starts_with(conditions::kLoggedPrefix) ||
            label.starts_with(constraint::kUnavailablePrefix);
   }
-  // A node's object has no timestamp for its state, but rarely changes for another reason.
+  // Estimates when the node's state changed. The node has no timestamp for that, but is rarely
+  // updated for another reason.
   WallTime Since() const { return ToWallTime(node_.meta().updated_at()); }
 
   Problem& Add(std::string key, std::string summary, std::string detail, std::string recovery) {
@@ -76,13 +78,14 @@ class NodeReview {
                                                .severity = Severity::kDegraded,
                                                .since = Since()});
   }
-  void TypeThere(std::string command, Problem& problem) const {
+  void SuggestCommandOnNode(std::string command, Problem& problem) const {
     problem.command = std::move(command);
     problem.run_on = node_.id();
   }
   void AdviseReconnecting(Problem& problem) const {
-    TypeThere(constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
-              problem);
+    SuggestCommandOnNode(
+        constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
+        problem);
   }
 
   void AddDown() {
@@ -99,7 +102,7 @@ class NodeReview {
                            "is ready again"));
   }
 
-  void AddSilent() {
+  void AddNotReporting() {
     Problem& problem =
         Add(ProblemKey("node", node_.id(), "silent"), "has not reported to the leader",
             constraint::HasMissedMove(node_) ? "the manager's address has changed" : "",
@@ -128,7 +131,7 @@ class NodeReview {
     problem.notify_after = std::chrono::seconds(30);
     problem.since = now_ - silence;
     problem.command = "swarmctl node ls";
-    if (!seen_at.empty() && seen_at != old) TypeThere(kRestartSwarmd, problem);
+    if (!seen_at.empty() && seen_at != old) SuggestCommandOnNode(kRestartSwarmd, problem);
   }
 
   // The label is sanitized, because a node can send any labels.
@@ -144,14 +147,14 @@ class NodeReview {
       Problem& problem = Add(ProblemKey("node", node_.id(), "plugin-" + plugin),
                              "has a failing plugin", text, "runs its plugin " + plugin + " again");
       problem.urgent = false;
-      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
+      SuggestCommandOnNode("journalctl --unit swarmd --priority warning --lines 20", problem);
     } else if (label.starts_with(conditions::kLoggedPrefix)) {
       Problem& problem = Add(ProblemKey("node", node_.id(), "logged-" + name),
                              "keeps logging a fault", name + ": " + text, "no longer logs a fault");
       problem.urgent = false;
       problem.severity = Severity::kWarning;
       problem.notify_after = std::chrono::minutes(2);
-      TypeThere("journalctl --unit swarmd --priority warning --lines 20", problem);
+      SuggestCommandOnNode("journalctl --unit swarmd --priority warning --lines 20", problem);
     } else {
       Problem& problem =
           Add(ProblemKey("node", node_.id(), "executor-" + name), "cannot start tasks",
@@ -164,13 +167,13 @@ class NodeReview {
   void AddCondition(const std::string& name, const std::string& message) {
     Problem& problem = Add(ProblemKey("node", node_.id(), name), "has the fault " + name, message,
                            "no longer has the fault " + name);
-    const bool short_of_room = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
+    const bool low_on_disk = name == conditions::kLowDiskSpace || name == conditions::kLowInodes;
     const bool stops_tasks = name == conditions::kDiskFull || name == conditions::kDiskStalled ||
                              name == conditions::kGatewayFailed;
     if (stops_tasks) problem.severity = Severity::kOutage;
-    if (short_of_room || name == conditions::kLowMemory) problem.severity = Severity::kWarning;
+    if (low_on_disk || name == conditions::kLowMemory) problem.severity = Severity::kWarning;
     problem.command = "swarmctl node inspect " + argument_;
-    if (short_of_room || name == conditions::kDiskFull)
+    if (low_on_disk || name == conditions::kDiskFull)
       problem.command = "swarmctl image prune; swarmctl volume ls --node " + argument_;
     if (name == conditions::kLowMemory) {
       problem.command = "swarmctl stats";
@@ -215,8 +218,8 @@ void AddIfManagersDiffer(std::vector<const pb::Node*> nodes, ProblemList* out) {
                            "match again", kUpgradeTime});
 }
 
-// Only ready nodes count. Any other node is a problem already, and may be the same machine before
-// it rejoined.
+// Reports ready nodes that share a hostname. Any other node is reported already, and may be the old
+// entry of a machine that has rejoined.
 void AddEqualNames(const std::vector<const pb::Node*>& nodes, ProblemList* out) {
   std::map<std::string_view, std::vector<std::string>> ids_by_name;
   for (const pb::Node* node : nodes) {
@@ -247,7 +250,7 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
   if (facts.safe_mode) AddSafeMode(facts, out);
   std::map<std::string_view, int> uses;
   for (const pb::Node* node : nodes) ++uses[node->description().hostname()];
-  std::vector<std::string> unheard;
+  std::vector<std::string> not_ready;
   for (const pb::Node* node : nodes) {
     // A node chooses its own name, which must not reach a shell unchecked.
     const std::string& name = node->description().hostname();
@@ -255,10 +258,10 @@ void FindNodeProblems(const std::vector<const pb::Node*>& nodes, const LeaderFac
                            kit::CheckName(name, "").ok();
     NodeReview(*node, is_usable ? name : node->id(), facts, now, out).Run();
     if (node->status().state() != pb::NodeStatus::READY)
-      unheard.push_back(plugin_list::NameOf(*node));
+      not_ready.push_back(plugin_list::NameOf(*node));
   }
-  if (!unheard.empty())
-    out->unchecked.push_back("the tasks and the visitors of " + SomeNames(unheard) +
+  if (!not_ready.empty())
+    out->unchecked.push_back("the tasks and the visitors of " + SomeNames(not_ready) +
                              ", from which the leader has no report");
   AddEqualNames(nodes, out);
   AddIfManagersDiffer(nodes, out);

@@ -85,7 +85,7 @@ TEST_F(RequestLimitsTest, TheRefusalNamesTheField) {
   EXPECT_THAT(Create(spec), testing::HasSubstr("update-maxfailureratio"));
 }
 
-TEST_F(RequestLimitsTest, MapsAreListsAndBrokenTextIsRefusedFirst) {
+TEST_F(RequestLimitsTest, MapsHaveTheListLimitAndInvalidUtf8IsReportedFirst) {
   pb::ServiceSpec spec = ASpec("web");
   auto& labels = *spec.mutable_annotations()->mutable_labels();
   for (int i = 0; i <= 16'384; ++i) labels[std::to_string(i)] = "";
@@ -97,7 +97,7 @@ TEST_F(RequestLimitsTest, MapsAreListsAndBrokenTextIsRefusedFirst) {
   EXPECT_THAT(Create(spec), testing::StartsWith(broken));
 }
 
-TEST_F(RequestLimitsTest, FieldsOfANewerClientHideNoOthers) {
+TEST_F(RequestLimitsTest, UnknownFieldsDoNotDisableTheChecks) {
   pb::ServiceSpec spec = ASpec("web");
   pb::TaskSpec& task = *spec.mutable_task();
   auto& unknown = *task.GetReflection()->MutableUnknownFields(&task);
@@ -129,7 +129,8 @@ TEST_F(RequestLimitsTest, BlankNamesAndFiltersAreRefused) {
             "annotations.name is blank; choose a name");
   pb::ListServicesRequest list;
   list.mutable_filters()->add_runtimes("");
-  EXPECT_TRUE(Call<pb::ListServicesResponse>("ListServices", list).ok()) << "engines send that";
+  EXPECT_TRUE(Call<pb::ListServicesResponse>("ListServices", list).ok())
+      << "Docker Engines send a blank runtime";
   list.mutable_filters()->add_id_prefixes("");
   EXPECT_EQ(Call<pb::ListServicesResponse>("ListServices", list).status().message(),
             "the filter id_prefixes has a blank entry; give it a value, or leave it out");

@@ -25,7 +25,7 @@ Result<WatchSelector> Select(const std::string& request) {
   return WatchSelector::From(Parsed<pb::WatchRequest>(request));
 }
 
-// One entry of the kind for every action, with the filters.
+// Returns a request entry that selects all actions on `kind`, with these filters.
 std::string Entry(const std::string& kind, const std::string& filters) {
   return "entries { kind: '" + kind + "' action: 7 " + filters + " }";
 }
@@ -55,7 +55,7 @@ void ExpectRefusal(const std::string& request, const std::string& text) {
 }
 
 // SwarmKit behaves the same way.
-TEST(WatchSelectorTest, RefusesWhatMakesNoSense) {
+TEST(WatchSelectorTest, RefusesIncompleteEntriesAndConflictingFilters) {
   ExpectRefusal("entries { action: 1 }", "no kind of object specified");
   ExpectRefusal("entries { kind: 'node' }", "unrecognized action");
   ExpectRefusal("entries { kind: 'node' action: 8 }", "unrecognized action");
@@ -134,13 +134,13 @@ TEST(WatchSelectorTest, FindsTasksByTheirPlaceAndState) {
            {"slot { service_id: 'x' slot: 3 }", false},
            {"desired_state: RUNNING", true},
            {"desired_state: SHUTDOWN", false},
-           {"role: MANAGER", true},  // says nothing about tasks
+           {"role: MANAGER", true},  // ignored for tasks
        }) {
     ExpectFit(Entry("task", "filters { " + std::string(filter) + " }"), task, fits);
   }
 }
 
-TEST(WatchSelectorTest, FindsWhatRefersToSomething) {
+TEST(WatchSelectorTest, FiltersByReferencedNetworkSecretOrConfig) {
   const std::string spec =
       "networks { target: 'net' } container { secrets { secret_id: 'sec' } "
       "configs { config_id: 'con' } }";

@@ -9,7 +9,7 @@
 namespace swarm::releases {
 namespace {
 
-// This is short, because a leader that hands over waits for its open calls.
+// This is short, because a transfer of leadership waits for the leader's open calls.
 constexpr Duration kWatchTimeout = std::chrono::seconds(1);
 constexpr std::size_t kMaxWatchers = 100;
 
@@ -49,7 +49,7 @@ void ProgressFeed::Watch(const api::RolloutCursor& cursor, UnaryReply reply) {
   const bool continues = cursor.epoch() == state_.cursor().epoch();
   Watcher watcher{continues ? cursor.events() : 0, std::move(reply)};
   has_reader_ = true;
-  shown_ = std::max(shown_, watcher.events);
+  confirmed_events_ = std::max(confirmed_events_, watcher.events);
   if (!continues || cursor.revision() != state_.cursor().revision() || state_.done())
     return Answer(std::move(watcher));
   if (watchers_.size() == kMaxWatchers)

@@ -22,8 +22,8 @@ class ProgressFeed {
   void End(const api::StoredRollout& record);
 
   void Watch(const api::RolloutCursor& cursor, UnaryReply reply);
-  // Returns whether a client watches, and has yet to show some events.
-  bool HasReaderBehind() const { return has_reader_ && shown_ < events_.size(); }
+  // Returns whether a client has watched this rollout, and has not confirmed all events yet.
+  bool HasReaderBehind() const { return has_reader_ && confirmed_events_ < events_.size(); }
 
  private:
   struct Watcher {
@@ -40,7 +40,7 @@ class ProgressFeed {
   std::deque<api::RolloutEvent> events_;
   std::deque<Watcher> watchers_;
   std::unique_ptr<Timer> timeout_;
-  std::size_t shown_ = 0;
+  std::size_t confirmed_events_ = 0;
   bool has_reader_ = false;
 };
 

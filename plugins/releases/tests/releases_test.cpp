@@ -78,7 +78,7 @@ class RecorderTest : public testing::Test {
     recorder_->End(request);
   }
 
-  // Returns the history after that time.
+  // Lets `time` pass, and returns the origin and the state of each release.
   std::vector<std::string> After(Duration time) {
     const WallTime end = now_ + time;
     while (recorder_->Assess(verdicts_, now_) && now_ < end) now_ += 500ms;
@@ -123,7 +123,7 @@ TEST_F(RecorderTest, AKilledClientLeavesAnInterruptedRelease) {
   EXPECT_EQ(saved_[1].reason(), "not deployed: b");
 }
 
-TEST_F(RecorderTest, AFailureThatPassesConvergesButACrashLoopDoesNot) {
+TEST_F(RecorderTest, AReleaseConvergesAfterATransientFailureButNotInACrashLoop) {
   Begin({"a"});
   for (int i = 0; i < 3; ++i) {
     Write("a", "1", State::kFailing);
@@ -148,7 +148,7 @@ TEST_F(RecorderTest, AServiceThatWasAlreadyFailingDoesNotDecideARelease) {
   EXPECT_EQ(After(3s).back(), "DEPLOY CONVERGED");
   Begin({"mailer"});
   Write("mailer", "2", State::kFailing);
-  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED") << "this release has changed it";
+  EXPECT_EQ(After(3s).back(), "DEPLOY FAILED") << "this release has changed mailer";
 }
 
 TEST_F(RecorderTest, AnUnchangedServiceThatBeginsToFailDecidesTheRelease) {
@@ -161,7 +161,7 @@ TEST_F(RecorderTest, AnUnchangedServiceThatBeginsToFailDecidesTheRelease) {
   EXPECT_EQ(After(3s).back(), "DEPLOY FAILED");
 }
 
-TEST_F(RecorderTest, TheSameFileAgainDoesNotHideWhatItHasBroken) {
+TEST_F(RecorderTest, RepeatingADeploymentDoesNotExcuseTheServicesThatItBroke) {
   const auto is_excused = [this] { return recorder_->newest().services().at("web").was_failing(); };
   Begin({"web", "late"});
   Write("web", "1", State::kFailing);
@@ -219,7 +219,7 @@ TEST_F(RecorderTest, RestartsAndEmptyDeploymentsMakeNoRelease) {
   EXPECT_THAT(After(1min), ElementsAre("DEPLOY CONVERGED"));
 }
 
-TEST_F(RecorderTest, ANewLeaderRecordsWhatAForeignOneHasLeft) {
+TEST_F(RecorderTest, ANewLeaderRecordsChangesMadeUnderALeaderWithoutThePlugin) {
   services_["a"] = std::make_shared<pb::Service>(Updated({}, "1"));
   NewLeader();
   EXPECT_THAT(After(1s), ElementsAre("FOUND DEPLOYING"));
@@ -242,7 +242,8 @@ TEST_F(RecorderTest, AHistoryOutlastsAFailureBetweenTheRemovalAndTheCreationOfTh
     EXPECT_EQ(After(1h).back(), killed ? "DEPLOY INTERRUPTED" : "DEPLOY FAILED");
     NewLeader();
     EXPECT_FALSE(recorder_->gone(now_));
-    EXPECT_TRUE(recorder_->Assess(verdicts_, now_)) << "somebody must notice the expiry";
+    EXPECT_TRUE(recorder_->Assess(verdicts_, now_))
+        << "Assess must be repeated until the history expires";
   }
   After(23h);
   EXPECT_TRUE(recorder_->gone(now_));
@@ -304,7 +305,7 @@ TEST_F(RecorderTest, OnlyARepeatedRollbackKeepsItsNumber) {
   EXPECT_EQ(Begin({"a"}, 1).number(), 4U);
 }
 
-TEST(SpecsTest, TheJobOfARunIsNoPartOfItsStack) {
+TEST(SpecsTest, AOneOffJobBelongsToNoStack) {
   pb::ServiceSpec job;
   job.mutable_replicated_job();
   auto& labels = *job.mutable_annotations()->mutable_labels();

@@ -15,12 +15,15 @@ using task_counts::State;
 using task_counts::Verdict;
 using Update = pb::UpdateStatus;
 
-constexpr Duration kSettle = std::chrono::seconds(2);
-// A first start often takes a little longer than its health check allows.
+// How long a state must last, so that a task that fails right after its start does not count as
+// running.
+constexpr Duration kSettleTime = std::chrono::seconds(2);
+// The grace period for a starting task that is unhealthy. A first start often takes a little longer
+// than its health check allows.
 constexpr Duration kTimeToRecover = std::chrono::seconds(15);
 
-// Returns whether a condition has held continuously for `duration`. So a task that starts and fails
-// at once does not count as running.
+// Returns whether a condition has held continuously for `duration`. `until` holds the timer's state
+// between calls.
 bool HasLasted(bool holds, Duration duration, SteadyTime now, std::optional<SteadyTime>* until) {
   if (!holds) until->reset();
   if (holds && !*until) *until = now + duration;
@@ -35,7 +38,8 @@ std::set<std::string> RunningTasks(const Observation& seen) {
   return out;
 }
 
-// Whether the manager has watched the tasks already, or they cannot fail any more.
+// Whether the wait of kSettleTime can be skipped, because the manager has monitored the tasks
+// already, or they cannot fail any more.
 bool NeedsNoSettling(const pb::Service& service) {
   const auto update = service.update_status().state();
   return service.spec().has_replicated_job() || constraint::AwaitsFirstRun(service) ||
@@ -61,11 +65,11 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   note_ = NoteOn(seen.service, verdict);
   failure_.clear();
   CountFailures(seen, slots);
-  ReadUpdate(seen.service, verdict);
+  CheckUpdateStatus(seen.service, verdict);
 
   const TaskPtr& stuck = verdict.given_up ? verdict.given_up : verdict.unready;
   const bool may_recover = stuck && stuck->status.state == pb::STARTING;
-  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettle, now, &fails_at_) &&
+  if (HasLasted(stuck != nullptr, may_recover ? kTimeToRecover : kSettleTime, now, &fails_at_) &&
       failure_.empty()) {
     failure_ = SlotAndReason(seen.service, *stuck) +
                (verdict.given_up ? " (its restart policy does not start it again)" : "");
@@ -74,17 +78,18 @@ void Tracker::Advance(const Observation& seen, SteadyTime now, WallTime date) {
   // A service can be healthy while replaced tasks are still stopping. The wait lasts until they
   // stop.
   const bool reached = verdict.progress >= State::kRunning && progress_.idle();
-  const bool whole =
+  const bool tasks_are_steady =
       reached || (progress_.idle() && seen.service.update_status().state() == Update::UPDATING);
-  auto running = whole ? RunningTasks(seen) : std::set<std::string>();
+  auto running = tasks_are_steady ? RunningTasks(seen) : std::set<std::string>();
   if (running != running_) settles_at_.reset();
   running_ = std::move(running);
-  const bool lasted = HasLasted(whole, kSettle, now, &settles_at_);
+  const bool lasted = HasLasted(tasks_are_steady, kSettleTime, now, &settles_at_);
   stage_ = lasted ? Stage::kMonitored : Stage::kUnderWay;
   if (reached) stage_ = lasted || NeedsNoSettling(seen.service) ? Stage::kSettled : Stage::kReached;
 }
 
-// Counts failures itself, because the store keeps too few tasks per slot to reach --max-failures.
+// The tracker keeps its own count, because the store keeps too few tasks per slot to reach
+// --max-failures.
 void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
   for (const auto& [name, tasks] : slots) {
     const Task* last = nullptr;
@@ -114,7 +119,7 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
 
 // A service may be healthy again after the command's update was paused or rolled back. The command
 // has failed all the same.
-void Tracker::ReadUpdate(const pb::Service& service, const Verdict& verdict) {
+void Tracker::CheckUpdateStatus(const pb::Service& service, const Verdict& verdict) {
   const Update::UpdateState state = service.update_status().state();
   const std::string& message = service.update_status().message();
   const std::string why = message.empty() ? "" : ": " + message;

@@ -53,7 +53,7 @@ class BadReleasesTest : public testing::Test {
     WriteText(manager().folder() / "shop.tar", ShopArchive());
     manager().GoodCtl({"image", "load", manager().folder() / "shop.tar"});
   }
-  // Its task is on n1.
+  // Creates the service with its task on the worker.
   void CreateShop(const Words& more) {
     manager().GoodCtl({"node", "pause", "n0"});
     manager().GoodCtl(Words{"service", "create", "--name", "shop_web", "--label",
@@ -120,7 +120,7 @@ TEST_F(BadReleasesTest, StartFirstLosesNoRequest) {
   });
 }
 
-TEST_F(BadReleasesTest, StopFirstSurvivesWhatCannotBePreparedAndADrainSaysWhyItWaits) {
+TEST_F(BadReleasesTest, StopFirstSurvivesAWrongImageOrMountAndADrainSaysWhyItWaits) {
   if (const auto reason = TestCluster::NoHosts()) GTEST_SKIP() << *reason;
   ASSERT_NO_FATAL_FAILURE(StartTwoNodes());
   CreateShop({"--publish", "mode=host,target=80,published=8080", "--constraint",
