@@ -18,15 +18,14 @@
 #include "stacks/apply.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
+#include "stacks/older_leaders.h"
 #include "stacks/plan.h"
 #include "stacks/print.h"
 #include "stacks/project_label.h"
 #include "stacks/project_mounts.h"
 #include "stacks/release.h"
 #include "stacks/rollback.h"
-#include "stacks/shared_volumes.h"
 #include "stacks/validate.h"
-#include "volumes/project_label.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -65,6 +64,7 @@ void LabelComposeServices(convert::Stack* stack) {
   }
 }
 
+// Notes which image each service ran in the last release, and whose tag has moved since then.
 void ReadDigests(Invocation& run, const std::string& stack, ClusterState* state) {
   const auto releases = ListReleases(run.client, stack);
   if (!releases.ok() || releases->empty()) return;
@@ -100,6 +100,120 @@ Status ConcludeRelease(Invocation& run, ReleaseRun& release, const Status& statu
       Escaped(release.stack()), " ", target->number(), ConnectionFlags(run.flags)));
 }
 
+// One run of `stack deploy`. Each step reads the members that the steps before it have set.
+class Deployment {
+ public:
+  Deployment(Invocation& run, convert::Stack stack, bool wait)
+      : run_(run), stack_(std::move(stack)), wait_(wait) {}
+
+  Status Run() {
+    if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
+    SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));
+    SWARM_RETURN_IF_ERROR(CheckLeaderSupportsFlags(run_, facts_, stack_.name));
+
+    // Complete the services of the files with mounts, labels and images.
+    AdaptMounts();
+    SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
+    SWARM_RETURN_IF_ERROR(AddLabels());
+    SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_));
+    const PlannedBuilds builds = images.Builds();
+
+    // Compare them with the cluster.
+    SWARM_RETURN_IF_ERROR(ReadState());
+    PlanChanges(run_.now);
+    SWARM_RETURN_IF_ERROR(ReviewPlan(builds));
+    if (run_.flags.Bool("dry-run")) return PrintPlan(builds);
+    run_.Flush();
+
+    // Only the following steps change anything.
+    SWARM_RETURN_IF_ERROR(images.Build());
+    if (!builds.empty()) SWARM_RETURN_IF_ERROR(PlanAgain());
+    SWARM_RETURN_IF_ERROR(ApplyPlan());
+    RemoveObsoleteObjects(run_, plan_);
+    images.RemoveOldBuilds();
+    run_.Flush();
+    PrintAddresses(run_, stack_.name);
+    return Status::Ok();
+  }
+
+ private:
+  void AdaptMounts() {
+    mounts_ = PlaceMounts(facts_, &stack_);
+    for (const std::string& warning : mounts_.warnings) run_.Warn(warning);
+  }
+
+  Status AddLabels() {
+    LabelNearVolumes(facts_, stored_, &stack_);
+    if (!facts_.has_rules) return Status::Ok();
+    SWARM_RETURN_IF_ERROR(LabelProjectNode(run_, stored_, &stack_));
+    LabelComposeServices(&stack_);
+    return Status::Ok();
+  }
+
+  Status ReadState() {
+    SWARM_ASSIGN_OR_RETURN(state_, ReadClusterState(run_.client, stack_, facts_.keeps_data));
+    if (facts_.has_rules && !stored_.services().empty()) ReadDigests(run_, stack_.name, &state_);
+    return Status::Ok();
+  }
+
+  void PlanChanges(WallTime now) {
+    plan_ = MakePlan(stack_, state_, run_.flags.Bool("prune"), now);
+    OrderVolumeUsers(facts_, state_, &plan_);
+  }
+
+  // Prints the warnings and notes, and fails if the plan has errors or the managers refuse it.
+  Status ReviewPlan(const PlannedBuilds& builds) {
+    plan_.errors.insert(plan_.errors.begin(), mounts_.errors.begin(), mounts_.errors.end());
+    for (const std::string& warning : plan_.warnings) run_.Warn(warning);
+    LabelCheck labels(run_);
+    for (const ServiceStep& step : plan_.services) labels.Warn(step.where, step.spec);
+    if (run_.flags.Bool("no-validate")) {
+      for (const std::string& obstacle : plan_.obstacles) run_.Warn(obstacle);
+    }
+    SWARM_RETURN_IF_ERROR(CheckPlan(run_, stack_.name, &plan_, builds));
+    if (!plan_.unchecked.empty()) run_.Warn(plan_.unchecked);
+    PrintNotices(run_, plan_);
+    for (const std::string& choice : mounts_.choices) run_.out += Escaped(choice) + "\n";
+    return Status::Ok();
+  }
+
+  Status PrintPlan(const PlannedBuilds& builds) {
+    SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run_.client, &plan_));
+    std::set<std::string> to_build;
+    for (const auto& [key, build] : builds) to_build.insert(key);
+    run_.out += PlanText(plan_, to_build);
+    return Status::Ok();
+  }
+
+  // A plan is outdated once builds have made new images, or another user has changed the stack.
+  Status PlanAgain() {
+    SWARM_RETURN_IF_ERROR(ReadState());
+    PlanChanges(run_.environment.now());
+    return CheckPlan(run_, stack_.name, &plan_);
+  }
+
+  Status ApplyPlan() {
+    ReleaseRun release(run_, stack_.name, 0, wait_, run_.flags.Bool("atomic"));
+    for (;;) {
+      SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run_.client, &plan_));
+      SWARM_RETURN_IF_ERROR(WriteObjects(run_, &plan_));
+      const Result<bool> applied = release.Apply(plan_);
+      const bool is_outdated = applied.ok() && !*applied;
+      if (!is_outdated) return ConcludeRelease(run_, release, applied.status(), wait_);
+      SWARM_RETURN_IF_ERROR(PlanAgain());
+    }
+  }
+
+  Invocation& run_;
+  convert::Stack stack_;
+  const bool wait_;
+  MountFacts facts_;
+  MountReport mounts_;
+  pb::ListServicesResponse stored_;  // the stack's services before this deployment
+  ClusterState state_;
+  Plan plan_;  // points into state_
+};
+
 }  // namespace
 
 std::vector<FlagSpec> DeployFlags() {
@@ -122,74 +236,7 @@ std::vector<FlagSpec> DeployFlags() {
 
 Status DeployStack(Invocation& run, convert::Stack stack) {
   SWARM_ASSIGN_OR_RETURN(const bool wait, WantsToWait(run));
-  const bool prune = run.flags.Bool("prune");
-  if (run.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run, stack.name));
-  SWARM_ASSIGN_OR_RETURN(const MountFacts facts, ReadMountFacts(run, stack));
-  if (run.flags.Bool("together") &&
-      !(facts.has_rules && LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel))) {
-    return {
-        Code::kFailedPrecondition,
-        "stack " + Escaped(stack.name) +
-            " was not changed, because --together needs managers of release 0.5.0 or later, and "
-            "defaults 3\nhint: upgrade the managers, and see `swarmctl cluster update default "
-            "--defaults 3 --dry-run`"};
-  }
-  const MountReport mounts = PlaceMounts(facts, &stack);
-  for (const std::string& warning : mounts.warnings) run.Warn(warning);
-  SWARM_ASSIGN_OR_RETURN(const auto stored, ServicesOf(run.client, stack.name));
-  if (facts.keeps_data) LabelNearVolumes(&stack, facts.has_rules ? &stored : nullptr);
-  if (facts.has_rules) SWARM_RETURN_IF_ERROR(LabelProjectNode(run, stored, &stack));
-  if (facts.has_rules) LabelComposeServices(&stack);
-  SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run, &stack, stored));
-  const PlannedBuilds builds = images.Builds();
-  std::set<std::string> to_build;
-  for (const auto& [key, build] : builds) to_build.insert(key);
-  SWARM_ASSIGN_OR_RETURN(ClusterState state, ReadClusterState(run.client, stack, facts.keeps_data));
-  const auto make_plan = [&](WallTime now) {
-    if (facts.has_rules && !stored.services().empty()) ReadDigests(run, stack.name, &state);
-    Plan made = MakePlan(stack, state, prune, now);
-    if (facts.keeps_data && !facts.has_rules) OrderVolumeUsers(state, &made);
-    return made;
-  };
-  Plan plan = make_plan(run.now);
-  plan.errors.insert(plan.errors.begin(), mounts.errors.begin(), mounts.errors.end());
-  for (const std::string& warning : plan.warnings) run.Warn(warning);
-  LabelCheck labels(run);
-  for (const ServiceStep& step : plan.services) labels.Warn(step.where, step.spec);
-  if (run.flags.Bool("no-validate")) {
-    for (const std::string& obstacle : plan.obstacles) run.Warn(obstacle);
-  }
-  SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan, builds));
-  if (!plan.unchecked.empty()) run.Warn(plan.unchecked);
-  PrintNotices(run, plan);
-  for (const std::string& choice : mounts.choices) run.out += Escaped(choice) + "\n";
-  if (run.flags.Bool("dry-run")) {
-    SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
-    run.out += PlanText(plan, to_build);
-    return Status::Ok();
-  }
-  run.Flush();
-  SWARM_RETURN_IF_ERROR(images.Build());
-  ReleaseRun release(run, stack.name, 0, wait, run.flags.Bool("atomic"));
-  // Plan again after builds, because they make new images, and the cluster may have changed.
-  for (bool is_current = to_build.empty();; is_current = false) {
-    if (!is_current) {
-      SWARM_ASSIGN_OR_RETURN(state, ReadClusterState(run.client, stack, facts.keeps_data));
-      plan = make_plan(run.environment.now());
-      SWARM_RETURN_IF_ERROR(CheckPlan(run, stack.name, &plan));
-    }
-    SWARM_RETURN_IF_ERROR(SpareKeptPayloads(run.client, &plan));
-    SWARM_RETURN_IF_ERROR(WriteObjects(run, &plan));
-    const Result<bool> applied = release.Apply(plan);
-    if (applied.ok() && !*applied) continue;
-    SWARM_RETURN_IF_ERROR(ConcludeRelease(run, release, applied.status(), wait));
-    break;
-  }
-  RemoveObsoleteObjects(run, plan);
-  images.RemoveOldBuilds();
-  run.Flush();
-  PrintAddresses(run, stack.name);
-  return Status::Ok();
+  return Deployment(run, std::move(stack), wait).Run();
 }
 
 }  // namespace swarm::ctl

@@ -14,9 +14,9 @@
 #include "service/payload_version.h"
 #include "service/validation.h"
 #include "stacks/mount_locations.h"
+#include "stacks/older_leaders.h"
 #include "stacks/project_files.h"
 #include "stacks/project_mounts.h"
-#include "stacks/shared_volumes.h"
 
 namespace swarm::ctl {
 namespace {
@@ -71,7 +71,7 @@ class ProjectMountsTest : public testing::Test {
     stack_ = convert::ToStack(*project, sources).value();
     MountReport report = PlaceMounts(facts_, &stack_);
     if (!report.errors.empty()) return report;
-    LabelNearVolumes(&stack_);
+    LabelNearVolumes(facts_, {}, &stack_);
     for (const auto& [key, service] : stack_.services) {
       *facts_.services["s_" + key].mutable_spec() = service.spec;
     }
@@ -363,7 +363,7 @@ TEST_F(ProjectMountsTest, ConnectedServicesGetOneHome) {
   ClusterState state;
   state.facts.nodes = {facts_.nodes["n1"], facts_.nodes["n2"]};
   Plan plan = MakePlan(stack_, state, false, WallTime());
-  OrderVolumeUsers(state, &plan);
+  OrderVolumeUsers(facts_, state, &plan);
   EXPECT_EQ(plan.services[0].needs.at(0).step, 2U);
   EXPECT_THAT(plan.services[1].needs, IsEmpty());
 }

@@ -1,4 +1,4 @@
-#include "stacks/shared_volumes.h"
+#include "stacks/older_leaders.h"
 
 #include <algorithm>
 #include <map>
@@ -8,8 +8,9 @@
 #include <vector>
 
 #include "output/words.h"
-#include "stacks/mount_facts.h"
+#include "stacks/data_plan.h"
 #include "volumes/labels.h"
+#include "volumes/project_label.h"
 #include "volumes/ties.h"
 
 namespace swarm::ctl {
@@ -74,8 +75,22 @@ std::set<std::size_t> StepsUpTo(std::size_t last, const Plan& plan) {
 
 }  // namespace
 
-void LabelNearVolumes(convert::Stack* stack, const pb::ListServicesResponse* only_as) {
+Status CheckLeaderSupportsFlags(Invocation& run, const MountFacts& facts,
+                                const std::string& stack) {
+  if (!run.flags.Bool("together")) return Status::Ok();
+  if (facts.has_rules && LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel))
+    return Status::Ok();
+  return {Code::kFailedPrecondition,
+          "stack " + Escaped(stack) +
+              " was not changed, because --together needs managers of release 0.5.0 or later, and "
+              "defaults 3\nhint: upgrade the managers, and see `swarmctl cluster update default "
+              "--defaults 3 --dry-run`"};
+}
+
+void LabelNearVolumes(const MountFacts& facts, const pb::ListServicesResponse& stored,
+                      convert::Stack* stack) {
   constexpr std::size_t kMostNames = 32;
+  if (!facts.keeps_data) return;
   std::vector<std::set<std::string>> mounted;
   mounted.reserve(stack->services.size());
   for (const auto& [key, service] : stack->services) mounted.push_back(HomeVolumes(service.spec));
@@ -86,20 +101,21 @@ void LabelNearVolumes(convert::Stack* stack, const pb::ListServicesResponse* onl
         if (!mounted[index].contains(volume)) others.push_back(volume);
         if (others.size() == kMostNames) break;
       }
-      const auto had_label = [&](const pb::Service& stored) {
-        return NameOf(stored) == stack->services[index].second.spec.annotations().name() &&
-               stored.spec().annotations().labels().contains(std::string(volumes::kNearLabel));
+      pb::Annotations& service = *stack->services[index].second.spec.mutable_annotations();
+      const std::string label(volumes::kNearLabel);
+      const auto had_label = [&](const pb::Service& old) {
+        return NameOf(old) == service.name() && old.spec().annotations().labels().contains(label);
       };
-      if (others.empty() || (only_as && std::ranges::none_of(only_as->services(), had_label)))
+      if (others.empty() || (facts.has_rules && std::ranges::none_of(stored.services(), had_label)))
         continue;
       // A label that the file sets is not overwritten.
-      stack->services[index].second.spec.mutable_annotations()->mutable_labels()->insert(
-          {std::string(volumes::kNearLabel), Join(others, ",")});
+      service.mutable_labels()->insert({label, Join(others, ",")});
     }
   }
 }
 
-void OrderVolumeUsers(const ClusterState& state, Plan* plan) {
+void OrderVolumeUsers(const MountFacts& facts, const ClusterState& state, Plan* plan) {
+  if (!facts.keeps_data || facts.has_rules) return;
   std::vector<ServiceStep>& steps = plan->services;
   std::vector<std::set<std::string>> mounted;
   mounted.reserve(steps.size());
