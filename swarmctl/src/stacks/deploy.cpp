@@ -2,6 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
+#include <algorithm>
 #include <set>
 #include <string>
 #include <utility>
@@ -9,7 +10,9 @@
 #include "builder/stack_images.h"
 #include "constraint/readiness.h"
 #include "image/calls.h"
+#include "kit/caller.h"
 #include "manager/label_check.h"
+#include "output/words.h"
 #include "rollout/equivalence.h"
 #include "rollout/history.h"
 #include "rollout/rollback.h"
@@ -26,6 +29,7 @@
 #include "stacks/release.h"
 #include "stacks/rollback.h"
 #include "stacks/validate.h"
+#include "swarmd/v1/grants.pb.h"
 #include "wait/failure_cause.h"
 #include "wait/wait.h"
 
@@ -39,6 +43,23 @@ Result<bool> WantsToWait(Invocation& run) {
   if (detach && ShallWait(run)) return run.Misused("--detach and --wait exclude each other");
   if (detach && atomic) return run.Misused("--detach and --atomic exclude each other");
   return !detach;
+}
+
+// The leader would refuse each object of such a stack, but its errors hide the common cause. If the
+// grant cannot be read, the deployment continues, because the leader still checks every write.
+Status CheckGrantCovers(Invocation& run, const std::string& stack) {
+  if (run.flags.String("credentials").empty()) return Status::Ok();
+  const auto own = run.client.CallService<swarmd::v1::GetGrantResponse>(
+      "/swarmd.v1.Grants/GetGrant", swarmd::v1::GetGrantRequest());
+  if (!own.ok()) return Status::Ok();
+  const auto& patterns = own->grant().stacks();
+  const auto covers = [&stack](const std::string& pattern) {
+    return access::MatchesStack(pattern, stack);
+  };
+  if (patterns.empty() || std::ranges::any_of(patterns, covers)) return Status::Ok();
+  return {Code::kPermissionDenied,
+          Escaped(absl::StrCat("the grant ", own->grant().name(), " does not cover the stack ",
+                               stack, "; it covers only ", Join(patterns, ", ")))};
 }
 
 Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
@@ -107,13 +128,15 @@ class Deployment {
       : run_(run), stack_(std::move(stack)), wait_(wait) {}
 
   Status Run() {
+    SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
+    // A grant sees only the services of the stacks that it covers.
+    if (stored_.services().empty()) SWARM_RETURN_IF_ERROR(CheckGrantCovers(run_, stack_.name));
     if (run_.flags.Bool("atomic")) SWARM_RETURN_IF_ERROR(CheckCanBeUndone(run_, stack_.name));
     SWARM_ASSIGN_OR_RETURN(facts_, ReadMountFacts(run_, stack_));
     SWARM_RETURN_IF_ERROR(CheckLeaderSupportsFlags(run_, facts_, stack_.name));
 
     // Complete the services of the files with mounts, labels and images.
     AdaptMounts();
-    SWARM_ASSIGN_OR_RETURN(stored_, ServicesOf(run_.client, stack_.name));
     SWARM_RETURN_IF_ERROR(AddLabels());
     SWARM_ASSIGN_OR_RETURN(auto images, StackImages::Plan(run_, &stack_, stored_));
     const PlannedBuilds builds = images.Builds();

@@ -135,7 +135,7 @@ TEST_F(FollowerTest, ADeployerRunsItsStackAndAViewerLooksOn) {
   }
   EXPECT_THAT(Refused(As("ci", {"service", "rm", "blog_web"})), HasSubstr("not found"));
   EXPECT_THAT(Refused(As("ci", Deploy("blog", kStack))),
-              HasSubstr("none of the stacks of the grant ci"));
+              HasSubstr("the grant ci does not cover the stack blog; it covers only shop"));
   EXPECT_THAT(Refused(As("ci", {"access", "ls"})), HasSubstr("needs the role admin"));
 
   EXPECT_THAT(Good(As("ci", {"service", "inspect", "shop_web", "--format", "json"})),
