@@ -203,8 +203,18 @@ TEST(ConvergenceTest, ARollbackNamesTheTaskThatFailed) {
                        {runs, Outdated(R"(id: "2" node_id: "n1" desired_state: SHUTDOWN
                                              status { state: FAILED err: "exit code 3" })")}),
                   {}, {});
-  EXPECT_EQ(tracker.failure(),
-            "the service was rolled back: rollback completed; g.n1: exit code 3");
+  EXPECT_EQ(tracker.failure(), "the service was rolled back: g.n1: exit code 3");
+}
+
+TEST(ConvergenceTest, APauseNamesTheFailedTaskAndNotItsId) {
+  const Observation seen = Seen(
+      std::string(kTwo) + R"( update_status { state: PAUSED message: "due to failure of task 2" })",
+      {kFirstRuns, R"(id: "2" slot: 2 node_id: "n" desired_state: SHUTDOWN
+                      status { state: FAILED err: "exit code 3" })"});
+  for (const bool fresh : {false, true}) {
+    EXPECT_EQ(After({}, seen, {.fresh = fresh}).failure(),
+              "the update is paused: web.2: exit code 3");
+  }
 }
 
 TEST(ConvergenceTest, JobsComplete) {

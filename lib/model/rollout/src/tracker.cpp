@@ -116,8 +116,13 @@ void Tracker::CountFailures(const Observation& seen, const Slots& slots) {
 // has failed all the same.
 void Tracker::ReadUpdate(const pb::Service& service, const Verdict& verdict) {
   const Update::UpdateState state = service.update_status().state();
-  const std::string& message = service.update_status().message();
-  const std::string why = message.empty() ? "" : ": " + message;
+  // The update's own message comes last, because it has only the failed task's ID, not its error.
+  std::string why = latest_failure_;
+  const TaskPtr& task = verdict.task;
+  if (why.empty() && verdict.progress == State::kPaused && task && !task->status.err.empty())
+    why = SlotAndReason(service, *task);
+  if (why.empty()) why = service.update_status().message();
+  if (!why.empty()) why.insert(0, ": ");
   // A rollback changes the version, so an unchanged version means the service is still as
   // requested.
   const bool unchanged = options_.unchanged_version == service.spec_version().index();
@@ -133,7 +138,7 @@ void Tracker::ReadUpdate(const pb::Service& service, const Verdict& verdict) {
   } else {
     return;
   }
-  failure_ += why + (latest_failure_.empty() ? "" : "; " + latest_failure_);
+  failure_ += why;
 }
 
 std::optional<SteadyTime> Tracker::Due(SteadyTime now) const {
