@@ -27,6 +27,18 @@ class ReleaseDayTest : public CommandTest {
     Invocation run(client, environment, flags, {});
     return WithFailureCause({Code::kAborted, "failed"}, run, seen).message();
   }
+
+  // Returns the error for a service whose only task has this status.
+  std::string AdviceOn(const std::string& status) {
+    Observation seen;
+    seen.service = Make<pb::Service>(R"(spec { annotations { name: "web" } })");
+    seen.tasks.push_back(std::make_shared<Task>(TaskFromProto(
+        Make<pb::Task>("id: 't' spec { container { image: 'r.test/web:1@sha256:0' } } status { " +
+                       status + " }"))));
+    Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(
+                                 R"(services { verdict { state: "failing" task_id: "t" } })"));
+    return CauseOf(seen);
+  }
 };
 
 TEST_F(ReleaseDayTest, AFailureQuotesTheLastLinesAndNamesTheNextCommands) {
@@ -39,7 +51,7 @@ TEST_F(ReleaseDayTest, AFailureQuotesTheLastLinesAndNamesTheNextCommands) {
   Answer("GetTaskSummary", Make<swarmd::v1::GetTaskSummaryResponse>(
                                R"(services { verdict { state: "paused" task_id: "new" } })"));
   const std::string hints =
-      "\nhint: see all logs with: swarmctl service logs web"
+      "\nhint: see all logs with: swarmctl service logs web --context test"
       "\nhint: undo the last update with: swarmctl service rollback web --context test";
   manager_->stream_end = {Code::kUnavailable, "the node is down"};
   EXPECT_EQ(CauseOf(seen), "failed" + hints);
@@ -51,6 +63,17 @@ TEST_F(ReleaseDayTest, AFailureQuotesTheLastLinesAndNamesTheNextCommands) {
   EXPECT_THAT(CauseOf(seen),
               testing::AllOf(testing::StartsWith("failed\nthe last lines of web:\n  | 21\n"),
                              testing::EndsWith("| " + std::string(500, 'x') + "..." + hints)));
+}
+
+TEST_F(ReleaseDayTest, ATaskWithoutLogsGetsNoHintToReadThem) {
+  EXPECT_EQ(AdviceOn("state: FAILED err: 'task: non-zero exit (3)'"),
+            "failed\nweb has written no logs");
+  EXPECT_THAT(AdviceOn("state: FAILED err: 'crun create: executable file `x` not found in $PATH'"),
+              testing::StartsWith("failed\nhint: check the service's command and entrypoint"));
+  for (const char* status : {"state: FAILED err: 'unhealthy container'",
+                             "state: STARTING err: 'unhealthy since its start'"}) {
+    EXPECT_THAT(AdviceOn(status), testing::HasSubstr("no logs\nhint: check the health check's"));
+  }
 }
 
 TEST_F(ReleaseDayTest, AJobShowsOnlyTheLastFailureOfItsNewestRun) {

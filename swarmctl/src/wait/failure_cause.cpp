@@ -1,10 +1,12 @@
 #include "wait/failure_cause.h"
 
 #include <algorithm>
+#include <optional>
 #include <string>
 #include <utility>
 #include <vector>
 
+#include "base/foreign_texts.h"
 #include "base/strings.h"
 #include "constraint/readiness.h"
 #include "output/words.h"
@@ -31,8 +33,9 @@ const Task* TaskToQuote(const Observation& seen, const ServiceReport& report) {
   return HasFailed(task) && task.status.state != pb::REJECTED ? &task : nullptr;
 }
 
-// Returns the task's last logs. Read errors are ignored, because the task's failure matters more.
-std::string LastOutputOf(Client& client, const Task& task) {
+// Returns the task's last logs, or nothing if its node has sent neither logs nor their end. Read
+// errors are not reported, because the task's failure matters more.
+std::optional<std::string> LastOutputOf(Client& client, const Task& task) {
   pb::SubscribeLogsRequest request;
   request.mutable_selector()->add_task_ids(task.id);
   request.mutable_options()->set_tail(-kCauseLines - 1);
@@ -40,12 +43,13 @@ std::string LastOutputOf(Client& client, const Task& task) {
   std::string out;
   while (answers.ok() && out.size() < kCauseBytes && answers->Wait(kCauseTimeout)) {
     const Answers::Message next = answers->Next();
-    if (!next.ok() || !*next) break;
+    if (!next.ok()) break;
+    if (!*next) return out;
     const auto batch = (*next)->As<pb::SubscribeLogsMessage>();
     if (!batch.ok()) break;
     for (const pb::LogMessage& message : (*batch)->messages()) out += message.data();
   }
-  return out;
+  return out.empty() ? std::nullopt : std::optional(out);
 }
 
 // Prefixes each line with a bar, so that a program's logs cannot be mistaken for swarmctl's output.
@@ -58,6 +62,29 @@ std::string QuotedOutput(const std::string& output) {
     if (line->size() > kCauseLineBytes) out += "...";
   }
   return out;
+}
+
+// Returns the advice for a failed task that has no logs.
+std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
+  const std::string& error = task.status.err;
+  if (foreign::Says(error, foreign::Phrase::kProgramMissing))
+    return "\nhint: check the service's command and entrypoint; the program must be in the image";
+  const std::string silent = "\n" + service + " has written no logs";
+  if (!foreign::Says(error, foreign::Phrase::kUnhealthy) &&
+      constraint::ReasonOfError(error) != constraint::TaskReason::kUnhealthySinceStart)
+    return silent;
+  return silent +
+         "\nhint: check the health check's command; if the program starts slowly, give the check a "
+         "longer start period";
+}
+
+// Returns the failed task's last logs and the next step, as lines to append to an error.
+std::string ExplanationOf(Invocation& run, const std::string& service, const Task& task) {
+  const auto output = LastOutputOf(run.client, task);
+  const std::string lines = QuotedOutput(output.value_or(""));
+  if (output && lines.empty()) return AdviceWithoutLogs(service, task);
+  return (lines.empty() ? "" : "\nthe last lines of " + service + ":" + lines) +
+         "\nhint: see all logs with: swarmctl service logs " + service + ConnectionFlags(run.flags);
 }
 
 }  // namespace
@@ -75,11 +102,8 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
   const std::string& name = seen.service.spec().annotations().name();
   std::string text = failure.message();
   const auto report = AskForReport(run, seen.service);
-  if (const Task* task = report.ok() ? TaskToQuote(seen, *report) : nullptr) {
-    const std::string lines = QuotedOutput(LastOutputOf(run.client, *task));
-    if (!lines.empty()) text += "\nthe last lines of " + name + ":" + lines;
-    text += "\nhint: see all logs with: swarmctl service logs " + name;
-  }
+  if (const Task* task = report.ok() ? TaskToQuote(seen, *report) : nullptr)
+    text += ExplanationOf(run, name, *task);
   if (seen.service.update_status().state() == pb::UpdateStatus::PAUSED &&
       seen.service.has_previous_spec() && !run.flags.Given("atomic")) {
     text += "\nhint: undo the last update with: swarmctl service rollback " + name +

@@ -190,7 +190,7 @@ TEST_F(StackCommandTest, AFailedJobKeepsItsDependantsUntouchedAndRunsAgain) {
   const Outcome outcome = Deploy(kMigration);
   EXPECT_EQ(outcome.exit_code, kFailure);
   EXPECT_THAT(outcome.err, AllOf(HasSubstr("job s_migrate failed with exit code 3"),
-                                 HasSubstr("swarmctl service logs s_migrate"),
+                                 HasSubstr("s_migrate has written no logs"),
                                  HasSubstr("not deployed: s_web, s_proxy")));
   EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other"));
   EXPECT_THAT(Deploy(kMigration).out, HasSubstr("service s_migrate runs again"));
