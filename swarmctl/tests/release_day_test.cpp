@@ -76,6 +76,17 @@ TEST_F(ReleaseDayTest, ATaskWithoutLogsGetsNoHintToReadThem) {
   }
 }
 
+TEST_F(ReleaseDayTest, AMissingImageGetsTheWaysToProvideIt) {
+  for (const std::string error : {"image r.test/web:1: not found", "No such image: r.test/web:1"}) {
+    EXPECT_THAT(
+        AdviceOn("state: REJECTED err: '" + error + "'"),
+        testing::AllOf(
+            testing::HasSubstr("`docker login r.test` and add --with-registry-auth"),
+            testing::EndsWith("docker save r.test/web:1 | swarmctl image load - --context test")));
+  }
+  EXPECT_EQ(AdviceOn("state: REJECTED err: 'the folder /images does not exist'"), "failed");
+}
+
 TEST_F(ReleaseDayTest, AJobShowsOnlyTheLastFailureOfItsNewestRun) {
   Answer("GetService", Make<pb::GetServiceResponse>(R"(service { id: "s" })"));
   pb::ListTasksResponse list;

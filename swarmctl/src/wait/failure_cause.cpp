@@ -1,5 +1,7 @@
 #include "wait/failure_cause.h"
 
+#include <absl/strings/str_cat.h>
+
 #include <algorithm>
 #include <optional>
 #include <string>
@@ -10,6 +12,7 @@
 #include "base/strings.h"
 #include "constraint/readiness.h"
 #include "output/words.h"
+#include "service/logins.h"
 #include "stacks/cluster_state.h"
 #include "swarmkit/v1/logbroker.pb.h"
 #include "tasks/service_reports.h"
@@ -24,12 +27,17 @@ constexpr std::size_t kCauseLineBytes = 500;
 constexpr std::size_t kCauseBytes = 1 << 20;
 constexpr Duration kCauseTimeout = std::chrono::seconds(5);
 
-// Returns null if the task has never run, so that it has no logs.
-const Task* TaskToQuote(const Observation& seen, const ServiceReport& report) {
+bool LacksImage(const Task& task) {
+  return task.status.state == pb::REJECTED && !task.spec->container().image().empty() &&
+         foreign::Says(task.status.err, foreign::Phrase::kImageUnavailable);
+}
+
+// Returns the report's task if it has failed after its start or lacks its image, and else null.
+const Task* TaskToExplain(const Observation& seen, const ServiceReport& report) {
   const auto found = std::ranges::find(seen.tasks, report.task_id, &Task::id);
   if (found == seen.tasks.end()) return nullptr;
   const Task& task = **found;
-  if (constraint::IsUnready(task.status.state, task.status.err)) return &task;
+  if (constraint::IsUnready(task.status.state, task.status.err) || LacksImage(task)) return &task;
   return HasFailed(task) && task.status.state != pb::REJECTED ? &task : nullptr;
 }
 
@@ -64,6 +72,16 @@ std::string QuotedOutput(const std::string& output) {
   return out;
 }
 
+std::string AdviceOnImage(const Task& task, const Flags& flags) {
+  const std::string& written = task.spec->container().image();
+  const std::string image = written.substr(0, written.find('@'));
+  return absl::StrCat(
+      "\nhint: check the image's name; for a private image, run `docker login ",
+      services::RegistryOf(image), "` and add --with-registry-auth",
+      "\nhint: for an image of your own, add `build:` to the Compose file, or run: docker save ",
+      image, " | swarmctl image load -", ConnectionFlags(flags));
+}
+
 // Returns the advice for a failed task that has no logs.
 std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
   const std::string& error = task.status.err;
@@ -80,6 +98,7 @@ std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
 
 // Returns the failed task's last logs and the next step, as lines to append to an error.
 std::string ExplanationOf(Invocation& run, const std::string& service, const Task& task) {
+  if (LacksImage(task)) return AdviceOnImage(task, run.flags);
   const auto output = LastOutputOf(run.client, task);
   const std::string lines = QuotedOutput(output.value_or(""));
   if (output && lines.empty()) return AdviceWithoutLogs(service, task);
@@ -102,7 +121,7 @@ Status WithFailureCause(const Status& failure, Invocation& run, const Observatio
   const std::string& name = seen.service.spec().annotations().name();
   std::string text = failure.message();
   const auto report = AskForReport(run, seen.service);
-  if (const Task* task = report.ok() ? TaskToQuote(seen, *report) : nullptr)
+  if (const Task* task = report.ok() ? TaskToExplain(seen, *report) : nullptr)
     text += ExplanationOf(run, name, *task);
   if (seen.service.update_status().state() == pb::UpdateStatus::PAUSED &&
       seen.service.has_previous_spec() && !run.flags.Given("atomic")) {
@@ -130,7 +149,7 @@ std::map<std::string, Status> FailuresOfStack(Invocation& run, const std::string
   // Each unreachable node costs a timeout, and the release's outcome must not wait for all of them.
   const SteadyTime end = run.environment.steady() + 2 * kCauseTimeout;
   for (const auto& [id, seen] : *observed) {
-    if (!reports->contains(id) || TaskToQuote(seen, reports->at(id)) == nullptr) continue;
+    if (!reports->contains(id) || TaskToExplain(seen, reports->at(id)) == nullptr) continue;
     const Status failure(Code::kAborted, "service " + seen.service.spec().annotations().name() +
                                              ": " + OneLine(reports->at(id).reason));
     out[id] = out.size() < kMostQuoted && run.environment.steady() < end

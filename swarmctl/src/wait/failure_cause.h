@@ -9,7 +9,7 @@
 
 namespace swarm::ctl {
 
-// Adds the failed task's last log lines to `failure`, if its node sends them soon.
+// Adds hints to `failure`, and the failed task's last log lines if its node sends them soon.
 Status WithFailureCause(const Status& failure, Invocation& run, const Observation& seen);
 
 // Returns an error with the last log lines for each service of the stack whose tasks fail, by

@@ -29,8 +29,9 @@ enum class Phrase : std::uint8_t {
   kEngineLacksImage,
   kEngineNamesImage,
   kEngineNamesNetwork,
-  kProgramMissing,  // in a task's error; from crun, runc or an engine
-  kUnhealthy,       // in the error of a task that its health check has ended
+  kImageUnavailable,  // in the error of a rejected task, from a node of any release
+  kProgramMissing,    // in a task's error; from crun, runc or an engine
+  kUnhealthy,         // in the error of a task that its health check has ended
   kPullBegins,
   kLayerComplete,
   kProxyWarning,   // sent by the gateway of an older release
