@@ -110,6 +110,7 @@ constexpr PhraseText kPhrases[] = {
     {Phrase::kLayerComplete, kWhole, "Pull complete"},
     {Phrase::kLayerComplete, kWhole, "Already exists"},
     {Phrase::kProxyWarning, kStart, "the prox"},
+    {Phrase::kAddressEvent, kAnywhere, " has the address "},
     {Phrase::kCannotEncrypt, kAnywhere, " cannot encrypt its overlay traffic: "}};
 
 }  // namespace

@@ -11,6 +11,7 @@
 #include <utility>
 #include <vector>
 
+#include "base/foreign_texts.h"
 #include "manager/releases.h"
 #include "output/display.h"
 #include "rollout/rollout.h"
@@ -114,6 +115,10 @@ class RolloutDisplay {
   }
 
   void Show(const RolloutEvent& event) {
+    // The command prints the addresses itself, after the release.
+    if (event.kind() == RolloutEvent::CHANGE &&
+        foreign::Says(event.text(), foreign::Phrase::kAddressEvent))
+      return;
     EraseBlock();
     if (event.kind() == RolloutEvent::FAILURE) {
       AddFailure(event);

@@ -35,6 +35,7 @@ enum class Phrase : std::uint8_t {
   kPullBegins,
   kLayerComplete,
   kProxyWarning,   // sent by the gateway of an older release
+  kAddressEvent,   // a rollout's event with a service's address, from a leader of release 0.4.0
   kCannotEncrypt,  // a leader refuses the session of this node
 };
 

@@ -224,6 +224,17 @@ TEST_F(StackCommandTest, ALeaderWithoutReleasesRefusesOnlyWhatNeedsThem) {
   EXPECT_THAT(written_, ElementsAre("s_a"));
 }
 
+TEST_F(StackCommandTest, AnAddressIsPrintedOnceAlthoughAnOlderLeaderReportsIt) {
+  const std::string file =
+      "services: {a: {image: i, deploy: {labels: {swarm.domain: 'a.test:80'}}}}";
+  Deploy(file);
+  Answer("ApplyRelease", Make<swarmd::v1::ApplyReleaseResponse>("release { number: 1 }"));
+  Answer("WatchRelease", Make<swarmd::v1::RolloutProgress>(R"(done: true
+      events { text: "service s_a updated" }
+      events { text: "service s_a has the address https://a.test" })"));
+  EXPECT_EQ(Deploy(file).out, "service s_a updated\nservice s_a has the address https://a.test\n");
+}
+
 TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
   Deploy("services: {old: {image: i}}");
   Answer("BeginRelease", Make<swarmd::v1::BeginReleaseResponse>("number: 2 created: true"));
