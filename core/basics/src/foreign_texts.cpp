@@ -101,10 +101,17 @@ constexpr PhraseText kPhrases[] = {
     {Phrase::kEngineLacksImage, kAnywhere, "No such image"},
     {Phrase::kEngineNamesImage, kAnywhere, "image"},
     {Phrase::kEngineNamesNetwork, kAnywhere, "network"},
+    {Phrase::kImageUnavailable, kStart, "image "},
+    {Phrase::kImageUnavailable, kStart, "pulling "},
+    {Phrase::kImageUnavailable, kAnywhere, "No such image"},
+    {Phrase::kProgramMissing, kAnywhere, "executable file "},
+    {Phrase::kProgramMissing, kAnywhere, "exec: \""},
+    {Phrase::kUnhealthy, kAnywhere, "unhealthy container"},
     {Phrase::kPullBegins, kStart, "Pulling from"},
     {Phrase::kLayerComplete, kWhole, "Pull complete"},
     {Phrase::kLayerComplete, kWhole, "Already exists"},
     {Phrase::kProxyWarning, kStart, "the prox"},
+    {Phrase::kAddressEvent, kAnywhere, " has the address "},
     {Phrase::kCannotEncrypt, kAnywhere, " cannot encrypt its overlay traffic: "}};
 
 }  // namespace

@@ -30,9 +30,13 @@ enum class Phrase : std::uint8_t {
   kEngineLacksImage,
   kEngineNamesImage,
   kEngineNamesNetwork,
+  kImageUnavailable,  // in the error of a rejected task, from a node of any release
+  kProgramMissing,    // in a task's error; from crun, runc or an engine
+  kUnhealthy,         // in the error of a task that its health check has ended
   kPullBegins,
   kLayerComplete,
   kProxyWarning,   // sent by the gateway of an older release
+  kAddressEvent,   // a rollout's event with a service's address, from a leader of release 0.4.0
   kCannotEncrypt,  // a leader refuses the session of this node
 };
 

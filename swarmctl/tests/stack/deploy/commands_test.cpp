@@ -190,7 +190,7 @@ TEST_F(StackCommandTest, AFailedJobKeepsItsDependantsUntouchedAndRunsAgain) {
   const Outcome outcome = Deploy(kMigration);
   EXPECT_EQ(outcome.exit_code, kFailure);
   EXPECT_THAT(outcome.err, AllOf(HasSubstr("job s_migrate failed with exit code 3"),
-                                 HasSubstr("swarmctl service logs s_migrate"),
+                                 HasSubstr("s_migrate has written no logs"),
                                  HasSubstr("not deployed: s_web, s_proxy")));
   EXPECT_THAT(written_, ElementsAre("s_migrate", "s_other"));
   EXPECT_THAT(Deploy(kMigration).out, HasSubstr("service s_migrate runs again"));
@@ -222,6 +222,17 @@ TEST_F(StackCommandTest, ALeaderWithoutReleasesRefusesOnlyWhatNeedsThem) {
   EXPECT_THAT(written_, IsEmpty());
   EXPECT_THAT(Deploy(file).err, Not(HasSubstr("release")));
   EXPECT_THAT(written_, ElementsAre("s_a"));
+}
+
+TEST_F(StackCommandTest, AnAddressIsPrintedOnceAlthoughAnOlderLeaderReportsIt) {
+  const std::string file =
+      "services: {a: {image: i, deploy: {labels: {swarm.domain: 'a.test:80'}}}}";
+  Deploy(file);
+  Answer("ApplyRelease", Make<swarmd::v1::ApplyReleaseResponse>("release { number: 1 }"));
+  Answer("WatchRelease", Make<swarmd::v1::RolloutProgress>(R"(done: true
+      events { text: "service s_a updated" }
+      events { text: "service s_a has the address https://a.test" })"));
+  EXPECT_EQ(Deploy(file).out, "service s_a updated\nservice s_a has the address https://a.test\n");
 }
 
 TEST_F(StackCommandTest, AnAtomicDeploymentPrunesOnlyAfterItHasConverged) {
