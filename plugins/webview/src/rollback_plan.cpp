@@ -36,6 +36,11 @@ Result<rollout::ServicePlan> PlanFromStore(const api::Release& target, const api
     facts.networks[network.id()] = rollout::NameOf(network);
     return true;
   });
+  (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
+    const auto& node = static_cast<const pb::Node&>(*message);
+    facts.networks[node.id()] = node.description().hostname();
+    return true;
+  });
   SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan plan, rollout::PlanRollback(target, facts));
   if (!plan.errors.empty()) return Status(Code::kFailedPrecondition, plan.errors.front());
   return plan;

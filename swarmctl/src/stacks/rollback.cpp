@@ -12,6 +12,7 @@
 #include "rollout/rollback.h"
 #include "rollout/rollout.h"
 #include "services/earlier_spec.h"
+#include "stacks/addresses.h"
 #include "stacks/data_plan.h"
 #include "stacks/history.h"
 #include "stacks/print.h"
@@ -90,6 +91,8 @@ class StackRollback {
     if (!releases.empty()) facts.newest = &*releases.rbegin();
     for (const pb::Network& network : state.networks.networks())
       facts.networks[network.id()] = NameOf(network);
+    for (const pb::Node& node : state.facts.nodes)
+      facts.networks[node.id()] = node.description().hostname();
     SWARM_ASSIGN_OR_RETURN(facts.spared, ServicesWithUnnamedVolumes(state));
     facts.set_login = [this](pb::ServiceSpec* spec) { return logins_.Apply(spec); };
     SWARM_ASSIGN_OR_RETURN(rollout::ServicePlan services, rollout::PlanRollback(target_, facts));
@@ -157,8 +160,10 @@ Status RollBackStack(Invocation& run) {
     run.Warn(absl::StrCat("release ", target->number(), " has not converged; its outcome is ",
                           rollout::OutcomeText(*target)));
   }
-  return StackRollback(run, *target, ShallWait(run))
-      .Run(target == &*releases.rbegin() ? nullptr : &*releases.rbegin());
+  const Release* undone = target == &*releases.rbegin() ? nullptr : &*releases.rbegin();
+  SWARM_RETURN_IF_ERROR(StackRollback(run, *target, ShallWait(run)).Run(undone));
+  if (!run.flags.Bool("dry-run")) PrintAddresses(run, stack);
+  return Status::Ok();
 }
 
 Command StackRollbackCommand() {

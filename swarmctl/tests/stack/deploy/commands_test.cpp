@@ -283,6 +283,23 @@ TEST_F(StackCommandTest, ARollbackOutlastsTheLeaderAndSparesDataAndMigrations) {
   EXPECT_EQ(manager_->calls["RemoveService"], 0);
 }
 
+TEST_F(StackCommandTest, ARollbackNamesNodesAndEndsWithTheAddresses) {
+  Deploy("services: {a: {image: i, deploy: {labels: {swarm.domain: 'a.test:80'}}}}");
+  auto kept = Make<swarmd::v1::ListReleasesResponse>(
+      "releases { stack: 's' number: 1 state: CONVERGED } releases { number: 2 state: FAILED }");
+  pb::ServiceSpec& spec = *services_["s_a"].mutable_spec();
+  *(*kept.mutable_releases(0)->mutable_services())["s_a"].mutable_spec() = spec;
+  spec.mutable_task()->mutable_placement()->add_constraints("node.id==x1");
+  Answer("ListReleases", kept);
+  Answer("ListNodes",
+         Make<pb::ListNodesResponse>(
+             "nodes { id: 'x1' description { hostname: 'anna' } status { state: READY } }"));
+  EXPECT_THAT(Run({"stack", "rollback", "s", "--dry-run"}).out,
+              testing::EndsWith("removed node anna\n"));
+  EXPECT_THAT(Run({"stack", "rollback", "s"}).out,
+              testing::EndsWith("service s_a has the address https://a.test\n"));
+}
+
 TEST(DefaultTargetTest, IsTheLastOtherReleaseThatConverged) {
   // Each release is given as the image of its only service, and its other fields.
   const auto target = [](const std::vector<std::pair<std::string, std::string>>& history) {
