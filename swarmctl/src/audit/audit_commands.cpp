@@ -3,6 +3,7 @@
 #include <algorithm>
 #include <functional>
 #include <map>
+#include <memory>
 #include <optional>
 #include <string>
 #include <utility>
@@ -75,9 +76,13 @@ std::string UserOf(const api::AuditRecord& record) {
 // The hints fetch the names from the managers only when a record first needs an ID resolved.
 changes::Hints HintsFrom(Client& client) {
   using Names = std::optional<std::map<std::string, std::string>>;
-  return {[&client, names = Names()](const std::string& id) mutable {
+  // All copies of the hints share the names.
+  return {[&client, shared = std::make_shared<Names>()](const std::string& id) {
+    Names& names = *shared;
     if (!names) names = NamesById(client);
-    return (*names)[id];
+    const auto [name, is_new] = names->try_emplace(id);
+    if (is_new) name->second = NameInAuditLog(client, id);
+    return name->second;
   }};
 }
 

@@ -6,7 +6,10 @@
 
 #include <algorithm>
 #include <cstdint>
+#include <iomanip>
 #include <map>
+#include <set>
+#include <sstream>
 #include <string_view>
 #include <utility>
 
@@ -17,12 +20,27 @@
 namespace swarm::changes {
 namespace {
 
-enum class Form : unsigned char { kText, kImage, kEnum, kCpus, kBytes, kMap, kList, kConstraints };
+enum class Form : unsigned char {
+  kText,
+  kImage,
+  kEnum,
+  kCpus,
+  kBytes,
+  kConstraints,
+  kMap,
+  kLabels,
+  kList,
+  kHosts,
+  kHealthTest,
+  kSecurityOption,
+};
 
 struct Term {
   std::string_view field;  // also covers the fields below it
   std::string_view key;
   Form form = Form::kText;
+  // The protocol stores a number that is not set as 0, so a 0 is shown only if it has a text here.
+  std::string_view zero = {};
 };
 
 // The first matching entry is used.
@@ -31,20 +49,24 @@ constexpr Term kTerms[] = {
     {"task.container.command", "entrypoint"},
     {"task.container.args", "command"},
     {"task.container.env", "environment", Form::kMap},
-    {"task.container.labels", "labels", Form::kMap},
+    {"task.container.labels", "labels", Form::kLabels},
     {"task.container.sysctls", "sysctls", Form::kMap},
     {"task.container.dir", "working_dir"},
-    {"task.container.groups", "group_add"},
-    {"task.container.init.value", "init"},
+    {"task.container.user", "user", Form::kText, "0"},
+    {"task.container.groups", "group_add", Form::kText, "0"},
+    {"task.container.init", "init", Form::kText, "false"},
+    {"task.container.isolation", "isolation", Form::kEnum},
+    {"task.container.healthcheck.test", "healthcheck.test", Form::kHealthTest},
     {"task.container.open_stdin", "stdin_open"},
-    {"task.container.hosts", "extra_hosts"},
+    {"task.container.hosts", "extra_hosts", Form::kHosts},
     {"task.container.dns_config.nameservers", "dns"},
     {"task.container.dns_config.search", "dns_search"},
     {"task.container.dns_config.options", "dns_opt"},
     {"task.container.pidsLimit", "pids_limit"},
     {"task.container.capability_add", "cap_add"},
     {"task.container.capability_drop", "cap_drop"},
-    {"task.container.privileges", "security_opt"},
+    {"task.container.privileges.credential_spec", "credential_spec"},
+    {"task.container.privileges", "security_opt", Form::kSecurityOption},
     {"task.container.pull_options.registry_auth", "registry login"},
     {"task.container.mounts", "volumes", Form::kList},
     {"task.container.secrets", "secrets", Form::kList},
@@ -60,65 +82,40 @@ constexpr Term kTerms[] = {
     {"task.resources.reservations.nano_cpus", "deploy.resources.reservations.cpus", Form::kCpus},
     {"task.resources.reservations.memory_bytes", "deploy.resources.reservations.memory",
      Form::kBytes},
+    {"task.resources.reservations.generic", "deploy.resources.reservations.generic_resources",
+     Form::kList},
+    {"task.resources.swap_bytes", "memswap_limit minus the memory limit", Form::kBytes, "0"},
+    {"task.resources.memory_swappiness", "mem_swappiness", Form::kText, "0"},
     {"task.restart", "deploy.restart_policy", Form::kEnum},
     {"task.placement.constraints", "deploy.placement.constraints", Form::kConstraints},
     {"task.placement.max_replicas", "deploy.placement.max_replicas_per_node"},
     {"task.placement.platforms", "platform", Form::kList},
     {"task.placement.preferences", "deploy.placement.preferences", Form::kList},
     {"task", "deploy"},
-    {"replicated.replicas", "deploy.replicas"},
-    {"replicated_job.total_completions", "deploy.replicas"},
+    {"replicated.replicas", "deploy.replicas", Form::kText, "0"},
+    {"replicated_job.total_completions", "deploy.replicas", Form::kText, "0"},
+    {"replicated_job.max_concurrent", "replicas that run at the same time"},
+    {"update.parallelism", "deploy.update_config.parallelism", Form::kText, "0"},
+    {"rollback.parallelism", "deploy.rollback_config.parallelism", Form::kText, "0"},
     {"update", "deploy.update_config", Form::kEnum},
     {"rollback", "deploy.rollback_config", Form::kEnum},
     {"endpoint.ports", "ports", Form::kList},
     {"endpoint.mode", "deploy.endpoint_mode", Form::kEnum},
     {"annotations.labels.com.docker.stack.namespace", "stack"},
-    {"annotations.labels", "labels", Form::kMap},
-    {"labels", "labels", Form::kMap},
+    {"annotations.labels", "labels", Form::kLabels},
+    {"labels", "labels", Form::kLabels},
     {"annotations.name", "name"},
     {"driver_config.name", "driver"},
     {"driver_config.options", "driver_opts", Form::kMap},
+    {"driver.name", "driver"},
+    {"driver.options", "driver_opts", Form::kMap},
+    {"templating.name", "template_driver"},
+    {"ipv6_enabled", "enable_ipv6"},
+    {"ipam.driver.name", "ipam.driver"},
+    {"ipam.driver.options", "ipam.options", Form::kMap},
 };
 
 constexpr std::string_view kArrow = " \u2192 ";
-
-// Whether a deployment or a plugin writes the label for its own use.
-bool IsInternalLabel(std::string_view label) {
-  constexpr std::string_view kOthers[] = {"com.docker.stack.image",    "com.docker.stack.namespace",
-                                          "swarm.may-start-unhealthy", "swarm.project-file",
-                                          "swarm.version-deployed",    "swarm.version-of"};
-  return std::ranges::count(kOthers, label) > 0 ||
-         std::ranges::any_of(services::OwnLabels(), [label](const services::OwnLabel& own) {
-           return own.kind == services::OwnLabel::kWritten &&
-                  own.places != services::OwnLabel::kElsewhere &&
-                  services::CoversLabel(own.key, label);
-         });
-}
-
-// A deployment derives these labels from the file's keys, so the user has not written them. Returns
-// "" for any other label. `value` is the new value, and empty if the label is removed.
-std::string DerivedLabelLine(std::string_view label, const std::string& value) {
-  if (label == "swarm.may-complete") {
-    return value == "true" ? "restart: a task that exits with code 0 is not restarted"
-                           : "restart: the restart policy also applies to exit code 0";
-  }
-  if (label == "swarm.project-node") {
-    return value.empty() ? "placement: no longer tied to the project's node"
-                         : "placement: on the project's node " + value;
-  }
-  if (label == "swarm.publish-address")
-    return "ports: published on " +
-           (value.empty() ? "all addresses" : "the address " + value + " only");
-  return "";
-}
-
-std::string SizeText(std::int64_t bytes) {
-  for (const auto& [shift, unit] : {std::pair(30, "G"), std::pair(20, "M"), std::pair(10, "K")}) {
-    if (bytes > 0 && bytes % (std::int64_t{1} << shift) == 0)
-      return absl::StrCat(bytes >> shift, unit);
-  }
-  return absl::StrCat(bytes);
-}
 
 std::string WithNodeName(const std::string& constraints, const Hints& hints) {
   constexpr std::string_view kTie = "node.id==";
@@ -138,7 +135,8 @@ std::string ValueText(Form form, const std::string& value, const Hints& hints) {
   const bool is_number = absl::SimpleAtoi(value, &number);
   if (form == Form::kCpus && is_number) return absl::StrCat(static_cast<double>(number) / 1e9);
   if (form == Form::kBytes && is_number) return SizeText(number);
-  if (form == Form::kEnum) return absl::StrReplaceAll(base::ToLower(value), {{"_", "-"}});
+  if (form == Form::kEnum)
+    return absl::StrReplaceAll(base::ToLower(value), {{"isolation_", ""}, {"_", "-"}});
   if (form == Form::kConstraints) return WithNodeName(value, hints);
   if (const std::size_t at = value.find(kDigest); form == Form::kImage && at != value.npos)
     return value.substr(0, at + kDigest.size() + kShownDigits);
@@ -167,77 +165,192 @@ std::string ValueLine(const std::string& key, const std::string& before, const s
   return key + ": " + Transition(before, after);
 }
 
+std::string DerivedLabelLine(const services::DerivedLabel& label,
+                             const fields::Difference& difference) {
+  const std::string key(label.compose_key);
+  const bool is_set = !difference.after.empty() && difference.after != "false";
+  const std::string sentence(is_set ? label.when_set : label.when_removed);
+  if (sentence.empty()) return ValueLine(key, difference.before, difference.after);
+  return key + ": " + absl::StrReplaceAll(sentence, {{"{}", difference.after}});
+}
+
+// Turns the stored lines of /etc/hosts, such as "10.0.0.1 db", into entries such as db=10.0.0.1.
+std::set<std::string> HostEntries(const std::string& stored) {
+  std::set<std::string> out;
+  std::istringstream lines(stored);
+  for (std::string line; lines >> std::quoted(line);) {
+    const std::vector<std::string> words = base::SplitNonEmpty(line, " ");
+    for (std::size_t i = 1; i < words.size(); ++i) out.insert(words[i] + "=" + words[0]);
+  }
+  return out;
+}
+
+// Returns the entry of `security_opt` that gives a field of Privileges this value, or "" if the
+// value is the default.
+std::string SecurityOption(const std::string& field, const std::string& value) {
+  constexpr std::string_view kSelinux = "selinux_context.";
+  if (value.empty() || value == "{}" || value == "false" || value.ends_with("DEFAULT")) return "";
+  if (field == "no_new_privileges") return "no-new-privileges";
+  if (field == "apparmor.mode") return "apparmor=unconfined";
+  if (field == "seccomp.mode") return value == "UNCONFINED" ? "seccomp=unconfined" : "";
+  if (field == "seccomp.profile") return "a seccomp profile";
+  if (!field.starts_with(kSelinux)) return field + "=" + value;
+  const std::string part = field.substr(kSelinux.size());
+  return "label=" + part + (part == "disable" ? "" : ":" + value);
+}
+
 // A changed element is stored as two differences: a removal and an addition.
 struct ElementChange {
-  std::string key;
   Element before;
   Element after;
 
+  const Element& one() const { return after.text.empty() ? before : after; }
+
   std::string Line() const {
-    const Element& one = after.text.empty() ? before : after;
-    const bool is_same_file =
-        before.text.empty() || after.text.empty() || before.text == after.text;
-    if (!is_same_file || !one.is_project_file) {
-      return (one.is_project_file ? "volumes" : key) + ": " + Transition(before.text, after.text);
-    }
-    return one.text + (before.text.empty()  ? " added"
-                       : after.text.empty() ? " removed"
-                                            : " changed");
+    const Element& element = one();
+    if (element.kind == Element::Kind::kValue)
+      return ValueLine(element.key, before.text, after.text);
+    const bool is_one_sided = before.text.empty() || after.text.empty();
+    if (element.kind != Element::Kind::kProjectFile || (!is_one_sided && before.text != after.text))
+      return element.key + ": " + Transition(before.text, after.text);
+    if (is_one_sided) return element.text + (before.text.empty() ? " added" : " removed");
+    if (before.identity == after.identity) return element.text + " changed";
+    return absl::StrCat(element.text, before.version == after.version ? "" : " changed, and",
+                        " is mounted at ", after.identity, " instead of ", before.identity);
   }
 };
 
-void AddElement(const std::string& key, const fields::Difference& difference, const Hints& hints,
-                std::multimap<std::string, ElementChange>* all) {
-  const bool is_new = difference.before.empty();
-  Element element = DescribeElement(key, is_new ? difference.after : difference.before, hints);
-  if (element.text.empty()) return;
-  const auto side = is_new ? &ElementChange::after : &ElementChange::before;
-  const std::string identity = key + " " + element.identity;
-  auto found = all->find(identity);
-  if (found == all->end() || !(found->second.*side).text.empty())
-    found = all->emplace(identity, ElementChange{key, {}, {}});
-  found->second.*side = std::move(element);
-}
+// Collects the lines for the differences of one object.
+class Description {
+ public:
+  explicit Description(const Hints& hints) : hints_(hints) {}
 
-}  // namespace
-
-std::vector<std::string> InComposeTerms(const std::vector<fields::Difference>& differences,
-                                        const Hints& hints) {
-  std::vector<std::string> out;
-  std::multimap<std::string, ElementChange> elements;
-  for (const fields::Difference& difference : differences) {
+  void Add(const fields::Difference& difference) {
     const auto& [field, before, after] = difference;
     if (field == "task.force_update") {
-      out.emplace_back("all tasks are restarted");
-      continue;
+      lines_.emplace_back("all tasks are restarted");
+      return;
     }
     const Term* term = std::ranges::find_if(kTerms, [&difference](const Term& one) {
       return (difference.field + ".").starts_with(std::string(one.field) + ".");
     });
     if (term == std::end(kTerms)) {
-      out.push_back(ValueLine(field, before, after));
-      continue;
+      const std::string key = absl::StrReplaceAll(
+          field, {{"ipam.configs[", "ipam.config["}, {"].range", "].ip_range"}});
+      return lines_.push_back(ValueLine(key, before, after));
     }
     const std::string key(term->key);
     const std::string below = field.substr(std::min(field.size(), term->field.size() + 1));
-    if (std::string line = key == "labels" ? DerivedLabelLine(below, after) : ""; !line.empty()) {
-      out.push_back(std::move(line));
-    } else if (term->form == Form::kMap) {
-      if (key != "labels" || !IsInternalLabel(below))
-        out.push_back(EntryLine(key, below, difference));
-    } else if (term->form == Form::kList) {
-      AddElement(key, difference, hints, &elements);
-    } else if (before + after != "{}") {  // an empty section means the same as none
-      // The protocol stores a number that is not set as 0.
-      const auto text = [&](const std::string& value) {
-        return value == "0" && key != "deploy.replicas" ? "" : ValueText(term->form, value, hints);
-      };
-      out.push_back(ValueLine(absl::StrCat(key, key.empty() || below.empty() ? "" : ".", below),
-                              text(before), text(after)));
+    switch (term->form) {
+      case Form::kMap:
+        return lines_.push_back(EntryLine(key, below, difference));
+      case Form::kLabels:
+        return AddLabel(below, difference);
+      case Form::kList:
+        return AddElement(key, difference);
+      case Form::kHosts:
+        return AddHosts(key, HostEntries(before), HostEntries(after));
+      case Form::kHealthTest:
+        return AddHealthTest(*term, difference);
+      case Form::kSecurityOption:
+        return AddEntry(key, SecurityOption(below, before), SecurityOption(below, after));
+      default:
+        return AddValue(*term, below, before, after);
     }
   }
-  for (const auto& [identity, change] : elements) out.push_back(change.Line());
-  return out;
+
+  std::vector<std::string> Lines() && {
+    PairMovedElements();
+    for (const auto& [identity, change] : elements_) {
+      if (!change.one().text.empty()) lines_.push_back(change.Line());
+    }
+    return std::move(lines_);
+  }
+
+ private:
+  void AddValue(const Term& term, const std::string& below, const std::string& before,
+                const std::string& after) {
+    // An empty section, "{}", means the same as none. An empty wrapper of a number holds 0.
+    const auto text = [this, &term](const std::string& value) {
+      return value == "0" || value == "{}" ? std::string(term.zero)
+                                           : ValueText(term.form, value, hints_);
+    };
+    if (text(before).empty() && text(after).empty()) return;
+    std::string key(term.key);
+    if (!below.empty() && below != "value") key += (key.empty() ? "" : ".") + below;
+    lines_.push_back(ValueLine(key, text(before), text(after)));
+  }
+
+  void AddEntry(const std::string& key, const std::string& before, const std::string& after) {
+    if (!before.empty() || !after.empty()) lines_.push_back(key + ": " + Transition(before, after));
+  }
+
+  void AddLabel(const std::string& label, const fields::Difference& difference) {
+    if (services::IsInternalLabel(label)) return;
+    if (const services::DerivedLabel* derived = services::FindDerivedLabel(label))
+      return lines_.push_back(DerivedLabelLine(*derived, difference));
+    // In a service, the key `labels` is for the containers.
+    const bool of_service = !hints_.service.empty() && difference.field.starts_with("annotations.");
+    lines_.push_back(EntryLine(of_service ? "deploy.labels" : "labels", label, difference));
+  }
+
+  void AddHosts(const std::string& key, const std::set<std::string>& before,
+                const std::set<std::string>& after) {
+    for (const std::string& host : before) {
+      if (!after.contains(host)) AddEntry(key, host, "");
+    }
+    for (const std::string& host : after) {
+      if (!before.contains(host)) AddEntry(key, "", host);
+    }
+  }
+
+  // `disable: true` is stored as the test NONE.
+  void AddHealthTest(const Term& term, const fields::Difference& difference) {
+    const bool was_off = difference.before == "NONE";
+    const bool is_off = difference.after == "NONE";
+    if (is_off) return lines_.push_back(ValueLine("healthcheck.disable", "", "true"));
+    if (was_off) lines_.push_back(ValueLine("healthcheck.disable", "true", "false"));
+    AddValue(term, "", was_off ? "" : difference.before, difference.after);
+  }
+
+  void AddElement(const std::string& key, const fields::Difference& difference) {
+    const bool is_new = difference.before.empty();
+    Element element = DescribeElement(key, is_new ? difference.after : difference.before, hints_);
+    if (element.text.empty()) return;
+    const auto side = is_new ? &ElementChange::after : &ElementChange::before;
+    const std::string identity = element.key + " " + element.identity;
+    auto found = elements_.find(identity);
+    if (found == elements_.end() || !(found->second.*side).text.empty())
+      found = elements_.emplace(identity, ElementChange());
+    found->second.*side = std::move(element);
+  }
+
+  // Joins the removal and the addition of one source into one change. The removal becomes empty.
+  void PairMovedElements() {
+    std::map<std::string, Element*> removed;
+    for (auto& [identity, change] : elements_) {
+      if (change.after.text.empty() && !change.before.source.empty())
+        removed[change.before.key + " " + change.before.source] = &change.before;
+    }
+    for (auto& [identity, change] : elements_) {
+      if (!change.before.text.empty()) continue;
+      if (const auto found = removed.extract(change.after.key + " " + change.after.source))
+        change.before = std::exchange(*found.mapped(), Element());
+    }
+  }
+
+  const Hints& hints_;
+  std::vector<std::string> lines_;
+  std::multimap<std::string, ElementChange> elements_;  // by key and identity
+};
+
+}  // namespace
+
+std::vector<std::string> InComposeTerms(const std::vector<fields::Difference>& differences,
+                                        const Hints& hints) {
+  Description description(hints);
+  for (const fields::Difference& difference : differences) description.Add(difference);
+  return std::move(description).Lines();
 }
 
 }  // namespace swarm::changes

@@ -52,11 +52,17 @@ class Parts {
       words.push_back(
           absl::StrCat(absl::StrReplaceAll(name, {{"file.", ""},
                                                   {"_options.", "."},
+                                                  {"driver_attachment_opts", "driver_opts"},
                                                   {"driver_config.options", "driver_opts"},
                                                   {"driver_config.name", "driver"}}),
                        "=", is_mode ? Octal(value) : value));
     }
     return words.empty() ? "" : " (" + base::Join(words, ", ") + ")";
+  }
+
+  // Does nothing if `value` is empty.
+  void Put(const std::string& name, const std::string& value) {
+    if (!value.empty()) values_[name] = value;
   }
 
   void DropIf(const std::string& name, std::string_view usual) {
@@ -119,10 +125,11 @@ std::string ProjectFileOf(const std::string& secret, const std::string& target,
 }
 
 Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
-  const std::string name = WithoutVersion(parts.Take(kind + "_name"));
+  const std::string version = parts.Take(kind + "_name");
+  const std::string name = WithoutVersion(version);
   const std::string target = parts.Take("file.name");
   if (const std::string path = ProjectFileOf(name, target, hints); !path.empty())
-    return {target, path, true};
+    return {target, path, path, "volumes", Element::Kind::kProjectFile, version};
   parts.Take(kind + "_id");
   parts.DropIf("file.uid", "0");
   parts.DropIf("file.gid", "0");
@@ -131,7 +138,7 @@ Element Payload(const std::string& kind, Parts parts, const Hints& hints) {
   const std::string place = target.starts_with('/')  ? " at " + target
                             : name.ends_with(target) ? ""
                                                      : " as " + target;
-  return {target.empty() ? name : target, absl::StrCat(name, place, parts.Rest())};
+  return {target.empty() ? name : target, absl::StrCat(name, place, parts.Rest()), name};
 }
 
 Element Port(Parts parts) {
@@ -140,22 +147,49 @@ Element Port(Parts parts) {
   const std::string text =
       absl::StrCat(published, published.empty() ? "" : ":", parts.Take("target_port"),
                    protocol.empty() ? "" : "/", protocol);
-  const bool of_host = parts.Take("publish_mode") == "HOST";
-  return {text, absl::StrCat(text, of_host ? " (mode: host)" : "", parts.Rest())};
+  if (parts.Take("publish_mode") == "HOST") parts.Put("mode", "host");
+  return {text, text + parts.Rest()};
+}
+
+// The keys `tmpfs` and `shm_size` are both stored as mounts.
+Element Tmpfs(const std::string& target, bool read_only, Parts parts) {
+  const std::string bytes = parts.Take("tmpfs_options.size_bytes");
+  const std::string size = SizeText(std::strtoll(bytes.c_str(), nullptr, 10));
+  const std::string mode = parts.Take("tmpfs_options.mode");
+  // Further options are stored as JSON, such as [["noexec"],["uid","5"]].
+  const std::string others =
+      absl::StrReplaceAll(parts.Take("tmpfs_options.options"),
+                          {{R"(",")", "="}, {"[", ""}, {"]", ""}, {"\"", ""}, {"null", ""}});
+  std::vector<std::string> options;
+  if (read_only) options.emplace_back("ro");
+  if (!bytes.empty()) options.push_back("size=" + size);
+  if (!mode.empty()) options.push_back("mode=" + Octal(mode));
+  if (!others.empty()) options.push_back(others);
+  const std::string text = base::Join(options, ",");
+  // Hide the empty tmpfs that a deployment mounts under the files that it copies.
+  if (text == "ro,mode=0755") return {};
+  if (target == "/dev/shm" && text == "size=" + size)
+    return {target, size, "", "shm_size", Element::Kind::kValue};
+  return {target, absl::StrCat(target, text.empty() ? "" : ":", text, parts.Rest()), "", "tmpfs"};
 }
 
 Element Mount(Parts parts) {
   const std::string target = parts.Take("target");
-  const bool is_tmpfs = parts.Take("type") == "TMPFS";
-  const std::string source = parts.Take("source", is_tmpfs ? "tmpfs" : "");
   const bool read_only = !parts.Take("readonly").empty();
+  if (parts.Take("type") == "TMPFS") return Tmpfs(target, read_only, std::move(parts));
+  const std::string source = parts.Take("source");
   parts.Take("volume_options.labels.com.docker.stack.namespace");
   parts.Take("bind_options.createmountpoint");
-  const std::string rest = parts.Rest();
-  // Hide the empty tmpfs that a deployment mounts under the files that it copies.
-  if (is_tmpfs && read_only && rest == " (tmpfs.mode=0755)") return {};
-  return {target,
-          absl::StrCat(source, source.empty() ? "" : ":", target, read_only ? ":ro" : "", rest)};
+  parts.Put("bind.propagation", base::ToLower(parts.Take("bind_options.propagation")));
+  for (const auto& [flag, word] :
+       {std::pair("nonrecursive", "disabled"), std::pair("readonlynonrecursive", "writable"),
+        std::pair("readonlyforcerecursive", "readonly")}) {
+    if (!parts.Take(absl::StrCat("bind_options.", flag)).empty()) parts.Put("bind.recursive", word);
+  }
+  return {
+      target,
+      absl::StrCat(source, source.empty() ? "" : ":", target, read_only ? ":ro" : "", parts.Rest()),
+      source};
 }
 
 Element Network(Parts parts, const Hints& hints) {
@@ -163,22 +197,60 @@ Element Network(Parts parts, const Hints& hints) {
   const std::string target = parts.Take("target");
   std::string name = hints.name_of ? hints.name_of(target) : "";
   const bool is_id = target.size() == kIdLength && target.find_first_of("_-.") == std::string::npos;
-  if (name.empty()) name = is_id ? "an unknown network" : target;
+  if (name.empty()) name = is_id ? "a network whose name is no longer known" : target;
+  // A deployment adds the service's key as an alias on every network.
+  std::vector<std::string> aliases = base::SplitNonEmpty(parts.Take("aliases"), " ");
+  std::erase_if(
+      aliases, [&hints](const std::string& alias) { return hints.service.ends_with("_" + alias); });
+  parts.Put("aliases", base::Join(aliases, " "));
   return {target, name + parts.Rest()};
 }
 
-}  // namespace
+Element Ulimit(Parts parts) {
+  const std::string name = parts.Take("name");
+  return {name, absl::StrCat(name, "=", parts.Take("soft", "0"), ":", parts.Take("hard", "0"))};
+}
 
-Element DescribeElement(std::string_view key, const std::string& stored, const Hints& hints) {
+Element Platform(Parts parts) {
+  const std::string architecture = parts.Take("architecture");
+  const std::string text =
+      absl::StrCat(parts.Take("os"), architecture.empty() ? "" : "/", architecture);
+  return {text, text};
+}
+
+Element GenericResource(Parts parts) {
+  const std::string kind = parts.Take("discrete_resource_spec.kind");
+  const std::string count = parts.Take("discrete_resource_spec.value", "0");
+  return {kind, absl::StrCat(kind, "=", count, parts.Rest())};
+}
+
+Element ElementOfList(std::string_view key, const std::string& stored, const Hints& hints) {
   Parts parts(stored);
   if (key == "secrets") return Payload("secret", std::move(parts), hints);
   if (key == "configs") return Payload("config", std::move(parts), hints);
   if (key == "ports") return Port(std::move(parts));
   if (key == "volumes") return Mount(std::move(parts));
   if (key == "networks") return Network(std::move(parts), hints);
-  if (key != "ulimits") return {stored, stored};
-  const std::string name = parts.Take("name");
-  return {name, absl::StrCat(name, "=", parts.Take("soft", "0"), ":", parts.Take("hard", "0"))};
+  if (key == "ulimits") return Ulimit(std::move(parts));
+  if (key == "platform") return Platform(std::move(parts));
+  if (key.ends_with(".generic_resources")) return GenericResource(std::move(parts));
+  return {stored, absl::StrReplaceAll(stored, {{"spread.spread_descriptor", "spread"}})};
+}
+
+}  // namespace
+
+std::string SizeText(std::int64_t bytes) {
+  for (const auto& [shift, unit] : {std::pair(30, "G"), std::pair(20, "M"), std::pair(10, "K")}) {
+    if (bytes > 0 && bytes % (std::int64_t{1} << shift) == 0)
+      return absl::StrCat(bytes >> shift, unit);
+  }
+  return absl::StrCat(bytes);
+}
+
+Element DescribeElement(std::string_view key, const std::string& stored, const Hints& hints) {
+  Element out = ElementOfList(key, stored, hints);
+  if (out.key.empty()) out.key = key;
+  return out;
 }
 
 }  // namespace swarm::changes

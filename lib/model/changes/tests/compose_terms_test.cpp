@@ -18,8 +18,10 @@ std::vector<std::string> Lines(const std::string& before, const std::string& aft
   docker::swarmkit::v1::ServiceSpec b;
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(before, &a));
   EXPECT_TRUE(google::protobuf::TextFormat::ParseFromString(after, &b));
-  return InComposeTerms(fields::Compare(&a, b, fields::Detail::kWholeElements),
-                        {[](const std::string& id) { return id == "id1" ? "shop_back" : ""; }});
+  return InComposeTerms(
+      fields::Compare(&a, b, fields::Detail::kWholeElements),
+      {.name_of = [](const std::string& id) { return id == "id1" ? "shop_back" : ""; },
+       .service = "shop_web"});
 }
 
 std::string Container(const std::string& fields) { return "task { container {" + fields + "} }"; }
@@ -50,6 +52,61 @@ TEST(ComposeTermsTest, ElementsHaveTheShortSyntax) {
               ElementsAre("volumes: /my data:/d:ro → v:/d (volume.nocopy=true)"));
 }
 
+TEST(ComposeTermsTest, KeysThatAreStoredInAnotherFormKeepTheirNames) {
+  const std::pair<std::string, std::string> cases[] = {
+      {Container("mounts { type: TMPFS target: '/dev/shm' tmpfs_options { size_bytes: 2048 } }"),
+       "shm_size: 2K"},
+      {Container(R"(mounts { type: TMPFS target: '/t' tmpfs_options {
+                    size_bytes: 1024 mode: 0700 options: '[["noexec"],["uid","5"]]' } })"),
+       "tmpfs: added /t:size=1K,mode=0700,noexec,uid=5"},
+      {Container("mounts { source: '/a' target: '/b' bind_options { nonrecursive: true } }"),
+       "volumes: added /a:/b (bind.recursive=disabled)"},
+      {Container("hosts: '10.0.0.1 db'"), "extra_hosts: added db=10.0.0.1"},
+      {Container("healthcheck { test: 'NONE' }"), "healthcheck.disable: true"},
+      {Container("user: '0'"), "user: 0"},
+      {Container("init {}"), "init: false"},
+      {Container("isolation: ISOLATION_PROCESS"), "isolation: default → process"},
+      {Container("privileges { no_new_privileges: true }"),
+       "security_opt: added no-new-privileges"},
+      {Container("privileges { selinux_context { type: 't' } }"),
+       "security_opt: added label=type:t"},
+      {Container("privileges { seccomp { mode: CUSTOM profile: 'x' } }"),
+       "security_opt: added a seccomp profile"},
+      {Container("labels { key: 'a' value: 'b' }"), "labels: added a=b"},
+      {Container("labels { key: 'swarm.network-mode' value: 'none' }"), "network_mode: none"},
+      {Container("") + "annotations { labels { key: 'a' value: 'b' } }",
+       "deploy.labels: added a=b"},
+      {Container("") + "annotations { labels { key: 'swarm.gpus' value: 'all' } }", "gpus: all"},
+      {"task { container {} resources { memory_swappiness {} } }", "mem_swappiness: 0"},
+      {"task { container {} placement { platforms { os: 'linux' architecture: 'arm64' } } }",
+       "platform: added linux/arm64"},
+      {"task { container {} placement { preferences { spread { spread_descriptor: 'z' } } } }",
+       "deploy.placement.preferences: added spread=z"},
+      {"task { container {} networks { target: 'id1' aliases: ['web', 'www'] } }",
+       "networks: added shop_back (aliases=www)"}};
+  for (const auto& [after, line] : cases)
+    EXPECT_THAT(Lines(Container(""), after), ElementsAre(line));
+  EXPECT_THAT(Lines(Container("healthcheck { test: 'NONE' }"),
+                    Container("healthcheck { test: ['CMD', 'true'] }")),
+              ElementsAre("healthcheck.disable: true → false", "healthcheck.test: CMD true"));
+  EXPECT_THAT(Lines("update { parallelism: 1 }", "update {}"),
+              ElementsAre("deploy.update_config.parallelism: 1 → 0"));
+}
+
+TEST(ComposeTermsTest, ANewTargetIsOneChange) {
+  const std::string field = "task.container.secrets";
+  const std::string file = "secret_name=shop_a.conf.aa85013a";
+  EXPECT_THAT(
+      InComposeTerms({{field, file + " file.name=/a", ""}, {field, "", file + " file.name=/b"}}),
+      ElementsAre("a.conf is mounted at /b instead of /a"));
+  EXPECT_THAT(InComposeTerms({{field, file + " file.name=/b", ""},
+                              {field, "", file + "-c31539b529 file.name=/a"}}),
+              ElementsAre("a.conf changed, and is mounted at /a instead of /b"));
+  EXPECT_THAT(Lines(Container("secrets { secret_name: 'x_k' file { name: 'k' } }"),
+                    Container("secrets { secret_name: 'x_k' file { name: 'two' } }")),
+              ElementsAre("secrets: x_k → x_k as two"));
+}
+
 // These values are from an audit log of release 0.5.0.
 TEST(ComposeTermsTest, ASecretOfAProjectFileIsNamedByItsPath) {
   const std::string field = "task.container.secrets";
@@ -70,7 +127,7 @@ TEST(ComposeTermsTest, WhatTheUserHasNotWrittenIsExplained) {
                       {"task.container.healthcheck.retries", "0", "5"},
                       {"replicated.replicas", "0", "5"},
                       {"task.container.secrets", "", "secret_name=x_k file.name=two"}}),
-      ElementsAre("ports: published on all addresses",
+      ElementsAre("ports.host_ip: removed 127.0.0.1",
                   "placement: no longer tied to the project's node", "healthcheck.retries: 5",
                   "deploy.replicas: 0 → 5", "secrets: added x_k as two"));
 }
@@ -78,11 +135,13 @@ TEST(ComposeTermsTest, WhatTheUserHasNotWrittenIsExplained) {
 TEST(ComposeTermsTest, OnlyInternalLabelsAreLeftOut) {
   EXPECT_THAT(InComposeTerms({{"annotations.labels.com.docker.stack.image", "a", "b"},
                               {"annotations.labels.swarm.mount:./site", "", "shipped"},
+                              {"annotations.labels.swarm.may-start-unhealthy", "", "true"},
+                              {"labels.swarm.version-deployed", "1", "2"},
                               {"task.container.labels.swarm.pre-start", "1", "2"}}),
               IsEmpty());
-  EXPECT_THAT(InComposeTerms({{"annotations.labels.swarm.privileged", "", "true"},
+  EXPECT_THAT(InComposeTerms({{"annotations.labels.swarm.drain", "", "true"},
                               {"availability", "ACTIVE", "DRAIN"}}),
-              ElementsAre("labels: added swarm.privileged=true", "availability: ACTIVE → DRAIN"));
+              ElementsAre("labels: added swarm.drain=true", "availability: ACTIVE → DRAIN"));
 }
 
 }  // namespace

@@ -19,7 +19,7 @@ pb::ServiceSpec NormalService(pb::ServiceSpec spec,
                               const std::map<std::string, std::string>& network_names) {
   for (auto& use : *spec.mutable_task()->mutable_networks()) {
     const auto name = network_names.find(use.target());
-    if (name != network_names.end()) use.set_target(name->second);
+    if (name != network_names.end() && !name->second.empty()) use.set_target(name->second);
   }
   spec = Canonical(std::move(spec));
   services::InsertServiceDefaults(&spec);
@@ -66,6 +66,7 @@ std::vector<std::string> DescribeChanges(const pb::ServiceSpec& before,
                                          const pb::ServiceSpec& after,
                                          const std::map<std::string, std::string>& names) {
   changes::Hints hints;
+  hints.service = after.annotations().name();
   hints.name_of = [&names](const std::string& id) {
     return names.contains(id) ? names.at(id) : "";
   };

@@ -1,5 +1,8 @@
 #include "service/labels.h"
 
+#include <algorithm>
+#include <iterator>
+
 namespace swarm::services {
 namespace {
 
@@ -103,16 +106,47 @@ constexpr OwnLabel kOwnLabels[] = {
     {"swarm.network.problem."},
     {"swarm.overlay"},
     {"swarm.overlay.address"},
-    {"swarm.project-file"},
-    {"swarm.version-of"},
-    {"swarm.version-deployed"},
+    {"swarm.project-file", kPayload},
+    {"swarm.version-of", kPayload},
+    {"swarm.version-deployed", kPayload},
     {"swarm.defaults"},
     {"swarm.version"},
     {"swarm.raft.timing"},
 };
 
+constexpr DerivedLabel kDerivedLabels[] = {
+    {.label = "swarm.privileged", .compose_key = "privileged"},
+    {.label = "swarm.devices", .compose_key = "devices"},
+    {.label = "swarm.gpus", .compose_key = "gpus"},
+    {.label = "swarm.network-mode", .compose_key = "network_mode"},
+    {.label = "swarm.publish-address", .compose_key = "ports.host_ip"},
+    {.label = "swarm.may-complete",
+     .compose_key = "restart",
+     .when_set = "a task that exits with code 0 is not restarted",
+     .when_removed = "the restart policy also applies to exit code 0"},
+    {.label = "swarm.project-node",
+     .compose_key = "placement",
+     .when_set = "on the project's node {}",
+     .when_removed = "no longer tied to the project's node"},
+    {.label = "swarm.may-start-unhealthy"},
+    {.label = "com.docker.stack.image"},
+    {.label = "com.docker.stack.namespace"},
+};
+
 }  // namespace
 
 std::span<const OwnLabel> OwnLabels() { return kOwnLabels; }
+
+const DerivedLabel* FindDerivedLabel(std::string_view label) {
+  const DerivedLabel* found = std::ranges::find(kDerivedLabels, label, &DerivedLabel::label);
+  return found == std::end(kDerivedLabels) ? nullptr : found;
+}
+
+bool IsInternalLabel(std::string_view label) {
+  if (const DerivedLabel* derived = FindDerivedLabel(label)) return derived->compose_key.empty();
+  return std::ranges::any_of(kOwnLabels, [label](const OwnLabel& own) {
+    return own.kind == kWritten && own.places != kElsewhere && CoversLabel(own.key, label);
+  });
+}
 
 }  // namespace swarm::services

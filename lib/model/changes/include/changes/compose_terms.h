@@ -11,12 +11,14 @@
 
 namespace swarm::changes {
 
-// Context that the differences do not contain. Both members may be empty.
+// Context that the differences do not contain. Each member may be empty.
 struct Hints {
   // Returns the name of the network or node with this ID, or "".
   std::function<std::string(const std::string& id)> name_of = {};
   // The relative paths that the service mounts, such as "./site".
   std::vector<std::string> project_paths = {};
+  // The name of the service that has changed. Empty for other objects.
+  std::string service = {};
 };
 
 // Returns lines such as "image: shop:1 → shop:2", "ports: added 8080:80" and "site/index.html
@@ -27,7 +29,8 @@ std::vector<std::string> InComposeTerms(const std::vector<fields::Difference>& d
 
 // Calls InComposeTerms for the `changes` of an audit record.
 template <class Record>
-std::vector<std::string> ChangesOfRecord(const Record& record, const Hints& hints) {
+std::vector<std::string> ChangesOfRecord(const Record& record, Hints hints) {
+  if (record.kind() == "service") hints.service = record.name();
   std::vector<fields::Difference> differences;
   for (const auto& change : record.changes())
     differences.push_back({change.field(), change.old_value(), change.new_value()});

@@ -10,8 +10,9 @@ namespace swarm::services {
 inline constexpr std::string_view kOwnLabelPrefix = "swarm.";
 
 struct OwnLabel {
-  // Bits for the objects that users can label. kElsewhere means tasks, engines or the like.
-  enum Place : unsigned { kService = 1, kContainer = 2, kNode = 4, kElsewhere = 0 };
+  // Bits for the objects that users can label. kPayload means secrets and configs. kElsewhere means
+  // tasks, engines or the like.
+  enum Place : unsigned { kService = 1, kContainer = 2, kNode = 4, kPayload = 8, kElsewhere = 0 };
   enum Kind {
     kValue,    // users set it
     kFlag,     // users set it to true or false; other values are not rejected
@@ -25,6 +26,22 @@ struct OwnLabel {
 };
 
 std::span<const OwnLabel> OwnLabels();
+
+// A label that a deployment derives from the Compose file, and the words for a change of it.
+struct DerivedLabel {
+  std::string_view label;
+  std::string_view compose_key = {};  // empty if a change is not shown
+  // Sentences that are shown in place of the values, if they are not empty. "{}" stands for the
+  // new value.
+  std::string_view when_set = {};
+  std::string_view when_removed = {};  // also for the value "false"
+};
+
+// Returns null if deployments do not derive the label.
+const DerivedLabel* FindDerivedLabel(std::string_view label);
+
+// Whether swarmd or a client writes the label for its own use, on an object that users define.
+bool IsInternalLabel(std::string_view label);
 
 // A `key` that ends with a dot or a colon matches all labels with that prefix.
 constexpr bool CoversLabel(std::string_view key, std::string_view label) {
