@@ -5,6 +5,7 @@
 #include "objects.h"
 #include "output/words.h"
 #include "swarmkit/v1/watch.pb.h"
+#include "tasks/log_order.h"
 
 namespace swarm::ctl {
 namespace {
@@ -81,7 +82,7 @@ TEST_F(LogsTest, SeveralTasksAreShownInOrderOfTimeAndToldApart) {
 
 TEST_F(LogsTest, TheTailCountsForEachReplicaAndNotForEachOfItsTasks) {
   Answer("ListTasks", Make<pb::ListTasksResponse>(R"(
-    tasks { id: "old" service_id: "s" slot: 1 meta { created_at { seconds: 1 } } }
+    tasks { id: "old" service_id: "s" slot: 1 status { state: FAILED } }
     tasks { id: "new" service_id: "s" slot: 1 meta { created_at { seconds: 2 } } }
     tasks { id: "two" service_id: "s" slot: 2 })"));
   manager_->stream = {Payload::Of(Make<pb::SubscribeLogsMessage>(R"(
@@ -90,6 +91,38 @@ TEST_F(LogsTest, TheTailCountsForEachReplicaAndNotForEachOfItsTasks) {
     messages { context { task_id: "old" } timestamp { seconds: 3 } data: "3\n" }
     messages { context { task_id: "two" } timestamp { seconds: 1 } data: "1\n" })"))};
   EXPECT_EQ(Run({"service", "logs", "web", "--raw", "--tail", "2"}).out, "1\n3\n4\n");
+  EXPECT_EQ(Run({"-n", "service", "logs", "web", "--raw", "--tail", "2"}).out, "1\n3\n4\n");
+}
+
+TEST_F(LogsTest, ReplicasThatNoLongerExistShareOneTail) {
+  Answer("ListTasks", Make<pb::ListTasksResponse>(R"(tasks { id: "t" service_id: "s" slot: 1 })"));
+  pb::SubscribeLogsMessage batch;
+  for (const std::string slot : {"1", "2", "3"}) {
+    pb::LogMessage* message = batch.add_messages();
+    message->set_data("removed " + slot + "\n");
+    message->mutable_context()->set_service_id("s");
+    message->mutable_context()->set_task_id(slot);
+    task_output::RemovedTask removed;
+    removed.set_name("web." + slot);
+    task_output::Attach(removed, message->mutable_context());
+  }
+  manager_->stream.push_back(Payload::Of(batch));
+  EXPECT_EQ(Run({"service", "logs", "web", "--raw", "--tail", "1"}).out, "removed 3\nhi\n");
+}
+
+TEST(LogOrderTest, AnOldTaskOnASlowNodeAddsNothingToAFullTail) {
+  LogOrder order;
+  order.KeepOnlyLastOfReplica(1);
+  const auto shown = [&order](const std::string& task, bool is_old) {
+    pb::LogMessage message;
+    message.mutable_context()->set_task_id(task);
+    message.set_data("line\n");
+    order.Add(std::move(message), {"web.1", is_old});
+    return !order.Take().empty();
+  };
+  EXPECT_TRUE(shown("new", false));
+  EXPECT_FALSE(shown("old", true));
+  EXPECT_TRUE(shown("new", false));
 }
 
 TEST_F(LogsTest, TasksThatComeLaterNeedNoCallsWhereTheManagerReportsThem) {

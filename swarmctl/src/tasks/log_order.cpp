@@ -13,8 +13,8 @@ std::string SourceOf(const pb::LogMessage& message) {
   return message.context().task_id() + (message.stream() == pb::LOG_STREAM_STDERR ? "!" : "");
 }
 
-bool LogOrder::Add(pb::LogMessage message, std::string replica) {
-  if (last_of_replica_) replicas_[message.context().task_id()] = std::move(replica);
+bool LogOrder::Add(pb::LogMessage message, TaskOfReplica task) {
+  if (last_of_replica_) tasks_.try_emplace(message.context().task_id(), std::move(task));
   Source& source = sources_[SourceOf(message)];
   const Time told{message.timestamp().seconds(), message.timestamp().nanos()};
   if (!source.in_line) source.latest = std::max(source.latest, told);
@@ -32,20 +32,14 @@ void LogOrder::Sort() {
     held_.erase(held_.begin(), held_.end() - static_cast<std::ptrdiff_t>(*last_));
 }
 
-void LogOrder::DropLinesOfEarlierTasks() {
-  struct Replica {
-    std::string newest_task;
-    std::size_t lines = 0;
-  };
-  std::map<std::string, Replica> replicas;
+void LogOrder::DropLinesOfOldTasks() {
   decltype(held_) kept;
   for (auto held = held_.rbegin(); held != held_.rend(); ++held) {
-    const std::string& task = held->second.context().task_id();
-    Replica& replica = replicas.try_emplace(replicas_[task], Replica{task}).first->second;
+    const TaskOfReplica& task = tasks_[held->second.context().task_id()];
+    std::size_t& lines = lines_[task.replica];
     // The pieces of a long line count once, at the line's end. The loop runs backwards.
-    if (held->second.data().ends_with('\n')) ++replica.lines;
-    if (replica.lines <= *last_of_replica_ || task == replica.newest_task)
-      kept.push_back(std::move(*held));
+    if (held->second.data().ends_with('\n')) ++lines;
+    if (!task.is_old || lines <= last_of_replica_) kept.push_back(std::move(*held));
   }
   std::ranges::reverse(kept);
   held_ = std::move(kept);
@@ -53,7 +47,7 @@ void LogOrder::DropLinesOfEarlierTasks() {
 
 std::vector<pb::LogMessage> LogOrder::Take() {
   Sort();
-  if (last_of_replica_) DropLinesOfEarlierTasks();
+  if (last_of_replica_) DropLinesOfOldTasks();
   std::vector<pb::LogMessage> out;
   out.reserve(held_.size());
   for (auto& [time, message] : held_) out.push_back(std::move(message));

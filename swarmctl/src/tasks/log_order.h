@@ -13,21 +13,27 @@
 
 namespace swarm::ctl {
 
+struct TaskOfReplica {
+  std::string replica;  // the same for all tasks that have followed each other in one place
+  bool is_old = false;  // the task has ended, and was replaced or removed
+};
+
 // Buffers messages until Take is called. The messages of one task and stream keep their order even
 // if the task's clock jumped, and the pieces of one line stay together. Threading: one thread.
 class LogOrder {
  public:
   void KeepOnlyLast(std::size_t count) { last_ = count; }
-  // Keeps lines of a replica's earlier tasks only until the replica has `count` lines in all.
-  void KeepOnlyLastOfReplica(std::optional<std::size_t> count) { last_of_replica_ = count; }
+  // Keeps the lines of old tasks only until their replica has `count` lines. Lines that were
+  // already taken count too.
+  void KeepOnlyLastOfReplica(std::size_t count) { last_of_replica_ = count; }
   // Returns false once the buffer is full.
-  bool Add(pb::LogMessage message, std::string replica = "");
+  bool Add(pb::LogMessage message, TaskOfReplica task);
   // Removes and returns all buffered messages, oldest first.
   std::vector<pb::LogMessage> Take();
 
  private:
   void Sort();
-  void DropLinesOfEarlierTasks();
+  void DropLinesOfOldTasks();
 
   using Time = std::pair<std::int64_t, std::int32_t>;
   struct Source {
@@ -39,7 +45,8 @@ class LogOrder {
   std::size_t bytes_ = 0;
   std::optional<std::size_t> last_;
   std::optional<std::size_t> last_of_replica_;
-  std::map<std::string, std::string> replicas_;  // by the IDs of their tasks
+  std::map<std::string, TaskOfReplica> tasks_;  // by ID
+  std::map<std::string, std::size_t> lines_;    // by replica
 };
 
 // Returns a key that identifies the message's task and stream.

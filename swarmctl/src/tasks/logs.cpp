@@ -33,16 +33,6 @@ std::string DetailsText(const pb::LogMessage& message) {
   return pairs.empty() ? "" : Join(pairs, ",") + " ";
 }
 
-// The same for all tasks that have followed each other in one slot, or on one node.
-std::string ReplicaOf(Client& client, const pb::LogContext& context) {
-  const auto removed = task_output::Attached<task_output::RemovedTask>(context);
-  std::string name = removed ? removed->name() : client.TaskName(context.task_id());
-  if (const std::string id = "." + context.task_id().substr(0, 12); name.ends_with(id))
-    name.resize(name.size() - id.size());
-  if (name.find('.') == std::string::npos) name += ".0";
-  return name.ends_with(".0") ? name + context.node_id() : name;
-}
-
 // What stands before the text of a message.
 std::string Beginning(Client& client, const pb::LogMessage& message, const Style& style) {
   std::string out;
@@ -223,7 +213,6 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
         (follow && run.environment.steady() > history_ends)) {
       printer.Print(order.Take());
       live = follow;
-      if (live) order.KeepOnlyLastOfReplica(std::nullopt);
     }
     auto next = answers.Next();
     if (!next.ok() || !*next) printer.Print(order.Take());
@@ -246,8 +235,8 @@ Status ShowLogs(Invocation& run, const pb::LogSelector& selector, task_output::L
       // The other pieces of a long line need not match.
       if (run.flags.Given("grep") && !message.data().ends_with('\n'))
         *message.mutable_data() += '\n';
-      std::string replica = trims && !live ? ReplicaOf(run.client, message.context()) : "";
-      if (!order.Add(std::move(message), std::move(replica))) printer.Print(order.Take());
+      TaskOfReplica task = trims ? names.ReplicaOf(message.context()) : TaskOfReplica();
+      if (!order.Add(std::move(message), std::move(task))) printer.Print(order.Take());
     }
     if (live) printer.Print(order.Take());
   }

@@ -1,10 +1,15 @@
-// Names for the tasks whose logs are shown.
+// The names of the tasks whose logs are shown, and the replicas that those tasks belong to.
 #pragma once
 
+#include <map>
 #include <optional>
+#include <set>
+#include <string>
+#include <vector>
 
 #include "manager/client.h"
 #include "swarmkit/v1/logbroker.pb.h"
+#include "tasks/log_order.h"
 
 namespace swarm::ctl {
 
@@ -18,10 +23,17 @@ class TaskNames {
   TaskNames(Client& client, const pb::LogSelector& selector, bool follow);
   // Names the tasks that were created since the last call.
   void CatchUp();
+  // Needs no names, so it also works with --no-resolve. The replicas of a service that no longer
+  // exist count as one replica together.
+  TaskOfReplica ReplicaOf(const pb::LogContext& context) const;
 
  private:
+  void NoteReplicas(const std::vector<pb::Task>& tasks);
+
   Client& client_;
   std::optional<Answers> created_;
+  std::map<std::string, TaskOfReplica> tasks_;  // by ID; those that existed at the start
+  std::set<std::string> replicas_;              // of tasks_
 };
 
 }  // namespace swarm::ctl
