@@ -116,6 +116,7 @@ bool Pause(swarm::Duration duration) {
 }  // namespace
 
 int main(int argc, char** argv) {
+  swarm::ctl::TakeGrantFromEnvironment();
   std::unique_ptr<swarm::Network> network;
   swarm::ctl::Environment environment;
   environment.program = argv[0];

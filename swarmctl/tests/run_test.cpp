@@ -1,7 +1,12 @@
 // Whole commands against a control API that is a table of answers.
+#include <cstdlib>
+
+#include "access/grant_text.h"
+#include "cli/programs.h"
 #include "fake_manager.h"
 #include "output/words.h"
 #include "swarm/store_errors.h"
+#include "swarmd/v1/audit.pb.h"
 #include "swarmd/v1/gateway.pb.h"
 
 namespace swarm::ctl {
@@ -253,6 +258,47 @@ TEST_F(RunTest, NamesAMissingSocketAndSaysWhatToDo) {
       "Error: cannot connect to /x: no such file or directory\nhint: on a laptop, "))
       << err;
   EXPECT_EQ(err.find("Usage:"), std::string::npos);
+}
+
+TEST_F(RunTest, CompletesAnAddressWithoutAScheme) {
+  Refuse("ListNodes", {Code::kUnavailable, "No such file or directory", Cause::kNoSuchFile});
+  const std::string expected =
+      "Error: m1:4242 is not a valid manager address, because it does not begin with tcp:// or "
+      "ssh://\nhint: write tcp://m1:4242 if you have a grant, or ssh://USER@m1\n";
+  EXPECT_EQ(Run({"-s", "m1:4242", "node", "ls"}).err, expected);
+  EXPECT_EQ(Run({"-s", "m1:4242", "--credentials", "ci", "node", "ls"}).err, expected);
+  EXPECT_TRUE(Run({"-s", "me@m1", "node", "ls"}).err.ends_with("hint: write ssh://me@m1\n"));
+  EXPECT_TRUE(Run({"-s", "a.sock", "node", "ls"}).err.starts_with("Error: cannot connect to "));
+}
+
+TEST(GrantVariableTest, ChildProgramsDoNotInheritIt) {
+  Credentials credentials;
+  credentials.key_pem = "key";
+  setenv("SWARM_GRANT", GrantText(credentials).c_str(), 1);
+  TakeGrantFromEnvironment();
+  for (const std::string& variable : EnvironmentWith({}))
+    EXPECT_FALSE(variable.starts_with("SWARM_GRANT="));
+  const auto taken = GrantOfVariable();
+  ASSERT_TRUE(taken.ok());
+  EXPECT_EQ(taken->key_pem, "key");
+  TakeGrantFromEnvironment();
+  EXPECT_FALSE(GrantOfVariable().ok());
+}
+
+TEST_F(RunTest, AuditKeepsTheWholeTimeInANarrowTerminal) {
+  swarmd::v1::ListRecordsResponse found;
+  swarmd::v1::AuditRecord* record = found.add_records();
+  record->mutable_time()->set_seconds(1'600'000'000);
+  record->set_user_kind("automation");
+  record->set_user("image-updates");
+  record->set_method("UpdateService");
+  record->set_name("a-service-with-a-long-name");
+  record->set_outcome("permission denied");
+  Answer("ListRecords", found);
+  output_columns_ = 80;
+  const std::vector<std::string> lines = Split(Run({"audit"}).out, '\n');
+  ASSERT_GT(lines.size(), 2U);
+  EXPECT_TRUE(lines[2].starts_with("2020-09-13T12:26:40Z  automation")) << lines[2];
 }
 
 TEST_F(RunTest, DoesNotTakeASlowHandshakeForAWrongSocket) {

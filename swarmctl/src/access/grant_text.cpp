@@ -3,6 +3,7 @@
 #include <absl/strings/ascii.h>
 #include <absl/strings/str_split.h>
 
+#include <cstdlib>
 #include <vector>
 
 #include "base/encoding.h"
@@ -23,6 +24,11 @@ std::string GrantTextOfBase64(const std::string& base64) {
   return std::string(kGrantPrefix) + digest.substr(digest.size() - kGrantChecksumSize) + base64;
 }
 
+std::string& TakenGrantText() {
+  static std::string text;
+  return text;
+}
+
 }  // namespace
 
 std::string GrantText(const Credentials& credentials) {
@@ -30,8 +36,13 @@ std::string GrantText(const Credentials& credentials) {
                                               credentials.key_pem + '\0' + credentials.roots_pem));
 }
 
+void TakeGrantFromEnvironment() {
+  TakenGrantText() = EnvironmentVariable("SWARM_GRANT");
+  unsetenv("SWARM_GRANT");
+}
+
 Result<Credentials> GrantOfVariable() {
-  std::string text = EnvironmentVariable("SWARM_GRANT");
+  std::string text = TakenGrantText();
   // Remove whitespace, because copying from a terminal adds line breaks.
   std::erase_if(text, [](unsigned char c) { return absl::ascii_isspace(c); });
   if (!text.starts_with(kGrantPrefix)) {
@@ -61,9 +72,7 @@ std::string DefaultCredentials() {
   // Hide the grant's text, because the help prints this default. CheckIsNoGrantText needs only the
   // prefix.
   if (!CheckIsNoGrantText(folder).ok()) return std::string(kGrantPrefix) + "...";
-  return folder.empty() && !EnvironmentVariable("SWARM_GRANT").empty()
-             ? std::string(kGrantInVariable)
-             : folder;
+  return folder.empty() && !TakenGrantText().empty() ? std::string(kGrantInVariable) : folder;
 }
 
 Status CheckIsNoGrantText(std::string_view folder) {

@@ -15,7 +15,11 @@ inline constexpr std::string_view kGrantInVariable = "$SWARM_GRANT";
 
 std::string GrantText(const Credentials& credentials);
 
-// Reads SWARM_GRANT. An error contains no part of the variable's value.
+// Moves the value of SWARM_GRANT out of the environment, so that no child program inherits it. Call
+// it before any thread starts. The functions below use the value that it took.
+void TakeGrantFromEnvironment();
+
+// Decodes SWARM_GRANT. An error contains no part of the variable's value.
 Result<Credentials> GrantOfVariable();
 
 // Returns SWARM_CREDENTIALS if that is set, else kGrantInVariable if SWARM_GRANT is set, else "".

@@ -22,6 +22,25 @@ std::string AddressOf(const std::string& socket) {
   return address.ToString();
 }
 
+// Returns the error's text if `socket` looks like a manager's address without tcp:// or ssh://.
+std::optional<std::string> MissingSchemeText(const std::string& socket) {
+  std::string host = socket.substr(0, socket.find(','));
+  if (const std::size_t end = host.find("://"); end != std::string::npos) host.erase(0, end + 3);
+  if (host.empty() || host.find('/') != std::string::npos || host.ends_with(".sock"))
+    return std::nullopt;
+  const std::string name = base::HostPort::Split(host).host;
+  const std::string choices =
+      host.find('@') != std::string::npos
+          ? "ssh://" + host
+          : "tcp://" + AddressOf(std::string(kTcp) + host) +
+                " if you have a grant, or ssh://USER@" +
+                (name.find(':') == std::string::npos ? name : "[" + name + "]");
+  return socket +
+         " is not a valid manager address, because it does not begin with tcp:// or ssh://\nhint: "
+         "write " +
+         choices;
+}
+
 Result<Credentials> ReadGrantFolder(const Environment& environment, const std::string& folder) {
   SWARM_RETURN_IF_ERROR(CheckIsNoGrantText(folder));
   const auto read = [&](const char* file) -> Result<std::string> {
@@ -118,6 +137,7 @@ Environment WithCredentials(const Environment& environment, const std::string& f
                  connector](const std::string& socket) -> Result<std::shared_ptr<Channel>> {
     if (!IsRemoteAddress(socket)) {
       if (folder.empty()) return environment.connect(socket);
+      if (const auto text = MissingSchemeText(socket)) return Bad(*text);
       // A user who names a grant does not expect to act with the socket's full rights.
       return Bad(
           "a grant needs a manager's network address, but " + socket +
@@ -138,7 +158,11 @@ Environment WithCredentials(const Environment& environment, const std::string& f
 }
 
 std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket) {
-  if (!IsRemoteAddress(socket)) return std::nullopt;
+  if (!IsRemoteAddress(socket)) {
+    const bool is_missing =
+        base::IsConnectionFailure(status) && status.cause() == Cause::kNoSuchFile;
+    return is_missing ? MissingSchemeText(socket) : std::nullopt;
+  }
   const std::string& text = status.message();
   const Cause cause = status.cause();
   const bool unconnected = base::IsConnectionFailure(status);

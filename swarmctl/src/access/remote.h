@@ -28,7 +28,8 @@ Status CheckRemoteAddress(const std::string& address, bool with_grant);
 Environment WithCredentials(const Environment& environment, const std::string& folder,
                             const SshOptions& ssh, const CheckCluster& check);
 
-// Returns the message for a failed connection to a remote address, or nullopt for any other error.
+// Returns the message for a failed connection to a remote address, also if the address lacks its
+// scheme, or nullopt for any other error.
 std::optional<std::string> RemoteErrorText(const Status& status, const std::string& socket);
 
 }  // namespace swarm::ctl

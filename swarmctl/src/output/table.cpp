@@ -133,9 +133,15 @@ void Table::Narrow(std::size_t width, const std::vector<std::string>& expendable
     widths.erase(widths.begin() + at);
     for (auto& line : lines_) line.erase(line.begin() + at);
   }
+  // A time that has lost its end is of no use.
+  const auto may_be_cut = [&](std::size_t i) { return titles[i] != "Time"; };
   for (std::size_t excess = ExcessOver(width, widths); excess > 0; --excess) {
-    const auto widest = std::max_element(widths.begin(), widths.end());
-    if (*widest <= kLeastCell) break;
+    std::size_t* widest = nullptr;
+    for (std::size_t i = 0; i < widths.size(); ++i) {
+      if (may_be_cut(i) && widths[i] > (widest != nullptr ? *widest : kLeastCell))
+        widest = &widths[i];
+    }
+    if (widest == nullptr) break;
     --*widest;
   }
   for (auto& line : lines_) {

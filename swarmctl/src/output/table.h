@@ -22,7 +22,7 @@ class Table {
   void Row(const std::vector<std::string>& cells);
   // Only of a header and rows with as many cells: makes the lines fit into `width` characters, if
   // that is not 0. IDs are cut first. Then the `expendable` columns are left out, one after the
-  // other, and then the widest cells are cut.
+  // other, and then the widest cells are cut, except in the column Time.
   void Narrow(std::size_t width, const std::vector<std::string>& expendable = {});
   // Like Narrow, but the last columns with sentences (Error, Problem and so on) are never cut. If
   // they do not fit, their texts stand below their rows.
