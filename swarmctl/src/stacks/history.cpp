@@ -34,7 +34,15 @@ Status ShowStackHistory(Invocation& run) {
     ShowJson(run, releases);
     return Status::Ok();
   }
-  const auto names = NamesById(run.client);
+  auto names = NamesById(run.client);
+  for (const Release& release : releases) {
+    for (const auto& [name, service] : release.services()) {
+      for (const auto& use : service.spec().task().networks()) {
+        if (names.contains(use.target())) continue;
+        names[use.target()] = NameInAuditLog(run.client, use.target());
+      }
+    }
+  }
   std::vector<std::vector<std::string>> rows;
   std::vector<std::vector<std::string>> details;
   const Release* before = nullptr;
