@@ -13,7 +13,7 @@
 #include "base/strings.h"
 #include "constraint/readiness.h"
 #include "constraint/reasons.h"
-#include "domains/mesh.h"
+#include "mesh/ports.h"
 
 namespace swarm::agent {
 namespace {
@@ -90,7 +90,7 @@ std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& list
 
 std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& files) {
   std::set<std::uint16_t> ports;
-  for (const auto& [target, of_mesh] : domains::MeshPortsOf(task.endpoint())) ports.insert(target);
+  for (const auto& [target, of_mesh] : mesh::MeshPortsOf(task.endpoint())) ports.insert(target);
   if (ports.empty()) return nullptr;
   const auto& labels = task.service_annotations().labels();
   const auto label = labels.find(constraint::kCheckPortsLabel);

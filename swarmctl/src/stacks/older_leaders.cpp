@@ -8,9 +8,9 @@
 #include <vector>
 
 #include "output/words.h"
+#include "project/labels.h"
 #include "stacks/data_plan.h"
 #include "volumes/labels.h"
-#include "volumes/project_label.h"
 #include "volumes/ties.h"
 
 namespace swarm::ctl {
@@ -78,8 +78,7 @@ std::set<std::size_t> StepsUpTo(std::size_t last, const Plan& plan) {
 Status CheckLeaderSupportsFlags(Invocation& run, const MountFacts& facts,
                                 const std::string& stack) {
   if (!run.flags.Bool("together")) return Status::Ok();
-  if (facts.has_rules && LeaderKnowsLabel(run.client, volumes::kProjectNodeLabel))
-    return Status::Ok();
+  if (facts.has_rules && LeaderKnowsLabel(run.client, project::kNodeLabel)) return Status::Ok();
   return {Code::kFailedPrecondition,
           "stack " + Escaped(stack) +
               " was not changed, because --together needs managers of release 0.5.0 or later, and "
