@@ -3,7 +3,7 @@ swarm_add_plugin(ca
           src/founding.cpp src/identity.cpp src/joining.cpp src/keeper.cpp src/key_store.cpp
           src/log_keys.cpp src/recovery.cpp src/renewing.cpp src/rotation.cpp src/server.cpp
           src/address_pools.cpp src/previous_pair.cpp src/restoring.cpp
-  LINK swarm_cluster_defaults swarm_cfssl swarm_pki swarm_wal swarm::api)
+  LINK swarm_defaults swarm_cfssl swarm_pki swarm_wal swarm::api)
 target_link_libraries(ca_lib PRIVATE swarm_basics swarm_network_report)
 swarm_add_test(ca_test LABEL unit
   SOURCES tests/external_test.cpp tests/identity_test.cpp tests/joining_test.cpp tests/keeper_test.cpp

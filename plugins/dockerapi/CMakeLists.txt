@@ -18,9 +18,9 @@ swarm_add_plugin(dockerapi
           ${images} ${rights} ${tasks}
   LINK swarm::api swarm_access_roles swarm_admission_servers swarm_audit_roles swarm_base swarm_changes swarm_classic
        swarm_engine_client swarm_http swarm_http_server swarm_pki swarm_privileges swarm_registry
-       swarm_cluster_defaults swarm_images_role
+       swarm_defaults swarm_reasons swarm_slots swarm_images_role
        swarm_spec swarm_volume_roles PkgConfig::absl_strings
-       swarm_constraint swarm_coroutines swarm_own_tasks swarm_task_io swarm_task_link)
+       swarm_coroutines swarm_own_tasks swarm_task_io swarm_task_link)
 target_compile_definitions(dockerapi_lib PRIVATE SWARM_VERSION="${PROJECT_VERSION}")
 # What every request passes, and the routes for services and tasks.
 swarm_optimise_sources(dockerapi_lib src/api*.cpp src/filters.cpp src/json_*.cpp src/manager.cpp

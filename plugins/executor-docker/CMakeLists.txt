@@ -8,7 +8,7 @@ swarm_add_plugin(executor-docker
           src/puller.cpp src/reservations.cpp src/run.cpp src/spec_check.cpp
           src/stop.cpp src/sweep.cpp src/image_loader.cpp src/access.cpp src/archives.cpp
           src/exec.cpp src/engine_volumes.cpp
-  LINK swarm_task_output swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
+  LINK swarm_jobs swarm_reasons swarm_slots swarm_task_output swarm_engine_client swarm_images_role swarm_spec swarm_privileges swarm_attachment
        swarm_base swarm_coroutines swarm_registry swarm_task_io swarm_disk_volumes PkgConfig::archive)
 
 # Runs in containers, with whatever files they have.

@@ -9,7 +9,7 @@ swarm_add_plugin(raft
           src/raft_consensus.cpp src/receiver.cpp src/rpc_transport.cpp src/timing_rpc.cpp
           src/timing_unit.cpp src/wire.cpp
   LINK swarm_conditions swarm_consensus swarm_raft_core)
-target_link_libraries(raft_lib PRIVATE swarm_basics swarm_cluster_defaults)
+target_link_libraries(raft_lib PRIVATE swarm_basics swarm_defaults)
 if(SWARM_TESTS)
   add_subdirectory(tests)
 endif()

@@ -1,6 +1,6 @@
 #include <gmock/gmock.h>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "fake_manager.h"
 #include "objects.h"
 #include "swarmd/v1/local_volumes.pb.h"
@@ -24,7 +24,7 @@ class DefaultsSwitchTest : public CommandTest {
   }
   void FoundWith(int version) {
     pb::ListClustersResponse clusters;
-    constraint::SetFoundingDefaults(version, clusters.add_clusters());
+    defaults::SetFoundingDefaults(version, clusters.add_clusters());
     Answer("ListClusters", clusters);
   }
   void SetNode(const std::string& role, const std::string& release) {
@@ -55,7 +55,7 @@ TEST_F(DefaultsSwitchTest, AnOldWorkerGetsAWarning) {
   EXPECT_THAT(outcome.err, HasSubstr("Warning: node n1 does not run swarmd 0.3.0"));
   pb::Cluster sent;
   *sent.mutable_spec() = Request<pb::UpdateClusterRequest>("UpdateCluster").spec();
-  EXPECT_EQ(constraint::DefaultsOf(&sent), 3);
+  EXPECT_EQ(defaults::DefaultsOf(&sent), 3);
 }
 
 TEST_F(DefaultsSwitchTest, ASwitchThatWouldNotHoldIsRefused) {

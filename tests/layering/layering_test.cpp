@@ -244,11 +244,11 @@ TEST_F(LayeringTest, PluginsHaveNoThreadsClocksOrDiceOfTheirOwn) {
 }
 
 // Rewording a message must not change behaviour. Ask for Status::cause(), a warning's kind, or a
-// reason of constraint/reasons.h.
+// reason of reasons/reasons.h.
 TEST_F(LayeringTest, OnlyTheListedFilesSearchTheTextsOfErrors) {
   const std::map<std::string, std::string> allowed = {
       {"core/basics/src/foreign_texts.cpp", "SwarmKit, gRPC, Docker and older releases"},
-      {"lib/model/constraint/include/constraint/reasons.h", "the markers in statuses of tasks"},
+      {"lib/model/reasons/include/reasons/reasons.h", "the markers in statuses of tasks"},
       // Each of the rest is the one adapter of an outside program or library.
       {"lib/model/spec/src/logins.cpp", "Docker's credential helpers"},
       {"lib/node/images/helper/input.cpp", "libarchive"},
@@ -284,7 +284,7 @@ TEST(TextSearchesTest, FindsTheUsualForms) {
       {R"(return task.status().err().ends_with("memory");)"},
       {R"(return status.message() == "stopping";)"},
       {R"(return "stopping" != status.message();)"},
-      {R"(return task.status.message == constraint::kStartedMessage;)"},
+      {R"(return task.status.message == reasons::kStartedMessage;)"},
       {R"(return absl::StrContains(status.message(), part);)"},
       {R"(return std::regex_search(status.message(), pattern);)"},
       {R"(return error.find("memory") != npos;)"},

@@ -14,8 +14,8 @@
 #include "base/strings.h"
 #include "base/units.h"
 #include "constraint/constraint.h"
-#include "constraint/defaults.h"
 #include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "domains/label.h"
 #include "grant_table.h"
 #include "ownership.h"
@@ -247,7 +247,7 @@ Status CheckQuota(const Caller& caller, const Reader& objects, const pb::Service
 
 Limits DefaultLimits(const Reader& objects) {
   Limits limits;
-  if (!constraint::LimitsDeployers(constraint::DefaultsOf(objects))) return limits;
+  if (!defaults::LimitsDeployers(defaults::DefaultsOf(objects))) return limits;
   for (const quota::Resource& resource : quota::kResources) {
     limits[resource.name] = resource.default_limit;
   }

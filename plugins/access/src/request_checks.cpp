@@ -7,8 +7,8 @@
 
 #include "access/checks.h"
 #include "base/strings.h"
-#include "constraint/one_off.h"
 #include "field_table.h"
+#include "jobs/one_off.h"
 #include "ownership.h"
 #include "planned_writes.h"
 #include "service/payload_version.h"
@@ -117,7 +117,7 @@ Status CheckVersionLabels(const Lookups& lookups, const std::string& kind,
 }
 
 bool IsSingleRun(const pb::ServiceSpec& spec) {
-  return constraint::IsOneOff(spec) && spec.replicated_job().total_completions() <= 1 &&
+  return jobs::IsOneOff(spec) && spec.replicated_job().total_completions() <= 1 &&
          spec.replicated_job().max_concurrent() <= 1;
 }
 
@@ -132,13 +132,13 @@ Status CheckServiceFields(const Viewpoint& from, const pb::ServiceSpec& spec,
   }
   // A one-off job needs the permission `exec`, because a node that does not know such jobs would
   // start the command without waiting for a client.
-  if (constraint::IsOneOff(spec)) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
+  if (jobs::IsOneOff(spec)) SWARM_RETURN_IF_ERROR(CheckMayEnter(from));
   if (!IsSingleRun(spec)) return CheckFields(from, subject, spec, nullptr);
-  const std::string original = LabelOf(spec.annotations(), constraint::kRunOfLabel);
+  const std::string original = LabelOf(spec.annotations(), jobs::kRunOfLabel);
   SWARM_ASSIGN_OR_RETURN(const auto found, from.view->Find<pb::Service>(By::Name(original)));
   pb::ServiceSpec copied;
   if (!found.empty() && from.Owns(found.front()->spec().annotations()) &&
-      !constraint::IsOneOff(found.front()->spec())) {
+      !jobs::IsOneOff(found.front()->spec())) {
     *copied.mutable_task() = found.front()->spec().task();
   }
   return CheckFields(from, subject, spec, &copied);

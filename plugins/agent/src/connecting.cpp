@@ -5,9 +5,9 @@
 
 #include "base/foreign_texts.h"
 #include "base/host_port.h"
-#include "constraint/clones.h"
-#include "constraint/defaults.h"
 #include "core.h"
+#include "defaults/defaults.h"
+#include "reasons/clones.h"
 #include "swarm/task_networks.h"
 
 namespace swarm::agent {
@@ -75,7 +75,7 @@ void Core::OnSilentMachine(const attachment::SilentMachine& machine) {
   for (const Peer& manager : managers_) {
     if (base::HostOf(manager.address) != machine.address) continue;
     parts_.parameters.managers->ReportRemote(manager, false);
-    if (session_ && constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(node_)))
+    if (session_ && defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(node_)))
       session_->Verify();
   }
 }
@@ -115,7 +115,7 @@ void Core::OnSessionEnd(const Status& why) {
       foreign::NamesRemovedNode(why.message(), parts_.parameters.node_id)) {
     EndAllTasks("This node was removed from the cluster: stopping its tasks");
   } else if (why.cause() == Cause::kClonedNode) {
-    session_id_ = constraint::kRefusedCloneSession;
+    session_id_ = reasons::kRefusedCloneSession;
     writer_->SetRefusedAs(parts_.parameters.node_id);
     EndAllTasks(
         "Another machine has connected with this node's identity: stopping the tasks on this "
@@ -182,7 +182,7 @@ void Core::OnNode(const pb::SessionMessage& message) {
     plain.clear_meta();
     if (!MessageDifferencer::Equals(plain, node_)) {
       node_ = std::move(plain);
-      if (constraint::KeepsData(constraint::DefaultsOf(node_))) worker_->KeepData();
+      if (defaults::KeepsData(defaults::DefaultsOf(node_))) worker_->KeepData();
       ConfigureAll(message.node());
       if (events) events->OnNode(message.node());
     }

@@ -4,11 +4,11 @@
 #include <functional>
 #include <utility>
 
-#include "constraint/clones.h"
-#include "constraint/needs.h"
-#include "constraint/one_off.h"
+#include "defaults/defaults.h"
+#include "jobs/one_off.h"
 #include "plugin_list/plugin_list.h"
 #include "proc_files.h"
+#include "reasons/clones.h"
 #include "swarm/fingerprint.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
@@ -145,7 +145,7 @@ void Core::OnStored(Result<StoredTasks> tasks, Function<void(Status)> done) {
   ConfigureAll(node);
   started_ = true;
   if (!node.id().empty() && writer_->refused_as() == node.id())
-    session_id_ = constraint::kRefusedCloneSession;
+    session_id_ = reasons::kRefusedCloneSession;
   worker_->SetNode(description_);
   worker_->Restore(std::move(*tasks));
   if (parts_.own_tasks) parts_.own_tasks->Attach(parts_.weak_loop, local_);
@@ -228,11 +228,11 @@ void Core::CompleteDescription(pb::NodeDescription* description) const {
   if (description->has_engine()) {
     auto& labels = *description->mutable_engine()->mutable_labels();
     labels[std::string(kExecutorsLabel)] = NamesOf(p.executors);
-    labels[std::string(constraint::kAgentVersionLabel)] = kSdkVersion;
+    labels[std::string(defaults::kAgentVersionLabel)] = kSdkVersion;
     if (parts_.plugins != nullptr) {
       labels[plugin_list::kLabel] = plugin_list::LabelOf(*parts_.plugins, kSdkVersion);
     }
-    labels[constraint::kRunsLabel] = "true";
+    labels[jobs::kRunsLabel] = "true";
     if (!VolumeStoresOf(p.executors).empty()) labels[std::string(volumes::kServedLabel)] = "true";
   }
   plugins_->Describe(description);

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <chrono>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "volume_users.h"
 #include "volumes/expectation.h"
 #include "volumes/task_mounts.h"
@@ -25,7 +25,7 @@ constexpr Duration kCreationWhileRunning = std::chrono::seconds(2);
 constexpr Duration kSlowCreation = std::chrono::seconds(30);
 
 Status DataWaitStatus(const std::string& data, const std::string& rest) {
-  return {Code::kUnavailable, constraint::DataWaitText(data) + rest};
+  return {Code::kUnavailable, reasons::DataWaitText(data) + rest};
 }
 
 Status CheckAnswered(const NodeVolume& volume) {
@@ -71,7 +71,7 @@ void DataGuard::Add(const pb::Task& task, const Circumstances& circumstances) {
   tasks_[task.id()] = std::move(user);
   // A task that was waiting for data when swarmd stopped is also in the state STARTING, but does
   // not write yet.
-  const bool waits = constraint::DataWaitOf(task.status().err()).has_value();
+  const bool waits = reasons::DataWaitOf(task.status().err()).has_value();
   SetWriting(task.id(), circumstances.may_run && !waits);
   if (circumstances.may_run) FindInodesLater(task.id());
 }
@@ -155,7 +155,7 @@ Status DataGuard::CheckWriter(const User& user, const std::string& key, const st
     return Status::Ok();
   const auto wait = [&](const std::string& name, const char* why) {
     return Status(Code::kUnavailable,
-                  constraint::WriterWaitText(name, other_id, other.name) +
+                  reasons::WriterWaitText(name, other_id, other.name) +
                       (other.desired >= pb::SHUTDOWN || other.name == user.name ? "" : why));
   };
   if (user.writer.exclusive || other.writer.exclusive) {

@@ -11,9 +11,9 @@
 
 #include "base/encoding.h"
 #include "base/strings.h"
-#include "constraint/readiness.h"
-#include "constraint/reasons.h"
 #include "mesh/ports.h"
+#include "reasons/readiness.h"
+#include "reasons/reasons.h"
 
 namespace swarm::agent {
 namespace {
@@ -72,7 +72,7 @@ bool ReadListeners(FileSystem& files, const std::string& path, std::set<TcpListe
 std::string ClosedPortText(std::uint16_t port, const std::set<TcpListener>& listeners,
                            bool is_loopback_only) {
   constexpr std::size_t kMostListeners = 4;
-  std::string text = constraint::kClosedPortPrefix + std::to_string(port) + " of its domain";
+  std::string text = reasons::kClosedPortPrefix + std::to_string(port) + " of its domain";
   if (listeners.empty()) return text + ", and listens on no other";
   std::size_t count = 0;
   for (const TcpListener& listener : listeners) {
@@ -93,10 +93,9 @@ std::unique_ptr<PortCheck> PortCheck::For(const pb::Task& task, FileSystem& file
   for (const auto& [target, of_mesh] : mesh::MeshPortsOf(task.endpoint())) ports.insert(target);
   if (ports.empty()) return nullptr;
   const auto& labels = task.service_annotations().labels();
-  const auto label = labels.find(constraint::kCheckPortsLabel);
+  const auto label = labels.find(reasons::kCheckPortsLabel);
   if (label != labels.end() && label->second == "false") return nullptr;
-  return std::make_unique<PortCheck>(files, std::move(ports),
-                                     constraint::HasHealthCheck(task.spec()));
+  return std::make_unique<PortCheck>(files, std::move(ports), reasons::HasHealthCheck(task.spec()));
 }
 
 PortCheck::PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started)
@@ -112,10 +111,10 @@ Duration PortCheck::Look(SteadyTime now, pb::TaskStatus* status) {
   for (const TcpListener& listener : listeners) {
     if (!listener.is_loopback()) closed.erase(listener.port);
   }
-  const bool has_failed = constraint::IsUnready(status->state(), status->err());
+  const bool has_failed = reasons::IsUnready(status->state(), status->err());
   if (closed.empty()) {
-    if (constraint::AwaitsPort(status->state(), status->message()))
-      status->set_message(constraint::kStartedMessage);
+    if (reasons::AwaitsPort(status->state(), status->message()))
+      status->set_message(reasons::kStartedMessage);
     if (has_failed) status->clear_err();
     has_finished_starting_ = true;
     closed_since_.reset();

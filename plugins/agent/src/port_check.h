@@ -24,7 +24,7 @@ class PortCheck {
   PortCheck(FileSystem& files, std::set<std::uint16_t> ports, bool is_started);
 
   // Checks the ports, and sets or clears the "closed port" message and error
-  // (constraint/readiness.h) in the status of the running task. Returns the time until the next
+  // (reasons/readiness.h) in the status of the running task. Returns the time until the next
   // check.
   Duration Look(SteadyTime now, pb::TaskStatus* status);
 

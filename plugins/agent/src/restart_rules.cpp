@@ -10,7 +10,7 @@
 #include <vector>
 
 #include "base/strings.h"
-#include "constraint/completion.h"
+#include "jobs/completion.h"
 #include "swarm/times.h"
 #include "volumes/task_mounts.h"
 
@@ -111,7 +111,7 @@ std::optional<Duration> RestartDelayOf(const pb::Task& task, pb::TaskState state
                           ? failed || state == pb::COMPLETE
                           : failed && condition == pb::RestartPolicy::ON_FAILURE;
   if (!wanted) return std::nullopt;
-  if (!failed && constraint::MayComplete(task.service_annotations())) return std::nullopt;
+  if (!failed && jobs::MayComplete(task.service_annotations())) return std::nullopt;
   const Duration window = ToDuration(policy.window());
   std::uint64_t attempts = history.count;
   if (window > Duration::zero()) {

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "constraint/availability.h"
-#include "constraint/node_shutdown.h"
 #include "core.h"
+#include "reasons/node_shutdown.h"
 
 namespace swarm::agent {
 namespace {
@@ -33,7 +33,7 @@ void Core::StopTasks(Function<void(Duration)> begun, Function<void()> done) {
 void Core::DescribeShutdown(pb::NodeDescription* description) const {
   if (!shutting_down_) return;
   auto& labels = *description->mutable_engine()->mutable_labels();
-  labels[std::string(constraint::kShuttingDownLabel)] = "true";
+  labels[std::string(reasons::kShuttingDownLabel)] = "true";
   for (const auto& [name, executor] : parts_.parameters.executors) {
     labels[std::string(constraint::kUnavailablePrefix) + name] = "the machine is shutting down";
   }

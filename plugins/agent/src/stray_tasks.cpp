@@ -12,7 +12,7 @@
 
 #include "base/fd.h"
 #include "base/strings.h"
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarm/controller_base.h"
 #include "swarm/times.h"
 #include "volumes/delegating_store.h"
@@ -139,10 +139,9 @@ std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::st
 void MarkMissingExecutor(bool missing, pb::TaskStatus* status) {
   if (status->state() != pb::RUNNING) return;
   if (missing) {
-    status->set_message(std::string(constraint::kExecutorMissingMessage));
-  } else if (constraint::ReasonOfMessage(status->message()) ==
-             constraint::TaskReason::kExecutorMissing) {
-    status->set_message(constraint::kStartedMessage);
+    status->set_message(std::string(reasons::kExecutorMissingMessage));
+  } else if (reasons::ReasonOfMessage(status->message()) == reasons::TaskReason::kExecutorMissing) {
+    status->set_message(reasons::kStartedMessage);
     status->clear_err();
   }
 }

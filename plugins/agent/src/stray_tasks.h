@@ -27,7 +27,7 @@ bool HasExternalTasks(const Executor* executor);
 std::unique_ptr<Controller> HoldExternalTask(const pb::Task& task, const std::string& executor,
                                              std::shared_ptr<Loop> loop);
 
-// Sets or clears constraint::kExecutorMissingMessage in the status.
+// Sets or clears reasons::kExecutorMissingMessage in the status.
 void MarkMissingExecutor(bool missing, pb::TaskStatus* status);
 
 class StrayTasks {

@@ -4,7 +4,7 @@
 
 #include "base/crc32c.h"
 #include "base/status_text.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "swarm/bind.h"
 #include "swarm/times.h"
 #include "task_io/attachable.h"
@@ -77,7 +77,7 @@ Status StreamServer::Open(const task_link::Request& first) {
   StreamOpened opened =
       Bind(parts_.weak_loop, weak_from_this(),
            [this](Result<std::unique_ptr<TaskStream>> stream) { OnOpened(std::move(stream)); });
-  if (first.exec().command_size() == 1 && first.exec().command(0) == constraint::kAttachProgram) {
+  if (first.exec().command_size() == 1 && first.exec().command(0) == jobs::kAttachProgram) {
     SWARM_ASSIGN_OR_RETURN(auto* task,
                            InterfaceOf<task_io::Attachable>(controller, id, "attach to it"));
     task->Attach(TerminalSizeOf(first.exec().terminal()), std::move(opened));

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/status_text.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/readiness.h"
 #include "gotext/runes.h"
+#include "reasons/node_shutdown.h"
+#include "reasons/readiness.h"
 #include "swarm/progress.h"
 
 namespace swarm::agent {
@@ -68,7 +68,7 @@ void TaskRunner::CheckPortsAfter(Duration delay) {
 
 void TaskRunner::OnProgress(std::string text) {
   if (running_ == Operation::kNone || closing_) return;
-  if (constraint::IsUnready(status_.state(), text)) {
+  if (reasons::IsUnready(status_.state(), text)) {
     const pb::TaskStatus before = status_;
     status_.set_err(base::StatusText(text));
     return Publish(before);
@@ -179,7 +179,7 @@ void TaskRunner::OnDone(const Step& step, StepResult result) {
   if (with_node_ && status_.state() == pb::SHUTDOWN) {
     const bool complete = may_complete_ && result.exit_code == 0;
     if (complete) status_.set_state(pb::COMPLETE);
-    status_.set_message(complete ? "finished" : std::string(constraint::kNodeShutDownMessage));
+    status_.set_message(complete ? "finished" : std::string(reasons::kNodeShutDownMessage));
   }
   Observe(result);
   // The first report of a running task must not pass for one with open ports.

@@ -5,7 +5,7 @@
 #include <string>
 
 #include "base/strings.h"
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarm/bind.h"
 #include "volumes/helper_protocol.h"
 #include "volumes/task_mounts.h"
@@ -226,7 +226,7 @@ void VolumeCalls::LockAgainstTasks(Call& call, const NodeVolume& volume) {
   if (!ChangesVolume(call.request) && !call.request.unused()) return;
   users_->Lock(
       &call, volume,
-      constraint::DataWaitText(volume.name()) + ", which is being " + ParticipleOf(call.request));
+      reasons::DataWaitText(volume.name()) + ", which is being " + ParticipleOf(call.request));
 }
 
 void VolumeCalls::Inspect(Call& call) {
@@ -311,8 +311,7 @@ void VolumeCalls::AddFound(Call& call, NodeVolume volume) {
   }
   if (ChangesFiles(request) || request.action() == NodeVolumeRequest::CHANGES) {
     if (const Status unused = CheckUnused(volume); !unused.ok()) return Finish(call, unused);
-    users_->Lock(&call, volume,
-                 constraint::DataWaitText(volume.name()) + ", which is being copied");
+    users_->Lock(&call, volume, reasons::DataWaitText(volume.name()) + ", which is being copied");
   }
   if (!TakesSnapshot(request) && !request.snapshot_id().empty()) return ReadSnapshot(call);
   call.found.push_back(std::move(volume));

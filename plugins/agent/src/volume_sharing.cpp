@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "volume_users.h"
 #include "volumes/task_mounts.h"
 
@@ -148,7 +148,7 @@ Status VolumeSharing::FindOrBorrow(const Wanted& wanted, const std::string& task
                                    const VolumeLists& lists, const Index& index) {
   TaskVolumes& task_volumes = tasks_.at(task_id);
   const auto wait = [&wanted](const std::string& why) {
-    return Status(Code::kUnavailable, constraint::DataWaitText(wanted.name) + ": " + why);
+    return Status(Code::kUnavailable, reasons::DataWaitText(wanted.name) + ": " + why);
   };
   const auto [first, end] = index.equal_range(wanted.name);
   for (auto at = first; at != end; ++at) {

@@ -8,9 +8,9 @@
 
 #include "attachment/service_names.h"
 #include "base/canonical_bytes.h"
-#include "constraint/one_off.h"
-#include "constraint/reasons.h"
+#include "jobs/one_off.h"
 #include "output_archive.h"
+#include "reasons/reasons.h"
 #include "swarm/placement.h"
 #include "swarm/task.h"
 #include "task_io/attachable.h"
@@ -343,7 +343,7 @@ void Worker::AcceptAttachment(const std::string& id, Entry* entry, const pb::Tas
   entry->container_id = task.spec().attachment().container_id();
   pb::TaskStatus status = entry->status;
   status.set_state(pb::RUNNING);
-  status.set_message(constraint::kStartedMessage);
+  status.set_message(reasons::kStartedMessage);
   if (StampIfChanged(entry->status, parts_.clock.Now(), &status)) SetStatus(id, status);
 }
 
@@ -393,7 +393,7 @@ Status Worker::CheckReady(const std::string& id, Operation operation) {
   const bool starts = operation == Operation::kStart;
   if (starts) SWARM_RETURN_IF_ERROR(CheckRestartIsStored(id, entry));
   if (starts && dynamic_cast<task_io::Attachable*>(entry.runner->controller()) == nullptr &&
-      constraint::IsOneOff(entry.Parse())) {
+      jobs::IsOneOff(entry.Parse())) {
     return {Code::kUnimplemented, "the executor " + entry.executor + " cannot attach a client"};
   }
   for (StartStep* step : steps_) SWARM_RETURN_IF_ERROR(step->Check(id, starts));

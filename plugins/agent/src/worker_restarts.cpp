@@ -4,8 +4,8 @@
 #include <string>
 #include <utility>
 
-#include "constraint/reasons.h"
 #include "proc_files.h"
+#include "reasons/reasons.h"
 #include "swarm/task.h"
 #include "task_io/restartable.h"
 #include "worker.h"
@@ -143,9 +143,9 @@ Status Worker::CheckRestartIsStored(const std::string& id, const Entry& entry) {
 void Worker::Entry::MentionRestarts() {
   const std::uint64_t count = restart_count();
   if (count == 0 || status.state() != pb::RUNNING ||
-      constraint::ReasonOfMessage(status.message()) != constraint::TaskReason::kStarted)
+      reasons::ReasonOfMessage(status.message()) != reasons::TaskReason::kStarted)
     return;
-  status.set_message(std::string(constraint::kRestartedPrefix) + std::to_string(count) +
+  status.set_message(std::string(reasons::kRestartedPrefix) + std::to_string(count) +
                      (count == 1 ? " time" : " times") + " without a manager" +
                      (restarts->reason.empty() ? "" : ", after " + restarts->reason));
 }

@@ -5,7 +5,7 @@
 #include <random>
 
 #include "base/crc32c.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "rig.h"
 #include "stream_stubs.h"
 #include "volume_calls.h"
@@ -165,7 +165,7 @@ class LocalVolumesTest : public testing::Test {
   void UseDefaultsVersion3() {
     pb::SessionMessage message;
     message.set_session_id("session-1");
-    constraint::SetDefaults(3, message.mutable_node());
+    defaults::SetDefaults(3, message.mutable_node());
     rig.manager.Say(message);
     rig.sim.Settle();
   }

@@ -2,7 +2,7 @@
 #include <gmock/gmock.h>
 
 #include "constraint/availability.h"
-#include "constraint/node_shutdown.h"
+#include "reasons/node_shutdown.h"
 #include "rig.h"
 #include "swarm/files.h"
 
@@ -42,7 +42,7 @@ class RebootTest : public testing::Test {
   }
   void ExpectEndedWithNode(const std::string& id) {
     EXPECT_EQ(rig.manager.Newest(id).state(), pb::SHUTDOWN);
-    EXPECT_EQ(rig.manager.Newest(id).message(), constraint::kNodeShutDownMessage);
+    EXPECT_EQ(rig.manager.Newest(id).message(), reasons::kNodeShutDownMessage);
   }
 
   Rig rig;
@@ -55,7 +55,7 @@ TEST_F(RebootTest, TheManagersHearAtOnceAndATaskGetsItsGracePeriod) {
   RunDatabase();
   ShutDown();
   const pb::NodeDescription described = rig.manager.session_requests.back().description();
-  EXPECT_TRUE(constraint::IsShuttingDown(described));
+  EXPECT_TRUE(reasons::IsShuttingDown(described));
   EXPECT_TRUE(constraint::OutageOf(described, "other"));
   EXPECT_GT(limit, 600s);
   rig.Assign({db, MakeTask("late")});
@@ -78,7 +78,7 @@ TEST_F(RebootTest, TheShutdownNeedsNoManager) {
   rig.manager.mute = false;
   Boot("second");
   ExpectEndedWithNode("db");
-  EXPECT_FALSE(constraint::IsShuttingDown(rig.manager.session_requests.back().description()));
+  EXPECT_FALSE(reasons::IsShuttingDown(rig.manager.session_requests.back().description()));
 }
 
 TEST_F(RebootTest, AHungExecutorDelaysTheShutdownOnlyUntilTheLimit) {

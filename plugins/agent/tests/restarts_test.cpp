@@ -4,7 +4,7 @@
 #include <filesystem>
 #include <random>
 
-#include "constraint/clones.h"
+#include "reasons/clones.h"
 #include "restart_rules.h"
 #include "rig.h"
 #include "support/process.h"
@@ -120,7 +120,7 @@ TEST_F(LocalRestartTest, ARefusedCloneRunsNothing) {
   rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
   rig.sim.RunFor(60s);
   EXPECT_EQ(rig.executor.live_controllers, 0);
-  EXPECT_EQ(rig.manager.session_requests.back().session_id(), constraint::kRefusedCloneSession);
+  EXPECT_EQ(rig.manager.session_requests.back().session_id(), reasons::kRefusedCloneSession);
 }
 
 TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItGetsASession) {
@@ -135,7 +135,7 @@ TEST_F(LocalRestartTest, ACloneRemembersItsRefusalUntilItGetsASession) {
   rig.manager.refuse = Status(Code::kAlreadyExists, "a clone", Cause::kClonedNode);
   rig.sim.RunFor(20s);
   rig.manager.refuse.reset();
-  EXPECT_EQ(first_request_after_restart(), constraint::kRefusedCloneSession);
+  EXPECT_EQ(first_request_after_restart(), reasons::kRefusedCloneSession);
   EXPECT_EQ(first_request_after_restart(), "");
 }
 

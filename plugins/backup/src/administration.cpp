@@ -2,7 +2,7 @@
 
 #include <algorithm>
 #include "backup/storage_variables.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "generations.h"
 #include "recovery.h"
 #include "swarm/times.h"
@@ -11,7 +11,7 @@ namespace swarm::backup {
 namespace {
 
 Status CheckCluster(const Reader& store) {
-  if (constraint::KeepsData(constraint::DefaultsOf(store))) return Status::Ok();
+  if (defaults::KeepsData(defaults::DefaultsOf(store))) return Status::Ok();
   return {Code::kFailedPrecondition,
           "backups of volumes need version 3 of the cluster's defaults"
           "\nhint: see `swarmctl cluster update default --defaults 3 --dry-run`"};

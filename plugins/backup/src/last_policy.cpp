@@ -3,8 +3,8 @@
 #include <algorithm>
 
 #include "access/volume_owner.h"
-#include "constraint/one_off.h"
 #include "coverage.h"
+#include "jobs/one_off.h"
 #include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
@@ -39,7 +39,7 @@ ServicePtr FormerUserIn(const Event& event) {
 
 bool ChangesLastPolicies(const Reader& store, const pb::Service& removed) {
   const pb::ServiceSpec& spec = removed.spec();
-  return !spec.task().container().mounts().empty() && !constraint::IsOneOff(spec) &&
+  return !spec.task().container().mounts().empty() && !jobs::IsOneOff(spec) &&
          !IsScratch(spec.annotations().name()) &&
          (!LabelsToKeep(removed).labels().empty() || !kLastPolicies.Keys(store).empty());
 }

@@ -10,7 +10,7 @@
 #include "audit/recorder.h"
 #include "base/cluster_name.h"
 #include "consensus/set_aside.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "restored_store.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -164,7 +164,7 @@ std::vector<std::string> BackupRestorer::CandidateNodeIds(const pb::StoreSnapsho
 void BackupRestorer::DropOrWarnOfLabels(const pb::Cluster& cluster, pb::Node* node) {
   const auto& labels = node->spec().annotations().labels();
   if (labels.empty()) return;
-  const bool drop = constraint::KeepsData(constraint::DefaultsOf(&cluster));
+  const bool drop = defaults::KeepsData(defaults::DefaultsOf(&cluster));
   std::string command = "swarmctl node update " + node->id();
   for (const auto& [key, value] :
        std::map<std::string, std::string>(labels.begin(), labels.end())) {
@@ -196,7 +196,7 @@ Status BackupRestorer::WriteManager(const IdentityRequest& request, Contents con
   const bool empty_disk = fetched != nullptr || !files_.Exists(request.state_dir + "/worker");
   // A machine with an empty disk becomes a new node: the former node's labels and volumes belong to
   // the lost disk, which may come back.
-  const bool is_new = empty_disk && constraint::KeepsData(constraint::DefaultsOf(&*cluster));
+  const bool is_new = empty_disk && defaults::KeepsData(defaults::DefaultsOf(&*cluster));
   const std::vector<std::string> managers =
       CandidateNodeIds(objects, is_new ? nullptr : namesake, request.state_dir);
   SWARM_RETURN_IF_ERROR(restorer->RestoreIdentity(request, *cluster, managers, former));

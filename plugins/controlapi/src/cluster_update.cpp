@@ -12,13 +12,13 @@
 #include "cluster_methods.h"
 #include "cluster_redaction.h"
 #include "consensus/timing_label.h"
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "durations.h"
 #include "network_report/encryption.h"
 #include "pki/certificate.h"
 #include "pki/text_keys.h"
 #include "root_rotation.h"
+#include "slots/standbys.h"
 #include "swarm/config_version.h"
 
 namespace swarm::controlapi {
@@ -116,25 +116,24 @@ bool KeepLabel(std::string_view name, const pb::Cluster& stored, pb::Cluster* cl
 // A cluster may get each label of its defaults later, but never loses or changes one.
 Status KeepDefaults(const pb::Cluster& stored, const Reader& reader, pb::Cluster* cluster) {
   const auto& before = stored.spec().annotations().labels();
-  for (const std::string_view name : {kConfigVersionLabel, constraint::kDefaultsLabel}) {
+  for (const std::string_view name : {kConfigVersionLabel, defaults::kDefaultsLabel}) {
     if (before.contains(std::string(name)) && !KeepLabel(name, stored, cluster)) {
       return Invalid("the label " + std::string(name) +
                      " cannot be changed once it is set: leave it unchanged, or omit it");
     }
   }
   const auto& labels = cluster->spec().annotations().labels();
-  const std::string key(constraint::kDefaultsLabel);
-  const std::string newest = std::to_string(constraint::kNewestDefaults);
+  const std::string key(defaults::kDefaultsLabel);
+  const std::string newest = std::to_string(defaults::kNewestDefaults);
   if (!before.contains(key) && labels.contains(key) && labels.at(key) != newest) {
     return Invalid("the label " + key + " can only be set to " + newest);
   }
-  if (constraint::KeepsData(constraint::DefaultsOf(&stored)) ||
-      !constraint::KeepsData(constraint::DefaultsOf(cluster))) {
+  if (defaults::KeepsData(defaults::DefaultsOf(&stored)) ||
+      !defaults::KeepsData(defaults::DefaultsOf(cluster))) {
     return Status::Ok();
   }
   SWARM_ASSIGN_OR_RETURN(const auto nodes, reader.Find<pb::Node>(By::All()));
-  for (const auto& node : nodes)
-    SWARM_RETURN_IF_ERROR(constraint::CheckManagerKnowsDefaults(*node));
+  for (const auto& node : nodes) SWARM_RETURN_IF_ERROR(defaults::CheckManagerKnowsDefaults(*node));
   return Status::Ok();
 }
 
@@ -178,7 +177,7 @@ Result<std::shared_ptr<const pb::Cluster>> Apply(Backend& backend, Change& chang
         ChangeRoot(stored->root_ca(), request.spec().ca_config(), change.rotation, backend.Now()));
   }
   const bool timing_kept = KeepLabel(consensus::kTimingLabel, *stored, cluster.get());
-  SWARM_RETURN_IF_ERROR(constraint::SilenceTimeoutOf(cluster->spec()).status());
+  SWARM_RETURN_IF_ERROR(slots::SilenceTimeoutOf(cluster->spec()).status());
   SWARM_RETURN_IF_ERROR(CheckEncryption(*stored, tx, cluster.get()));
   const Status defaults = KeepDefaults(*stored, tx, cluster.get());
   PurgeBlacklist(cluster.get(), backend.Now());

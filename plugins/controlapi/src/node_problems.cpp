@@ -12,9 +12,9 @@
 #include "base/strings.h"
 #include "conditions/labels.h"
 #include "constraint/availability.h"
-#include "constraint/silence.h"
 #include "kit/text.h"
 #include "plugin_list/plugin_list.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::controlapi {
@@ -84,15 +84,14 @@ class NodeReview {
   }
   void AdviseReconnecting(Problem& problem) const {
     SuggestCommandOnNode(
-        constraint::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
+        reasons::HasMissedMove(node_) ? "swarmctl join " + facts_.address : kRestartSwarmd,
         problem);
   }
 
   void AddDown() {
     std::string detail =
         node_.status().message().empty() ? "it has stopped reporting" : node_.status().message();
-    if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers &&
-        !constraint::HasMissedMove(node_)) {
+    if (facts_.TunnelTo(node_) == LeaderFacts::Tunnel::kAnswers && !reasons::HasMissedMove(node_)) {
       detail +=
           ". Its machine answers, so its swarmd is stopped or cannot connect to " + facts_.address;
     }
@@ -105,7 +104,7 @@ class NodeReview {
   void AddNotReporting() {
     Problem& problem =
         Add(ProblemKey("node", node_.id(), "silent"), "has not reported to the leader",
-            constraint::HasMissedMove(node_) ? "the manager's address has changed" : "",
+            reasons::HasMissedMove(node_) ? "the manager's address has changed" : "",
             "has a known state again");
     problem.notify_after = std::chrono::days(1);
     AdviseReconnecting(problem);

@@ -3,10 +3,10 @@
 #include <algorithm>
 
 #include "base/task_times.h"
-#include "constraint/readiness.h"
-#include "constraint/reasons.h"
 #include "kit/text.h"
 #include "problem_listing.h"
+#include "reasons/readiness.h"
+#include "reasons/reasons.h"
 #include "service/up_to_date.h"
 #include "swarm/times.h"
 
@@ -56,7 +56,7 @@ TaskPtr ServingInSlot(const Task& failed, const View& view) {
     const bool runs = task->service_id == failed.service_id && task->id != failed.id &&
                       task->status.state == pb::RUNNING && task->desired_state <= pb::RUNNING &&
                       task->status.err.empty() &&
-                      !constraint::AwaitsPort(task->status.state, task->status.message);
+                      !reasons::AwaitsPort(task->status.state, task->status.message);
     const auto node = runs ? view.Get<pb::Node>(task->node_id) : nullptr;
     if (node && node->status().state() != pb::NodeStatus::DOWN) found = task;
     return !found;
@@ -77,7 +77,7 @@ bool HasOpenPorts(const pb::Service& service, const View& view) {
   int read = 0;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     found = task->status.state == pb::RUNNING && task->desired_state == pb::RUNNING &&
-            !constraint::AwaitsPort(task->status.state, task->status.message);
+            !reasons::AwaitsPort(task->status.state, task->status.message);
     return !found && ++read < kTasksRead;
   });
   return found;
@@ -87,10 +87,10 @@ std::string NextCommand(const pb::Service& service, const Task& task, const Prob
   const std::string& error = task.status.err;
   const pb::TaskState state = task.status.state;
   const std::string& name = problem.name;
-  using constraint::DataObstacle;
-  using constraint::TaskReason;
-  const TaskReason reason = constraint::ReasonOfError(error);
-  if (const auto wait = constraint::DataWaitOf(error); wait && state <= pb::STARTING) {
+  using reasons::DataObstacle;
+  using reasons::TaskReason;
+  const TaskReason reason = reasons::ReasonOfError(error);
+  if (const auto wait = reasons::DataWaitOf(error); wait && state <= pb::STARTING) {
     // Suggest the error's command only if the data's node is drained or paused. The other remedies
     // need a file, or give up the data.
     const bool inactive =
@@ -132,7 +132,7 @@ void AddAdvice(const task_counts::Verdict& verdict, const Task& task, const View
   const pb::Service& service = *verdict.service;
   // A running task does not prove that the service serves: the only task of a crash loop runs now
   // and then, and a task with a closed port runs too.
-  const bool closed = constraint::AwaitsPort(task.status.state, task.status.message);
+  const bool closed = reasons::AwaitsPort(task.status.state, task.status.message);
   const TaskPtr serving = ServingInSlot(task, view);
   const bool serves = serving || verdict.counts.outdated > 0 ||
                       (verdict.counts.running > 0 && verdict.counts.wanted > 1 &&
@@ -164,7 +164,7 @@ TaskPtr StuckTaskOf(const pb::Service& service, const View& view, WallTime now) 
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const auto& status = task->status;
     const bool waits = (status.state <= pb::STARTING && !status.err.empty()) ||
-                       constraint::AwaitsPort(status.state, status.message);
+                       reasons::AwaitsPort(status.state, status.message);
     if (waits && task->desired_state <= pb::COMPLETE &&
         BoundedWallTime(TaskTimestamp(*task)) < now - kSettleTime)
       found = task;

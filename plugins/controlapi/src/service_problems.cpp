@@ -6,11 +6,11 @@
 #include <utility>
 
 #include "access/task_error.h"
-#include "constraint/silence.h"
 #include "kit/caller.h"
 #include "node_problems.h"
 #include "plugin_list/plugin_list.h"
 #include "service_advice.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::controlapi {
@@ -46,8 +46,7 @@ std::shared_ptr<const pb::Node> UnreachableNodeOf(const pb::Service& service, co
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool ran = task->status.state == pb::RUNNING && task->desired_state <= pb::COMPLETE;
     const auto node = ran ? view.Get<pb::Node>(task->node_id) : nullptr;
-    if (node && constraint::KeepsTasks(*node) &&
-        facts.TunnelTo(*node) != LeaderFacts::Tunnel::kSilent)
+    if (node && slots::KeepsTasks(*node) && facts.TunnelTo(*node) != LeaderFacts::Tunnel::kSilent)
       unreachable_node = node;
     return !unreachable_node && ++read < kTasksRead;
   });
@@ -68,8 +67,8 @@ Problem ProblemOfUnreachableNode(const pb::Service& service, const pb::Node& unr
   problem.notify_after = std::chrono::minutes(5);
   problem.severity = Severity::kDegraded;
   problem.since = ToWallTime(unreachable_node.meta().updated_at());
-  problem.command = constraint::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address
-                                                                : kRestartSwarmd;
+  problem.command =
+      reasons::HasMissedMove(unreachable_node) ? "swarmctl join " + facts.address : kRestartSwarmd;
   problem.run_on = unreachable_node.id();
   return problem;
 }
@@ -80,7 +79,7 @@ void AddWithAdvice(Problem problem, const Verdict& verdict, const Task& task, co
   AddAdvice(verdict, task, view, now, &problem);
   if (const auto unreachable_node = UnreachableNodeOf(*verdict.service, view, facts)) {
     const bool is_the_cause = task.node_id == unreachable_node->id() ||
-                              (constraint::IsStandby(task) && task.status.state < pb::ASSIGNED);
+                              (slots::IsStandby(task) && task.status.state < pb::ASSIGNED);
     if (is_the_cause)
       problem = ProblemOfUnreachableNode(*verdict.service, *unreachable_node, facts);
     problem.severity = std::min(problem.severity, Severity::kDegraded);

@@ -4,8 +4,8 @@
 
 #include "access/checks.h"
 #include "answer.h"
-#include "constraint/scheduled.h"
 #include "domains/protection.h"
+#include "jobs/scheduled.h"
 #include "mesh/ports.h"
 #include "messages.h"
 #include "planned_writes.h"
@@ -124,7 +124,7 @@ Result<ServicePtr> ChangeService(const Backend& backend, const Request& request,
   const bool is_restart =
       service->spec().task().force_update() > stored->spec().task().force_update();
   if (task_counts::IsJob(service->spec()) &&
-      (is_restart || !constraint::RunsOnlyOnSchedule(service->spec())))
+      (is_restart || !jobs::RunsOnlyOnSchedule(service->spec())))
     BeginRun(backend, service->job_status().job_iteration().index() + 1, service.get());
   SWARM_RETURN_IF_ERROR(CheckIngressPresent(service->spec(), tx));
   SWARM_RETURN_IF_ERROR(

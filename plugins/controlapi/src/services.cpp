@@ -7,9 +7,9 @@
 
 #include "access/checks.h"
 #include "answer.h"
-#include "constraint/defaults.h"
-#include "constraint/scheduled.h"
+#include "defaults/defaults.h"
 #include "filters.h"
+#include "jobs/scheduled.h"
 #include "planned_writes.h"
 #include "protection_warnings.h"
 #include "registrar.h"
@@ -46,7 +46,7 @@ std::shared_ptr<pb::Service> NewService(const Backend& backend, const std::strin
   *service->mutable_spec() = spec;
   service->mutable_spec_version();
   if (task_counts::IsJob(spec)) BeginRun(backend, 0, service.get());
-  if (constraint::RunsOnlyOnSchedule(spec)) service->mutable_job_status()->clear_last_execution();
+  if (jobs::RunsOnlyOnSchedule(spec)) service->mutable_job_status()->clear_last_execution();
   return service;
 }
 
@@ -142,7 +142,7 @@ void RemoveService(Call call, std::shared_ptr<const pb::RemoveServiceRequest> re
 Result<Payload> ListLabels(const Backend& backend, const swarmd::v1::ListLabelsRequest&) {
   using Label = services::LabelList::Label;
   services::LabelList out = services::LabelsWithoutPlugins();
-  out.set_defaults(constraint::DefaultsOf(*backend.store().Read()));
+  out.set_defaults(defaults::DefaultsOf(*backend.store().Read()));
   for (const KnownLabel& known : backend.gatekeepers().labels()) {
     Label* label = out.add_labels();
     label->set_key(known.key);

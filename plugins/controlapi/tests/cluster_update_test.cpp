@@ -6,7 +6,7 @@
 #include "api_fixture.h"
 #include "blacklist.h"
 #include "consensus/timing_label.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "pki/root_ca.h"
 #include "pki/text_keys.h"
 
@@ -312,7 +312,7 @@ class ClusterDefaultsTest : public ClusterUpdateTest {
     if (!release.empty()) labels["swarm.agent-version"] = release;
     Put(node);
   }
-  int Defaults() { return constraint::DefaultsOf(Stored<pb::Cluster>("cluster").get()); }
+  int Defaults() { return defaults::DefaultsOf(Stored<pb::Cluster>("cluster").get()); }
 };
 
 TEST_F(ClusterDefaultsTest, TheSwitchIsForGoodAndLeavesProcessesAlone) {
@@ -326,7 +326,7 @@ TEST_F(ClusterDefaultsTest, TheSwitchIsForGoodAndLeavesProcessesAlone) {
   PutNodeOfRelease("late", pb::MANAGER, "0.2.0");
   EXPECT_TRUE(SetLabel("team", "shop").ok());
   EXPECT_EQ(Defaults(), 3);
-  EXPECT_FALSE(constraint::RequiresImages(Stored<pb::Cluster>("cluster").get()));
+  EXPECT_FALSE(defaults::RequiresImages(Stored<pb::Cluster>("cluster").get()));
 }
 
 TEST_F(ClusterDefaultsTest, AnOldManagerPreventsTheSwitchByEitherLabel) {

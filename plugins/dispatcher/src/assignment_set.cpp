@@ -67,10 +67,10 @@ bool SameForAgent(const Task& a, const Task& b) {
 
 void AssignmentSet::Load(const Reader& reader) {
   const auto node = reader.Get<pb::Node>(node_id_);
-  takes_names_ = node && !constraint::PredatesDefaults(*node);
+  takes_names_ = node && !defaults::PredatesDefaults(*node);
   // The default executor changes only with a restart, and so with a new session.
   if (node && constraint::IgnoresImages(*node)) {
-    forbids_default_ = constraint::ClusterRequiresImages(reader);
+    forbids_default_ = defaults::ClusterRequiresImages(reader);
   }
   // An unknown index would be a defect of the store; a node without tasks is the safe reading.
   if (auto tasks = reader.FindTasks(By::Node(node_id_)); tasks.ok()) {

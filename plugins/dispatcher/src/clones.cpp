@@ -4,7 +4,7 @@
 //
 // An address proves nothing, because it may change or belong to a NAT. So a machine is refused only
 // if another agent has resumed the node's session after that machine asked for a session.
-#include "constraint/clones.h"
+#include "reasons/clones.h"
 
 #include <absl/strings/str_cat.h>
 #include <absl/strings/str_split.h>
@@ -13,7 +13,7 @@
 #include <utility>
 
 #include "conditions/labels.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -48,7 +48,7 @@ bool IsHostedEngine(const Reader& store, const std::string& node_id, std::set<st
 bool UnderstandsRefusal(const pb::SessionRequest& request) {
   pb::Node node;
   *node.mutable_description() = request.description();
-  return request.description().has_engine() && !constraint::PredatesDefaults(node);
+  return request.description().has_engine() && !defaults::PredatesDefaults(node);
 }
 
 // Returns the addresses OLD and NEW of kReplaceMachineLabel. Both are empty without the label.
@@ -67,7 +67,7 @@ bool Hub::InterceptClone(const pb::Node& node, const ServerStreamPtr& stream,
   const std::string address = AddressOf(*stream->context());
   const std::string& served = node.status().addr();
   const auto [replaced, chosen] = ReplacementOf(node);
-  const bool was_refused = request.session_id() == constraint::kRefusedCloneSession;
+  const bool was_refused = request.session_id() == reasons::kRefusedCloneSession;
   // If both machines share one address, the chosen machine can be recognised only once the other
   // machine has gone.
   if (was_refused && !chosen.empty() && address == chosen &&

@@ -8,10 +8,10 @@
 
 #include "base/cluster_name.h"
 #include "base/host_port.h"
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "network_report/encryption.h"
 #include "service/size.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::dispatcher {
@@ -89,7 +89,7 @@ void Hub::Start() {
     if (const std::string clone = CloneOf(*node); !clone.empty())
       AwaitEndOfClone(node->id(), clone);
     if (node->status().state() == pb::NodeStatus::DOWN) {
-      if (constraint::IsInMassLoss(*node)) mass_lost_.insert(node->id());
+      if (slots::IsInMassLoss(*node)) mass_lost_.insert(node->id());
       given_up_.OnNode(*node, false);
       OrphanAfter(node->id(), parts_.options.orphan_after);
     } else {
@@ -134,14 +134,14 @@ void Hub::ReadCluster(const pb::Cluster& cluster) {
   constexpr Duration kCeiling = std::chrono::hours(24 * 30);
   const Duration wanted = std::min(ToDuration(period), kCeiling);
   period_ = wanted > Duration::zero() ? std::max(wanted, kFloor) : parts_.options.heartbeat_period;
-  const auto timeout = constraint::SilenceTimeoutOf(cluster.spec());
+  const auto timeout = slots::SilenceTimeoutOf(cluster.spec());
   silence_timeout_ = timeout.ok() ? *timeout : Duration::zero();
   pb::SessionMessage common = common_;
   common.set_rootca(cluster.root_ca().ca_cert());
   *common.mutable_network_bootstrap_keys() = cluster.network_bootstrap_keys();
   PublishCommon(std::move(common));
-  const int defaults = constraint::DefaultsOf(&cluster);
-  names_.SetEnabled(constraint::FollowsCompose(defaults));
+  const int defaults = defaults::DefaultsOf(&cluster);
+  names_.SetEnabled(defaults::FollowsCompose(defaults));
   if (std::exchange(defaults_, defaults) != defaults) WakeSessions();
   const auto encrypts = network_report::EncryptionSetting(cluster.spec());
   if (std::exchange(encrypts_, encrypts) != encrypts) WakeSessions();
@@ -185,7 +185,7 @@ void Hub::PollManagers() {
   poll_ = parts_.loop.After(parts_.options.manager_poll, [this, due] {
     CheckForStall(due);
     MarkSilentMachinesDown();
-    if (given_up_.Update(*parts_.store.Read()) && constraint::IsSilenceReversible(defaults_))
+    if (given_up_.Update(*parts_.store.Read()) && slots::IsSilenceReversible(defaults_))
       WakeSessions();
     PollManagers();
   });

@@ -1,11 +1,11 @@
 // Handles a mass loss: most nodes become unreachable at once, and return one by one.
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 
 #include <algorithm>
 #include <utility>
 
-#include "constraint/node_shutdown.h"
 #include "hub.h"
+#include "reasons/node_shutdown.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -28,7 +28,7 @@ struct UnreachableCount {
 bool HasStandbys(const Reader& store, const By& by) {
   bool found = false;
   (void)store.FindTasks(by, [&found](const TaskPtr& task) {
-    found = constraint::IsStandby(*task);
+    found = slots::IsStandby(*task);
     return !found;
   });
   return found;
@@ -45,7 +45,7 @@ bool Hub::IsSilenceUnexplained(const NodeRecord& record) const {
   // part.
   const bool awaited_after_restore = record.session_id.empty() && record.deadline > horizon;
   return record.id != parts_.node.node_id && !awaited_after_restore && !record.IsBeingDemoted() &&
-         !constraint::IsShuttingDown(record.node->description());
+         !reasons::IsShuttingDown(record.node->description());
 }
 
 std::vector<NodeRecord*> Hub::FindMassLoss(

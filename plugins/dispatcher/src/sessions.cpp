@@ -3,12 +3,12 @@
 
 #include "backup/restore_record.h"
 #include "base/host_port.h"
-#include "constraint/defaults.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/reasons.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "hub.h"
 #include "network_report/encryption.h"
+#include "reasons/node_shutdown.h"
+#include "reasons/reasons.h"
+#include "slots/standbys.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -55,7 +55,7 @@ Duration RestoreGraceLeft(const Reader& store, const pb::Node& node, WallTime no
   if (!restore) return {};
   const bool has_returned =
       node.meta().version().index() > restore->index &&
-      constraint::ReasonOfNode(node) != constraint::NodeReason::kAwaitedAfterRestore;
+      reasons::ReasonOfNode(node) != reasons::NodeReason::kAwaitedAfterRestore;
   return has_returned ? Duration() : grace - std::chrono::abs(now - restore->time);
 }
 
@@ -106,7 +106,7 @@ NodeReport Hub::ConnectedReport(const std::string& node_id) {
   NodeReport report;
   const bool waits = returned_.contains(node_id);
   report.state = waits ? pb::NodeStatus::UNKNOWN : pb::NodeStatus::READY;
-  if (waits) report.message = constraint::kReturnedMessage;
+  if (waits) report.message = reasons::kReturnedMessage;
   return report;
 }
 
@@ -223,7 +223,7 @@ void Hub::OnSessionClosed(NodeRecord* record) {
     const auto fired = std::move(record->shutdown_timer);
     const std::string id = record->id;
     // The successors of tasks that are still stopping must wait for them.
-    if (constraint::IsShuttingDown(record->node->description()) && !RunsTasks(id)) {
+    if (reasons::IsShuttingDown(record->node->description()) && !RunsTasks(id)) {
       MarkDown(id);
     }
   });
@@ -234,11 +234,11 @@ Payload Hub::SessionMessage(const NodeRecord& record) const {
   message.set_session_id(record.session_id);
   if (record.node) {
     *message.mutable_node() = *record.node;
-    constraint::SetDefaults(defaults_, message.mutable_node());
+    defaults::SetDefaults(defaults_, message.mutable_node());
     network_report::TellEncryptionSetting(encrypts_, message.mutable_node());
-    if (!given_up_.label().empty() && constraint::IsSilenceReversible(defaults_)) {
+    if (!given_up_.label().empty() && slots::IsSilenceReversible(defaults_)) {
       auto& engine = *message.mutable_node()->mutable_description()->mutable_engine();
-      (*engine.mutable_labels())[constraint::kGivenUpLabel] = given_up_.label();
+      (*engine.mutable_labels())[slots::kGivenUpLabel] = given_up_.label();
     }
   }
   return Payload::Of(std::move(message));
@@ -280,11 +280,11 @@ void Hub::MarkUnknown(const std::shared_ptr<const pb::Node>& node, bool manager_
   const Duration restored = RestoreGraceLeft(
       *parts_.store.Read(), *node, parts_.runtime.clock().Now(), parts_.options.restore_grace);
   report.message = kLeaderChange;
-  if (manager_moved || constraint::HasMissedMove(*node)) report.message = constraint::kManagerMoved;
-  if (restored > usual) report.message = constraint::kAwaitedAfterRestoreMessage;
+  if (manager_moved || reasons::HasMissedMove(*node)) report.message = reasons::kManagerMoved;
+  if (restored > usual) report.message = reasons::kAwaitedAfterRestoreMessage;
   // The leader before this one was still waiting for the other nodes of a mass loss.
-  if (constraint::ReasonOfNode(*node) == constraint::NodeReason::kReturned) {
-    report.message = constraint::kReturnedMessage;
+  if (reasons::ReasonOfNode(*node) == reasons::NodeReason::kReturned) {
+    report.message = reasons::kReturnedMessage;
     mass_lost_.insert(node->id());
   }
   writes_->ReportNode(node->id(), std::move(report));
@@ -351,14 +351,13 @@ void Hub::OnDeadline(const std::string& node_id) {
 
 void Hub::MarkDown(const std::string& node_id) {
   const NodeRecord& record = *nodes_.at(node_id);
-  if (constraint::IsShuttingDown(record.node->description())) {
+  if (reasons::IsShuttingDown(record.node->description())) {
     parts_.log.Info("A node has shut down", {{"node.id", node_id}});
     ReportDown(node_id, kShutDown, /*is_silent=*/false);
   } else {
     parts_.log.Notice("A node stopped reporting", {{"node.id", node_id}});
-    const std::string_view unheard = constraint::HasMissedMove(*record.node)
-                                         ? constraint::kManagerMoved
-                                         : kHeartbeatFailureUnknown;
+    const std::string_view unheard =
+        reasons::HasMissedMove(*record.node) ? reasons::kManagerMoved : kHeartbeatFailureUnknown;
     ReportDown(node_id, record.session_id.empty() ? unheard : kHeartbeatFailure);
   }
   silent_.erase(node_id);
@@ -372,9 +371,9 @@ void Hub::ReportDown(const std::string& node_id, std::string_view message, bool 
   report.state = pb::NodeStatus::DOWN;
   report.message = message;
   if (mass_lost_.contains(node_id)) {
-    report.message += constraint::kMassLossSuffix;
-  } else if (is_silent && constraint::IsSilenceReversible(defaults_)) {
-    report.message += constraint::kSilenceSuffix;
+    report.message += reasons::kMassLossSuffix;
+  } else if (is_silent && slots::IsSilenceReversible(defaults_)) {
+    report.message += reasons::kSilenceSuffix;
   }
   writes_->ReportNode(node_id, std::move(report));
 }

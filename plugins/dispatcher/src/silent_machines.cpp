@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "base/host_port.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "hub.h"
 
 namespace swarm::dispatcher {
@@ -18,7 +18,7 @@ void Hub::WatchMachines() {
 }
 
 void Hub::OnSilentMachine(const attachment::SilentMachine& machine) {
-  if (stopped_ || !machine.confirmed || !constraint::ReplacesDeadMachinesEarly(defaults_)) return;
+  if (stopped_ || !machine.confirmed || !defaults::ReplacesDeadMachinesEarly(defaults_)) return;
   for (const auto& [id, record] : nodes_) {
     if (base::HostOf(record->node->status().addr()) != machine.address) continue;
     if (machine.answers_again) {

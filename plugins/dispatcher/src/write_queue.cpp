@@ -7,9 +7,9 @@
 
 #include "conditions/labels.h"
 #include "constraint/availability.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/reasons.h"
 #include "generation/volumes.h"
+#include "reasons/node_shutdown.h"
+#include "reasons/reasons.h"
 #include "swarm/placement.h"
 #include "swarm/store_errors.h"
 #include "swarm/times.h"
@@ -56,7 +56,7 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
   }
   constraint::ClearOutages(stored);
   conditions::ClearLabels(stored);
-  stored->mutable_engine()->mutable_labels()->erase(std::string(constraint::kShuttingDownLabel));
+  stored->mutable_engine()->mutable_labels()->erase(std::string(reasons::kShuttingDownLabel));
   for (const auto& [key, value] : reported.engine().labels()) {
     (*stored->mutable_engine()->mutable_labels())[key] = value;
   }
@@ -66,12 +66,11 @@ void ApplyDescription(const pb::NodeDescription& reported, pb::NodeDescription* 
 
 // Leaves only what the orchestrator needs. False if nothing more was there.
 bool ReduceToState(pb::TaskStatus* status) {
-  if (constraint::ReasonOfError(status->err()) == constraint::TaskReason::kStatusTooLarge)
-    return false;
+  if (reasons::ReasonOfError(status->err()) == reasons::TaskReason::kStatusTooLarge) return false;
   status->clear_message();
   status->clear_runtime_status();
   status->clear_port_status();
-  status->set_err(constraint::kStatusTooLargeError);
+  status->set_err(reasons::kStatusTooLargeError);
   return true;
 }
 

@@ -3,11 +3,11 @@
 
 #include "backup/restore_record.h"
 #include "conditions/labels.h"
-#include "constraint/clones.h"
-#include "constraint/needs.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
+#include "reasons/clones.h"
+#include "reasons/node_shutdown.h"
 #include "rig.h"
+#include "slots/standbys.h"
 #include "write_queue.h"
 
 namespace swarm::dispatcher {
@@ -22,8 +22,8 @@ class MachinesTest : public testing::Test {
     pb::SessionRequest request;
     request.set_session_id(std::string(previous_id));
     auto& labels = *request.mutable_description()->mutable_engine()->mutable_labels();
-    labels[std::string(constraint::kAgentVersionLabel)] = release;
-    if (shuts_down) labels[std::string(constraint::kShuttingDownLabel)] = "true";
+    labels[std::string(defaults::kAgentVersionLabel)] = release;
+    if (shuts_down) labels[std::string(reasons::kShuttingDownLabel)] = "true";
     return rig.Open<pb::SessionMessage>("n1", "Session", request);
   }
   static std::string IdOf(const Stream& stream) { return stream->messages.at(0)->session_id(); }
@@ -96,7 +96,7 @@ TEST_F(MachinesTest, ARefusedCloneStaysRefusedAndShownThroughOutagesAndLeaders) 
       rig.Start();
     }
     for (int i = 0; i < 6; ++i) {
-      ASSERT_TRUE(Open(constraint::kRefusedCloneSession)->end);
+      ASSERT_TRUE(Open(reasons::kRefusedCloneSession)->end);
       rig.sim.RunFor(10s);
       ASSERT_THAT(CloneOf(*rig.Stored<pb::Node>("n1")),
                   testing::HasSubstr("swarm.replace-machine="));
@@ -124,14 +124,14 @@ TEST_F(MachinesTest, APersonCanChooseTheRefusedMachine) {
   };
   for (const std::string& other : {here, "10.0.0.7/" + here, std::string("10.0.0.9/10.0.0.8")}) {
     choose("10.0.0.9", other);
-    EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end) << other;
+    EXPECT_TRUE(Open(reasons::kRefusedCloneSession)->end) << other;
   }
   choose("10.0.0.9", "10.0.0.9/" + here);
-  original = Open(constraint::kRefusedCloneSession);
+  original = Open(reasons::kRefusedCloneSession);
   EXPECT_FALSE(original->end);
   EXPECT_FALSE(ShowsClone());
   // A further clone behind the chosen address.
-  EXPECT_TRUE(Open(constraint::kRefusedCloneSession)->end);
+  EXPECT_TRUE(Open(reasons::kRefusedCloneSession)->end);
 
   // The replaced machine was never refused, and returns while the chosen machine is away.
   original.reset();
@@ -156,7 +156,7 @@ TEST_F(MachinesTest, TheOnlyOtherNodeKeepsItsTasksWhenItFallsSilent) {
   rig.PutTask(MakeTask("t", "n1", pb::RUNNING));
   original = Open();
   rig.sim.RunFor(16s);
-  EXPECT_TRUE(constraint::IsInMassLoss(*rig.Stored<pb::Node>("n1")));
+  EXPECT_TRUE(slots::IsInMassLoss(*rig.Stored<pb::Node>("n1")));
 }
 
 TEST_F(MachinesTest, ARestoredManagerWaitsLongerForNodesThatHaveNotReturned) {

@@ -1,7 +1,7 @@
 // Tests which node gets the names of which services.
 #include "attachment/service_names.h"
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {
@@ -13,7 +13,7 @@ class ServiceNamesTest : public conformance::AssignmentsFixture {
 
   void UseDefaults3() {
     pb::Cluster cluster = DefaultCluster();
-    constraint::SetFoundingDefaults(3, &cluster);
+    defaults::SetFoundingDefaults(3, &cluster);
     rig.Put(cluster);
   }
   static pb::Annotations InStack(const std::string& name) {

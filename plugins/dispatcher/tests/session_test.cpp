@@ -1,5 +1,5 @@
 // What sessions do beyond the conformance suite.
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "rig.h"
 
 namespace swarm::dispatcher {
@@ -38,17 +38,17 @@ TEST(SessionTest, ANodeHearsOfTheClustersDefaultsAtOnceAndNoLabelSetsThem) {
   rig.Connect("n1");
   rig.Edit<pb::Node>("n1", [](pb::Node& node) {
     (*node.mutable_spec()->mutable_annotations()->mutable_labels())["swarm.defaults"] = "3";
-    constraint::SetDefaults(3, &node);
+    defaults::SetDefaults(3, &node);
   });
   const auto told = [&rig](const std::string& id) {
-    return constraint::DefaultsOf(rig.sessions[id]->messages.back()->node());
+    return defaults::DefaultsOf(rig.sessions[id]->messages.back()->node());
   };
   EXPECT_EQ(told("n1"), 1);
-  rig.Edit<pb::Cluster>("cluster", [](auto& c) { constraint::SetFoundingDefaults(3, &c); });
+  rig.Edit<pb::Cluster>("cluster", [](auto& c) { defaults::SetFoundingDefaults(3, &c); });
   EXPECT_EQ(told("n1"), 3);
   rig.Connect("n2");
   EXPECT_EQ(told("n2"), 3);
-  rig.Edit<pb::Node>("n2", [](pb::Node& stored) { EXPECT_EQ(constraint::DefaultsOf(stored), 1); });
+  rig.Edit<pb::Node>("n2", [](pb::Node& stored) { EXPECT_EQ(defaults::DefaultsOf(stored), 1); });
 }
 
 TEST(SessionTest, ClusterSettingRulesThePeriodAndShortOnesAreRaised) {

@@ -8,10 +8,10 @@
 #include <string>
 #include <utility>
 
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "rig.h"
 #include "silent_networks.h"
+#include "slots/standbys.h"
 
 namespace swarm::dispatcher {
 namespace {
@@ -30,7 +30,7 @@ class SilentMachinesTest : public testing::Test {
     return plugin;
   }
   void Start(int defaults = 3) {
-    constraint::SetFoundingDefaults(defaults, &cluster_);
+    defaults::SetFoundingDefaults(defaults, &cluster_);
     rig_.Put(cluster_);
     rig_.Start();
     for (const std::string id : {"1", "2", "3", "4"}) Connect(id);
@@ -120,7 +120,7 @@ TEST_F(SilentMachinesTest, NodesThatFallSilentTogetherKeepTheirTasks) {
   RunWithHeartbeatsOf({"4"}, 13);
   EXPECT_FALSE(IsDown("1"));
   RunWithHeartbeatsOf({"4"}, 2);
-  EXPECT_TRUE(constraint::IsInMassLoss(*rig_.Stored<pb::Node>("1")));
+  EXPECT_TRUE(slots::IsInMassLoss(*rig_.Stored<pb::Node>("1")));
 }
 
 TEST_F(SilentMachinesTest, AfterAShortOutageOfMostNodesTheLastToReturnStaysUp) {

@@ -6,11 +6,11 @@
 
 #include "attachment/start_gate.h"
 #include "base/strings.h"
-#include "constraint/hostname.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "names.h"
 #include "networking.h"
 #include "privileges/network_mode.h"
+#include "slots/hostname.h"
 #include "swarm/times.h"
 
 namespace swarm::executor_docker {
@@ -97,7 +97,7 @@ json HealthCheck(const pb::HealthConfig& health) {
 // On the machine's network, a container has the machine's hostname. A container with the engine's
 // own socket keeps its ID as its hostname, because the engine finds it by no other hostname.
 void AddInheritedHostname(const pb::Task& task, const CreateContext& context, json* body) {
-  const std::string hostname = constraint::InheritedHostname(task.annotations());
+  const std::string hostname = slots::InheritedHostname(task.annotations());
   const auto is_socket = [](const pb::Mount& mount) {
     return privileges::IsDockerSocket(mount.source());
   };
@@ -166,7 +166,7 @@ Result<json> CreateBody(const pb::Task& task, const CreateContext& context) {
   if (spec.tty()) body["Tty"] = true;
   if (spec.open_stdin()) body["OpenStdin"] = true;
   // The end of the client's input is that of the command's.
-  if (spec.open_stdin() && constraint::IsOneOff(task)) body["StdinOnce"] = true;
+  if (spec.open_stdin() && jobs::IsOneOff(task)) body["StdinOnce"] = true;
   if (spec.has_healthcheck()) body["Healthcheck"] = HealthCheck(spec.healthcheck());
   AddPorts(task, &body);
   if (context.gate) AddGate(spec, *context.gate, &body);

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "log_reader.h"
 #include "spec_check.h"
 #include "swarm/bind.h"
@@ -111,7 +111,7 @@ void DockerController::Exec(ExecOptions options, StreamOpened opened) noexcept {
 
 void DockerController::Attach(TerminalSize size, StreamOpened opened) noexcept {
   Post([this, size, opened = std::move(opened)]() mutable {
-    if (!constraint::IsOneOff(*task_) || handle_->client) return opened(AwaitsNoClient());
+    if (!jobs::IsOneOff(*task_) || handle_->client) return opened(AwaitsNoClient());
     auto container = core_->Running(*handle_, RunState::kCreated);
     if (!container.ok()) return opened(container.status());
     const pb::ContainerSpec& spec = task_->spec().container();

@@ -3,11 +3,11 @@
 #include <utility>
 
 #include "base/foreign_texts.h"
-#include "constraint/completion.h"
-#include "constraint/one_off.h"
-#include "constraint/readiness.h"
-#include "constraint/reasons.h"
 #include "core.h"
+#include "jobs/completion.h"
+#include "jobs/one_off.h"
+#include "reasons/readiness.h"
+#include "reasons/reasons.h"
 #include "task_io/messages.h"
 #include "volumes/pause_record.h"
 
@@ -41,7 +41,7 @@ StepResult Outcome(const ContainerView& view, const std::string& unhealthy) {
   if (!view.error.empty()) {
     text += ": " + view.error;
   } else if (view.out_of_memory) {
-    text = constraint::OutOfMemoryError(view.exit_code, view.exit_code == 128 + SIGKILL);
+    text = reasons::OutOfMemoryError(view.exit_code, view.exit_code == 128 + SIGKILL);
   }
   result.status = {Code::kUnknown, std::move(text)};
   return result;
@@ -69,7 +69,7 @@ bool Ended(const ContainerView& view) {
 }
 
 bool LacksClient(const Handle& handle) {
-  return constraint::IsOneOff(*handle.task) && !(handle.client && handle.client->connected);
+  return jobs::IsOneOff(*handle.task) && !(handle.client && handle.client->connected);
 }
 
 // The engine tells of no further checks of an unhealthy container.
@@ -180,10 +180,9 @@ Async<StepResult> Core::AwaitHealth(Handle& handle) {
       continue;
     }
     if (look.view->health == Health::kUnhealthy) {
-      if (!constraint::MayStartUnhealthy(handle.task->service_annotations()))
+      if (!reasons::MayStartUnhealthy(handle.task->service_annotations()))
         co_return co_await Unhealthy(handle, *look.view);
-      handle.Report(
-          task_io::WithHealthOutput(constraint::kUnhealthyPrefix, look.view->health_output));
+      handle.Report(task_io::WithHealthOutput(reasons::kUnhealthyPrefix, look.view->health_output));
     }
     if (!handle.changed.raised()) co_await handle.changed.gate().Next();
   }
@@ -197,8 +196,8 @@ Async<StepResult> Core::Wait(Handle& handle) {
     if (Ended(*look.view)) {
       StepResult result = Outcome(*look.view, handle.unhealthy);
       if (result.status.ok() && (handle.signalled || handle.lost_engine) &&
-          constraint::MayComplete(handle.task->service_annotations())) {
-        result.status = {Code::kUnknown, constraint::kStoppedFromOutside};
+          jobs::MayComplete(handle.task->service_annotations())) {
+        result.status = {Code::kUnknown, jobs::kStoppedFromOutside};
       }
       co_return result;
     }

@@ -4,9 +4,9 @@
 #include <utility>
 
 #include "constraint/availability.h"
-#include "constraint/defaults.h"
 #include "container_controller.h"
 #include "container_setup.h"
+#include "defaults/defaults.h"
 #include "privileges/docker_socket.h"
 #include "requirements.h"
 #include "seccomp_profile.h"
@@ -95,7 +95,7 @@ void OciExecutor::Stop(Function<void()> done) noexcept {
 
 void OciExecutor::Configure(const pb::Node& node) noexcept {
   ExecutorBase::Configure(node);
-  const int defaults = constraint::DefaultsOf(node);
+  const int defaults = defaults::DefaultsOf(node);
   // Until it reaches a manager, the agent gives a node without a spec or defaults.
   const bool known = node.has_spec() || defaults > 1;
   if (known && host_->defaults.exchange(defaults) != defaults) {
@@ -103,7 +103,7 @@ void OciExecutor::Configure(const pb::Node& node) noexcept {
       if (const auto alive = weak.lock()) SaveDefaults(*alive, defaults);
     });
   }
-  host_->apparmor.ConfineEveryContainer(constraint::ConfinesEveryContainer(host_->defaults));
+  host_->apparmor.ConfineEveryContainer(defaults::ConfinesEveryContainer(host_->defaults));
 }
 
 Status OciExecutor::Preflight() {

@@ -8,8 +8,8 @@
 
 #include "base/json.h"
 #include "base/strings.h"
-#include "constraint/defaults.h"
 #include "container_setup.h"
+#include "defaults/defaults.h"
 #include "devices.h"
 #include "seccomp_compiler.h"
 #include "seccomp_profile.h"
@@ -67,7 +67,7 @@ RuntimeMount TaskMount(const PlanMount& mount, const std::string& staged, int de
     options.insert(options.end(), {"nosuid", "nodev", mount.executable ? "exec" : "noexec"});
     Words own = base::SplitNonEmpty(mount.options, ",");
     // Without a mode option, the supervisor takes the mode from the image's folder.
-    if (mount.default_mode && constraint::InheritsTmpfsMode(defaults)) own.erase(own.begin());
+    if (mount.default_mode && defaults::InheritsTmpfsMode(defaults)) own.erase(own.begin());
     options.insert(options.end(), own.begin(), own.end());
     return {mount.target, "tmpfs", "tmpfs", options};
   }

@@ -12,7 +12,7 @@
 #include "base/child_process.h"
 #include "base/encoding.h"
 #include "conformance/access_client.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "oci_rig.h"
 #include "seccomp_compiler.h"
 #include "seccomp_profile.h"
@@ -158,7 +158,7 @@ TEST_P(AppArmorTest, SomeContainersStayUnconfined) {
   EXPECT_EQ(Profile(), kConfined);
   container().add_capability_add("SYS_ADMIN");
   EXPECT_EQ(Profile(), "unconfined\n");
-  constraint::SetDefaults(3, &node);
+  defaults::SetDefaults(3, &node);
   rig_.executor().Configure(node);
   EXPECT_EQ(Profile(), kConfined);
 }

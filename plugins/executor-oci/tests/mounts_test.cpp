@@ -4,7 +4,7 @@
 #include <sys/stat.h>
 #include <sys/sysmacros.h>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "oci_rig.h"
 #include "volume_client.h"
 
@@ -212,7 +212,7 @@ TEST_P(MountsTest, TheDefaultsAreRememberedUntilAManagerAnswers) {
   std::filesystem::permissions(covered, std::filesystem::perms::owner_all);
   AddMount(pb::Mount::TMPFS, "", "/data");
   pb::Node node;
-  constraint::SetDefaults(3, &node);
+  defaults::SetDefaults(3, &node);
   rig_.executor().Configure(node);
   EXPECT_EQ(OutputOf("stat -c %a /data"), "700\n");
   Forget();

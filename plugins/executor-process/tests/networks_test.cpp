@@ -6,7 +6,7 @@
 
 #include <thread>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "fakes/task_networks.h"
 #include "process_fixture.h"
 #include "runtime/production.h"
@@ -224,7 +224,7 @@ TEST_F(NetworksTest, AnUnsupportedNetworkFailsTheTaskWithDefaults3) {
   };
   task_.add_networks()->mutable_network()->mutable_spec()->mutable_annotations()->set_name("lan");
   pb::Node node;
-  constraint::SetDefaults(3, &node);
+  defaults::SetDefaults(3, &node);
   rig_.executor().Configure(node);
   MakeShell("exec sleep 3600");
   ASSERT_TRUE(Run(&Controller::Prepare).status.ok());

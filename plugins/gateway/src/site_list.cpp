@@ -5,7 +5,7 @@
 
 #include "base/strings.h"
 #include "conditions/labels.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "site_keeper.h"
 #include "site_routes.h"
 
@@ -79,7 +79,7 @@ void WarnOfStaleProxies(const Reader& store, const api::GatewaySettings& setting
   for (const auto& node : *nodes) {
     if (node->status().state() != pb::NodeStatus::DOWN || !constraint::Match(*constraints, *node) ||
         !node->description().engine().labels().contains(
-            std::string(constraint::kAgentVersionLabel)) ||
+            std::string(defaults::kAgentVersionLabel)) ||
         ++count > kMostNodeWarnings)
       continue;
     AddWarning(out, Warning::PROXY,

@@ -6,7 +6,7 @@
 #include <tuple>
 #include "base/encoding.h"
 #include "base/ip_address.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "domains/protection.h"
 #include "mesh/ports.h"
 #include "pki/text_keys.h"
@@ -148,7 +148,7 @@ Status CheckManagersKnowRules(const Reader& store) {
   for (const auto& node : nodes) {
     // Only the gateway of release 0.3 lacks rules.
     const auto& labels = node->description().engine().labels();
-    const auto release = labels.find(std::string(constraint::kAgentVersionLabel));
+    const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
     if ((node->role() != pb::MANAGER && node->spec().desired_role() != pb::MANAGER) ||
         release == labels.end() || !release->second.starts_with("0.3."))
       continue;

@@ -5,8 +5,8 @@
 
 #include "backup/restore_record.h"
 #include "base/host_port.h"
-#include "constraint/needs.h"
 #include "constraint/nodes.h"
+#include "defaults/defaults.h"
 #include "gossip/manager_notice.h"
 #include "introduction.h"
 #include "swarm/times.h"
@@ -35,7 +35,7 @@ std::vector<Question> NoticesForAbsentWorkers(const View& view, const NodeInfo& 
     const std::string address = base::HostOf(node->status().addr());
     const auto& labels = node->description().engine().labels();
     if (IsUsable(address) && constraint::HasPlugin(*node, "Network", "overlay") &&
-        labels.contains(std::string(constraint::kAgentVersionLabel)))
+        labels.contains(std::string(defaults::kAgentVersionLabel)))
       notices.push_back({address, ManagerNotice{node->id(), leader.advertise_address}.Encode()});
   }
   return notices;

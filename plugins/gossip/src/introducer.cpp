@@ -9,8 +9,8 @@
 #include "absent_workers.h"
 #include "base/cluster_name.h"
 #include "base/host_port.h"
-#include "constraint/needs.h"
 #include "constraint/nodes.h"
+#include "defaults/defaults.h"
 #include "gossip/frame.h"
 
 namespace swarm::gossip {
@@ -87,7 +87,7 @@ void Introducer::OnNode(const pb::Node& node) {
   const std::string address = base::HostOf(node.status().addr());
   if (IsEngine(node) && IsUsable(address)) {
     engines_[node.id()] = address;
-    if (node.description().engine().labels().contains(std::string(constraint::kAgentVersionLabel)))
+    if (node.description().engine().labels().contains(std::string(defaults::kAgentVersionLabel)))
       swarmds_.insert(node.id());
   } else {
     ForgetNode(node.id());

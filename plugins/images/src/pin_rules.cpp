@@ -8,10 +8,10 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/defaults.h"
 #include "constraint/needs.h"
-#include "constraint/one_off.h"
-#include "constraint/scheduled.h"
+#include "defaults/defaults.h"
+#include "jobs/one_off.h"
+#include "jobs/scheduled.h"
 #include "kit/caller.h"
 #include "rollout/equivalence.h"
 #include "rollout/node_labels.h"
@@ -81,7 +81,7 @@ std::optional<std::string> DigestOfRollback(const Reader& reader, const pb::Serv
 bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
                            const api::ImagePin& last) {
   const std::string& image = job.spec().task().container().image();
-  if (!constraint::RunsOnce(job.spec()) || last.image() != image ||
+  if (!jobs::RunsOnce(job.spec()) || last.image() != image ||
       last.force_update() != job.spec().task().force_update())
     return false;
   const auto newest = NewestRelease(reader, job);
@@ -104,7 +104,7 @@ bool KeepsImageAsMigration(const Reader& reader, const pb::Service& job,
 const api::ImagePin* FindOriginalsPin(const Reader& reader, const pb::ServiceSpec& job,
                                       api::ImagePins* storage) {
   const auto originals =
-      reader.Find<pb::Service>(By::Name(rollout::ServiceLabel(job, constraint::kRunOfLabel)));
+      reader.Find<pb::Service>(By::Name(rollout::ServiceLabel(job, jobs::kRunOfLabel)));
   if (!originals.ok() || originals->empty()) return nullptr;
   const pb::Service& original = *originals->front();
   if (original.has_job_status() ||
@@ -162,14 +162,14 @@ bool IsRollingBack(const pb::Service& service) {
 }  // namespace
 
 bool PinsTags(const Reader& reader) {
-  return constraint::RestartsTheSameTask(constraint::DefaultsOf(reader));
+  return defaults::RestartsTheSameTask(defaults::DefaultsOf(reader));
 }
 
 bool HasNodeWithoutPins(const Reader& reader) {
   const auto ignores_pins = [](const auto& node) {
     if (!node->has_description() || node->status().state() == pb::NodeStatus::DOWN) return false;
     const auto& labels = node->description().engine().labels();
-    const auto release = labels.find(std::string(constraint::kAgentVersionLabel));
+    const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
     return release == labels.end() || release->second.starts_with("0.2.") ||
            release->second.starts_with("0.3.") || release->second.starts_with("0.4.");
   };
@@ -196,7 +196,7 @@ api::ImagePins CurrentPins(const Reader& reader, const pb::Service& service) {
   api::ImagePins original_pins;
   if (rollback_digest || IsRollingBack(service) || is_needed(current)) {
     inherited = FindPin(stored, current);
-  } else if (constraint::IsOneOff(service.spec())) {
+  } else if (jobs::IsOneOff(service.spec())) {
     inherited = FindOriginalsPin(reader, service.spec(), &original_pins);
   } else if (!stored.pins().empty() && KeepsImageAsMigration(reader, service, stored.pins(0))) {
     inherited = &stored.pins(0);

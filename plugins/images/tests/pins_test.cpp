@@ -10,9 +10,9 @@
 #include <string>
 #include <utility>
 
-#include "constraint/defaults.h"
 #include "constraint/needs.h"
-#include "constraint/one_off.h"
+#include "defaults/defaults.h"
+#include "jobs/one_off.h"
 #include "kit/caller.h"
 #include "pin_keeper.h"
 #include "pin_rules.h"
@@ -41,7 +41,7 @@ class KeeperLogic final : public ComponentLogic {
 class PinsTest : public testing::Test {
  protected:
   PinsTest() {
-    world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+    world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
     world_.AddService("web", 1, [](pb::Service& service) {
       auto& labels = *service.mutable_spec()->mutable_annotations()->mutable_labels();
       labels[access::kStackLabel] = "shop";
@@ -289,7 +289,7 @@ TEST_F(PinsTest, DockerEnginesAndEarlierReleasesFollowNoPins) {
       auto node = std::make_shared<pb::Node>();
       node->set_id("n" + release);
       auto& labels = *node->mutable_description()->mutable_engine()->mutable_labels();
-      if (!release.empty()) labels[std::string(constraint::kAgentVersionLabel)] = release;
+      if (!release.empty()) labels[std::string(defaults::kAgentVersionLabel)] = release;
       return tx.Create(std::move(node));
     });
     const bool found = HasNodeWithoutPins(*world_.view());
@@ -306,7 +306,7 @@ TEST_F(PinsTest, AOneOffCommandRunsTheImageOfItsService) {
   Start("m1", "v1");
   world_.AddService("run", 0, [](pb::Service& job) {
     job.mutable_spec()->mutable_replicated_job();
-    (*job.mutable_spec()->mutable_annotations()->mutable_labels())[constraint::kRunOfLabel] = "web";
+    (*job.mutable_spec()->mutable_annotations()->mutable_labels())[jobs::kRunOfLabel] = "web";
   });
   EXPECT_EQ(Ask(AddTask("w1", "run")), "v1");
 }

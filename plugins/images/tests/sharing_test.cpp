@@ -11,7 +11,7 @@
 
 #include "cache_service.h"
 #include "catalog.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "fake_store.h"
 #include "lease_collector.h"
 #include "node_session.h"
@@ -546,7 +546,7 @@ TEST(ImageFormTest, MalformedReportsAreRefused) {
 }
 
 TEST_F(SharingTest, AWorkerGetsThePinnedImageOfItsTaskAndNoDigestThatItNamesItself) {
-  world_.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+  world_.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
   Lead();
   TestNode& manager = AddNode("m1");
   TestNode& worker = AddNode("w1");

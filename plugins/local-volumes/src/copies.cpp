@@ -5,7 +5,7 @@
 
 #include "base/canonical_bytes.h"
 #include "base/strings.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "kit/caller.h"
 #include "swarm/placement.h"
 #include "volumes/labels.h"
@@ -162,7 +162,7 @@ std::string CommandFor(const std::string& verb, const Copy& copy) {
   return "`swarmctl volume " + verb + " " + NameOf(copy) + " --node " + copy.hostname() + "`";
 }
 
-bool KeepsData(const Reader& store) { return constraint::KeepsData(constraint::DefaultsOf(store)); }
+bool KeepsData(const Reader& store) { return defaults::KeepsData(defaults::DefaultsOf(store)); }
 
 std::string HostnameOf(const pb::Node& node) {
   return node.description().hostname().empty() ? node.id() : node.description().hostname();

@@ -9,12 +9,12 @@
 #include <utility>
 
 #include "claims.h"
-#include "constraint/reasons.h"
 #include "files.h"
 #include "mount_warnings.h"
 #include "placement.h"
 #include "project/labels.h"
 #include "project_node.h"
+#include "reasons/reasons.h"
 #include "second_writers.h"
 #include "volumes/labels.h"
 #include "volumes/task_mounts.h"
@@ -242,7 +242,7 @@ class DataPlanner {
     if (RelatedCopies(store_, service).empty() && !HasVolumeMounts(service->spec().task())) return;
     const constraint::Affinity place =
         ForecastPlace(LastReplicaOf(service), *service, store_, ties_);
-    const auto wait = constraint::DataWaitOf(place.reason);
+    const auto wait = reasons::DataWaitOf(place.reason);
     if (place.required && wait && wait->writer_id.empty() && NodesOf(service).empty())
       Add(*service, VolumeNotice::WAITING, "a new task will be " + place.reason);
     for (const VolumeMount& mount : MountsOf(service)) {

@@ -4,10 +4,10 @@
 
 #include "access/volume_owner.h"
 #include "claims.h"
-#include "constraint/reasons.h"
 #include "kit/caller.h"
 #include "mount_warnings.h"
 #include "placement.h"
+#include "reasons/reasons.h"
 #include "reports.h"
 #include "swarm/times.h"
 #include "users.h"
@@ -90,7 +90,7 @@ class ServiceNotices {
     std::size_t asked = 0;
     (void)store_.FindTasks(By::Service(service_->id()), [&](const TaskPtr& task) {
       if (task->status.state > pb::STARTING || !IsWanted(*task)) return true;
-      const auto wait = constraint::DataWaitOf(task->status.err);
+      const auto wait = reasons::DataWaitOf(task->status.err);
       if (!wait) return true;
       if (!wait->is_brief) Add(VolumeNotice::WAITING, std::string(wait->text));
       return ++asked < kMaxCopiesOfService;

@@ -8,12 +8,12 @@
 #include "backup/records.h"
 #include "base/strings.h"
 #include "claims.h"
-#include "constraint/reasons.h"
 #include "files.h"
 #include "kit/text.h"
 #include "plans.h"
 #include "project/labels.h"
 #include "project_node.h"
+#include "reasons/reasons.h"
 #include "second_writers.h"
 #include "swarm/times.h"
 #include "users.h"
@@ -89,11 +89,11 @@ class NodeChoice {
       const bool swap = !WhyImmovable(store_, first).empty();
       const Copy& goes = swap ? chosen_.front() : first;
       const Copy& stays = swap ? first : chosen_.front();
-      return Nowhere(constraint::DataWaitText(NameOf(stays), stays.hostname()) + " and " +
-                     Describe(goes) + ": " +
-                     (IsFolder(goes) ? FolderToVolumeHint(goes)
-                                     : "bring them together (" +
-                                           MoveCommand(store_, goes, stays.hostname()) + ")"));
+      return Nowhere(
+          reasons::DataWaitText(NameOf(stays), stays.hostname()) + " and " + Describe(goes) + ": " +
+          (IsFolder(goes)
+               ? FolderToVolumeHint(goes)
+               : "bring them together (" + MoveCommand(store_, goes, stays.hostname()) + ")"));
     }
     if (required_.empty()) {
       for (const Copies& options : preferred_) Narrow(options);
@@ -422,8 +422,8 @@ void RestrictToNodesWithContent(const Task& task, const pb::Service& service, co
   }
 }
 
-constraint::DataObstacle ObstacleOf(Copy::NodeState state) {
-  using constraint::DataObstacle;
+reasons::DataObstacle ObstacleOf(Copy::NodeState state) {
+  using reasons::DataObstacle;
   if (state == Copy::PAUSED) return DataObstacle::kNodePaused;
   if (state == Copy::DRAINED) return DataObstacle::kNodeDrained;
   if (state == Copy::DOWN) return DataObstacle::kNodeDown;
@@ -435,8 +435,8 @@ constraint::DataObstacle ObstacleOf(Copy::NodeState state) {
 std::string WaitingText(const Reader& store, const Copy& copy) {
   const Copy::NodeState state = StateOfNode(store, copy.node_id());
   const bool lost = IsLost(store, copy);
-  std::string text = constraint::DataWaitText(NameOf(copy), copy.hostname(),
-                                              ObstacleOf(lost ? Copy::READY : state));
+  std::string text =
+      reasons::DataWaitText(NameOf(copy), copy.hostname(), ObstacleOf(lost ? Copy::READY : state));
   if (lost) {
     text += copy.state() == Copy::MISSING
                 ? ", which no longer has it: mount its disk or restore its files"
@@ -512,11 +512,11 @@ Affinity AffinityToVolumes(const Task& task, const Reader& store, TieCache& cach
   if (const auto locked = LockedCopy(task, store, may_leave ? Copies() : own, mounts)) {
     if (locked->operation().empty()) {
       return Nowhere(
-          constraint::DataWaitText(NameOf(*locked)) +
+          reasons::DataWaitText(NameOf(*locked)) +
           ", whose restore was interrupted: repeat the same `backup restore`. To keep the current "
           "files instead, use `volume export`, and `volume import` with --replace");
     }
-    return Nowhere(constraint::DataWaitText(NameOf(*locked)) + ", which is being " +
+    return Nowhere(reasons::DataWaitText(NameOf(*locked)) + ", which is being " +
                    locked->operation());
   }
   if (IsDisposable(*service)) return with_project({}, {});

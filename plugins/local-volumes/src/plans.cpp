@@ -9,7 +9,7 @@
 #include "base/strings.h"
 #include "claims.h"
 #include "constraint/eligibility.h"
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "users.h"
 #include "volumes/task_mounts.h"
@@ -92,7 +92,7 @@ std::vector<TaskPtr> UsersOf(const Reader& store, const Copy& copy) {
 // Shuts down the tasks that are kept on an unreachable node. The node may return, and they would
 // then keep writing to a copy that is no longer current.
 Status GiveUpKeptUsers(Transaction& tx, const Copy& copy) {
-  if (!constraint::KeepsTasks(*NodeOf(tx, copy))) return Status::Ok();
+  if (!slots::KeepsTasks(*NodeOf(tx, copy))) return Status::Ok();
   for (const TaskPtr& user : UsersOf(tx, copy)) {
     auto task = std::make_shared<Task>(*tx.GetTask(user->id));
     if (!IsWanted(*task) || task->status.state < pb::STARTING) continue;

@@ -173,7 +173,7 @@ class Project {
       const pb::ServiceSpec& spec = service->spec();
       if (!HasTasks(spec) || !Allows(spec.task(), node)) continue;
       const constraint::ExecutorNeed need(spec.task(), &spec.annotations(),
-                                          constraint::ClusterRequiresImages(store_));
+                                          defaults::ClusterRequiresImages(store_));
       if (need.LackOn(node) != constraint::ExecutorNeed::Lack::kNone ||
           (!spec.task().placement().platforms().empty() &&
            !constraint::HasPlatform(spec.task().placement(), node)))

@@ -7,11 +7,11 @@
 #include <utility>
 
 #include "claims.h"
-#include "constraint/handover.h"
-#include "constraint/one_off.h"
-#include "constraint/reasons.h"
-#include "constraint/silence.h"
+#include "jobs/one_off.h"
 #include "kit/caller.h"
+#include "reasons/reasons.h"
+#include "slots/handover.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volumes/expectation.h"
 #include "volumes/ties.h"
@@ -149,8 +149,8 @@ bool MayStillWrite(const Reader& store, const TaskPtr& task) {
 // share. An operator who knows that the machine is off drains the node.
 bool IsOnUnreachableNode(const Reader& store, const Task& task) {
   const NodePtr node = store.Get<pb::Node>(task.node_id);
-  return IsOnNode(task) && task.status.state >= pb::STARTING && node &&
-         constraint::KeepsTasks(*node) && node->spec().availability() != pb::NodeSpec::DRAIN;
+  return IsOnNode(task) && task.status.state >= pb::STARTING && node && slots::KeepsTasks(*node) &&
+         node->spec().availability() != pb::NodeSpec::DRAIN;
 }
 
 // Returns a task that writes to the share, and beside which `task` must not start, or null.
@@ -355,7 +355,7 @@ Status CheckNoSecondWriter(const Reader& store, const TieCache& cache, const pb:
                            const pb::ServiceSpec* before) {
   // The hints in a refusal do not apply to the job of `swarmctl run`. Its node still checks that
   // job.
-  if (!HasVolumeMounts(spec.task()) || constraint::IsOneOff(spec)) return Status::Ok();
+  if (!HasVolumeMounts(spec.task()) || jobs::IsOneOff(spec)) return Status::Ok();
   const ServicePtr service = ServiceWith(spec, "");
   const std::array plans = {cache.DeploymentOf(StackOf(*service), false),
                             cache.DeploymentOf(StackOf(*service), true)};
@@ -398,9 +398,7 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
                        (!affinity->required || affinity->Has(writer->node_id));
     const bool unreachable = IsOnUnreachableNode(store, *writer);
     *affinity = {
-        {},
-        true,
-        constraint::WriterWaitText(mount.name, writer->id, SlotName(*writer), unreachable)};
+        {}, true, reasons::WriterWaitText(mount.name, writer->id, SlotName(*writer), unreachable)};
     if (unreachable) {
       affinity->reason += ": if that machine is off, run `swarmctl node drain " +
                           HostnameOf(*store.Get<pb::Node>(writer->node_id)) + "`";
@@ -411,20 +409,19 @@ void AwaitWritersOfShares(const Reader& store, const Ties& ties, const Task& tas
 }
 
 std::string WrittenByText(const std::string& data, const Task& writer) {
-  return constraint::WriterWaitText(data, writer.id, SlotName(writer));
+  return reasons::WriterWaitText(data, writer.id, SlotName(writer));
 }
 
 bool WaitsForWriter(const Task& task) {
   if (!IsWanted(task) || task.status.state > pb::STARTING) return false;
-  const auto wait = constraint::DataWaitOf(task.status.err);
+  const auto wait = reasons::DataWaitOf(task.status.err);
   return wait && !wait->writer_id.empty();
 }
 
 Status EndAwaitedPredecessor(Transaction& tx, const std::string& task_id) {
   const TaskPtr task = tx.GetTask(task_id);
-  const TaskPtr old =
-      task && WaitsForWriter(*task) ? constraint::PredecessorOf(*task, tx) : nullptr;
-  if (!old || constraint::DataWaitOf(task->status.err).value().writer_id != old->id ||
+  const TaskPtr old = task && WaitsForWriter(*task) ? slots::PredecessorOf(*task, tx) : nullptr;
+  if (!old || reasons::DataWaitOf(task->status.err).value().writer_id != old->id ||
       task->created_at < old->created_at || IsOnUnreachableNode(tx, *old))
     return Status::Ok();
   auto stopped = std::make_shared<Task>(*old);

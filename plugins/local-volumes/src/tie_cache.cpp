@@ -3,14 +3,14 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 
 namespace swarm::local_volumes {
 
 std::string TieKeyOf(const pb::Service& service) {
   const std::string stack = StackOf(service);
   const bool in_stack = !stack.empty() && ServiceName(service).starts_with(stack + "_") &&
-                        !constraint::IsOneOff(service.spec());
+                        !jobs::IsOneOff(service.spec());
   return in_stack ? stack : " " + service.id();
 }
 

@@ -6,8 +6,8 @@
 
 #include "claims.h"
 #include "constraint/constraint.h"
-#include "constraint/defaults.h"
 #include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "volumes/expectation.h"
 
 namespace swarm::local_volumes {
@@ -54,7 +54,7 @@ class GroupChoice {
     for (const ServicePtr& member : group_) {
       Keep([&member](const pb::Node& node) { return Allows(member->spec().task(), node); });
       const constraint::ExecutorNeed need(member->spec().task(), &member->spec().annotations(),
-                                          constraint::ClusterRequiresImages(store_));
+                                          defaults::ClusterRequiresImages(store_));
       Keep([&need](const pb::Node& node) {
         return need.LackOn(node) == constraint::ExecutorNeed::Lack::kNone;
       });

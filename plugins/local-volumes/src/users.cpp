@@ -6,11 +6,11 @@
 #include "automation/labels.h"
 #include "automation/successor.h"
 #include "constraint/constraint.h"
-#include "constraint/handover.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "kit/caller.h"
 #include "project/labels.h"
 #include "service/releases.h"
+#include "slots/handover.h"
 #include "template/expand.h"
 #include "text/utf8.h"
 #include "volumes/labels.h"
@@ -215,7 +215,7 @@ ServicePtr ServiceWith(const pb::ServiceSpec& spec, const std::string& id) {
 std::vector<ServicePtr> ServicesOfStack(const Reader& store, const std::string& stack) {
   auto services = store.Find<pb::Service>(By::NamePrefix(stack + "_")).value();
   std::erase_if(services, [&stack](const ServicePtr& service) {
-    return StackOf(*service) != stack || constraint::IsOneOff(service->spec());
+    return StackOf(*service) != stack || jobs::IsOneOff(service->spec());
   });
   return services;
 }
@@ -400,7 +400,7 @@ Status StopTasks(Transaction& tx, std::vector<TaskPtr> users, WallTime now, pb::
     // The orchestrator repeats the task of a job that was interrupted.
     if (!service || IsJob(*service)) continue;
     // A slot needs only one new task.
-    if (task->desired_state == pb::READY && constraint::PredecessorOf(*task, tx)) continue;
+    if (task->desired_state == pb::READY && slots::PredecessorOf(*task, tx)) continue;
     auto next = automation::SuccessorOf(*task, DerivedId(task->id), now);
     automation::KeepHostname(*task, tx, next.get());
     if (IsGlobal(*service)) next->node_id = task->node_id;

@@ -6,13 +6,13 @@
 #include <utility>
 
 #include "claims.h"
-#include "constraint/silence.h"
 #include "data_plan.h"
 #include "project_folders.h"
 #include "project_node.h"
 #include "reports.h"
 #include "second_writers.h"
 #include "service/version.h"
+#include "slots/standbys.h"
 #include "swarm/admission.h"
 #include "swarm/batch.h"
 #include "swarm/rpc_typed.h"
@@ -132,11 +132,11 @@ void VolumeService::EndPredecessorOf(const Task& task) {
 // A standby task took over its slot's claims when it was assigned. If the standby is withdrawn,
 // return them to the task that was kept.
 void VolumeService::ReturnClaimsOf(const Task& withdrawn) {
-  if (!constraint::IsStandby(withdrawn) || withdrawn.node_id.empty() ||
+  if (!slots::IsStandby(withdrawn) || withdrawn.node_id.empty() ||
       !HasVolumeMounts(*withdrawn.spec))
     return;
   context_.Update(
-      [id = constraint::KeptTaskOf(withdrawn)](Transaction& tx) { return AdoptTask(tx, id); },
+      [id = slots::KeptTaskOf(withdrawn)](Transaction& tx) { return AdoptTask(tx, id); },
       // If this write fails, the next list from that task's node repeats it.
       [](const Status&) {});
 }

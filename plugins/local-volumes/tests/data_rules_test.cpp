@@ -1,9 +1,9 @@
 // Tests the leader's part of the three rules for data in docs/reference/volumes.md. The tests
 // supply the nodes' answers themselves.
-#include "constraint/silence.h"
 #include "data_plan.h"
 #include "placement.h"
 #include "second_writers.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "volume_world.h"
 
@@ -460,7 +460,7 @@ TEST_F(DataRulesTest, ADatabaseOnAShareWaitsForItsUnreachableNode) {
   Report("n1", {Probed("/share", probe)});
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(constraint::kSilenceSuffix));
+    node.mutable_status()->set_message(std::string(reasons::kSilenceSuffix));
   });
   EXPECT_THAT(NextPlace("shop_db").nodes, ElementsAre("n2", "n3"));
   ties_.probes["/share"]["n2"].set_database(true);
@@ -588,7 +588,7 @@ TEST_F(DataRulesTest, AnEmptyVolumeOnAFailedNodeIsLeftOnlyIfItsTaskRanLongEnough
   ReportImageVolume("cache", "/data", false, std::chrono::seconds(1));
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(constraint::kSilenceSuffix));
+    node.mutable_status()->set_message(std::string(reasons::kSilenceSuffix));
   });
   EXPECT_TRUE(NextPlace("cache").required);
   cache_.PutUnwritten("n1", {{"cache.1.data", settled}});

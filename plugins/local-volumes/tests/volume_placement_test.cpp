@@ -1,5 +1,5 @@
 // Tests where the plugin local-volumes lets tasks run.
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 #include "volume_world.h"
 
 namespace swarm::local_volumes {
@@ -90,7 +90,7 @@ TEST_F(LocalVolumesTest, ReplacingOrForgettingACopyShutsDownItsUnreachableTask) 
   AddOnN1("cache", {"files"});
   world_.EditNode("n1", [](pb::Node& node) {
     node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-    node.mutable_status()->set_message(std::string(constraint::kMassLossSuffix));
+    node.mutable_status()->set_message(std::string(reasons::kMassLossSuffix));
   });
   AdvanceTime();
   EXPECT_THAT(Places("db"), testing::UnorderedElementsAre("n1", ""));

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "kit/caller.h"
 #include "swarm/ids.h"
 
@@ -121,8 +121,7 @@ void Broker::AddKeptOutput(const CallContext& call, const SubscriptionPtr& subsc
   (void)parts_.store.Read()->FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
     if ((node.status().state() == pb::NodeStatus::READY || ListenerOf(node.id()) != nullptr) &&
-        node.description().engine().labels().contains(
-            std::string(constraint::kAgentVersionLabel)) &&
+        node.description().engine().labels().contains(std::string(defaults::kAgentVersionLabel)) &&
         subscription->selection.AddNode(node.id()) && !subscription->selection.follow())
       subscription->optional_nodes.insert(node.id());
     return true;

@@ -6,13 +6,13 @@
 #include "addresses.h"
 #include "base/host_port.h"
 #include "base/strings.h"
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "icmp_echoes.h"
 #include "network_report/encryption.h"
 #include "packet_sizes.h"
 #include "records.h"
 #include "requirements.h"
+#include "slots/standbys.h"
 #include "swarm/bind.h"
 #include "swarm/files.h"
 #include "swarm/ids.h"
@@ -62,14 +62,14 @@ void Overlay::Configure(const pb::Node& node) {
   // At the first call, the agent has not reached a manager yet.
   const pb::Node known = node.has_status() ? node : saved_.Node();
   if (known.id() != node.id()) return;
-  follows_compose_ = constraint::FollowsCompose(constraint::DefaultsOf(known));
+  follows_compose_ = defaults::FollowsCompose(defaults::DefaultsOf(known));
   confirms_silence_ = known.role() == pb::MANAGER &&
-                      constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(known));
+                      defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(known));
   if (exchange_) exchange_->ConfirmSilence(confirms_silence_);
   node_id_ = known.id();
-  if (constraint::IsSilenceReversible(constraint::DefaultsOf(known))) {
+  if (slots::IsSilenceReversible(defaults::DefaultsOf(known))) {
     const auto& labels = known.description().engine().labels();
-    const auto label = labels.find(constraint::kGivenUpLabel);
+    const auto label = labels.find(slots::kGivenUpLabel);
     given_up_addresses_ = base::SplitNonEmpty(label == labels.end() ? "" : label->second, " ");
     if (exchange_) exchange_->KeepWhileMachinesAnswer(*given_up_addresses_);
   }

@@ -274,7 +274,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::uint16_t tunnel_port_ = SwitchOptions().tunnel_port;
   std::string node_id_;
   // The addresses of unreachable nodes whose tasks the managers no longer keep. Unset unless
-  // constraint::IsSilenceReversible holds for the cluster. See
+  // slots::IsSilenceReversible holds for the cluster. See
   // Participant::KeepWhileMachinesAnswer.
   std::optional<std::vector<std::string>> given_up_addresses_;
   std::unique_ptr<Timer> save_snapshot_;
@@ -324,7 +324,7 @@ class Overlay final : public std::enable_shared_from_this<Overlay> {
   std::unique_ptr<HostWatch> host_watch_;
   std::map<int, std::unique_ptr<Timer>> withdrawals_;  // see Delay
   int last_withdrawal_ = 0;
-  bool follows_compose_ = false;   // see constraint::FollowsCompose
+  bool follows_compose_ = false;   // see defaults::FollowsCompose
   bool confirms_silence_ = false;  // confirms to the dispatcher that other machines are off
   bool serves_names_ = false;
   bool restored_ = false;

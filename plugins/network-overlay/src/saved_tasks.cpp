@@ -5,7 +5,7 @@
 #include <cerrno>
 #include <utility>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "network_report/encryption.h"
 #include "switch_lock.h"
 
@@ -128,7 +128,7 @@ void SavedTasks::SaveNode(const pb::Node& node, bool encrypts_all) {
   kept.set_vxlanudpport(node.vxlanudpport());
   kept.mutable_status()->set_addr(node.status().addr());
   *kept.mutable_attachments() = node.attachments();
-  constraint::SetDefaults(constraint::DefaultsOf(node), &kept);
+  defaults::SetDefaults(defaults::DefaultsOf(node), &kept);
   if (encrypts_all) network_report::TellEncryptionSetting(true, &kept);
   (void)Write(kNodeFile, kept.SerializeAsString());
 }

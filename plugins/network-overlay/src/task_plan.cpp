@@ -8,13 +8,13 @@
 
 #include "addresses.h"
 #include "base/strings.h"
-#include "constraint/readiness.h"
 #include "engine_resolver.h"
 #include "mesh/ports.h"
 #include "packet_sizes.h"
 #include "privileges/labels.h"
 #include "privileges/publish_addresses.h"
 #include "project/labels.h"
+#include "reasons/readiness.h"
 #include "swarm/task.h"
 #include "switch_names.h"
 
@@ -346,8 +346,8 @@ Result<TaskPlan> PlanTask(const ConnectRequest& request, const std::string& host
   std::erase(out.name_servers, "127.0.0.11");
   out.health_command = base::ToLower(
       Words(task.spec().container().healthcheck().test()).substr(0, kLongestHealthCommand));
-  out.reachable_while_starting = constraint::HasHealthCheck(task.spec()) &&
-                                 constraint::MayStartUnhealthy(task.service_annotations());
+  out.reachable_while_starting = reasons::HasHealthCheck(task.spec()) &&
+                                 reasons::MayStartUnhealthy(task.service_annotations());
   const auto& labels = task.service_annotations().labels();
   if (labels.contains(kStack)) out.stack = labels.at(kStack);
   const pb::ContainerSpec::DNSConfig complete = WithDefaults(dns, host_resolv_conf);

@@ -9,9 +9,9 @@
 #include <utility>
 
 #include "constraint/constraint.h"
-#include "constraint/handover.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
+#include "slots/handover.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -168,7 +168,7 @@ class Enforcer::Inspection {
   explicit Inspection(const Reader& reader)
       : reader_(reader),
         constraints_(reader),
-        images_required_(constraint::RequiresImages(FindCluster(reader).get())) {}
+        images_required_(defaults::RequiresImages(FindCluster(reader).get())) {}
 
   // Uses this state of the node instead of the reader's.
   void Add(const NodePtr& node) { nodes_.emplace(node->id(), PlaceOf(node)); }
@@ -200,8 +200,8 @@ class Enforcer::Inspection {
     if (place.forbids_default && constraint::AwaitsDefaultExecutor(task)) return false;
     if (!constraints_.Allow(task, *place.node)) return false;
     const TaskPtr old =
-        task.desired_state == pb::READY ? constraint::PredecessorOf(task, reader_) : nullptr;
-    const bool shares = old && constraint::NeedsEndOf(task, *old);
+        task.desired_state == pb::READY ? slots::PredecessorOf(task, reader_) : nullptr;
+    const bool shares = old && slots::NeedsEndOf(task, *old);
     if (task.status.state >= pb::ASSIGNED && !shares) return place.leftover.Take(task);
     // What the scheduler has not confirmed yet takes nothing from those that run. Nor does a
     // successor that waits for their share.

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/defaults.h"
-#include "constraint/handover.h"
+#include "defaults/defaults.h"
+#include "slots/handover.h"
 #include "succession.h"
 #include "volumes/ties.h"
 
@@ -30,7 +30,7 @@ bool IsOnDrainedNode(const Task& task, const Reader& reader) {
 
 // Whether the node still has the label of a forced drain, although it is no longer drained.
 bool HasStaleForceLabel(const pb::Node& node) {
-  return constraint::IsDrainForced(node) && node.spec().availability() != pb::NodeSpec::DRAIN;
+  return slots::IsDrainForced(node) && node.spec().availability() != pb::NodeSpec::DRAIN;
 }
 
 // Whether the scheduler may find that two tasks of the service cannot run side by side.
@@ -62,7 +62,7 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
     if (IsUpToDate(*service, *old, reader) || !IsUpToDate(*service, *next, reader))
       return kDropNext;
   }
-  const bool waits_for_successor = constraint::WaitsForSuccessors(constraint::DefaultsOf(reader));
+  const bool waits_for_successor = defaults::WaitsForSuccessors(defaults::DefaultsOf(reader));
   // The successor has exited. Usually wait, because the restart supervisor creates another.
   if (IsTerminal(state))
     return drain && !waits_for_successor && HasFailed(*next) ? kStopOld : kWait;
@@ -71,14 +71,14 @@ HandoverStep NextHandoverStep(const TaskPtr& next, const TaskPtr& old, const Rea
   const bool only_moves =
       volumes::MovesWithoutGap(service->spec()) && drain && IsUpToDate(*service, *old, reader);
   const bool overlaps =
-      (only_moves || constraint::StartsFirst(*service)) && !constraint::NeedsEndOf(*next, *old);
+      (only_moves || slots::StartsFirst(*service)) && !slots::NeedsEndOf(*next, *old);
   if (state < pb::ASSIGNED && !next->status.err.empty()) {
     // If a network has no free address, the successor can only proceed once the old task frees its
     // address.
     const bool lacks_address =
         state == pb::NEW && !overlaps && old->extras && !old->extras->networks.empty();
     const bool old_gives_way = !waits_for_successor && (drain || !overlaps);
-    if (lacks_address || old_gives_way || constraint::NeedsEndOf(*next, *old)) return kStopOld;
+    if (lacks_address || old_gives_way || slots::NeedsEndOf(*next, *old)) return kStopOld;
   }
   if (!held) return state == pb::RUNNING ? kStopOld : kWait;
   if (!overlaps) return state >= pb::READY ? kStopOld : kWait;
@@ -112,7 +112,7 @@ bool IsDraining(const Task& task, const Reader& reader) {
   }
   const NodePtr node = reader.Get<pb::Node>(task.node_id);
   return node && node->spec().availability() == pb::NodeSpec::DRAIN &&
-         node->status().state() != pb::NodeStatus::DOWN && !constraint::IsDrainForced(*node);
+         node->status().state() != pb::NodeStatus::DOWN && !slots::IsDrainForced(*node);
 }
 
 void Handovers::Follow(const std::string& next_id, const TaskPtr& old) {
@@ -143,8 +143,7 @@ void Handovers::OnNode(const pb::Node& node) {
         const NodePtr current = tx.Get<pb::Node>(id);
         if (!current || !HasStaleForceLabel(*current)) return Status::Ok();
         auto changed = std::make_shared<pb::Node>(*current);
-        changed->mutable_spec()->mutable_annotations()->mutable_labels()->erase(
-            constraint::kDrainLabel);
+        changed->mutable_spec()->mutable_annotations()->mutable_labels()->erase(slots::kDrainLabel);
         return tx.Update(std::move(changed));
       },
       // If the write fails, the node's next change retries it.

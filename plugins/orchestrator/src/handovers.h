@@ -1,4 +1,4 @@
-// Keeps a slot's old task until its successor can start (constraint/handover.h). Each step follows
+// Keeps a slot's old task until its successor can start (slots/handover.h). Each step follows
 // from the store alone, so a new leader continues where the previous leader stopped.
 #pragma once
 

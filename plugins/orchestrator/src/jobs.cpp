@@ -7,8 +7,8 @@
 #include <utility>
 
 #include "constraint/eligibility.h"
-#include "constraint/scheduled.h"
-#include "constraint/silence.h"
+#include "jobs/scheduled.h"
+#include "slots/standbys.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -38,7 +38,7 @@ void Jobs::PlanReplicated(const pb::Service& service, const View& view, Plan& pl
   const pb::ReplicatedJob& job = service.spec().replicated_job();
   std::map<std::uint64_t, Slot> slots;
   (void)view.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
-    if (constraint::IsStandby(*task)) return true;
+    if (slots::IsStandby(*task)) return true;
     if (IsOfThisRun(service, *task)) {
       slots[task->slot].push_back(task);
     } else {
@@ -116,7 +116,7 @@ void Jobs::PlanNode(const pb::Node& node, bool eligible, const JobSlot& slot, Pl
 }
 
 void Jobs::Reconcile(const ServicePtr& service, Function<void(bool settled)> done) {
-  if (constraint::AwaitsFirstRun(*service)) return done(true);
+  if (jobs::AwaitsFirstRun(*service)) return done(true);
   const ViewPtr view = tools_.context.Read();
   Plan plan;
   if (ModeOf(*service) == Mode::kReplicatedJob) {

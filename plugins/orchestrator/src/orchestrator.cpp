@@ -6,9 +6,9 @@
 #include "constraint/availability.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
-#include "constraint/silence.h"
 #include "saved_hostnames.h"
 #include "service/limits.h"
+#include "slots/standbys.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -83,9 +83,9 @@ void Orchestrator::OnScanned(const TaskPtr& task, const View& view) {
   if (service == findings_.modes.end()) return findings_.orphans.push_back(task->id);
   const Mode mode = service->second;
   if (mode == Mode::kOther) return;
-  if (constraint::IsStandby(*task)) return findings_.standbys.push_back(task);
+  if (slots::IsStandby(*task)) return findings_.standbys.push_back(task);
   // Only what limits restarts needs its history. That of jobs is read when it is needed.
-  if (!IsJob(mode) && !constraint::WasStandby(*task) && task->has_spec_version &&
+  if (!IsJob(mode) && !slots::WasStandby(*task) && task->has_spec_version &&
       task->spec->restart().max_attempts() > 0) {
     findings_.replaced[task->service_id][SlotOf(*task)].push_back(task);
   }
@@ -104,7 +104,7 @@ void Orchestrator::AfterScan(const View& view) {
   for (const auto& [task, mode] : findings.to_repair) RepairTask(task, mode, view);
   (void)view.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
     const auto& node = static_cast<const pb::Node&>(*message);
-    if (constraint::KeepsTasks(node)) standbys_.OnNode(node, false, view);
+    if (slots::KeepsTasks(node)) standbys_.OnNode(node, false, view);
     return true;
   });
   for (const TaskPtr& task : findings.standbys) standbys_.OnTask(*task);
@@ -129,7 +129,7 @@ void Orchestrator::Follow(const Commit& commit) {
     if (event.table == Table::kTask) {
       queue_.OnTask(event);
       restarts_.OnTask(event);
-      if (!constraint::IsStandby(*event.task)) {
+      if (!slots::IsStandby(*event.task)) {
         updates_.OnTask(event);
       } else if (FindsNoNode(*event.task)) {
         updates_.OnKept(*event.task);
@@ -154,7 +154,7 @@ void Orchestrator::OnCluster(ClusterPtr cluster) {
   const ClusterPtr before = std::exchange(tools_.cluster, std::move(cluster));
   reaper_.OnCluster(*tools_.cluster);
   restarts_.OnCluster();
-  if (constraint::RequiresImages(before.get()) == constraint::RequiresImages(tools_.cluster.get()))
+  if (defaults::RequiresImages(before.get()) == defaults::RequiresImages(tools_.cluster.get()))
     return;
   for (const std::string& service_id : global_services_) QueueReconcile(service_id);
   for (const std::string& service_id : global_jobs_) QueueReconcile(service_id);
@@ -190,9 +190,9 @@ void Orchestrator::NoteMode(const pb::Service& service) {
 void Orchestrator::OnTask(const Event& event, const View& view) {
   const Task& task = *event.task;
   if (task.service_id.empty()) return;
-  if (constraint::IsStandby(task)) return;
+  if (slots::IsStandby(task)) return;
   // Another component may have stopped the kept task meanwhile, or given it a successor.
-  if (event.old_task && constraint::IsStandby(*event.old_task))
+  if (event.old_task && slots::IsStandby(*event.old_task))
     QueueReconcileAfterEvents(task.service_id);
   if (IsOfJob(task)) return OnJobTask(event, view);
   if (!IsWanted(task)) return;
@@ -230,7 +230,7 @@ void Orchestrator::OnNode(const Event& event, const View& view) {
   standbys_.OnNode(node, removed, view);
   if (removed || IsInvalid(&node)) return NodeLost(node.id(), removed, view);
   const auto* before = static_cast<const pb::Node*>(event.old_object.get());
-  if (before && constraint::KeepsTasks(*before)) {
+  if (before && slots::KeepsTasks(*before)) {
     // Updates have passed its tasks by.
     (void)view.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
       if (IsWanted(*task)) QueueReconcileAfterEvents(task->service_id);

@@ -4,8 +4,8 @@
 #include <utility>
 
 #include "base/task_times.h"
-#include "constraint/completion.h"
 #include "job_rules.h"
+#include "jobs/completion.h"
 #include "service/limits.h"
 #include "swarm/batch.h"
 
@@ -112,8 +112,7 @@ std::int64_t Reaper::LimitOf(const pb::Service* service) const {
   if (!service || ModeOf(*service) == Mode::kOther) return -1;
   const std::uint64_t attempts = service->spec().task().restart().max_attempts();
   // Only its last task shows that a slot is done.
-  if (attempts == 0 && limit_ == 0 && constraint::MayComplete(service->spec().annotations()))
-    return 1;
+  if (attempts == 0 && limit_ == 0 && jobs::MayComplete(service->spec().annotations())) return 1;
   if (attempts == 0) return limit_;
   return static_cast<std::int64_t>(std::min(attempts, services::kMaxHistory)) + 1;
 }

@@ -7,7 +7,7 @@
 #include <unordered_map>
 #include <utility>
 
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -20,7 +20,7 @@ struct Groups {
 Groups GroupBySlot(Tools& tools, const pb::Service& service, const View& view) {
   std::vector<std::pair<std::uint64_t, TaskPtr>> all;
   (void)view.FindTasks(By::Service(service.id()), [&all](const TaskPtr& task) {
-    if (!constraint::IsStandby(*task)) all.emplace_back(task->slot, task);
+    if (!slots::IsStandby(*task)) all.emplace_back(task->slot, task);
     return true;
   });
   std::stable_sort(all.begin(), all.end(),

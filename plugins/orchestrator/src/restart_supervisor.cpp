@@ -5,12 +5,12 @@
 
 #include "base/task_times.h"
 #include "constraint/availability.h"
-#include "constraint/completion.h"
-#include "constraint/defaults.h"
-#include "constraint/handover.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "job_rules.h"
+#include "jobs/completion.h"
+#include "reasons/node_shutdown.h"
+#include "slots/handover.h"
+#include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
@@ -52,8 +52,8 @@ std::string StartedStandbyOf(const Task& kept, const Reader& reader) {
   std::string id;
   if (kept.slot == 0) return id;
   (void)reader.FindTasks(By::Slot(kept.service_id, kept.slot), [&](const TaskPtr& task) {
-    if (constraint::IsStandby(*task) && task->desired_state == pb::RUNNING &&
-        constraint::KeptTaskOf(*task) == kept.id)
+    if (slots::IsStandby(*task) && task->desired_state == pb::RUNNING &&
+        slots::KeptTaskOf(*task) == kept.id)
       id = task->id;
     return id.empty();
   });
@@ -106,22 +106,22 @@ RestartSupervisor::RestartSupervisor(
 Duration RestartSupervisor::DelayAfter(const Task& old_task) {
   // A job's task that did not fail was lost with its node; to wait would gain nothing.
   if (IsOfJob(old_task) && !HasFailed(old_task)) return Duration::zero();
-  if (constraint::EndedWithNode(old_task)) return Duration::zero();
+  if (reasons::EndedWithNode(old_task)) return Duration::zero();
   const pb::RestartPolicy& policy = old_task.spec->restart();
   return policy.has_delay() ? ToDuration(policy.delay()) : kDefaultDelay;
 }
 
 Duration RestartSupervisor::DelayAfterSilence(const Task& old_task) const {
   const bool has_waited =
-      constraint::ReplacesDeadMachinesEarly(constraint::DefaultsOf(*context_.Read()));
+      defaults::ReplacesDeadMachinesEarly(defaults::DefaultsOf(*context_.Read()));
   const Duration delay = DelayAfter(old_task);
   return has_waited ? std::max(delay, kLeastSilence) - kLeastSilence : delay;
 }
 
 bool RestartSupervisor::UsesAttempt(const Task& task) const {
   if (HasFailed(task) || task.status.state == pb::COMPLETE) return true;
-  return !constraint::EndedWithNode(task) &&
-         !constraint::IsSilenceReversible(constraint::DefaultsOf(*context_.Read()));
+  return !reasons::EndedWithNode(task) &&
+         !slots::IsSilenceReversible(defaults::DefaultsOf(*context_.Read()));
 }
 
 void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& cluster,
@@ -132,7 +132,7 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
   for (const std::string& id : task_ids) {
     const TaskPtr task = view->GetTask(id);
     if (!task || !IsWanted(*task)) continue;
-    if (constraint::IsStandby(*task) || IsKept(*task, *view)) continue;
+    if (slots::IsStandby(*task) || IsKept(*task, *view)) continue;
     if (IsDraining(*task, *view) && PlanDrain(task, *view, *plan)) continue;
     const auto node = task->node_id.empty() ? nullptr : view->Get<pb::Node>(task->node_id);
     const bool down = node && node->status().state() == pb::NodeStatus::DOWN;
@@ -158,8 +158,8 @@ void RestartSupervisor::Restart(const ServicePtr& service, const ClusterPtr& clu
       next.new_id = context_.NewId();
       next.delay = down ? std::min(delay, DelayAfterSilence(*task)) : delay;
       if (!down && task->status.state <= pb::RUNNING) next.wait_for = task;
-      const TaskPtr serving = constraint::PredecessorOf(*task, *view);
-      if (serving && !constraint::StartsFirst(*service)) next.wait_for = serving;
+      const TaskPtr serving = slots::PredecessorOf(*task, *view);
+      if (serving && !slots::StartsFirst(*service)) next.wait_for = serving;
     }
     plan->push_back(std::move(next));
   }
@@ -213,7 +213,7 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
   }
   // Successors that have used up the slot's attempts are no reason to stop what works.
   const bool again = HasFailed(*newest) && PolicyOf(*task->spec).max_attempts() > 0 &&
-                     constraint::WaitsForSuccessors(constraint::DefaultsOf(view));
+                     defaults::WaitsForSuccessors(defaults::DefaultsOf(view));
   if (!again && !ShouldRestart(*task)) return false;
   Replacement& next = plan.emplace_back();
   next.old_id = task->id;
@@ -229,9 +229,9 @@ bool RestartSupervisor::PlanDrain(const TaskPtr& task, const View& view,
 bool RestartSupervisor::ShouldRestart(const Task& task) {
   // A node tells being done from being stopped only if the task was made with the label.
   if (task.status.state == pb::COMPLETE && task.service_annotations &&
-      constraint::MayComplete(*task.service_annotations)) {
+      jobs::MayComplete(*task.service_annotations)) {
     const ServicePtr service = context_.Read()->Get<pb::Service>(task.service_id);
-    if (service && constraint::MayComplete(service->spec().annotations())) return false;
+    if (service && jobs::MayComplete(service->spec().annotations())) return false;
   }
   const pb::RestartPolicy policy = PolicyOf(*task.spec);
   switch (policy.condition()) {

@@ -1,7 +1,7 @@
 #include "saved_hostnames.h"
 
-#include "constraint/hostname.h"
 #include "kit/records.h"
+#include "slots/hostname.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -19,7 +19,7 @@ constexpr kit::Records<pb::Annotations> kHostnames(
 }  // namespace
 
 Status SaveHostname(Transaction& tx, const Task& task) {
-  const std::string hostname = constraint::HostnameToInherit(task);
+  const std::string hostname = slots::HostnameToInherit(task);
   if (hostname.empty() || task.slot > kLastSavedSlot) return Status::Ok();
   pb::Annotations saved = kHostnames.Get(tx, task.service_id).value_or(pb::Annotations());
   (*saved.mutable_labels())[std::to_string(task.slot)] = hostname;

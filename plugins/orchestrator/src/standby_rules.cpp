@@ -5,10 +5,10 @@
 #include <functional>
 #include <utility>
 
-#include "constraint/defaults.h"
 #include "constraint/eligibility.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "job_rules.h"
+#include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/times.h"
 #include "volumes/stored_copies.h"
@@ -61,8 +61,7 @@ StandbyRules::StandbyRules(Tools& tools, const pb::Service& service, const View&
     : tools_(tools),
       service_(service),
       view_(view),
-      silence_reversible_(
-          constraint::IsSilenceReversible(constraint::DefaultsOf(tools.cluster.get()))) {}
+      silence_reversible_(slots::IsSilenceReversible(defaults::DefaultsOf(tools.cluster.get()))) {}
 
 StandbyStep::Kind StandbyRules::Next(const TaskPtr& kept, const TaskPtr& standby, KeptSlot* slot) {
   using enum StandbyStep::Kind;
@@ -132,7 +131,7 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
   if (IsTerminal(kept.status.state)) return false;
   if (IsOfJob(kept))
     return IsOfThisRun(service_, kept) &&
-           !(silence_reversible_ && constraint::NeverRestarts(*kept.spec));
+           !(silence_reversible_ && slots::NeverRestarts(*kept.spec));
   return tools_.restarts.ShouldRestart(kept) && !HasSuccessor(view_, service_, kept);
 }
 
@@ -140,8 +139,7 @@ bool StandbyRules::IsReplaceable(const Task& kept) {
 // requires the leader to reach some other node. Otherwise the leader itself may be cut off, and a
 // standby on its machine would serve no clients.
 bool StandbyRules::MayGiveUp(const Task& kept) {
-  if (!silence_reversible_ || !constraint::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id)))
-    return true;
+  if (!silence_reversible_ || !slots::IsInMassLoss(*view_.Get<pb::Node>(kept.node_id))) return true;
   if (!reaches_other_nodes_.has_value()) {
     int managers = 0;
     reaches_other_nodes_ = AnyReadyNode(view_, [&managers](const pb::Node& node) {

@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 #include "swarm/batch.h"
 #include "swarm/times.h"
 
@@ -17,9 +17,8 @@ constexpr Duration kReviewRetry = std::chrono::seconds(1);
 }  // namespace
 
 void Standbys::OnTask(const Task& task) {
-  if (constraint::IsStandby(task)) {
-    std::string& standby_id =
-        services_[task.service_id].slots[constraint::KeptTaskOf(task)].standby_id;
+  if (slots::IsStandby(task)) {
+    std::string& standby_id = services_[task.service_id].slots[slots::KeptTaskOf(task)].standby_id;
     if (standby_id.empty()) standby_id = task.id;
   } else if (IsWanted(task) && lost_nodes_.contains(task.node_id)) {
     services_[task.service_id].slots.try_emplace(task.id);
@@ -28,7 +27,7 @@ void Standbys::OnTask(const Task& task) {
 }
 
 void Standbys::OnNode(const pb::Node& node, bool removed, const View& view) {
-  const bool lost = !removed && constraint::KeepsTasks(node);
+  const bool lost = !removed && slots::KeepsTasks(node);
   if (lost) lost_nodes_.insert(node.id());
   // A drain also concerns the standbys on the node.
   if (lost || lost_nodes_.erase(node.id()) > 0 || removed || IsInvalid(&node)) {
@@ -85,7 +84,7 @@ void Standbys::Review(const std::string& service_id, Function<void()> release) {
     KeptSlot& slot = next->second;
     const TaskPtr kept = view->GetTask(next->first);
     TaskPtr standby = view->GetTask(slot.standby_id);
-    if (standby && !constraint::IsStandby(*standby)) standby = nullptr;
+    if (standby && !slots::IsStandby(*standby)) standby = nullptr;
     if (!standby && !(kept && IsKept(*kept, *view))) {
       next = watched.slots.erase(next);
       continue;
@@ -121,7 +120,7 @@ void Standbys::Write(const ServicePtr& service, std::vector<StandbyStep> steps,
     const ViewPtr view = tools_.context.Read();
     for (const StandbyStep& step : *plan) {
       const TaskPtr task = view->GetTask(step.standby_id);
-      if (step.kind != StandbyStep::Kind::kPromote || !task || constraint::IsStandby(*task) ||
+      if (step.kind != StandbyStep::Kind::kPromote || !task || slots::IsStandby(*task) ||
           task->desired_state != pb::READY)
         continue;
       if (!IsOfJob(*task) && tools_.restarts.UsesAttempt(*step.kept))

@@ -1,4 +1,4 @@
-// Replaces the tasks of unreachable nodes (constraint/silence.h). Each such task gets a standby,
+// Replaces the tasks of unreachable nodes (slots/standbys.h). Each such task gets a standby,
 // and is stopped once the standby serves. If the task's own node returns first, the standby is
 // removed.
 //

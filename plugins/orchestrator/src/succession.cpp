@@ -4,16 +4,16 @@
 #include <utility>
 
 #include "automation/successor.h"
-#include "constraint/defaults.h"
-#include "constraint/handover.h"
+#include "defaults/defaults.h"
 #include "service/up_to_date.h"
+#include "slots/handover.h"
 #include "volumes/stored_copies.h"
 
 namespace swarm::orchestrator {
 namespace {
 
 bool RestartsTheSameTask(const Reader& reader) {
-  return constraint::RestartsTheSameTask(constraint::DefaultsOf(reader));
+  return defaults::RestartsTheSameTask(defaults::DefaultsOf(reader));
 }
 
 bool IsOfEarlierVersion(const Task& task, const Task& other) {
@@ -35,7 +35,7 @@ bool ReferencedObjectsExist(const pb::TaskSpec& spec, const Reader& reader) {
 
 // With start-first, a successor that has started leaves the slot to the old task until it serves.
 bool HasTakenOver(const pb::Service& service, const Task& next) {
-  return next.desired_state == pb::RUNNING && (!constraint::StartsFirst(service) || Serves(next));
+  return next.desired_state == pb::RUNNING && (!slots::StartsFirst(service) || Serves(next));
 }
 
 // Whether a task of the present version is to replace the task, or has failed to.
@@ -120,13 +120,13 @@ bool HasSuccessor(const View& view, const pb::Service& service, const Task& task
 }
 
 TaskPtr HolderOfSlot(const Task& next, const Reader& reader) {
-  TaskPtr holder = constraint::PredecessorOf(next, reader);
+  TaskPtr holder = slots::PredecessorOf(next, reader);
   if (holder) {
     const bool may_overlap =
-        ServesUntil(next, *holder, reader) && !constraint::NeedsEndOf(next, *holder);
+        ServesUntil(next, *holder, reader) && !slots::NeedsEndOf(next, *holder);
     return may_overlap ? nullptr : holder;
   }
-  if (IsOfJob(next) || constraint::IsStandby(next)) return nullptr;
+  if (IsOfJob(next) || slots::IsStandby(next)) return nullptr;
   FindInSlot(reader, next.service_id, SlotOf(next), [&](const TaskPtr& other) {
     if (IsWanted(*other) && ServesUntil(*other, next, reader)) holder = other;
     return !holder;

@@ -7,10 +7,10 @@
 #include <utility>
 
 #include "constraint/availability.h"
-#include "constraint/completion.h"
-#include "constraint/readiness.h"
-#include "constraint/silence.h"
+#include "jobs/completion.h"
+#include "reasons/readiness.h"
 #include "service/up_to_date.h"
+#include "slots/standbys.h"
 
 namespace swarm::orchestrator {
 namespace {
@@ -61,8 +61,8 @@ Mode ModeOf(const pb::Service& service) {
 }
 
 pb::TaskState ServingState(const Task& task) {
-  return constraint::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
-                                                                        : task.status.state;
+  return reasons::AwaitsPort(task.status.state, task.status.message) ? pb::STARTING
+                                                                     : task.status.state;
 }
 
 bool IsUpdateUnfinished(const pb::Service& service) {
@@ -81,7 +81,7 @@ bool HasDoneItsWork(const pb::Service& service, const Task& task) {
   const bool runs_for_ever =
       !task.spec->has_restart() || task.spec->restart().condition() == pb::RestartPolicy::ANY;
   return task.status.state == pb::COMPLETE &&
-         (!runs_for_ever || constraint::MayComplete(service.spec().annotations()));
+         (!runs_for_ever || jobs::MayComplete(service.spec().annotations()));
 }
 
 SlotKey SlotOf(const Task& task) {
@@ -96,7 +96,7 @@ void FindInSlot(const Reader& reader, const std::string& service_id, const SlotK
                 Function<bool(const TaskPtr&)> visit) {
   const By by = slot.node_id.empty() ? By::Slot(service_id, slot.number) : By::Node(slot.node_id);
   (void)reader.FindTasks(by, [&](const TaskPtr& task) {
-    return task->service_id != service_id || constraint::IsStandby(*task) || visit(task);
+    return task->service_id != service_id || slots::IsStandby(*task) || visit(task);
   });
 }
 
@@ -114,13 +114,12 @@ bool IsLost(const Task& task, const Reader& reader) {
 bool IsKept(const Task& task, const Reader& reader) {
   const pb::TaskState state = task.status.state;
   // Its node may have started it without the chance to say so.
-  const bool runs_once = task.desired_state > pb::READY && constraint::NeverRestarts(*task.spec);
+  const bool runs_once = task.desired_state > pb::READY && slots::NeverRestarts(*task.spec);
   if (!IsWanted(task) || state < (runs_once ? pb::ASSIGNED : pb::STARTING) || IsTerminal(state) ||
-      constraint::IsStandby(task))
+      slots::IsStandby(task))
     return false;
   const NodePtr node = reader.Get<pb::Node>(task.node_id);
-  return node && constraint::KeepsTasks(*node) &&
-         node->spec().availability() != pb::NodeSpec::DRAIN;
+  return node && slots::KeepsTasks(*node) && node->spec().availability() != pb::NodeSpec::DRAIN;
 }
 
 bool AnyServes(const Slot& tasks, const Reader& reader) {
@@ -156,7 +155,7 @@ TaskPtr LastOf(const pb::Service& service, const Slot& tasks, const View& view) 
   TaskPtr made;
   TaskPtr heard_of;
   for (const TaskPtr& task : tasks) {
-    if (constraint::WasStandby(*task)) continue;
+    if (slots::WasStandby(*task)) continue;
     if (!made || std::tuple(made->created_at, TaskTimestamp(*made)) <
                      std::tuple(task->created_at, TaskTimestamp(*task))) {
       made = task;
@@ -219,19 +218,19 @@ void SetStandbyFor(const std::string& kept_id, Task* task) {
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
   auto& labels = *extras->annotations.mutable_labels();
   if (kept_id.empty()) {
-    labels.erase(constraint::kStandbyLabel);
+    labels.erase(slots::kStandbyLabel);
   } else {
-    labels[constraint::kStandbyLabel] = kept_id;
+    labels[slots::kStandbyLabel] = kept_id;
   }
   task->extras = std::move(extras);
 }
 
 Status PromoteStandby(Transaction& tx, const std::string& standby_id) {
   const TaskPtr standby = tx.GetTask(standby_id);
-  if (!standby || !constraint::IsStandby(*standby)) return Status::Ok();
+  if (!standby || !slots::IsStandby(*standby)) return Status::Ok();
   auto task = std::make_shared<Task>(*standby);
   SetStandbyFor("", task.get());
-  SWARM_RETURN_IF_ERROR(RaiseDesired(tx, constraint::KeptTaskOf(*standby), pb::SHUTDOWN));
+  SWARM_RETURN_IF_ERROR(RaiseDesired(tx, slots::KeptTaskOf(*standby), pb::SHUTDOWN));
   return tx.UpdateTask(std::move(task));
 }
 

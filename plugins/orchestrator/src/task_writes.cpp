@@ -2,9 +2,9 @@
 
 #include <utility>
 
-#include "constraint/hostname.h"
 #include "saved_hostnames.h"
 #include "service/size.h"
+#include "slots/hostname.h"
 #include "succession.h"
 #include "swarm/times.h"
 
@@ -27,9 +27,9 @@ Status Create(Transaction& tx, const Op& op, const SharedParts& parts, const pb:
               TaskTime now) {
   auto task = NewTask(parts, op.task_id, service.id(), op.slot, false, now);
   if (!IsOfJob(*task) && KeepsHostnames(service.spec(), tx)) {
-    const std::string last = op.last ? constraint::HostnameToInherit(*op.last) : "";
-    constraint::InheritHostname(
-        last.empty() ? SavedHostname(tx, service.id(), op.slot.number) : last, task.get());
+    const std::string last = op.last ? slots::HostnameToInherit(*op.last) : "";
+    slots::InheritHostname(last.empty() ? SavedHostname(tx, service.id(), op.slot.number) : last,
+                           task.get());
   }
   return tx.CreateTask(std::move(task));
 }

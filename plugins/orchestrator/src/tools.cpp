@@ -4,9 +4,9 @@
 #include <chrono>
 #include <utility>
 
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "service/limits.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::orchestrator {
@@ -23,7 +23,7 @@ bool IsDeployedAgain(const pb::Service& service, const Task& last, const Reader&
          service.meta().version().index() > last.version &&
          ToWallTime(service.meta().updated_at()) > now - kRecentWrite &&
          IsUpToDate(service, last, reader) &&
-         constraint::IsSilenceReversible(constraint::DefaultsOf(reader));
+         slots::IsSilenceReversible(defaults::DefaultsOf(reader));
 }
 
 }  // namespace

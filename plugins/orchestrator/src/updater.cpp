@@ -5,12 +5,12 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
-#include "constraint/completion.h"
-#include "constraint/defaults.h"
-#include "constraint/hostname.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/readiness.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
+#include "jobs/completion.h"
+#include "reasons/node_shutdown.h"
+#include "reasons/readiness.h"
+#include "slots/hostname.h"
+#include "slots/standbys.h"
 #include "succession.h"
 #include "swarm/batch.h"
 #include "swarm/store_errors.h"
@@ -25,14 +25,14 @@ constexpr Duration kDefaultMonitor = std::chrono::seconds(5);
 
 // Its node has waited long enough for that port. The task runs on, but the update has failed.
 bool StaysClosed(const Task& task) {
-  return constraint::AwaitsPort(task.status.state, task.status.err);
+  return reasons::AwaitsPort(task.status.state, task.status.err);
 }
 
 bool HasOutcome(const Task& task) { return ServingState(task) >= pb::RUNNING || StaysClosed(task); }
 
 // Its node was removed or shut down. The task will be given up, which is no failure.
 bool HasLostItsNode(const Task& task) {
-  return task.status.state == pb::ORPHANED || constraint::EndedWithNode(task);
+  return task.status.state == pb::ORPHANED || reasons::EndedWithNode(task);
 }
 
 bool HasHadNode(const Task& task) { return task.status.state >= pb::ASSIGNED; }
@@ -50,9 +50,9 @@ void Prefer(TaskPtr& best, const TaskPtr& other) {
 std::string HostnameIn(const Slot& tasks) {
   TaskPtr furthest;
   for (const TaskPtr& task : tasks) {
-    if (!constraint::HostnameToInherit(*task).empty()) Prefer(furthest, task);
+    if (!slots::HostnameToInherit(*task).empty()) Prefer(furthest, task);
   }
-  return furthest ? constraint::HostnameToInherit(*furthest) : "";
+  return furthest ? slots::HostnameToInherit(*furthest) : "";
 }
 
 pb::UpdateConfig DefaultConfig() {
@@ -398,7 +398,7 @@ void Updater::StartSlots(Function<void()> release) {
     }
     if (!active->create) return Status::Ok();
     auto task = NewTask(*parts, active->new_id, id, active->key, true, now);
-    constraint::InheritHostname(active->hostname, task.get());
+    slots::InheritHostname(active->hostname, task.get());
     return tx.CreateTask(std::move(task));
   };
   tools_.queue.Writes(id_, slots->size());
@@ -480,7 +480,7 @@ void Updater::FollowPlacement(const Task& task) {
   } else if (FindsNoNode(task)) {
     if (!own) additional_.insert(task.id);
     const auto awaited = waiting_.find(task.id);
-    const bool patient = constraint::WaitsForSuccessors(constraint::DefaultsOf(cluster_.get()));
+    const bool patient = defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get()));
     // A slot whose new task has lost its node stays busy until the new version serves elsewhere.
     const bool is_on_trial =
         !version_runs_ && AnyAttempt(*tools_.context.Read(), SlotOf(task), HasHadNode);
@@ -500,9 +500,9 @@ bool Updater::WaitsForSilentNode(const View& view, const Task& next) const {
     return FindsNoNode(next) && std::ranges::any_of(WantedIn(view, SlotOf(next)), is_kept);
   // SlotsOnTrial covers global services.
   if (next.slot == 0 || is_through_) return true;
-  bool cannot_move = constraint::NeverRestarts(*next.spec);
+  bool cannot_move = slots::NeverRestarts(*next.spec);
   (void)view.FindTasks(By::Slot(id_, next.slot), [&cannot_move](const TaskPtr& task) {
-    cannot_move |= constraint::IsStandby(*task) && FindsNoNode(*task);
+    cannot_move |= slots::IsStandby(*task) && FindsNoNode(*task);
     return !cannot_move;
   });
   return cannot_move && version_runs_;
@@ -687,7 +687,7 @@ void Updater::WorkerFree() {
 }
 
 void Updater::TaskEnded(const Task& task) {
-  if (task.status.state == pb::COMPLETE && constraint::MayComplete(service_->spec().annotations()))
+  if (task.status.state == pb::COMPLETE && jobs::MayComplete(service_->spec().annotations()))
     return;
   if (config_.failure_action() == pb::UpdateConfig::CONTINUE || failed_.contains(task.id)) return;
   const auto since = running_since_.find(task.id);

@@ -8,8 +8,8 @@
 #include <string>
 #include <utility>
 
-#include "constraint/defaults.h"
-#include "constraint/readiness.h"
+#include "defaults/defaults.h"
+#include "reasons/readiness.h"
 #include "updater.h"
 
 namespace swarm::orchestrator {
@@ -101,9 +101,8 @@ std::size_t Updater::SlotsOnTrial() {
 // Returns how long to wait after the first updated slot before going on. Without a health check, a
 // task that crashes at its start is briefly reported as running.
 Duration Updater::RestOfProbation() {
-  if (pending_.empty() || ToleratesFailures() ||
-      constraint::HasHealthCheck(service_->spec().task()) ||
-      !constraint::WaitsForSuccessors(constraint::DefaultsOf(cluster_.get())))
+  if (pending_.empty() || ToleratesFailures() || reasons::HasHealthCheck(service_->spec().task()) ||
+      !defaults::WaitsForSuccessors(defaults::DefaultsOf(cluster_.get())))
     return Duration::zero();
   const SteadyTime now = tools_.context.SteadyNow();
   if (!first_done_at_) first_done_at_ = now;

@@ -3,7 +3,7 @@
 #include <string>
 #include <utility>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarm/times.h"
 #include "updater.h"
 
@@ -91,7 +91,7 @@ void Updater::TellWhoWaits() {
   }
   WriteOwn([text](pb::Service& service) {
     std::string& message = *service.mutable_update_status()->mutable_message();
-    message = constraint::WithWaitingTask(message, text);
+    message = reasons::WithWaitingTask(message, text);
     return Status::Ok();
   });
   if (!text.empty()) LookForWaitingLater();

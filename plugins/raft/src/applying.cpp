@@ -3,7 +3,7 @@
 #include <utility>
 
 #include "cluster_object.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "driver.h"
 #include "swarm/store_errors.h"
 
@@ -61,7 +61,7 @@ void Driver::Apply(const std::vector<Entry>& entries) {
 }
 
 void Driver::UseCluster(const docker::swarmkit::v1::Cluster& cluster, Index since) {
-  defaults_ = constraint::DefaultsOf(&cluster);
+  defaults_ = defaults::DefaultsOf(&cluster);
   disk_.UseRules(SnapshotRulesOf(cluster));
   timing_.SetProfile(ProfileOf(cluster), since);
 }

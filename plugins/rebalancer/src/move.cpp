@@ -9,8 +9,8 @@
 
 #include "automation/successor.h"
 #include "automation/update_state.h"
-#include "constraint/readiness.h"
-#include "constraint/silence.h"
+#include "reasons/readiness.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::rebalancer {
@@ -34,7 +34,7 @@ int KeepPriority(const Task& task) {
 std::vector<TaskPtr> WantedIn(const View& view, const Move::Tasks& tasks) {
   std::vector<TaskPtr> out;
   (void)view.FindTasks(By::Slot(tasks.service_id, tasks.slot), [&out](const TaskPtr& task) {
-    if (IsWanted(task) && !constraint::IsStandby(*task)) out.push_back(task);
+    if (IsWanted(task) && !slots::IsStandby(*task)) out.push_back(task);
     return true;
   });
   return out;
@@ -123,8 +123,7 @@ Step Move::Arrive(const View& view, WallTime wall, SteadyTime now) {
   }
   const pb::TaskState enough = pace_.start_first ? pb::RUNNING : pb::READY;
   // While the new task's port for its domain is still closed, only the old task can serve.
-  if (next->status.state < enough ||
-      constraint::AwaitsPort(next->status.state, next->status.message))
+  if (next->status.state < enough || reasons::AwaitsPort(next->status.state, next->status.message))
     return {};
   phase_after_step_ = pace_.start_first ? Phase::kWatching : Phase::kStopping;
   Step step;

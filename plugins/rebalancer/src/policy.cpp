@@ -6,7 +6,7 @@
 #include "automation/labels.h"
 #include "automation/update_state.h"
 #include "base/task_times.h"
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 #include "volumes/ties.h"
 
 namespace swarm::rebalancer {
@@ -35,7 +35,7 @@ bool IsMovable(const pb::Service& service, bool by_default, WallTime now) {
   automation::Labels labels(spec, kPrefix);
   const bool wanted = labels.Flag("").value_or(by_default);
   return wanted && labels.Finish().ok() && spec.has_replicated() &&
-         !constraint::NeverRestarts(spec.task()) && !service.pending_delete() &&
+         !slots::NeverRestarts(spec.task()) && !service.pending_delete() &&
          automation::UpdateStateOf(service, now) == automation::UpdateState::kNone;
 }
 

@@ -5,10 +5,10 @@
 #include <algorithm>
 
 #include "base/canonical_bytes.h"
-#include "constraint/scheduled.h"
-#include "constraint/silence.h"
+#include "jobs/scheduled.h"
 #include "rollout/migrations.h"
 #include "service/server.h"
+#include "slots/standbys.h"
 #include "stack_state.h"
 #include "swarm/times.h"
 #include "task_counts/tally.h"
@@ -40,14 +40,13 @@ const api::Release* RollbackThatUndid(const rollout::Releases& releases, const s
 // because most migrations must not run twice on the same data.
 void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::ReleasePlan* plan,
                           std::vector<std::string>* warnings) {
-  if (std::ranges::none_of(plan->steps(), constraint::RunsOnce, &api::ReleasePlan::Step::spec))
-    return;
+  if (std::ranges::none_of(plan->steps(), jobs::RunsOnce, &api::ReleasePlan::Step::spec)) return;
   const rollout::MigrationNeeds needs = rollout::DirectNeedsOf(*plan);
   const rollout::Releases releases = ReleasesOf(recorder, store);
   for (api::ReleasePlan::Step& step : *plan->mutable_steps()) {
     const std::string& name = NameOf(step);
     const auto job = recorder.services().find(name);
-    if (step.action() != api::ReleasePlan::NONE || !constraint::RunsOnce(step.spec()) ||
+    if (step.action() != api::ReleasePlan::NONE || !jobs::RunsOnce(step.spec()) ||
         job == recorder.services().end())
       continue;
     const api::Release* rollback = RollbackThatUndid(releases, name);
@@ -72,7 +71,7 @@ void RedoUndoneMigrations(const Recorder& recorder, const Reader& store, api::Re
 bool MayBeRunningMigration(const pb::Service& service, const Reader& store) {
   const pb::ServiceSpec& spec = service.spec();
   if (services::LooksLikeServer(spec) || task_counts::IsJob(spec) ||
-      !constraint::NeverRestarts(spec.task()))
+      !slots::NeverRestarts(spec.task()))
     return false;
   bool runs = false;
   (void)store.FindTasks(By::Service(service.id()), [&runs](const TaskPtr& task) {
@@ -99,7 +98,7 @@ bool EndsTasksOf(const pb::Service& service, const api::ReleasePlan& plan) {
     return plan.prune() &&
            std::ranges::count(plan.orphans(), service.id(), &api::ReleasePlan::Stored::id) > 0;
   // The plan waits for a service that it turns into a migration.
-  if (constraint::RunsOnce(step->spec())) return false;
+  if (jobs::RunsOnce(step->spec())) return false;
   return step->action() == api::ReleasePlan::REPLACE ||
          (step->action() == api::ReleasePlan::UPDATE &&
           base::CanonicalBytes(step->spec().task()) != base::CanonicalBytes(service.spec().task()));

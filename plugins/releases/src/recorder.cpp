@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/canonical_bytes.h"
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 #include "rollout/equivalence.h"
 #include "swarm/times.h"
 
@@ -369,7 +369,7 @@ Recorder::Health Recorder::HealthOf(const Verdicts& verdicts) {
     const bool job = task_counts::IsJob(service->spec());
     // How a job's run ended says nothing about a release that did not run it.
     if (ignored.contains(name) || recorded.was_failing() || (job && !recorded.changed()) ||
-        constraint::RunsOnlyOnSchedule(service->spec()))
+        jobs::RunsOnlyOnSchedule(service->spec()))
       continue;
     if (fails) {
       if (out != Health::kFailing)

@@ -5,7 +5,7 @@
 #include <chrono>
 #include <utility>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "kit/caller.h"
 #include "records.h"
 #include "service/image_pins.h"
@@ -300,7 +300,7 @@ void Rollouts::FetchTagDigests(Function<void(rollout::TagDigests)> done) {
 
 void Rollouts::RecordDigests(Recorder& recorder) {
   const ViewPtr view = context_.Read();
-  if (constraint::RestartsTheSameTask(constraint::DefaultsOf(*view))) {
+  if (defaults::RestartsTheSameTask(defaults::DefaultsOf(*view))) {
     std::map<std::string, std::string> pins;
     for (const auto& [name, service] : recorder.services()) {
       std::string digest = services::PinnedDigestOf(*view, *service);

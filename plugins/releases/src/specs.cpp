@@ -1,7 +1,7 @@
 #include "specs.h"
 
 #include "base/canonical_bytes.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "kit/caller.h"
 #include "service/defaults.h"
 
@@ -27,7 +27,7 @@ std::string ComparedBytes(pb::ServiceSpec spec) {
 }  // namespace
 
 std::string StackOf(const pb::ServiceSpec& spec) {
-  if (constraint::IsOneOff(spec)) return "";
+  if (jobs::IsOneOff(spec)) return "";
   const auto found = spec.annotations().labels().find(access::kStackLabel);
   return found == spec.annotations().labels().end() ? "" : found->second;
 }

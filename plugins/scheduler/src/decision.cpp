@@ -3,8 +3,8 @@
 #include <memory>
 #include <utility>
 
-#include "constraint/handover.h"
 #include "constraint/nodes.h"
+#include "slots/handover.h"
 #include "volumes.h"
 
 namespace swarm::scheduler {
@@ -33,7 +33,7 @@ bool Agrees(const Decision& decision, const constraint::Affinity& now) {
 
 void SetNeedsEndOf(const std::string& old_id, Task* task) {
   auto extras = std::make_shared<TaskExtras>(task->extras ? *task->extras : TaskExtras());
-  (*extras->annotations.mutable_labels())[constraint::kNeedsEndLabel] = old_id;
+  (*extras->annotations.mutable_labels())[slots::kNeedsEndLabel] = old_id;
   task->extras = std::move(extras);
 }
 
@@ -73,7 +73,7 @@ Status Apply(Transaction& tx, Decision& decision, TaskTime now,
       changed->status.err = decision.text;
       break;
     case Decision::Kind::kNeedsEnd:
-      if (task->extras && task->extras->annotations.labels().contains(constraint::kNeedsEndLabel))
+      if (task->extras && task->extras->annotations.labels().contains(slots::kNeedsEndLabel))
         return Status::Ok();
       SetNeedsEndOf(decision.text, changed.get());
       break;

@@ -136,7 +136,7 @@ void Scheduler::OnNode(const Event& event) {
 }
 
 void Scheduler::OnCluster(const pb::Cluster& cluster) {
-  const bool required = constraint::RequiresImages(&cluster);
+  const bool required = defaults::RequiresImages(&cluster);
   if (std::exchange(images_required_, required) != required) rules_changed_ = work_ = true;
 }
 

@@ -1,10 +1,10 @@
-// How the scheduler places a task whose predecessor still runs (constraint/handover.h).
+// How the scheduler places a task whose predecessor still runs (slots/handover.h).
 #include <algorithm>
 #include <utility>
 
-#include "constraint/defaults.h"
-#include "constraint/handover.h"
+#include "defaults/defaults.h"
 #include "scheduler.h"
+#include "slots/handover.h"
 
 namespace swarm::scheduler {
 namespace {
@@ -13,12 +13,12 @@ namespace {
 // no other task can be kept from starting beside its predecessor.
 TaskPtr RunningPredecessor(const Task& task, const View& view) {
   if (task.desired_state != pb::READY) return nullptr;
-  return constraint::PredecessorOf(task, view);
+  return slots::PredecessorOf(task, view);
 }
 
 bool StartsFirst(const Task& task, const View& view) {
   const auto service = view.Get<pb::Service>(task.service_id);
-  return service && constraint::StartsFirst(*service);
+  return service && slots::StartsFirst(*service);
 }
 
 }  // namespace
@@ -50,7 +50,7 @@ TaskPtr Scheduler::LenderOf(const Task& task, const Pipeline& pipeline, const Vi
   const TaskPtr old = RunningPredecessor(task, view);
   const NodeState* node = old ? nodes_.Find(old->node_id) : nullptr;
   if (!node) return nullptr;
-  if (StartsFirst(task, view) && !constraint::WaitsForSuccessors(constraint::DefaultsOf(view)))
+  if (StartsFirst(task, view) && !defaults::WaitsForSuccessors(defaults::DefaultsOf(view)))
     return nullptr;
   bool fits = false;
   Without(old, [&] { fits = pipeline.Check(*node); });

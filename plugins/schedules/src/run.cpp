@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "automation/update_state.h"
-#include "constraint/silence.h"
 #include "schedule.h"
 #include "service/version.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 
 namespace swarm::schedules {
@@ -27,12 +27,12 @@ bool JobIsBusy(const Reader& reader, const pb::Service& service, WallTime now) {
   (void)reader.FindTasks(By::Service(service.id()), [&](const TaskPtr& task) {
     const bool current =
         task->extras && task->extras->has_job_iteration && task->extras->job_iteration == iteration;
-    if (!current || constraint::IsStandby(*task)) return true;
+    if (!current || slots::IsStandby(*task)) return true;
     // Ignore a task whose node has been unreachable for long, or a dead machine would hold up all
     // later runs.
     constexpr Duration kLongestStall = std::chrono::minutes(10);
     const auto node = reader.Get<pb::Node>(task->node_id);
-    if (node && constraint::KeepsTasks(*node) && !IsTerminal(task->status.state) &&
+    if (node && slots::KeepsTasks(*node) && !IsTerminal(task->status.state) &&
         ToWallTime(node->meta().updated_at()) < now - kLongestStall)
       return true;
     live = task->desired_state <= pb::COMPLETE && !IsTerminal(task->status.state);

@@ -5,8 +5,8 @@
 #include <vector>
 
 #include "audit/recorder.h"
-#include "constraint/defaults.h"
 #include "cron/next_run.h"
+#include "defaults/defaults.h"
 #include "hung_runs.h"
 #include "schedules_world.h"
 #include "swarm/admission.h"
@@ -117,7 +117,7 @@ TEST(AdmittedRunsTest, ARefusedRunIsSkippedAndTheNextOneIsTried) {
     int asked = 0;
   } rule;
   SchedulesWorld world;
-  world.AddCluster([](pb::Cluster& cluster) { constraint::SetFoundingDefaults(3, &cluster); });
+  world.AddCluster([](pb::Cluster& cluster) { defaults::SetFoundingDefaults(3, &cluster); });
   world.context().Provide<Admission>(Admission::kRole, rule);
   world.Lead();
   world.AddRestarted("web", {{"", world.DailyIn(1h)}});

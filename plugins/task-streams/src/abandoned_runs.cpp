@@ -2,7 +2,7 @@
 
 #include <chrono>
 
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -49,7 +49,7 @@ void AbandonedRuns::OnCommit(const Commit& commit) {
 
 void AbandonedRuns::TrackService(const MessagePtr& message) {
   const auto& service = static_cast<const pb::Service&>(*message);
-  if (!constraint::IsOneOff(service.spec())) return;
+  if (!jobs::IsOneOff(service.spec())) return;
   if (idle_.empty()) ScheduleCheck();
   idle_.try_emplace(service.id());
 }
@@ -62,7 +62,7 @@ void AbandonedRuns::CheckIdleJobs() {
   const ViewPtr view = context_.Read();
   std::erase_if(idle_, [&view](const auto& entry) {
     const auto service = view->Get<pb::Service>(entry.first);
-    return !service || !constraint::IsOneOff(service->spec());
+    return !service || !jobs::IsOneOff(service->spec());
   });
   for (auto& [id, idle] : idle_) {
     const Duration limit = IdleLimitOf(*view, id);

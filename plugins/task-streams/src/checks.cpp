@@ -5,7 +5,7 @@
 #include "base/shell_word.h"
 #include "base/status_text.h"
 #include "base/strings.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "swarm/placement.h"
 #include "volumes/labels.h"
 
@@ -78,7 +78,7 @@ Result<Target> FindTarget(const Reader& store, const Request& first) {
     return Status(Code::kUnavailable, place + ", which is down\nsee `swarmctl node ls`");
   }
   const auto& labels = node->description().engine().labels();
-  if (labels.count(std::string(constraint::kAgentVersionLabel)) != 0) return target;
+  if (labels.count(std::string(defaults::kAgentVersionLabel)) != 0) return target;
   if (labels.count(std::string(kExecutorsLabel)) != 0) {
     return Status(Code::kFailedPrecondition,
                   place + ", whose swarmd is too old for exec, cp and port-forward\n" +

@@ -6,8 +6,8 @@
 #include <chrono>
 #include <memory>
 
-#include "constraint/one_off.h"
 #include "fakes/world.h"
+#include "jobs/one_off.h"
 
 namespace swarm::task_streams {
 namespace {
@@ -18,7 +18,7 @@ class AbandonedRunsTest : public testing::Test {
     world_.AddService("run", 1, [](pb::Service& service) {
       pb::ServiceSpec& spec = *service.mutable_spec();
       spec.mutable_replicated_job();
-      (*spec.mutable_annotations()->mutable_labels())[constraint::kRunOfLabel] = "web";
+      (*spec.mutable_annotations()->mutable_labels())[jobs::kRunOfLabel] = "web";
     });
     world_.AddTask("task", "run");
     world_.SetState("task", pb::PENDING);

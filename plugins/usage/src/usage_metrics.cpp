@@ -1,6 +1,6 @@
 #include "usage_metrics.h"
 
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 
 namespace swarm::usage {
 namespace {
@@ -33,7 +33,7 @@ void UsageMetrics::OnCommit(const Commit& commit) {
     // A task that is killed because it was told to stop has not failed by itself.
     if (task_counts::HasFailed(*event.task) && !task_counts::HasFailed(*event.old_task) &&
         event.old_task->desired_state <= pb::COMPLETE &&
-        !event.task->service_annotations->labels().contains(constraint::kRunOfLabel)) {
+        !event.task->service_annotations->labels().contains(jobs::kRunOfLabel)) {
       failures_->Add(1);
     }
   }

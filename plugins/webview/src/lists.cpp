@@ -14,8 +14,8 @@
 #include "base/json.h"
 #include "base/strings.h"
 #include "conditions/labels.h"
-#include "constraint/needs.h"
 #include "cron/next_run.h"
+#include "defaults/defaults.h"
 #include "domains/protection.h"
 #include "plugin_list/plugin_list.h"
 
@@ -100,7 +100,7 @@ const char* ModeOf(const pb::ServiceSpec& spec) {
 
 std::string VersionOf(const pb::Node& node) {
   const pb::EngineDescription& engine = node.description().engine();
-  const auto own = engine.labels().find(std::string(constraint::kAgentVersionLabel));
+  const auto own = engine.labels().find(std::string(defaults::kAgentVersionLabel));
   if (own != engine.labels().end()) return "swarmd " + own->second;
   // An earlier swarmd has no such label, and reports its executor's name as the engine version.
   const std::string& version = engine.engine_version();

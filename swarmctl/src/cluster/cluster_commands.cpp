@@ -13,8 +13,7 @@
 #include "cluster/cluster_settings.h"
 #include "cluster/defaults_switch.h"
 #include "cluster/root_rotation.h"
-#include "constraint/defaults.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "gotext/gotext.h"
 #include "manager/resolve.h"
 #include "network_report/encryption.h"
@@ -23,6 +22,7 @@
 #include "output/words.h"
 #include "pki/text_keys.h"
 #include "services/log_driver.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "swarmd/v1/grants.pb.h"
 #include "swarmkit/v1/ca.pb.h"
@@ -89,15 +89,14 @@ Status SummarizeCluster(Invocation& run, const pb::Cluster& cluster) {
   table.Line("Orchestration settings:");
   table.Line("  Task history entries: " +
              std::to_string(spec.orchestration().task_history_retention_limit()));
-  table.Line("  Defaults: version " + std::to_string(constraint::DefaultsOf(&cluster)));
+  table.Line("  Defaults: version " + std::to_string(defaults::DefaultsOf(&cluster)));
   if (const auto encrypts = network_report::EncryptionSetting(spec))
     table.Line(std::string("  Traffic between nodes: ") +
                (*encrypts ? "encrypted" : "not encrypted"));
   table.Line("Dispatcher settings:");
   table.Line("  Dispatcher heartbeat period: " +
              DurationText(spec.dispatcher().heartbeat_period()));
-  if (const auto timeout = constraint::SilenceTimeoutOf(spec);
-      timeout.ok() && *timeout > Duration())
+  if (const auto timeout = slots::SilenceTimeoutOf(spec); timeout.ok() && *timeout > Duration())
     table.Line("  Silence timeout: " + gotext::FormatDuration(*timeout));
   PrintAuthority(cluster, rotation, table);
   if (spec.task_defaults().has_log_driver()) {
@@ -319,7 +318,7 @@ Status SetClusterSettings(Invocation& run, pb::ClusterSpec* spec) {
   }
   if (run.flags.Given("silence-timeout")) {
     const Duration timeout = run.flags.Time("silence-timeout");
-    (*spec->mutable_annotations()->mutable_labels())[constraint::kSilenceTimeoutLabel] =
+    (*spec->mutable_annotations()->mutable_labels())[slots::kSilenceTimeoutLabel] =
         gotext::FormatDuration(timeout);
     const Duration period = ToDuration(spec->dispatcher().heartbeat_period());
     if (timeout > Duration::zero() && timeout < period) {

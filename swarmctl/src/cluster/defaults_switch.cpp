@@ -7,7 +7,7 @@
 #include <set>
 
 #include "base/strings.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "manager/label_check.h"
 #include "swarmd/v1/local_volumes.pb.h"
 
@@ -19,10 +19,10 @@ Status CheckNodesForDefaults(Invocation& run) {
   SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListNodesResponse>(
                                                "ListNodes", pb::ListNodesRequest()));
   for (const pb::Node& node : found.nodes()) {
-    SWARM_RETURN_IF_ERROR(constraint::CheckManagerKnowsDefaults(node));
+    SWARM_RETURN_IF_ERROR(defaults::CheckManagerKnowsDefaults(node));
   }
   for (const pb::Node& node : found.nodes()) {
-    if (constraint::PredatesDefaults(node)) {
+    if (defaults::PredatesDefaults(node)) {
       run.Warn("node " + node.description().hostname() +
                " does not run swarmd 0.3.0 or later, so it does not report its volumes, and an "
                "image's VOLUME is still deleted with its task on that node");
@@ -86,12 +86,12 @@ Result<std::string> TextOfLabels(Invocation& run, const pb::ListServicesResponse
   if (std::ranges::any_of(found.services(), has_own)) {
     SWARM_ASSIGN_OR_RETURN(services::LabelList known, AskForLabels(run.client));
     services::LabelList afterwards = known;
-    afterwards.set_defaults(constraint::kNewestDefaults);
+    afterwards.set_defaults(defaults::kNewestDefaults);
     for (const pb::Service& service : found.services()) {
       if (!has_own(service)) continue;
       const std::string& name = service.spec().annotations().name();
       const auto keys =
-          services::LabelsThatBeginToAct(service.spec(), known, constraint::kNewestDefaults);
+          services::LabelsThatBeginToAct(service.spec(), known, defaults::kNewestDefaults);
       if (!keys.empty()) labels[name] = base::Join(keys, ", ");
       // Switching the defaults does not fix these problems.
       for (const std::string& text : services::LabelWarnings(service.spec(), &afterwards)) {
@@ -112,21 +112,21 @@ Result<std::string> TextOfLabels(Invocation& run, const pb::ListServicesResponse
 
 Result<std::string> PlanDefaults(Invocation& run, const pb::Cluster& cluster,
                                  pb::ClusterSpec* spec) {
-  const int current = constraint::DefaultsOf(&cluster);
+  const int current = defaults::DefaultsOf(&cluster);
   const std::string from = std::to_string(current);
-  const std::string to = std::to_string(constraint::kNewestDefaults);
+  const std::string to = std::to_string(defaults::kNewestDefaults);
   const std::int64_t wanted = run.flags.Int("defaults");
   if (wanted == current) return "The cluster has the defaults of version " + from + " already.\n";
   if (wanted < current) {
     return run.Misused("the cluster has the defaults of version " + from + ", and cannot go back");
   }
-  if (wanted != constraint::kNewestDefaults) return run.Misused("--defaults must be " + to);
+  if (wanted != defaults::kNewestDefaults) return run.Misused("--defaults must be " + to);
   SWARM_RETURN_IF_ERROR(CheckNodesForDefaults(run));
   SWARM_ASSIGN_OR_RETURN(const auto found, run.client.Call<pb::ListServicesResponse>(
                                                "ListServices", pb::ListServicesRequest()));
   SWARM_ASSIGN_OR_RETURN(const auto services, ServicesThatWillWait(run, found));
   SWARM_ASSIGN_OR_RETURN(const std::string labels, TextOfLabels(run, found));
-  (*spec->mutable_annotations()->mutable_labels())[std::string(constraint::kDefaultsLabel)] = to;
+  (*spec->mutable_annotations()->mutable_labels())[std::string(defaults::kDefaultsLabel)] = to;
 
   std::string text = "From version " + from + " to " + to +
                      ", no task restarts, and there is no way back. With the new defaults:\n"
@@ -157,7 +157,7 @@ Result<std::string> PlanDefaults(Invocation& run, const pb::Cluster& cluster,
 void WarnIfDefaultsAreIgnored(Invocation& run, const pb::ListNodesResponse& nodes) {
   bool old_leader = false;
   for (const pb::Node& node : nodes.nodes()) {
-    const Status knows = constraint::CheckManagerKnowsDefaults(node);
+    const Status knows = defaults::CheckManagerKnowsDefaults(node);
     if (knows.ok()) continue;
     run.Warn(knows.message());
     old_leader = old_leader || node.manager_status().leader();

@@ -6,7 +6,7 @@
 #include "cli/command.h"
 #include "cli/registration.h"
 #include "cluster/defaults_switch.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "monitoring/problem_text.h"
 #include "output/listing.h"
 #include "output/table.h"
@@ -97,9 +97,9 @@ Status Info(Invocation& run) {
     facts.push_back({"Cluster ID", cluster.id()});
     facts.push_back({"Created", RelativeTime(cluster.meta().created_at(), run.now)});
     facts.push_back({"Autolock", locked ? "on" : "off"});
-    const int defaults = constraint::DefaultsOf(&cluster);
+    const int defaults = defaults::DefaultsOf(&cluster);
     facts.push_back({"Defaults", std::to_string(defaults)});
-    if (constraint::KeepsData(defaults)) WarnIfDefaultsAreIgnored(run, nodes);
+    if (defaults::KeepsData(defaults)) WarnIfDefaultsAreIgnored(run, nodes);
   }
   AddNodes(nodes, &facts);
   SWARM_RETURN_IF_ERROR(AddServices(run, &facts));

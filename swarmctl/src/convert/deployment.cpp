@@ -4,8 +4,8 @@
 #include <cstdlib>
 
 #include "cli/flags.h"
-#include "constraint/completion.h"
 #include "convert/conversion.h"
+#include "jobs/completion.h"
 #include "output/words.h"
 #include "service/server.h"
 #include "services/service_flags.h"
@@ -205,7 +205,7 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
       !service.fields["ports"].items().empty() || services::LooksLikeServer(spec);
   service.out.has_deploy = static_cast<bool>(deploy);
   if (all.stack.follows_compose && !deploy && !always && !is_server) {
-    service.SetLabel(constraint::kMayCompleteLabel, "true");
+    service.SetLabel(jobs::kMayCompleteLabel, "true");
   }
   auto mode = pb::EndpointSpec::VIP;
   SWARM_RETURN_IF_ERROR(ReadWord(deploy["endpoint_mode"], pb::EndpointSpec::ResolutionMode_Parse,
@@ -218,7 +218,7 @@ Status ConvertDeployment(Conversion& all, ServiceDraft& service) {
 void MakeJob(Conversion& all, ServiceDraft& service) {
   pb::ServiceSpec& spec = service.out.spec;
   if (spec.has_replicated_job() || spec.has_global_job()) return;
-  spec.mutable_annotations()->mutable_labels()->erase(constraint::kMayCompleteLabel);
+  spec.mutable_annotations()->mutable_labels()->erase(jobs::kMayCompleteLabel);
   if (spec.has_global()) {
     spec.mutable_global_job();
   } else {

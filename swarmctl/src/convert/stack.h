@@ -120,7 +120,7 @@ struct StackService {
 struct Stack {
   std::string name;
   std::string folder;            // the project's folder
-  bool follows_compose = false;  // constraint::FollowsCompose
+  bool follows_compose = false;  // defaults::FollowsCompose
   // All these maps are indexed by the key in the file. As with Docker's client, `networks` has only
   // the networks that services use.
   std::map<std::string, StackNetwork> networks;

@@ -25,7 +25,7 @@ inline services::ClusterFacts ReadClusterFacts(Client& client, bool with_network
     const auto found =
         client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
     out.requires_images =
-        found.ok() && !found->clusters().empty() && constraint::RequiresImages(&found->clusters(0));
+        found.ok() && !found->clusters().empty() && defaults::RequiresImages(&found->clusters(0));
   }
   if (!with_networks) return out;
   const auto found =

@@ -5,9 +5,9 @@
 #include <vector>
 
 #include "cli/flags.h"
-#include "constraint/silence.h"
 #include "output/output.h"
 #include "output/words.h"
+#include "slots/standbys.h"
 
 namespace swarm::ctl {
 namespace {
@@ -238,11 +238,10 @@ Result<Found<TaskKind>> BySlot(Client& client, const std::string& text) {
   });
   // Of a task on a silent node and its standby, only the standby can be reached once it starts.
   const bool has_started = std::ranges::any_of(tasks, [](const pb::Task& task) {
-    return constraint::IsStandby(task) && task.desired_state() == pb::RUNNING;
+    return slots::IsStandby(task) && task.desired_state() == pb::RUNNING;
   });
-  std::erase_if(tasks, [has_started](const pb::Task& task) {
-    return constraint::IsStandby(task) != has_started;
-  });
+  std::erase_if(
+      tasks, [has_started](const pb::Task& task) { return slots::IsStandby(task) != has_started; });
   return tasks;
 }
 

@@ -10,7 +10,6 @@
 #include "cli/list_changes.h"
 #include "cli/registration.h"
 #include "cluster/join_command.h"
-#include "constraint/handover.h"
 #include "manager/label_check.h"
 #include "manager/resolve.h"
 #include "monitoring/usage.h"
@@ -20,6 +19,7 @@
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "slots/handover.h"
 #include "tasks/task_table.h"
 #include "wait/drain.h"
 
@@ -209,7 +209,7 @@ Status DrainNodes(Invocation& run) {
       pb::NodeSpec spec = node.spec();
       spec.set_availability(pb::NodeSpec::DRAIN);
       auto& labels = *spec.mutable_annotations()->mutable_labels();
-      if (forces) labels[constraint::kDrainLabel] = constraint::kForcedDrain;
+      if (forces) labels[slots::kDrainLabel] = slots::kForcedDrain;
       if (forces || node.spec().availability() != pb::NodeSpec::DRAIN)
         return Write(run, node, spec);
       if (moves || waits) return Status::Ok();

@@ -6,7 +6,7 @@
 
 #include "conditions/labels.h"
 #include "constraint/availability.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "output/table.h"
 #include "output/words.h"
 #include "plugin_list/plugin_list.h"
@@ -77,7 +77,7 @@ void PrintStatus(const pb::Node& node, const ::swarmd::v1::NodeUsage& usage, Tab
 
 std::string SwarmdVersionOf(const pb::Node& node) {
   const auto& labels = node.description().engine().labels();
-  const auto found = labels.find(std::string(constraint::kAgentVersionLabel));
+  const auto found = labels.find(std::string(defaults::kAgentVersionLabel));
   return found == labels.end() ? "" : OneLine(found->second);
 }
 

@@ -11,7 +11,7 @@
 #include <utility>
 
 #include "base/encoding.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "manager/resolve.h"
 #include "project/labels.h"
 #include "stacks/cluster_state.h"
@@ -105,7 +105,7 @@ Result<std::vector<pb::Task>> TasksToJoin(Client& client, const pb::Service& ser
 bool CanRunOneOff(const pb::ServiceSpec& spec, const pb::Node& node) {
   services::ClusterFacts facts;
   facts.nodes = {node};
-  return node.description().engine().labels().contains(constraint::kRunsLabel) &&
+  return node.description().engine().labels().contains(jobs::kRunsLabel) &&
          !FindObstacle(spec, facts);
 }
 
@@ -230,7 +230,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
   auto& labels = *job.mutable_annotations()->mutable_labels();
   labels = original.annotations().labels();
   KeepInheritedLabels(&labels);
-  labels[constraint::kRunOfLabel] = original.annotations().name();
+  labels[jobs::kRunOfLabel] = original.annotations().name();
   // With this policy the job claims no volume. The constraint below places it on the data's node.
   labels[std::string(volumes::kPolicyLabel)] = std::string(volumes::kDisposable);
   job.mutable_replicated_job()->set_max_concurrent(1);
@@ -249,7 +249,7 @@ Result<pb::ServiceSpec> OneOffJob(const pb::Service& service, const Replica& rep
     task.mutable_resources()->mutable_reservations()->clear_memory_bytes();
   }
   pb::Placement& placement = *task.mutable_placement();
-  placement.add_constraints(std::string("engine.labels.") + constraint::kRunsLabel + "==true");
+  placement.add_constraints(std::string("engine.labels.") + jobs::kRunsLabel + "==true");
   if (replica.node) placement.add_constraints("node.id==" + replica.node->id());
   // Services of old clients have their networks in the deprecated field.
 #pragma GCC diagnostic push

@@ -9,7 +9,7 @@
 
 #include "cli/errors.h"
 #include "cli/registration.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "run/one_off_job.h"
 #include "run/service_to_run.h"
 #include "services/admission_warnings.h"
@@ -175,7 +175,7 @@ Status RunOneOff(Invocation& run) {
     return Bad("write a variable as NAME=VALUE");
   SWARM_ASSIGN_OR_RETURN(pb::Service job, CreateOneOffJob(run, exec));
   StreamRequest::Exec attach;
-  attach.add_command(constraint::kAttachProgram);
+  attach.add_command(jobs::kAttachProgram);
   attach.set_standard_input(exec.standard_input());
   return OneOffRun(run, std::move(job)).Execute(std::move(attach));
 }

@@ -5,8 +5,8 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/completion.h"
 #include "gotext/gotext.h"
+#include "jobs/completion.h"
 #include "output/table.h"
 #include "output/words.h"
 
@@ -155,7 +155,7 @@ std::string CountsText(const pb::Service& service, const task_counts::Counts& co
   if (spec.has_replicated()) {
     const std::string of_all = "/" + std::to_string(spec.replicated().replicas());
     std::string running = std::to_string(counts.running) + of_all;
-    if (counts.completed == 0 || !constraint::MayComplete(spec.annotations())) return running;
+    if (counts.completed == 0 || !jobs::MayComplete(spec.annotations())) return running;
     return (counts.running > 0 ? running + ", " : "") + std::to_string(counts.completed) + of_all +
            " completed";
   }

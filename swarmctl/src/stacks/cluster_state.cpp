@@ -4,13 +4,13 @@
 #include <map>
 #include <utility>
 
-#include "constraint/completion.h"
-#include "constraint/silence.h"
+#include "jobs/completion.h"
 #include "kit/caller.h"
 #include "manager/cluster_facts.h"
 #include "manager/payloads.h"
 #include "network_report/encryption.h"
 #include "service/payload_version.h"
+#include "slots/standbys.h"
 #include "validation/writes.h"
 #include "wait/observer.h"
 
@@ -78,9 +78,8 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
                          ClusterState* state) {
   std::vector<std::string> ids;
   for (const pb::Service& service : state->services.services()) {
-    const bool ends = IsJob(service.spec()) ||
-                      constraint::MayComplete(service.spec().annotations()) ||
-                      (revives && constraint::LimitsRestarts(service.spec().task()));
+    const bool ends = IsJob(service.spec()) || jobs::MayComplete(service.spec().annotations()) ||
+                      (revives && slots::LimitsRestarts(service.spec().task()));
     if (ends && IsServiceOf(stack, service)) ids.push_back(service.id());
   }
   SWARM_ASSIGN_OR_RETURN(const auto all, ObserveAll(client, ids));
@@ -89,7 +88,7 @@ Status FindEndedServices(Client& client, const std::string& stack, bool revives,
     // Neither fact depends on the age of a failure.
     const task_counts::Verdict verdict = rollout::VerdictOn(seen, WallTime());
     if (verdict.given_up && (IsJob(spec) || revives)) state->given_up.insert(id);
-    if (spec.has_replicated() && constraint::MayComplete(spec.annotations()) &&
+    if (spec.has_replicated() && jobs::MayComplete(spec.annotations()) &&
         verdict.counts.completed > 0)
       state->completed.insert(id);
   }

@@ -7,8 +7,8 @@
 #include <vector>
 
 #include "access/checks.h"
-#include "constraint/one_off.h"
 #include "convert/stack.h"
+#include "jobs/one_off.h"
 #include "manager/client.h"
 #include "rollout/objects.h"
 #include "service/placement.h"

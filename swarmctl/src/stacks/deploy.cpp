@@ -8,11 +8,11 @@
 #include <utility>
 
 #include "builder/stack_images.h"
-#include "constraint/readiness.h"
 #include "image/calls.h"
 #include "kit/caller.h"
 #include "manager/label_check.h"
 #include "output/words.h"
+#include "reasons/readiness.h"
 #include "rollout/equivalence.h"
 #include "rollout/history.h"
 #include "rollout/rollback.h"
@@ -80,7 +80,7 @@ Status CheckCanBeUndone(Invocation& run, const std::string& stack) {
 void LabelComposeServices(convert::Stack* stack) {
   for (auto& [key, service] : stack->services) {
     if (service.has_deploy || IsJob(service.spec)) continue;
-    (*service.spec.mutable_annotations()->mutable_labels())[constraint::kMayStartUnhealthyLabel] =
+    (*service.spec.mutable_annotations()->mutable_labels())[reasons::kMayStartUnhealthyLabel] =
         "true";
   }
 }

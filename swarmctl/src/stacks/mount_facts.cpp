@@ -7,7 +7,7 @@
 
 #include "compose/paths.h"
 #include "constraint/constraint.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "project/labels.h"
 #include "stacks/cluster_state.h"
 #include "stacks/data_plan.h"
@@ -118,7 +118,7 @@ Result<MountFacts> ReadMountFacts(Invocation& run, const convert::Stack& stack) 
   const auto found =
       run.client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
   out.keeps_data = found.ok() && !found->clusters().empty() &&
-                   constraint::KeepsData(constraint::DefaultsOf(&found->clusters(0)));
+                   defaults::KeepsData(defaults::DefaultsOf(&found->clusters(0)));
   out.has_rules = out.keeps_data && LeaderHasDataRules(run.client);
   const auto binds = [](const auto& service) { return !service.second.binds.empty(); };
   if (std::ranges::none_of(stack.services, binds) && !IsUnanswered(found.status())) return out;

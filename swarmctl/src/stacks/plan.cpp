@@ -9,9 +9,9 @@
 #include "cli/flags.h"
 #include "constraint/needs.h"
 #include "constraint/nodes.h"
-#include "constraint/readiness.h"
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 #include "output/words.h"
+#include "reasons/readiness.h"
 #include "registry/reference.h"
 #include "rollout/plan_text.h"
 #include "service/payload_version.h"
@@ -31,7 +31,7 @@ constexpr const char* kRunsNowhere = "no node can run it yet; ";
 // real change.
 bool OnlyAddsStartLabel(const ServiceStep& step) {
   return step.changes.size() == 1 &&
-         step.changes[0].field.ends_with(constraint::kMayStartUnhealthyLabel);
+         step.changes[0].field.ends_with(reasons::kMayStartUnhealthyLabel);
 }
 
 // Returns the options with which a node creates the volume, without the per-mount options.
@@ -348,7 +348,7 @@ class Planner {
       if (step->action == Action::kNone || step->action == Action::kRerun || keeps_tasks) continue;
       for (const ServiceStep::Need& need : step->needs) {
         ServiceStep& job = plan_.services[need.step];
-        if (need.waits && job.action == Action::kNone && constraint::RunsOnce(job.spec) &&
+        if (need.waits && job.action == Action::kNone && jobs::RunsOnce(job.spec) &&
             ((state_.moved_tags.contains(job.stored->id()) && !KeepsItsImage(*step)) ||
              (step->renews_image && HaveSameImage(step->spec, job.spec)) ||
              std::ranges::any_of(job.spec.task().container().mounts(), is_bind)))
@@ -367,7 +367,7 @@ class Planner {
       };
       const bool runs_again = job.action == Action::kUpdate || job.action == Action::kRepeat ||
                               job.action == Action::kRerun;
-      if (!state_.pins_tags || !runs_again || !constraint::RunsOnce(job.spec) ||
+      if (!state_.pins_tags || !runs_again || !jobs::RunsOnce(job.spec) ||
           !HaveSameImage(job.spec, job.stored->spec()) ||
           !registry::IsMovableTag(job.spec.task().container().image()) ||
           std::ranges::none_of(plan_.services, gets_new_image))
@@ -379,7 +379,7 @@ class Planner {
 
   void JudgeUnchanged(ServiceStep* step) {
     const bool failed = state_.given_up.contains(step->stored->id());
-    if (failed && !constraint::HasSchedule(step->spec)) {
+    if (failed && !jobs::HasSchedule(step->spec)) {
       step->action = Action::kRerun;
     } else if (failed) {
       Warn("service " + step->name(),

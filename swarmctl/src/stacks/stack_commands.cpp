@@ -11,9 +11,9 @@
 #include "cli/command.h"
 #include "cli/registration.h"
 #include "compose/project.h"
-#include "constraint/defaults.h"
-#include "constraint/one_off.h"
 #include "convert/stack.h"
+#include "defaults/defaults.h"
+#include "jobs/one_off.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
@@ -81,7 +81,7 @@ Result<bool> ClusterFollowsCompose(Client& client) {
       client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
   if (IsUnanswered(found.status())) return found.status();
   return found.ok() && !found->clusters().empty() &&
-         constraint::FollowsCompose(constraint::DefaultsOf(&found->clusters(0)));
+         defaults::FollowsCompose(defaults::DefaultsOf(&found->clusters(0)));
 }
 
 // `fallback` is the stack's name if neither the files nor the folder provide a name.
@@ -149,7 +149,7 @@ Status ShowLogsOfStack(Invocation& run) {
   pb::LogSelector selector;
   for (const pb::Service& service : found.services()) {
     // The jobs of `swarmctl run` keep no logs.
-    if (!constraint::IsOneOff(service.spec())) selector.add_service_ids(service.id());
+    if (!jobs::IsOneOff(service.spec())) selector.add_service_ids(service.id());
   }
   return ShowLogs(run, selector);
 }

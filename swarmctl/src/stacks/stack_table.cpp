@@ -6,7 +6,7 @@
 #include <vector>
 
 #include "base/json.h"
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "output/listing.h"
 #include "stacks/cluster_state.h"
 #include "tasks/service_reports.h"
@@ -51,7 +51,7 @@ Status ListStacks(Invocation& run) {
   SortByName(found.mutable_services());
   auto services = PointersTo(found.services());
   std::erase_if(services, [](const pb::Service* service) {
-    return StackOf(*service).empty() || constraint::IsOneOff(service->spec());
+    return StackOf(*service).empty() || jobs::IsOneOff(service->spec());
   });
   if (form == Form::kIds) {
     for (const StackRow& row : StackRowsOf(services, {})) run.out += Escaped(row.name) + "\n";

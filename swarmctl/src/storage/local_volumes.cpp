@@ -3,7 +3,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "volumes/ties.h"
@@ -32,7 +32,7 @@ bool ClusterKeepsData(Client& client) {
   const auto found =
       client.Call<pb::ListClustersResponse>("ListClusters", pb::ListClustersRequest());
   return found.ok() && !found->clusters().empty() &&
-         constraint::KeepsData(constraint::DefaultsOf(&found->clusters(0)));
+         defaults::KeepsData(defaults::DefaultsOf(&found->clusters(0)));
 }
 
 Result<std::string> NodeOfCopy(Invocation& run, const std::string& flag) {

@@ -28,7 +28,7 @@ Status ExplainedVolumeError(const Status& error);
 Result<ListLocalVolumesResponse> ListLocalVolumes(Client& client,
                                                   const ListLocalVolumesRequest& request);
 
-// constraint::KeepsData for the cluster's defaults; false if they cannot be read.
+// defaults::KeepsData for the cluster's defaults; false if they cannot be read.
 bool ClusterKeepsData(Client& client);
 
 // These functions return the `node_id` for a request from a flag, or "" if it was not given. The

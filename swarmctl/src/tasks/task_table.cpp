@@ -8,12 +8,12 @@
 #include <utility>
 
 #include "cli/filters.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/reasons.h"
 #include "manager/resolve.h"
 #include "output/listing.h"
 #include "output/table.h"
 #include "output/words.h"
+#include "reasons/node_shutdown.h"
+#include "reasons/reasons.h"
 #include "tasks/task_reason.h"
 
 namespace swarm::ctl {
@@ -135,8 +135,8 @@ std::map<std::string, std::string> ReasonsOf(const std::vector<pb::Task*>& tasks
   for (auto it = tasks.begin(); it != tasks.end(); ++it) {
     const pb::Task& task = **it;
     const pb::TaskState state = task.status().state();
-    using constraint::TaskReason;
-    const TaskReason why = constraint::ReasonOfMessage(task.status().message());
+    using reasons::TaskReason;
+    const TaskReason why = reasons::ReasonOfMessage(task.status().message());
     if (why == TaskReason::kRestartedLocally || why == TaskReason::kNodeShutDown) {
       note(task, task);
       continue;

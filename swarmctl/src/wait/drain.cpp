@@ -11,10 +11,10 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/handover.h"
 #include "manager/resolve.h"
 #include "output/words.h"
 #include "project/labels.h"
+#include "slots/handover.h"
 #include "wait/pacer.h"
 
 namespace swarm::ctl {
@@ -44,7 +44,7 @@ Result<std::vector<std::string>> WhyTasksStay(Client& client,
     if (old == slots.end() || old->second->id() == next.id() || status.err().empty()) continue;
     // Skip a task with the scheduler's label, which says that the old task is about to stop.
     if (next.desired_state() > pb::RUNNING ||
-        next.annotations().labels().contains(constraint::kNeedsEndLabel)) {
+        next.annotations().labels().contains(slots::kNeedsEndLabel)) {
       continue;
     }
     reasons.try_emplace(next.service_id(),

@@ -10,8 +10,8 @@
 
 #include "base/foreign_texts.h"
 #include "base/strings.h"
-#include "constraint/readiness.h"
 #include "output/words.h"
+#include "reasons/readiness.h"
 #include "service/logins.h"
 #include "stacks/cluster_state.h"
 #include "swarmkit/v1/logbroker.pb.h"
@@ -37,7 +37,7 @@ const Task* TaskToExplain(const Observation& seen, const ServiceReport& report) 
   const auto found = std::ranges::find(seen.tasks, report.task_id, &Task::id);
   if (found == seen.tasks.end()) return nullptr;
   const Task& task = **found;
-  if (constraint::IsUnready(task.status.state, task.status.err) || LacksImage(task)) return &task;
+  if (reasons::IsUnready(task.status.state, task.status.err) || LacksImage(task)) return &task;
   return HasFailed(task) && task.status.state != pb::REJECTED ? &task : nullptr;
 }
 
@@ -89,7 +89,7 @@ std::string AdviceWithoutLogs(const std::string& service, const Task& task) {
     return "\nhint: check the service's command and entrypoint; the program must be in the image";
   const std::string silent = "\n" + service + " has written no logs";
   if (!foreign::Says(error, foreign::Phrase::kUnhealthy) &&
-      constraint::ReasonOfError(error) != constraint::TaskReason::kUnhealthySinceStart)
+      reasons::ReasonOfError(error) != reasons::TaskReason::kUnhealthySinceStart)
     return silent;
   return silent +
          "\nhint: check the health check's command; if the program starts slowly, give the check a "

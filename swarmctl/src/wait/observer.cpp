@@ -8,7 +8,7 @@
 #include <span>
 #include <utility>
 
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 
 namespace swarm::ctl {
 namespace {
@@ -28,10 +28,10 @@ bool MayBeOnDownNode(const Task& task) {
   const pb::TaskState state = task.status.state;
   if (task.desired_state > pb::COMPLETE) return state <= pb::RUNNING;
   if (task.desired_state == pb::COMPLETE)
-    return state == pb::RUNNING && constraint::NeverRestarts(*task.spec);
-  if (task.desired_state != pb::RUNNING) return constraint::IsStandby(task);
-  return constraint::IsStandby(task) || (task.slot == 0 && state == pb::STARTING) ||
-         (state == pb::RUNNING && constraint::LimitsRestarts(*task.spec));
+    return state == pb::RUNNING && slots::NeverRestarts(*task.spec);
+  if (task.desired_state != pb::RUNNING) return slots::IsStandby(task);
+  return slots::IsStandby(task) || (task.slot == 0 && state == pb::STARTING) ||
+         (state == pb::RUNNING && slots::LimitsRestarts(*task.spec));
 }
 
 // The list of nodes is long, so it is fetched only if it can change the verdict.

@@ -6,7 +6,7 @@
 
 #include "agents_fixture.h"
 #include "conditions/labels.h"
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 
 extern "C" const swarm::PluginDescriptor swarm_plugin_orchestrator, swarm_plugin_allocator,
     swarm_plugin_scheduler;
@@ -101,7 +101,7 @@ TEST_P(LostNodesTest, ALeaderThatWasCutOffEndsNoTask) {
   if (change == 1) ChangeLeader();
   sim.RunFor(1min);
   if (change == 2) ChangeLeader();
-  for (SimulatedNode& node : nodes) EXPECT_TRUE(constraint::IsInMassLoss(Stored(node)));
+  for (SimulatedNode& node : nodes) EXPECT_TRUE(slots::IsInMassLoss(Stored(node)));
   for (SimulatedNode& node : nodes) {
     network.Heal(manager, *node.machine);
     sim.RunFor(12s);

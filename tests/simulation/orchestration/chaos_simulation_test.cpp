@@ -8,11 +8,11 @@
 #include <set>
 
 #include "components.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
 #include "fakes/world.h"
 #include "invariants.h"
+#include "reasons/node_shutdown.h"
 #include "runs.h"
+#include "slots/standbys.h"
 
 namespace swarm::test {
 namespace {
@@ -130,7 +130,7 @@ class Chaos {
       if (i == spared) continue;
       world_.EditNode("n" + std::to_string(i), [](pb::Node& node) {
         node.mutable_status()->set_state(pb::NodeStatus::DOWN);
-        node.mutable_status()->set_message(std::string(constraint::kMassLossSuffix));
+        node.mutable_status()->set_message(std::string(reasons::kMassLossSuffix));
       });
     }
   }
@@ -139,7 +139,7 @@ class Chaos {
     if (running.empty()) return;
     world_.EditTask(running[Draw(running.size())]->id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = constraint::kNodeShutDownMessage;
+      task.status.message = reasons::kNodeShutDownMessage;
     });
   }
   void Act() {

@@ -6,7 +6,7 @@
 #include <set>
 
 #include "constraint/constraint.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 
 namespace swarm::test {
 namespace {
@@ -162,7 +162,7 @@ class Check {
   // Whether the task may stay because its successor finds no node.
   bool AwaitsSuccessor(const Task& task) const {
     bool found = false;
-    if (task.slot == 0 || !constraint::WaitsForSuccessors(constraint::DefaultsOf(reader_)))
+    if (task.slot == 0 || !defaults::WaitsForSuccessors(defaults::DefaultsOf(reader_)))
       return found;
     (void)reader_.FindTasks(By::Slot(task.service_id, task.slot), [&found](const TaskPtr& next) {
       found = next->desired_state <= pb::RUNNING && next->status.state == pb::PENDING;

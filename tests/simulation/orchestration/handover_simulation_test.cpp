@@ -9,8 +9,8 @@
 #include <tuple>
 
 #include "components.h"
-#include "constraint/defaults.h"
-#include "constraint/handover.h"
+#include "defaults/defaults.h"
+#include "slots/handover.h"
 #include "task_counts/tally.h"
 #include "task_counts/verdict.h"
 
@@ -31,7 +31,7 @@ class Site {
  public:
   // The leader changes before the first report if `change` is 1, after it if 2, and so on.
   Site(int defaults, int change) : change_(change) {
-    world.AddCluster([defaults](pb::Cluster& c) { constraint::SetFoundingDefaults(defaults, &c); });
+    world.AddCluster([defaults](pb::Cluster& c) { defaults::SetFoundingDefaults(defaults, &c); });
     AddNode("n1");
     StartComponents(world);
   }
@@ -452,14 +452,14 @@ TEST_P(BlockedDrainTest, EndsByForce) {
   Tell(3, [](Site& site) {
     Drain(site);
     site.world.EditNode("n1", [](pb::Node& node) {
-      (*node.mutable_spec()->mutable_annotations()->mutable_labels())[constraint::kDrainLabel] =
-          constraint::kForcedDrain;
+      (*node.mutable_spec()->mutable_annotations()->mutable_labels())[slots::kDrainLabel] =
+          slots::kForcedDrain;
     });
     site.Pass(1s);
     EXPECT_EQ(site.Serving(), "");
     EXPECT_LE(site.world.Wanted("web").size(), 1u);
     site.Set("n1", pb::NodeSpec::ACTIVE);
-    EXPECT_FALSE(constraint::IsDrainForced(*site.world.view()->Get<pb::Node>("n1")));
+    EXPECT_FALSE(slots::IsDrainForced(*site.world.view()->Get<pb::Node>("n1")));
   });
 }
 

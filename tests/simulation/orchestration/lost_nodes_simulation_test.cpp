@@ -5,8 +5,8 @@
 #include <set>
 
 #include "components.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
+#include "reasons/node_shutdown.h"
+#include "slots/standbys.h"
 
 namespace swarm::test {
 namespace {
@@ -41,7 +41,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
     Pass();
   }
   void LoseWithMost(const std::string& id) {
-    SetStatus(id, pb::NodeStatus::DOWN, constraint::kMassLossSuffix);
+    SetStatus(id, pb::NodeStatus::DOWN, reasons::kMassLossSuffix);
   }
   void AddOnSubnet(const std::string& subnet) {
     world_.Write([&](Transaction& tx) {
@@ -72,7 +72,7 @@ class NodeLossTest : public testing::TestWithParam<bool> {
   void EndWithNode() {
     world_.EditTask(world_.Wanted("web").at(0)->id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = constraint::kNodeShutDownMessage;
+      task.status.message = reasons::kNodeShutDownMessage;
     });
     world_.sim().RunFor(1s);
   }

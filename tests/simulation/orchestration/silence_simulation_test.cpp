@@ -8,11 +8,11 @@
 #include <set>
 
 #include "components.h"
-#include "constraint/defaults.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
 #include "invariants.h"
+#include "reasons/node_shutdown.h"
 #include "runs.h"
+#include "slots/standbys.h"
 #include "task_counts/spread_warning.h"
 
 namespace swarm::test {
@@ -41,7 +41,7 @@ class SilenceWorld : public fakes::World {
   explicit SilenceWorld(std::uint64_t seed = 1) : World(seed) {
     DoNotSettle();
     AddCluster([](pb::Cluster& cluster) {
-      constraint::SetFoundingDefaults(3, &cluster);
+      defaults::SetFoundingDefaults(3, &cluster);
       cluster.mutable_spec()->mutable_annotations()->mutable_labels()->erase("swarm.version");
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });
@@ -55,7 +55,7 @@ class SilenceWorld : public fakes::World {
     sim().Settle();
     StartComponents(*this);
   }
-  void Silence(const std::string& id, std::string_view why = constraint::kSilenceSuffix) {
+  void Silence(const std::string& id, std::string_view why = reasons::kSilenceSuffix) {
     EditNode(id, [why](pb::Node& node) {
       node.mutable_status()->set_state(pb::NodeStatus::DOWN);
       node.mutable_status()->set_message(std::string(why));
@@ -78,7 +78,7 @@ class SilenceWorld : public fakes::World {
   void EndWithNode(const std::string& task_id) {
     EditTask(task_id, [](Task& task) {
       task.status.state = pb::SHUTDOWN;
-      task.status.message = constraint::kNodeShutDownMessage;
+      task.status.message = reasons::kNodeShutDownMessage;
     });
   }
   std::set<std::string> Ids(const std::string& service_id) {
@@ -136,7 +136,7 @@ class ServedSlots {
       } else if (serving_.contains(slot)) {
         serving_[slot].erase(task.id);
       }
-      if (event.old_task && constraint::IsStandby(*event.old_task) && !constraint::IsStandby(task))
+      if (event.old_task && slots::IsStandby(*event.old_task) && !slots::IsStandby(task))
         ++counters_["standbys that become " + pb::TaskState_Name(task.desired_state)];
     }
     for (const auto& [slot, tasks] : serving_) ASSERT_FALSE(tasks.empty()) << slot;
@@ -154,7 +154,7 @@ void Flap(SilenceWorld& world) {
   if (action < 2) {
     world.Silence(node);
   } else if (action == 2) {
-    for (const char* id : {"n1", "n2"}) world.Silence(id, constraint::kMassLossSuffix);
+    for (const char* id : {"n1", "n2"}) world.Silence(id, reasons::kMassLossSuffix);
   } else if (action < 5) {
     world.ChangeLeader();
   } else {
@@ -297,7 +297,7 @@ TEST(SilenceTest, ALeaderThatHearsNobodyServesButEndsNoTask) {
   world.AddService("web", 3);
   world.Pass(15s);
   const auto before = world.Ids("web");
-  for (const char* id : {"n1", "n2"}) world.Silence(id, constraint::kMassLossSuffix);
+  for (const char* id : {"n1", "n2"}) world.Silence(id, reasons::kMassLossSuffix);
   world.Pass(30s);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
   EXPECT_THAT(world.Ids("web"), testing::IsSupersetOf(before));

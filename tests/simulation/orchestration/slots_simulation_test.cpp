@@ -13,10 +13,10 @@
 #include <utility>
 
 #include "components.h"
-#include "constraint/defaults.h"
-#include "constraint/hostname.h"
-#include "constraint/node_shutdown.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
+#include "reasons/node_shutdown.h"
+#include "slots/hostname.h"
+#include "slots/standbys.h"
 
 namespace swarm::test {
 namespace {
@@ -43,7 +43,7 @@ class Shop {
 
   explicit Shop(const Options& options) {
     world.AddCluster([&](pb::Cluster& cluster) {
-      constraint::SetFoundingDefaults(options.defaults, &cluster);
+      defaults::SetFoundingDefaults(options.defaults, &cluster);
       cluster.mutable_spec()->mutable_orchestration()->set_task_history_retention_limit(5);
     });
     for (const char* id : {"n1", "n2", "n3"}) world.AddNode(id);
@@ -89,7 +89,7 @@ class Shop {
         continue;
       world.EditTask(task->id, [](Task& ended) {
         ended.status.state = pb::SHUTDOWN;
-        ended.status.message = constraint::kNodeShutDownMessage;
+        ended.status.message = reasons::kNodeShutDownMessage;
       });
     }
   }
@@ -98,7 +98,7 @@ class Shop {
                    [=](pb::Node& one) { one.mutable_spec()->set_availability(availability); });
   }
   void Kill(const std::string& node) {
-    SetNodeStatus(node, pb::NodeStatus::DOWN, std::string(constraint::kSilenceSuffix));
+    SetNodeStatus(node, pb::NodeStatus::DOWN, std::string(reasons::kSilenceSuffix));
   }
   void Scale(std::uint64_t replicas) {
     world.UpdateService(
@@ -113,8 +113,7 @@ class Shop {
   }
   std::map<std::string, std::string> Hostnames() {
     std::map<std::string, std::string> names;
-    for (const auto& [slot, task] : ServingTasks())
-      names[slot] = constraint::HostnameToInherit(*task);
+    for (const auto& [slot, task] : ServingTasks()) names[slot] = slots::HostnameToInherit(*task);
     return names;
   }
 
@@ -382,9 +381,9 @@ TEST(SlotHostnamesTest, TheIdOfAnEnginesContainerIsKeptAndNoOtherReportedName) {
   task.id = "0123456789abcdefghijklmno";
   task.status.state = pb::RUNNING;
   task.status.container = std::make_shared<TaskContainerStatus>(std::string(64, 'f'));
-  EXPECT_EQ(constraint::HostnameToInherit(task), "ffffffffffff");
+  EXPECT_EQ(slots::HostnameToInherit(task), "ffffffffffff");
   task.status.container = std::make_shared<TaskContainerStatus>("db");
-  EXPECT_EQ(constraint::HostnameToInherit(task), "0123456789ab");
+  EXPECT_EQ(slots::HostnameToInherit(task), "0123456789ab");
 }
 
 TEST(EarlierDefaultsTest, ARestartTakesThePresentDefinitionAsInSwarmKit) {

@@ -10,7 +10,7 @@ namespace swarm::constraint {
 
 Eligibility::Eligibility(const pb::Service& service, const Reader& reader)
     : executor_(service.spec().task(), &service.spec().annotations(),
-                ClusterRequiresImages(reader)) {
+                defaults::ClusterRequiresImages(reader)) {
   auto parsed = Parse(service.spec().task().placement().constraints());
   // Invalid constraints are ignored: an older manager may have accepted them.
   if (parsed.ok()) constraints_ = *std::move(parsed);

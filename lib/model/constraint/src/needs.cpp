@@ -116,7 +116,7 @@ ExecutorNeed::ExecutorNeed(const pb::TaskSpec& spec, const pb::Annotations* serv
 ExecutorNeed::Lack ExecutorNeed::LackOn(const pb::Node& node) const {
   if (needs_images_ && IgnoresImages(node)) return Lack::kImages;
   if (!is_particular() || !node.description().has_engine()) return Lack::kNone;
-  if ((no_network_ || has_domain_) && PredatesDefaults(node)) return Lack::kExecutor;
+  if ((no_network_ || has_domain_) && defaults::PredatesDefaults(node)) return Lack::kExecutor;
   const pb::EngineDescription& engine = node.description().engine();
   const std::string* listed = FindLabel(engine.labels(), kExecutorsLabel);
   // Docker Engines do not list their executors.

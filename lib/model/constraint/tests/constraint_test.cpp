@@ -1,6 +1,7 @@
 #include "constraint/constraint.h"
 #include "constraint/needs.h"
 #include "constraint/spread.h"
+#include "defaults/defaults.h"
 
 #include <gtest/gtest.h>
 
@@ -252,9 +253,9 @@ TEST(ExecutorNeedTest, TheNetworkModeNoneNeedsANodeThatKnowsIt) {
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor) << "a Docker Engine";
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
-  labels[std::string(kAgentVersionLabel)] = "0.2.0";
+  labels[std::string(defaults::kAgentVersionLabel)] = "0.2.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
-  labels[std::string(kAgentVersionLabel)] = "0.3.0";
+  labels[std::string(defaults::kAgentVersionLabel)] = "0.3.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
 }
 
@@ -295,9 +296,9 @@ TEST(ExecutorNeedTest, ADomainNeedsANodeThatKnowsIt) {
             "reach the task)");
   auto& labels = *node.mutable_description()->mutable_engine()->mutable_labels();
   labels["swarm.executors"] = "oci";
-  labels[std::string(kAgentVersionLabel)] = "0.2.0";
+  labels[std::string(defaults::kAgentVersionLabel)] = "0.2.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kExecutor);
-  labels[std::string(kAgentVersionLabel)] = "0.3.0";
+  labels[std::string(defaults::kAgentVersionLabel)] = "0.3.0";
   EXPECT_EQ(need.LackOn(node), ExecutorNeed::Lack::kNone);
   (*service.mutable_labels())["swarm.domain"] = "no domain";
   EXPECT_FALSE(ExecutorNeed({}, &service, false).is_particular());

@@ -4,7 +4,7 @@
 #include <string>
 
 #include "base/ip_address.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 #include "network_report/labels.h"
 
 namespace swarm::network_report {
@@ -28,7 +28,7 @@ std::string ObstacleToEncryption(const pb::NodeDescription& description, bool is
   const std::string state = ValueIn(labels, kEncryptionLabel);
   if (state == kEncryptionOff || state == kEncryptionOn) return "";
   if (!state.empty()) return state;
-  const std::string release = ValueIn(labels, constraint::kAgentVersionLabel);
+  const std::string release = ValueIn(labels, defaults::kAgentVersionLabel);
   // While a manager of these releases leads, it does not tell new nodes to encrypt.
   const bool is_old =
       release.starts_with("0.2.") || release.starts_with("0.3.") || release.starts_with("0.4.");

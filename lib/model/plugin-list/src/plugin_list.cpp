@@ -5,7 +5,7 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "constraint/needs.h"
+#include "defaults/defaults.h"
 
 namespace swarm::plugin_list {
 namespace {
@@ -74,7 +74,7 @@ std::string LabelOf(const base::NodePlugins& node, std::string_view release) {
 std::optional<List> Of(const pb::Node& node) {
   const auto& labels = node.description().engine().labels();
   const auto label = labels.find(kLabel);
-  const auto release = labels.find(std::string(constraint::kAgentVersionLabel));
+  const auto release = labels.find(std::string(defaults::kAgentVersionLabel));
   if (label == labels.end() || release == labels.end()) return std::nullopt;
   const std::string_view text = label->second;
   const std::size_t split = text.find(';');

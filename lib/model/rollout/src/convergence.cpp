@@ -8,7 +8,7 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "constraint/readiness.h"
+#include "reasons/readiness.h"
 #include "service/up_to_date.h"
 #include "task_counts/tally.h"
 
@@ -37,7 +37,7 @@ std::string StatusReason(const TaskStatusValue& status, bool failed) {
 }
 
 std::string ActivityOf(const TaskStatusValue& status) {
-  if (constraint::AwaitsPort(status.state, status.message) && status.err.empty())
+  if (reasons::AwaitsPort(status.state, status.message) && status.err.empty())
     return InOneLine(status.message);
   if (status.state != pb::PREPARING && status.state != pb::STARTING) return "";
   // Without progress, the message repeats the state.
@@ -115,8 +115,8 @@ std::string TroubleOf(const Observation& seen, const std::vector<const Task*>& t
   if (live && seen.IsOnDownNode(newest))
     return PerNode(seen.service.spec()) ? "" : "its node is unreachable; see `swarmctl service ls`";
   const bool waits = status.state <= pb::PENDING ? !status.err.empty()
-                                                 : constraint::DataWaitOf(status.err).has_value();
-  if (waits || (live && constraint::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
+                                                 : reasons::DataWaitOf(status.err).has_value();
+  if (waits || (live && reasons::IsUnready(status.state, status.err) && seen.IsCurrent(newest)))
     return ReasonOf(newest);
   // While a successor waits to be started, the failure before it tells why.
   const bool restarts = tasks.size() > 1 && status.state < pb::RUNNING && HasFailed(*tasks[1]);
@@ -171,7 +171,7 @@ Progress DescribeSlots(const Observation& seen, const Slots& slots, std::uint64_
     if (holder == nullptr) continue;
     const TaskStatusValue& status = holder->status;
     const pb::TaskState state =
-        constraint::AwaitsPort(status.state, status.message) ? pb::STARTING : status.state;
+        reasons::AwaitsPort(status.state, status.message) ? pb::STARTING : status.state;
     ++(!job && state == pb::COMPLETE ? completed : out.states[state]);
     if (state >= (job ? pb::COMPLETE : pb::RUNNING)) ++out.done;
   }

@@ -8,7 +8,7 @@
 
 #include "base/strings.h"
 #include "changes/compose_terms.h"
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 #include "rollout/diff.h"
 #include "rollout/objects.h"
 #include "task_counts/verdict.h"
@@ -153,8 +153,7 @@ std::string OutcomeText(const Release& release) {
 }
 
 bool RanOnce(const swarmd::v1::ReleasedService& service) {
-  return task_counts::IsJob(service.spec()) ? constraint::RunsOnce(service.spec())
-                                            : service.completed();
+  return task_counts::IsJob(service.spec()) ? jobs::RunsOnce(service.spec()) : service.completed();
 }
 
 const Release* NumberedRelease(const Releases& releases, std::uint64_t number) {

@@ -3,8 +3,8 @@
 #include <cstdint>
 #include <utility>
 
-#include "constraint/scheduled.h"
-#include "constraint/silence.h"
+#include "jobs/scheduled.h"
+#include "slots/standbys.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -28,7 +28,7 @@ namespace {
 void StartMigrationsAfterUpdates(api::ReleasePlan* plan) {
   std::set<std::string> migrations;
   for (const api::ReleasePlan::Step& step : plan->steps()) {
-    if (step.action() != api::ReleasePlan::NONE && constraint::RunsOnce(step.spec()))
+    if (step.action() != api::ReleasePlan::NONE && jobs::RunsOnce(step.spec()))
       migrations.insert(NameOf(step));
   }
   const std::set<std::string> delayed = WithNeeds(std::move(migrations), DirectNeedsOf(*plan));
@@ -70,7 +70,7 @@ void ProtectMigrations(const std::vector<const pb::Service*>& stored, const Migr
   std::set<std::string> touched;
   std::set<std::string> planned_jobs;
   for (const api::ReleasePlan::Step& step : plan->steps()) {
-    if (constraint::RunsOnce(step.spec())) planned_jobs.insert(NameOf(step));
+    if (jobs::RunsOnce(step.spec())) planned_jobs.insert(NameOf(step));
     if (step.action() != api::ReleasePlan::NONE && !step.stored().id().empty())
       touched.insert(NameOf(step));
   }
@@ -88,9 +88,9 @@ void ProtectMigrations(const std::vector<const pb::Service*>& stored, const Migr
   plan->clear_migrations();
   for (const pb::Service* service : stored) {
     // If the plan turns a never-restarting service into a job, that service is a migration too.
-    const bool is_migration = constraint::RunsOnce(service->spec()) ||
-                              (constraint::NeverRestarts(service->spec().task()) &&
-                               planned_jobs.contains(NameOf(*service)));
+    const bool is_migration =
+        jobs::RunsOnce(service->spec()) ||
+        (slots::NeverRestarts(service->spec().task()) && planned_jobs.contains(NameOf(*service)));
     if (!is_migration || !disturbed.contains(NameOf(*service))) continue;
     api::ReleasePlan::Stored& awaited = *plan->add_migrations();
     awaited.set_id(service->id());

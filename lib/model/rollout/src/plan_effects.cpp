@@ -5,9 +5,9 @@
 #include <set>
 #include <string>
 
-#include "constraint/readiness.h"
-#include "constraint/scheduled.h"
 #include "domains/protection.h"
+#include "jobs/scheduled.h"
+#include "reasons/readiness.h"
 #include "rollout/plan_text.h"
 
 namespace swarm::rollout {
@@ -106,7 +106,7 @@ std::string DowntimeNote(const pb::ServiceSpec& before, const pb::ServiceSpec& s
                    " will not answer until a new task is ready");
   if (!CanRunTwoTasksAtOnce(spec)) return note;
   note += "; to avoid that, set `" + cure + "`";
-  if (!constraint::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
+  if (!reasons::HasHealthCheck(spec.task())) note += " and a `healthcheck`";
   return note;
 }
 
@@ -120,12 +120,12 @@ std::vector<std::string> DescribeEffects(ServicePlan* plan) {
                                                     "deploy: {update_config: {order: start-first}}")
                                      : "";
     if (!downtime.empty()) notes.push_back(downtime);
-    if (step.action == Action::kNone || !constraint::IsScheduledJob(step.spec) ||
-        step.spec.annotations().labels().contains(constraint::kOnDeployLabel))
+    if (step.action == Action::kNone || !jobs::IsScheduledJob(step.spec) ||
+        step.spec.annotations().labels().contains(jobs::kOnDeployLabel))
       continue;
     notes.push_back(absl::StrCat("service ", step.name(),
                                  ": this release runs the job once; with the label ",
-                                 constraint::kOnDeployLabel, "=false it runs only at its times"));
+                                 jobs::kOnDeployLabel, "=false it runs only at its times"));
   }
   return notes;
 }

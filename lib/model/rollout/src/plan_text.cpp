@@ -2,7 +2,7 @@
 
 #include <absl/strings/str_cat.h>
 
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::rollout {
@@ -25,7 +25,7 @@ std::string ActionText(const ServiceStep& step, bool built) {
     case Action::kUpdate:
       break;
   }
-  if (constraint::RunsOnlyOnSchedule(step.spec))
+  if (jobs::RunsOnlyOnSchedule(step.spec))
     return "would be updated, and run at its next scheduled time";
   if (task_counts::IsJob(step.spec)) return "would be updated, and run again";
   if (step.replaces_tasks) return "would be updated, and its tasks replaced";

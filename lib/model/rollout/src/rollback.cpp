@@ -6,7 +6,7 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 #include "project/labels.h"
 #include "rollout/equivalence.h"
 #include "service/logins.h"
@@ -101,7 +101,7 @@ void AddHiddenChanges(const api::ReleasedService& then, const Release* newest, S
 // Plans a service that the target release does not have. It is removed, unless it is spared.
 void PlanExtraService(const pb::Service& service, const RollbackFacts& facts, ServicePlan* plan) {
   // Spare migrations: if they were removed, the next deployment would run them again.
-  if (constraint::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
+  if (jobs::RunsOnce(service.spec()) || facts.completed.contains(service.id()))
     plan->spared[NameOf(service)] = kRunsOnce;
   if (plan->spared.contains(NameOf(service))) return;
   plan->orphans.push_back(&service);

@@ -7,7 +7,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 
 namespace swarm::rollout {
 namespace {
@@ -32,8 +32,8 @@ const char* PastTenseOf(const api::ReleasePlan::Step& step) {
 
 // Whether the service's state counts for the release's outcome. Runs that a schedule starts do not.
 bool IsJudged(const api::ReleasePlan::Step& step) {
-  return step.action() == api::ReleasePlan::NONE ? !constraint::IsScheduledJob(step.spec())
-                                                 : !constraint::RunsOnlyOnSchedule(step.spec());
+  return step.action() == api::ReleasePlan::NONE ? !jobs::IsScheduledJob(step.spec())
+                                                 : !jobs::RunsOnlyOnSchedule(step.spec());
 }
 
 }  // namespace

@@ -4,7 +4,7 @@
 #include <algorithm>
 #include <utility>
 
-#include "constraint/readiness.h"
+#include "reasons/readiness.h"
 #include "rollout/rollout.h"
 #include "task_counts/tally.h"
 
@@ -14,7 +14,7 @@ namespace {
 // Returns the stage from which the service's dependants may start. A task with a health check is
 // RUNNING only once it is healthy. A task without a health check has to keep running for a while.
 Stage UsableStage(const pb::ServiceSpec& spec) {
-  if (IsJob(spec) || !constraint::HasHealthCheck(spec.task())) return Stage::kSettled;
+  if (IsJob(spec) || !reasons::HasHealthCheck(spec.task())) return Stage::kSettled;
   return spec.update().has_monitor() ? Stage::kReached : Stage::kMonitored;
 }
 

@@ -6,7 +6,7 @@
 #include <chrono>
 #include <utility>
 
-#include "constraint/scheduled.h"
+#include "jobs/scheduled.h"
 
 namespace swarm::rollout {
 namespace {
@@ -42,12 +42,12 @@ std::set<std::string> RunningTasks(const Observation& seen) {
 // already, or they cannot fail any more.
 bool NeedsNoSettling(const pb::Service& service) {
   const auto update = service.update_status().state();
-  return service.spec().has_replicated_job() || constraint::AwaitsFirstRun(service) ||
+  return service.spec().has_replicated_job() || jobs::AwaitsFirstRun(service) ||
          update == Update::COMPLETED || update == Update::ROLLBACK_COMPLETED;
 }
 
 std::string NoteOn(const pb::Service& service, const Verdict& verdict) {
-  if (constraint::AwaitsFirstRun(service)) return "runs only at the times of its schedule";
+  if (jobs::AwaitsFirstRun(service)) return "runs only at the times of its schedule";
   if (verdict.state == State::kFailing)
     return "its tasks are running now, but it is still marked as failing: " + verdict.reason;
   const bool per_node = service.spec().has_global() || service.spec().has_global_job();

@@ -1,13 +1,13 @@
 #include "service/server.h"
 
-#include "constraint/readiness.h"
 #include "domains/label.h"
+#include "reasons/readiness.h"
 
 namespace swarm::services {
 
 bool LooksLikeServer(const ::docker::swarmkit::v1::ServiceSpec& spec) {
   return !spec.endpoint().ports().empty() || domains::LabelOf(spec) != nullptr ||
-         constraint::HasHealthCheck(spec.task());
+         reasons::HasHealthCheck(spec.task());
 }
 
 }  // namespace swarm::services

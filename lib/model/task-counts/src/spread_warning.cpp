@@ -1,8 +1,8 @@
 #include "task_counts/spread_warning.h"
 
-#include "constraint/defaults.h"
 #include "constraint/eligibility.h"
-#include "constraint/silence.h"
+#include "defaults/defaults.h"
+#include "slots/standbys.h"
 #include "volumes/labels.h"
 #include "volumes/stored_copies.h"
 
@@ -40,10 +40,9 @@ std::string SpreadWarning(const Verdict& verdict, const Tally& tally, const View
   const pb::Service& service = *verdict.service;
   const pb::ServiceSpec& spec = service.spec();
   if (verdict.state != State::kRunning || !spec.has_replicated() ||
-      verdict.counts.running != verdict.counts.wanted || constraint::NeverRestarts(spec.task()) ||
+      verdict.counts.running != verdict.counts.wanted || slots::NeverRestarts(spec.task()) ||
       !tally.running().SharesANode(service.id()) ||
-      !constraint::IsSilenceReversible(constraint::DefaultsOf(view)) ||
-      IsPlacedOnPurpose(spec, view))
+      !slots::IsSilenceReversible(defaults::DefaultsOf(view)) || IsPlacedOnPurpose(spec, view))
     return "";
   const constraint::Eligibility eligibility(service, view);
   std::string crowded;

@@ -4,8 +4,8 @@
 #include <compare>
 #include <tuple>
 
-#include "constraint/readiness.h"
-#include "constraint/silence.h"
+#include "reasons/readiness.h"
+#include "slots/standbys.h"
 #include "task_counts/verdict.h"
 
 namespace swarm::task_counts {
@@ -53,9 +53,9 @@ void CountStatus(const Task& task, bool add, ServiceTasks* tasks) {
 void CountLive(const TaskPtr& task, bool add, ServiceTasks* tasks) {
   AdjustCount(tasks->live, add);
   if (task->slot == 0) AdjustCountIn(tasks->live_by_node, task->node_id, add);
-  if (constraint::IsUnready(task->status.state, task->status.err))
+  if (reasons::IsUnready(task->status.state, task->status.err))
     InsertOrErase(tasks->unready, task, add);
-  if (constraint::AwaitsPort(task->status.state, task->status.message))
+  if (reasons::AwaitsPort(task->status.state, task->status.message))
     AdjustCount(tasks->awaiting_port, add);
   if (IsWaiting(*task)) {
     AdjustCount(tasks->waiting, add);
@@ -77,7 +77,7 @@ void CountEnded(const TaskPtr& task, bool add, ServiceTasks* tasks) {
     AdjustCountIn(tasks->completed_slots,
                   std::pair(task->slot, task->slot == 0 ? task->node_id : ""), add);
   } else if (task->desired_state == pb::SHUTDOWN && !IterationOf(*task) &&
-             constraint::LimitsRestarts(*task->spec)) {
+             slots::LimitsRestarts(*task->spec)) {
     InsertOrErase(tasks->stopped, task, add);
   }
 }

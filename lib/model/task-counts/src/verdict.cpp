@@ -8,15 +8,15 @@
 #include <utility>
 
 #include "access/task_error.h"
-#include "constraint/completion.h"
 #include "constraint/constraint.h"
-#include "constraint/one_off.h"
-#include "constraint/readiness.h"
-#include "constraint/reasons.h"
-#include "constraint/scheduled.h"
-#include "constraint/silence.h"
+#include "jobs/completion.h"
+#include "jobs/one_off.h"
+#include "jobs/scheduled.h"
 #include "mesh/ports.h"
+#include "reasons/readiness.h"
+#include "reasons/reasons.h"
 #include "service/up_to_date.h"
+#include "slots/standbys.h"
 #include "swarm/times.h"
 #include "swarmd/v1/local_volumes.pb.h"
 #include "task_counts/tally.h"
@@ -43,8 +43,8 @@ constexpr std::int64_t kStableSeconds = 45;
 bool HasFailed(pb::TaskState state, bool of_job, const pb::TaskSpec& spec,
                const pb::Annotations& service, const pb::Endpoint& endpoint) {
   if (state != pb::COMPLETE) return state == pb::FAILED || state == pb::REJECTED;
-  if (of_job || constraint::MayComplete(service)) return false;
-  const bool is_server = constraint::HasHealthCheck(spec) || !endpoint.ports().empty() ||
+  if (of_job || jobs::MayComplete(service)) return false;
+  const bool is_server = reasons::HasHealthCheck(spec) || !endpoint.ports().empty() ||
                          !mesh::MeshPortsOf(endpoint).empty();
   return is_server || !spec.has_restart() || spec.restart().condition() == pb::RestartPolicy::ANY;
 }
@@ -57,7 +57,7 @@ std::string ReasonOf(const Task& task) {
 
 // Splits a crashed task's error into "keeps crashing (exit code 1)" and whatever else it says.
 std::pair<std::string, std::string> DescribeCrashLoop(const std::string& error) {
-  const std::string_view exit = constraint::markers::kExit;
+  const std::string_view exit = reasons::markers::kExit;
   if (!error.starts_with(exit)) return {"keeps crashing", error};
   const std::size_t end = std::min(error.find(')'), error.size());
   return {"keeps crashing (exit code " + error.substr(exit.size(), end - exit.size()) + ")",
@@ -89,7 +89,7 @@ class Judgement {
   Verdict Decide() && {
     is_job_ ? CountJob() : CountService();
     // A one-off job's failure is the exit code of a user's command, and no problem of the cluster.
-    if (constraint::IsOneOff(service_.spec())) {
+    if (jobs::IsOneOff(service_.spec())) {
       out_.state = tasks_.live == 0 && !tasks_.failed.empty() ? State::kStopped : Progress();
       out_.progress = out_.state;
       return std::move(out_);
@@ -113,7 +113,7 @@ class Judgement {
   Counts& counts() { return out_.counts; }
 
   void CountJob() {
-    if (constraint::AwaitsFirstRun(service_)) return;
+    if (jobs::AwaitsFirstRun(service_)) return;
     counts().waiting = tasks_.waiting;
     counts().completed = tasks_.Statuses(service_.job_status().job_iteration().index()).completed;
     counts().wanted = is_global_ ? NodesWithLiveTasks() + counts().completed
@@ -229,7 +229,7 @@ class Judgement {
       if (!lacks && (is_job_ || AgeOf(*task) > kCrashLoopSeconds)) break;
       if (!IsCurrent(*task) || (is_global_ && !HasSlotOn(task->node_id))) continue;
       // Ignore a failed standby if the task that it was to replace serves again.
-      if (!lacks && constraint::WasStandby(*task)) continue;
+      if (!lacks && slots::WasStandby(*task)) continue;
       if (slots.emplace(task->slot, is_global_ ? task->node_id : "").second) JudgeSlot(task, lacks);
     }
   }
@@ -263,11 +263,11 @@ class Judgement {
   }
 
   void FindSlotOnUnreachableNode() {
-    const bool runs_once = constraint::NeverRestarts(service_.spec().task());
+    const bool runs_once = slots::NeverRestarts(service_.spec().task());
     if (is_global_ || tasks_.live <= counts().running || !(runs_once || is_job_)) return;
     (void)view_.FindMessages(Table::kNode, By::All(), [&](const MessagePtr& message) {
       const auto& node = static_cast<const pb::Node&>(*message);
-      if (!(runs_once ? constraint::KeepsTasks(node) : constraint::IsInMassLoss(node))) return true;
+      if (!(runs_once ? slots::KeepsTasks(node) : slots::IsInMassLoss(node))) return true;
       (void)view_.FindTasks(By::Node(node.id()), [this](const TaskPtr& task) {
         if (task->service_id == service_.id() && IsLive(*task) && IsCurrent(*task))
           out_.task = task;
@@ -392,7 +392,7 @@ Verdict Judge(std::shared_ptr<const pb::Service> service, const Tally& tally, co
 void AddVolumeNotice(const swarmd::v1::VolumeNotice& notice, Verdict* verdict) {
   const bool waits = notice.kind() == swarmd::v1::VolumeNotice::WAITING;
   if (!waits && notice.kind() != swarmd::v1::VolumeNotice::LEFT_BEHIND) return;
-  if (verdict->service && constraint::IsOneOff(verdict->service->spec())) return;
+  if (verdict->service && jobs::IsOneOff(verdict->service->spec())) return;
   const State state = waits ? State::kFailing : State::kDegraded;
   if (state >= verdict->state) return;
   verdict->state = state;

@@ -2,7 +2,7 @@
 
 #include <utility>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "supervisor/machine.h"
 #include "supervisor/process_controller.h"
 
@@ -96,7 +96,7 @@ void ExecutorBase::Describe(Function<void(Result<pb::NodeDescription>)> done) no
 }
 
 void ExecutorBase::Configure(const pb::Node& node) noexcept {
-  core_->set_requires_all_networks(constraint::FollowsCompose(constraint::DefaultsOf(node)));
+  core_->set_requires_all_networks(defaults::FollowsCompose(defaults::DefaultsOf(node)));
   logger_.Debug("node configured", {{"node.id", node.id()}});
 }
 

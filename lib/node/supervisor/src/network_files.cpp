@@ -4,7 +4,7 @@
 #include <sstream>
 #include <string_view>
 
-#include "constraint/hostname.h"
+#include "slots/hostname.h"
 
 namespace swarm::supervisor {
 namespace {
@@ -50,8 +50,8 @@ std::string Line(const std::string& key, const Words& words) {
 std::string HostnameOf(const pb::Task& task) {
   const std::string& wanted = task.spec().container().hostname();
   if (!wanted.empty()) return wanted;
-  const std::string inherited = constraint::InheritedHostname(task.annotations());
-  return inherited.empty() ? task.id().substr(0, constraint::kDefaultHostnameLength) : inherited;
+  const std::string inherited = slots::InheritedHostname(task.annotations());
+  return inherited.empty() ? task.id().substr(0, slots::kDefaultHostnameLength) : inherited;
 }
 
 std::string HostsFile(const pb::Task& task, const std::vector<std::string>& addresses,

@@ -6,9 +6,9 @@
 #include <chrono>
 #include <utility>
 
-#include "constraint/completion.h"
-#include "constraint/readiness.h"
-#include "constraint/reasons.h"
+#include "jobs/completion.h"
+#include "reasons/readiness.h"
+#include "reasons/reasons.h"
 #include "supervisor/log_reader.h"
 #include "task_io/messages.h"
 
@@ -304,7 +304,7 @@ bool ProcessController::AwaitRunning(Then then, const ProcessView& view) {
     if (!folder_watch_) WatchFolder();
     const std::string state = folder_.Health().state;
     if (state == "unhealthy" && starting && run_settings_.may_start_unhealthy) {
-      Report(task_io::WithHealthOutput(constraint::kUnhealthyPrefix, folder_.Health().output));
+      Report(task_io::WithHealthOutput(reasons::kUnhealthyPrefix, folder_.Health().output));
     } else if (state == "unhealthy") {
       StopUnhealthy(view);
       return true;
@@ -353,13 +353,13 @@ StepResult ProcessController::Outcome(const ProcessView& view) {
   result.container = ContainerStatus();
   if (view.exit.code == 0) {
     if (run_settings_.may_complete && user_signal_ != 0)
-      result.status = {Code::kUnknown, constraint::kStoppedFromOutside};
+      result.status = {Code::kUnknown, jobs::kStoppedFromOutside};
     return result;
   }
   std::string text = "task: non-zero exit (" + std::to_string(view.exit.code) + ")";
   if (view.exit.out_of_memory) {
-    text = constraint::OutOfMemoryError(view.exit.code,
-                                        view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
+    text = reasons::OutOfMemoryError(view.exit.code,
+                                     view.exit.code == 128 + SIGKILL && user_signal_ != SIGKILL);
     const std::int64_t limit = run_settings_.memory_limit;
     if (limit > 0) text += ", its limit is " + FormatBytes(limit);
   }

@@ -5,9 +5,9 @@
 #include <utility>
 
 #include "base/strings.h"
-#include "constraint/completion.h"
-#include "constraint/one_off.h"
-#include "constraint/readiness.h"
+#include "jobs/completion.h"
+#include "jobs/one_off.h"
+#include "reasons/readiness.h"
 #include "swarm/times.h"
 
 namespace swarm::supervisor {
@@ -122,9 +122,9 @@ Status SetUpTask(const pb::Task& task, const NodeRules& rules, TaskSetup* out) {
   SWARM_RETURN_IF_ERROR(SetUpFiles(container, rules, out));
   SWARM_RETURN_IF_ERROR(SetUpHealth(container.healthcheck(), &plan));
   SWARM_RETURN_IF_ERROR(SetUpStop(container, &out->manners));
-  out->manners.may_start_unhealthy = constraint::MayStartUnhealthy(task.service_annotations());
-  out->manners.may_complete = constraint::MayComplete(task.service_annotations());
-  out->manners.one_off = constraint::IsOneOff(task);
+  out->manners.may_start_unhealthy = reasons::MayStartUnhealthy(task.service_annotations());
+  out->manners.may_complete = jobs::MayComplete(task.service_annotations());
+  out->manners.one_off = jobs::IsOneOff(task);
   out->manners.terminal = container.tty();
   out->manners.health = !plan.health.command.empty();
   out->manners.memory_limit = task.spec().resources().limits().memory_bytes();

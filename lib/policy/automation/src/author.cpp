@@ -7,7 +7,7 @@
 
 #include "admission/review.h"
 #include "audit/recorder.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "swarm/admission.h"
 
 namespace swarm::automation {
@@ -81,7 +81,7 @@ class Author::Write : public std::enable_shared_from_this<Write> {
     for (Admission* provider : shared_->providers) {
       const Status verdict = provider->Check(request);
       if (verdict.ok()) continue;
-      if (constraint::AdmitsAutomation(constraint::DefaultsOf(store))) {
+      if (defaults::AdmitsAutomation(defaults::DefaultsOf(store))) {
         return {Code::kPermissionDenied, verdict.message()};
       }
       ignored_refusal_ = verdict.message();

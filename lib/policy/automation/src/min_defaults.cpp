@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "swarm/known_labels.h"
 
 namespace swarm::automation {
@@ -44,7 +44,7 @@ int MinDefaultsOf(const InstanceContext& host) {
 }
 
 bool HasDefaults(const Reader* cluster, int min_defaults) {
-  return cluster == nullptr || constraint::DefaultsOf(*cluster) >= min_defaults;
+  return cluster == nullptr || defaults::DefaultsOf(*cluster) >= min_defaults;
 }
 
 Result<std::unique_ptr<Instance>> MakeLabelComponent(InstanceContext& host, std::string name,

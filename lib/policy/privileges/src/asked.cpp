@@ -3,7 +3,7 @@
 #include <array>
 
 #include "base/strings.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "privileges/grant.h"
 #include "privileges/labels.h"
 #include "swarm/placement.h"
@@ -80,7 +80,7 @@ bool ChangesProfile(const pb::Privileges& privileges) {
 // Whether a command without the label swarm.executor may be scheduled on a node that runs it as a
 // plain process.
 bool AllowsUnlabelledProcesses(const Reader* objects) {
-  return objects != nullptr && !constraint::ClusterRequiresImages(*objects);
+  return objects != nullptr && !defaults::ClusterRequiresImages(*objects);
 }
 
 // Returns the executor that may run the tasks outside of a container, or "".

@@ -7,7 +7,7 @@
 #include "api.h"
 #include "base/encoding.h"
 #include "base/json.h"
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "http/bound.h"
 #include "images/stored_image.h"
 #include "json_message.h"
@@ -47,7 +47,7 @@ Async<Status> CheckIsNotLoaded(Api& api, const std::string& name) {
   const auto image = FindStoredImage(api, name);
   if (!image.ok() || !image->by_name || !image->rows.front().loaded) co_return Status::Ok();
   SWARM_CO_ASSIGN_OR_RETURN(const pb::Cluster cluster, co_await GetCluster(api.manager));
-  if (!constraint::KeepsLoadedTags(constraint::DefaultsOf(&cluster))) co_return Status::Ok();
+  if (!defaults::KeepsLoadedTags(defaults::DefaultsOf(&cluster))) co_return Status::Ok();
   co_return Status(
       Code::kNotFound,
       "image " + name + " was loaded into the cluster, so no registry is asked for it");

@@ -13,9 +13,9 @@
 
 #include "base/json.h"
 #include "base/strings.h"
-#include "constraint/hostname.h"
 #include "engines/finder.h"
 #include "filters.h"
+#include "slots/hostname.h"
 #include "swarm/objects.h"
 #include "swarm/task_parts.h"
 #include "tasks/container_view.h"
@@ -66,7 +66,7 @@ class ContainerFilter {
            Any("id",
                [&one](const std::string& id) {
                  return one.id().starts_with(id) ||
-                        id == constraint::InheritedHostname(one.task->annotations());
+                        id == slots::InheritedHostname(one.task->annotations());
                }) &&
            (filters_.Fits("node", one.NodeName()) || filters_.Fits("node", one.task->node_id())) &&
            (!filters_.Has("label") || filters_.FitsLabels(one.Labels()));

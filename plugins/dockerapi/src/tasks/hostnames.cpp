@@ -5,18 +5,18 @@
 #include <utility>
 
 #include "base/json.h"
-#include "constraint/hostname.h"
 #include "engines/finder.h"
+#include "slots/hostname.h"
 #include "swarm/times.h"
 
 namespace swarm::dockerapi {
 namespace {
 
 std::optional<TaskContainer> FindByHostname(const Api& api, std::string_view hostname) {
-  if (!AsksAgent(api) || hostname.size() != constraint::kDefaultHostnameLength) return std::nullopt;
+  if (!AsksAgent(api) || hostname.size() != slots::kDefaultHostnameLength) return std::nullopt;
   std::optional<TaskContainer> newest;
   for (TaskContainer& one : api.own.Containers(hostname)) {
-    if (constraint::InheritedHostname(one.task->annotations()) != hostname ||
+    if (slots::InheritedHostname(one.task->annotations()) != hostname ||
         one.task->status().state() > pb::RUNNING)
       continue;
     if (!newest ||

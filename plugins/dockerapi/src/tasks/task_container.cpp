@@ -4,7 +4,7 @@
 #include <utility>
 #include <vector>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "engines/engines.h"
 #include "swarm/objects.h"
 #include "swarmd/v1/task_lists.pb.h"
@@ -168,10 +168,10 @@ bool ShowsAllNodes(const Api& api) {
   // Check both sources: after a promotion only the agent may know the defaults, and after a restart
   // only the store.
   const auto node = api.own.node();
-  if (node && constraint::ListsOnlyOwnContainers(constraint::DefaultsOf(*node))) return false;
+  if (node && defaults::ListsOnlyOwnContainers(defaults::DefaultsOf(*node))) return false;
   const Store* store = api.manager.store();
   return store == nullptr ||
-         !constraint::ListsOnlyOwnContainers(constraint::DefaultsOf(*store->Read()));
+         !defaults::ListsOnlyOwnContainers(defaults::DefaultsOf(*store->Read()));
 }
 
 Status CheckAgentRuns(const Api& api) {

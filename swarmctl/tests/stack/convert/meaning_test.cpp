@@ -1,6 +1,6 @@
 // Keys that mean something else to Compose than to Docker Swarm.
-#include "constraint/completion.h"
 #include "convert_test.h"
+#include "jobs/completion.h"
 
 namespace swarm::ctl::convert {
 namespace {
@@ -48,14 +48,14 @@ TEST_F(ConvertTest, ALinkThatCannotWorkIsReported) {
 
 TEST_F(ConvertTest, AServiceWithoutDeployMayComplete) {
   const pb::ServiceSpec earlier = Spec("");
-  EXPECT_FALSE(constraint::MayComplete(earlier.annotations()));
+  EXPECT_FALSE(jobs::MayComplete(earlier.annotations()));
   follows_compose_ = true;
   EXPECT_EQ(Spec("").task().DebugString(), earlier.task().DebugString()) << "no task is replaced";
   for (const char* keys : {"", "restart: 'no'", "restart: on-failure"}) {
-    EXPECT_TRUE(constraint::MayComplete(Spec(keys).annotations())) << keys;
+    EXPECT_TRUE(jobs::MayComplete(Spec(keys).annotations())) << keys;
   }
   for (const char* keys : {"restart: unless-stopped", "deploy: {replicas: 1}"}) {
-    EXPECT_FALSE(constraint::MayComplete(Spec(keys).annotations())) << keys;
+    EXPECT_FALSE(jobs::MayComplete(Spec(keys).annotations())) << keys;
   }
 }
 

@@ -7,16 +7,13 @@
 #include <string_view>
 #include <vector>
 
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
 namespace swarm::constraint {
 
 namespace pb = ::docker::swarmkit::v1;
-
-// The engine label in which an agent reports the version of swarmd.
-inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
 
 // Whether the node's default executor runs a task's command without its image.
 bool IgnoresImages(const pb::Node& node);

@@ -8,8 +8,8 @@
 #include <string>
 #include <string_view>
 
-#include "constraint/readiness.h"
 #include "privileges/labels.h"
+#include "reasons/readiness.h"
 #include "swarm/placement.h"
 #include "swarm/store.h"
 
@@ -23,7 +23,7 @@ inline std::string ServiceLabel(const pb::ServiceSpec& spec, std::string_view na
 inline bool SameLabelsForNodes(const pb::ServiceSpec& a, const pb::ServiceSpec& b) {
   const auto names = std::to_array<std::string_view>(
       {privileges::kPrivilegedLabel, privileges::kDevicesLabel, privileges::kGpusLabel,
-       privileges::kPublishAddressLabel, kExecutorLabel, constraint::kCheckPortsLabel});
+       privileges::kPublishAddressLabel, kExecutorLabel, reasons::kCheckPortsLabel});
   return std::ranges::all_of(
       names, [&](auto name) { return ServiceLabel(a, name) == ServiceLabel(b, name); });
 }

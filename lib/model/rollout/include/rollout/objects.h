@@ -3,7 +3,7 @@
 
 #include <string>
 
-#include "constraint/one_off.h"
+#include "jobs/one_off.h"
 #include "kit/caller.h"
 #include "swarm/store.h"
 #include "swarm/store_errors.h"
@@ -38,7 +38,7 @@ std::string StackOf(const Object& object) {
 
 // The job of `swarmctl run` has a stack's label for access control, but is not a service of it.
 inline bool IsServiceOf(const std::string& stack, const pb::Service& service) {
-  return StackOf(service) == stack && !constraint::IsOneOff(service.spec());
+  return StackOf(service) == stack && !jobs::IsOneOff(service.spec());
 }
 
 template <class Object>

@@ -70,7 +70,7 @@ struct ServiceTasks {
   std::set<TaskPtr, NewestFirst> failed;
   std::set<TaskPtr, NewestFirst> stopped;   // shut down without failing; only with limited restarts
   std::set<TaskPtr, NewestFirst> unplaced;  // the scheduler has said why it finds no node
-  std::set<TaskPtr, NewestFirst> unready;   // see constraint::IsUnready
+  std::set<TaskPtr, NewestFirst> unready;   // see reasons::IsUnready
   std::uint64_t awaiting_port = 0;
 };
 

@@ -52,9 +52,9 @@ struct TaskRunSettings {
   int stop_signal = 15;
   Duration grace = std::chrono::seconds(10);
   bool health = false;
-  bool may_complete = false;  // see constraint::MayComplete
+  bool may_complete = false;  // see jobs::MayComplete
   bool may_start_unhealthy = false;
-  bool one_off = false;  // see constraint::IsOneOff
+  bool one_off = false;  // see jobs::IsOneOff
   bool terminal = false;
   std::int64_t memory_limit = 0;
   std::vector<pb::PortConfig> ports;

@@ -1,4 +1,4 @@
-// Optional for a Controller: it can run one-off tasks (constraint/one_off.h). The Start of such a
+// Optional for a Controller: it can run one-off tasks (jobs/one_off.h). The Start of such a
 // task waits for Attach. The rules of swarm/task_access.h apply.
 #pragma once
 

@@ -5,8 +5,8 @@
 #include <string>
 #include <utility>
 
-#include "constraint/defaults.h"
-#include "constraint/hostname.h"
+#include "defaults/defaults.h"
+#include "slots/hostname.h"
 #include "swarm/task.h"
 #include "swarm/times.h"
 
@@ -38,8 +38,8 @@ inline std::shared_ptr<Task> SuccessorOf(const Task& old, std::string id, WallTi
 }
 
 inline void KeepHostname(const Task& old, const Reader& store, Task* successor) {
-  if (constraint::RestartsTheSameTask(constraint::DefaultsOf(store)))
-    constraint::InheritHostname(constraint::HostnameToInherit(old), successor);
+  if (defaults::RestartsTheSameTask(defaults::DefaultsOf(store)))
+    slots::InheritHostname(slots::HostnameToInherit(old), successor);
 }
 
 }  // namespace swarm::automation

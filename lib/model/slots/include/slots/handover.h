@@ -4,11 +4,11 @@
 // Threading: [any]; pure functions.
 #pragma once
 
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 #include "swarm/store.h"
 #include "swarm/task.h"
 
-namespace swarm::constraint {
+namespace swarm::slots {
 
 // The scheduler sets this label on a successor that needs the ports, reservations or volumes of its
 // predecessor. The value is the predecessor's ID.
@@ -61,4 +61,4 @@ inline bool IsDrainForced(const pb::Node& node) {
   return found != labels.end() && found->second == kForcedDrain;
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::slots

@@ -1,10 +1,10 @@
-#include "constraint/silence.h"
+#include "slots/standbys.h"
 
 #include <chrono>
 
 #include "gotext/gotext.h"
 
-namespace swarm::constraint {
+namespace swarm::slots {
 
 Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec) {
   const auto& labels = spec.annotations().labels();
@@ -17,4 +17,4 @@ Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec) {
                 "the label swarm.silence-timeout must be a duration from 0s to 24h, such as 30s");
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::slots

@@ -10,7 +10,7 @@
 
 #include "swarm/task.h"
 
-namespace swarm::constraint {
+namespace swarm::slots {
 
 inline constexpr const char* kHostnameLabel = "swarm.hostname";
 // By default, a hostname is this many characters of the ID of a task or of a Docker container.
@@ -44,4 +44,4 @@ inline void InheritHostname(const std::string& hostname, Task* task) {
   task->extras = std::move(extras);
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::slots

@@ -1,14 +1,13 @@
-#include "constraint/defaults.h"
+#include "defaults/defaults.h"
 
 #include <algorithm>
 #include <charconv>
 #include <memory>
 #include <string>
 
-#include "constraint/needs.h"
 #include "swarm/config_version.h"
 
-namespace swarm::constraint {
+namespace swarm::defaults {
 namespace {
 
 using Labels = google::protobuf::Map<std::string, std::string>;
@@ -92,4 +91,4 @@ Status CheckManagerKnowsDefaults(const pb::Node& node) {
           node.id() + "`"};
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::defaults

@@ -4,10 +4,10 @@
 
 #include <string_view>
 
-namespace swarm::constraint {
+namespace swarm::reasons {
 
 // The agent of a refused clone reports this as the ID of its last session, even after a restart. So
 // the dispatcher recognises the clone even while the original machine is disconnected.
 inline constexpr std::string_view kRefusedCloneSession = "refused-clone";
 
-}  // namespace swarm::constraint
+}  // namespace swarm::reasons

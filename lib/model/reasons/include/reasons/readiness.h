@@ -5,10 +5,10 @@
 
 #include <string_view>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarmkit/v1/specs.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::reasons {
 
 namespace pb = ::docker::swarmkit::v1;
 
@@ -36,4 +36,4 @@ inline bool IsUnready(pb::TaskState state, std::string_view error) {
          (state == pb::STARTING && reason == TaskReason::kUnhealthySinceStart);
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::reasons

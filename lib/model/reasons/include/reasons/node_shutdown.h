@@ -5,11 +5,11 @@
 #include <string>
 #include <string_view>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::reasons {
 
 // An engine label that is set from the beginning of the shutdown until the node's next start.
 inline constexpr std::string_view kShuttingDownLabel = "swarm.shutting-down";
@@ -25,4 +25,4 @@ inline bool EndedWithNode(const Task& task) {
          ReasonOfMessage(task.status.message) == TaskReason::kNodeShutDown;
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::reasons

@@ -15,7 +15,7 @@
 
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::reasons {
 
 namespace pb = ::docker::swarmkit::v1;
 
@@ -208,4 +208,4 @@ inline NodeReason ReasonOfNode(const pb::Node& node) {
   return message.ends_with(kSilenceSuffix) ? NodeReason::kSilent : NodeReason::kOther;
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::reasons

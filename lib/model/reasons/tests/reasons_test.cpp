@@ -1,9 +1,9 @@
 // The texts in these tests are those that released nodes send and that clusters have stored.
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 
 #include <gtest/gtest.h>
 
-namespace swarm::constraint {
+namespace swarm::reasons {
 namespace {
 
 TEST(ReasonsTest, OnlyTheExecutorsWordsMeanOutOfMemory) {
@@ -52,4 +52,4 @@ TEST(ReasonsTest, AWaitForAWriterNamesThatTask) {
 }
 
 }  // namespace
-}  // namespace swarm::constraint
+}  // namespace swarm::reasons

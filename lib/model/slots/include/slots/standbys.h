@@ -6,13 +6,13 @@
 #include <string>
 #include <string_view>
 
-#include "constraint/reasons.h"
+#include "reasons/reasons.h"
 #include "swarm/runtime.h"
 #include "swarm/status.h"
 #include "swarm/task.h"
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::slots {
 
 // The label of a standby. Its value is the ID of the task that is kept.
 inline constexpr const char* kStandbyLabel = "swarm.standby-for";
@@ -30,10 +30,10 @@ constexpr bool IsSilenceReversible(int defaults) { return defaults >= 3; }
 Result<Duration> SilenceTimeoutOf(const pb::ClusterSpec& spec);
 
 inline bool IsInMassLoss(const pb::Node& node) {
-  return ReasonOfNode(node) == NodeReason::kMassLoss;
+  return reasons::ReasonOfNode(node) == reasons::NodeReason::kMassLoss;
 }
 inline bool KeepsTasks(const pb::Node& node) {
-  return IsInMassLoss(node) || ReasonOfNode(node) == NodeReason::kSilent;
+  return IsInMassLoss(node) || reasons::ReasonOfNode(node) == reasons::NodeReason::kSilent;
 }
 
 // Whether the task was created as a standby, and has not taken over its slot.
@@ -59,4 +59,4 @@ inline bool LimitsRestarts(const pb::TaskSpec& spec) {
   return NeverRestarts(spec) || spec.restart().max_attempts() > 0;
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::slots

@@ -6,12 +6,15 @@
 
 #include "swarm/store.h"
 
-namespace swarm::constraint {
+namespace swarm::defaults {
 
 inline constexpr int kNewestDefaults = 3;
 // The cluster's label for defaults 3 and later. The label swarm.version stays at 2, because a
 // manager of release 0.2.0 reads any other value as 1, and would run containers as processes.
 inline constexpr std::string_view kDefaultsLabel = "swarm.defaults";
+
+// The engine label in which an agent reports the version of swarmd.
+inline constexpr std::string_view kAgentVersionLabel = "swarm.agent-version";
 
 // Returns the version of the cluster's defaults, or 1 if `cluster` is null.
 int DefaultsOf(const pb::Cluster* cluster);
@@ -74,4 +77,4 @@ bool PredatesDefaults(const pb::Node& node);
 // Fails if the node predates the defaults and is a manager, or is about to become a manager.
 Status CheckManagerKnowsDefaults(const pb::Node& node);
 
-}  // namespace swarm::constraint
+}  // namespace swarm::defaults

@@ -4,7 +4,7 @@
 
 #include "swarmkit/v1/types.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::jobs {
 
 // Unlike a restart policy, a label can be added and removed without replacing the running tasks.
 inline constexpr const char* kMayCompleteLabel = "swarm.may-complete";
@@ -16,4 +16,4 @@ inline bool MayComplete(const ::docker::swarmkit::v1::Annotations& service) {
   return label != service.labels().end() && label->second == "true";
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::jobs

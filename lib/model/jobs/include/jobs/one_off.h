@@ -5,7 +5,7 @@
 
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::jobs {
 
 // The job's label. Its value names the service that the job was copied from.
 inline constexpr const char* kRunOfLabel = "swarm.run-of";
@@ -23,4 +23,4 @@ inline bool IsOneOff(const ::docker::swarmkit::v1::Task& task) {
   return task.has_job_iteration() && task.service_annotations().labels().contains(kRunOfLabel);
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::jobs

@@ -4,7 +4,7 @@
 
 #include "swarmkit/v1/objects.pb.h"
 
-namespace swarm::constraint {
+namespace swarm::jobs {
 
 namespace pb = ::docker::swarmkit::v1;
 
@@ -31,4 +31,4 @@ inline bool AwaitsFirstRun(const pb::Service& job) {
   return RunsOnlyOnSchedule(job.spec()) && !job.job_status().has_last_execution();
 }
 
-}  // namespace swarm::constraint
+}  // namespace swarm::jobs

@@ -1,0 +1,3 @@
+# Services whose tasks are meant to exit.
+add_library(swarm_jobs INTERFACE)
+target_include_directories(swarm_jobs INTERFACE include)
