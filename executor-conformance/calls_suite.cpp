@@ -37,7 +37,7 @@ TEST_P(CallSuite, Prepare_DoesNotStartTheTask) {
   Launch(second);
 }
 
-// A program need not announce this call, so it passes if it answers UNIMPLEMENTED.
+// Describe does not say whether a program serves Usage, so the case also passes on UNIMPLEMENTED.
 TEST_P(CallSuite, Usage_FollowsTheTask) {
   Controller& task = Control(Script("while :; do :; done"));
   Launch(task);

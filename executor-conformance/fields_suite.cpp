@@ -85,7 +85,8 @@ class FieldSuite : public ProgramFixture {
   // Returns a path that the rig removes if the program creates it on the machine.
   std::string Path(const std::string& name) { return program().folder() + "/" + name; }
 
-  // Only root can give a file to another user.
+  // Checks the content, owner and mode of a secret's or config's file. The owner is another user
+  // only if the test runs as root, because only root can change a file's owner.
   void ExpectFile(pb::Task& task, pb::FileTarget* file, const std::string& path) {
     const std::string user = std::to_string(geteuid() == 0 ? 1234 : geteuid());
     const std::string group = std::to_string(geteuid() == 0 ? 2345 : getegid());
@@ -109,7 +110,7 @@ class FieldSuite : public ProgramFixture {
   }
 };
 
-// All other cases show that a task runs in an image that exists.
+// Tests only an invalid image, because all other cases already run in a valid image.
 TEST_P(FieldSuite, image) {
   pb::Task task = Script("true");
   ContainerOf(task).set_image("NOT AN IMAGE");

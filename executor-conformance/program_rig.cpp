@@ -146,7 +146,8 @@ void ProgramRig::ExitWith(pb::ContainerSpec& container, int code) {
 }
 
 void ProgramRig::IgnoreStop(pb::ContainerSpec& container) {
-  // A shell's trap could be set too late. SIGWINCH is ignored from the start.
+  // Use SIGWINCH, which processes ignore by default. A shell's trap for SIGTERM could be set too
+  // late.
   RunForever(container);
   container.set_stop_signal("SIGWINCH");
 }

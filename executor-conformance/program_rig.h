@@ -35,8 +35,8 @@ struct Output {
   std::vector<std::string> texts() const;
 };
 
-// A file that exists only in the rig's image. A program gets that image if it claims the field
-// `root`.
+// A file that exists only in the rig's image. A program gets that image if its Description lists
+// the field `root` as supported.
 inline constexpr const char* kImageFile = "/conformance/from-image";
 
 // Constructing the rig does not wait for the program. Call Describe for that.

@@ -89,7 +89,8 @@ TEST_P(ProgramSuite, ATaskOutlivesAKilledProgram) {
 }
 
 TEST_P(ProgramSuite, ASignalReachesOnlyTheMainProcess) {
-  // Of two pending signals, a shell handles the lower one first.
+  // The parent ends its child with SIGWINCH. A shell handles the lower of two pending signals
+  // first, so a child that also got SIGTERM prints its message before it exits.
   pb::Task spec = Script(R"(
     sh -c 'trap "echo the child got the signal too" TERM; trap exit WINCH; echo started
            while :; do sleep 0.1; done' &
@@ -151,7 +152,7 @@ TEST_P(ProgramSuite, ATaskThatNobodyWantsIsFoundAndRemoved) {
   EXPECT_EQ(program().ReadAll(Control(wanted)).end, Status::Ok());
 }
 
-// GoogleTest asks for the values after main has read the command line.
+// GoogleTest evaluates the values only after main has filled GivenProgram() from the command line.
 INSTANTIATE_TEST_SUITE_P(, ExecutorSuite, testing::Values(FactoryOf(GivenProgram())));
 INSTANTIATE_TEST_SUITE_P(, ProgramSuite, testing::Values(FactoryOf(GivenProgram())));
 

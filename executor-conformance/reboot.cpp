@@ -18,7 +18,7 @@
 namespace swarm::conformance {
 namespace {
 
-pid_t adopter = 0;
+pid_t adopter = 0;  // the parent in AdoptOrphans
 
 std::set<int> OtherDescendants() {
   std::multimap<int, int> children;
@@ -72,7 +72,7 @@ std::set<int> KillOtherDescendants() {
     }
   }
   for (const int pid : stopped) kill(pid, SIGKILL);
-  // Processes of other users may survive.
+  // Return only the processes that are gone. Those of other users may survive the signal.
   std::set<int> gone;
   AskUntil([&] {
     gone = stopped;

@@ -9,8 +9,8 @@ namespace swarm::conformance {
 // orphaned descendants, so that they can be found, and exits with the child's exit code.
 void AdoptOrphans();
 
-// Kills the other descendants so that none of them can observe another's exit, and waits until they
-// are gone. Returns their pids.
+// Kills all of that parent's descendants except this process, in such a way that none can observe
+// another's exit. Waits until they are gone. Returns their pids.
 std::set<int> KillOtherDescendants();
 
 }  // namespace swarm::conformance

@@ -12,7 +12,8 @@ namespace swarm::fuzz {
 void ComposeFile(std::string_view input);
 // Targets, filters and bodies of Docker's HTTP API.
 void DockerRequest(std::string_view input);
-// "METHOD target", a line break and a body, for the real routes. After "-" there are no engines.
+// Requests to dockerapi's real routes: "METHOD target", a line break and a body. If the input
+// begins with "-", the node has no engines.
 void DockerRoute(std::string_view input);
 std::vector<std::string> DockerRouteSeeds();
 // The first byte selects a client's request. The rest is an engine's answer to a call that the
@@ -22,11 +23,11 @@ std::vector<std::string> EngineAnswerSeeds();
 // Indexes, manifests and configurations of images, and the lists in their archives.
 void ImageDocument(std::string_view input);
 std::vector<std::string> ImageDocumentSeeds();
-// Requests to a task's supervisor, what swarm-copy says of a path, and the files with a task's
+// Requests to a task's supervisor, swarm-copy's description of a path, and the files with a task's
 // usage.
 void SupervisorText(std::string_view input);
 std::vector<std::string> SupervisorTextSeeds();
-// What an engine sends on the connection of a command: a head, and then frames.
+// An engine's answer on the connection of an exec: an HTTP header, and then frames of output.
 void RawCallAnswer(std::string_view input);
 std::vector<std::string> RawCallAnswerSeeds();
 // The archive that a task sends to `swarmctl cp`.

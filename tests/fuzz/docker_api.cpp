@@ -1,4 +1,4 @@
-// Requests to the routes of Docker's API, and answers of the engines behind them.
+// Fuzz targets for requests to Docker's API, and for the answers of the engines behind it.
 #include <array>
 #include <cstdio>
 #include <future>
@@ -48,7 +48,7 @@ constexpr const char* kContainer =
     R"("PortBindings":{"81/tcp":[{"HostPort":"81"}]}},)"
     R"("NetworkingConfig":{"EndpointsConfig":{"local":{}}}})";
 
-// A client's request, and one of the calls to an engine that it leads to.
+// A client's `request`, and one `call` to an engine that it causes. That call's answer is fuzzed.
 struct Occasion {
   const char* call;
   const char* request = call;  // if null, the engine client reads the call's frames
@@ -203,10 +203,11 @@ void EngineAnswer(std::string_view input) {
   rig.SetAnswer(occasion.call, std::string(input.substr(1)));
   if (occasion.request == nullptr) return ReadFrames(rig.EngineAddress());
   const Response response = rig.Ask(occasion.request, occasion.body);
-  // Without a tunnel to the engine, the head is always the manager's.
+  // Unless the request is tunnelled to the engine, the manager itself must write a status line.
   SWARM_CHECK(response.status != 0 || !occasion.composed, "a request gets an answer");
   CheckResponse(response, occasion.composed);
-  // Managers remember this answer, and later inputs should not depend on it.
+  // The manager caches this answer. Overwrite it with the usual one, so that later inputs are not
+  // affected.
   if (occasion.call == std::string_view("GET /info")) ResetRig().Ask("GET /info");
 }
 

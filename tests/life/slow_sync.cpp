@@ -1,5 +1,5 @@
 // Preloaded into swarmd by a test: each sync waits for as many milliseconds as the file named by
-// SWARM_TEST_SYNC_DELAY says. A lower number also releases the syncs that wait already.
+// SWARM_TEST_SYNC_DELAY says. Lowering the number also releases syncs that are already waiting.
 #include <sys/syscall.h>
 #include <unistd.h>
 

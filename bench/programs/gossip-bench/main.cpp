@@ -31,7 +31,7 @@ std::uint64_t ResidentBytes() {
 
 double Seconds(Duration time) { return std::chrono::duration<double>(time).count(); }
 
-// Two records for each endpoint, as tasks have them.
+// Adds the two records that a real task's endpoint has.
 void AddEndpoint(SimulatedCluster& cluster, int member, int number) {
   std::string id = std::to_string(number);
   id.insert(0, 64 - id.size(), 'e');

@@ -10,7 +10,7 @@
 #include <utility>
 #include <vector>
 
-// Two plugins' libraries are linked, and may have files of the same names.
+// These paths are relative, because the two linked plugins may have headers of the same name.
 #include "../../../plugins/agent/src/agent_unit.h"
 #include "../../../plugins/agent/src/options.h"
 #include "../../../plugins/executor-sim/src/sim_executor.h"
@@ -115,7 +115,8 @@ Result<AgentCounters*> AgentCounters::Map(int descriptor) {
 
 Status RunAgents(const AgentGroup& group) {
   SWARM_ASSIGN_OR_RETURN(AgentCounters * counters, AgentCounters::Map(kCountersDescriptor));
-  // On one thread, each step of a task would wait for the returning agents of other nodes.
+  // Use several threads. With only one, each step of a task would wait behind the other agents that
+  // are reconnecting.
   const auto runtime = MakeRuntime({.threads = 4});
   rpc::NetworkOptions options;
   options.io = rpc::MakeIoThread();

@@ -17,7 +17,7 @@ namespace swarm::bench {
 inline constexpr std::array<std::string_view, 2> kImages = {"large:1", "large:2"};
 // An engine label of every agent. Its value says whether the benchmark will kill the agent.
 inline constexpr const char* kGroupLabel = "fate";
-// The process finds its AgentCounters in this descriptor.
+// An agents process inherits the memory file with its AgentCounters as this file descriptor.
 inline constexpr int kCountersDescriptor = 3;
 
 // Counters in memory that is shared with the benchmark's main process, so that it can follow the
@@ -35,7 +35,7 @@ struct AgentGroup {
   std::string address;  // of the manager
   std::string token;
   std::string roots_pem;
-  std::string fate;
+  std::string fate;  // the value of the agents' kGroupLabel
   std::int64_t count = 0;
 };
 

@@ -22,13 +22,13 @@ namespace swarm::bench {
 namespace {
 
 constexpr const char* kManagerAddress = "127.0.0.1:4242";
-// An agent needs four descriptors.
+// Limited because each agent needs four file descriptors.
 constexpr std::int64_t kAgentsOfAProcess = 2500;
 
 Result<pid_t> StartProcess(const std::vector<std::string>& command, std::vector<int> descriptors) {
   base::SpawnOptions options;
   options.command = command;
-  // A build that was copied elsewhere would otherwise load the libraries of its first folder.
+  // A build that was copied elsewhere would otherwise load the libraries from its original folder.
   const std::string libraries = "LD_LIBRARY_PATH=";
   const auto build = std::filesystem::path(command[0]).parent_path().parent_path();
   options.environment.push_back(libraries + (build / "lib").string());
@@ -95,7 +95,7 @@ Status Cluster::StartManager() {
   return Await("the manager answers", limit_, std::chrono::milliseconds(50),
                [this]() -> Result<bool> {
                  SWARM_RETURN_IF_ERROR(CheckProcesses());
-                 // A channel that has failed would pause before it connects again.
+                 // Dial anew each time, because a failed channel backs off before it reconnects.
                  SWARM_ASSIGN_OR_RETURN(control_, network_->Dial("unix://" + socket(), {}));
                  const auto found = Call<pb::ListClustersResponse>(
                      *control_, "Control/ListClusters", pb::ListClustersRequest());

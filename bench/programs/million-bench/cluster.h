@@ -23,7 +23,7 @@ inline double SecondsSince(Steady::time_point start) {
   return std::chrono::duration<double>(Steady::now() - start).count();
 }
 
-// Polls `done` with this pause until it returns true. After `limit` seconds, returns an error that
+// Calls `done` every `pause` until it returns true. After `limit` seconds, returns an error that
 // names `what`.
 Status Await(const std::string& what, std::int64_t limit, Duration pause,
              const std::function<Result<bool>()>& done);
@@ -33,7 +33,8 @@ inline constexpr const char* kLost = "lost";
 
 class Cluster {
  public:
-  // `build` has bin/swarmd and bin/swarmctl. `folder` is new, and is removed at the end.
+  // `build` has bin/swarmd and bin/swarmctl. `folder` is new, and is removed at the end. `limit` is
+  // the timeout of each wait, in seconds.
   Cluster(std::string build, std::string folder, std::int64_t limit);
   ~Cluster();
   Cluster(const Cluster&) = delete;

@@ -20,15 +20,15 @@ namespace swarm::bench {
 class NodeWatch {
  public:
   struct Down {
-    std::set<std::string> lost;
-    std::set<std::string> alive;
+    std::set<std::string> lost;   // killed by the benchmark
+    std::set<std::string> alive;  // marked DOWN although their agents were running
   };
 
   ~NodeWatch() { End(); }
   // Call it after each start of the manager.
   Status Begin(Channel& control);
   void End();
-  // From now on, nodes with the fate kLost are expected to be DOWN.
+  // From now on, nodes whose kGroupLabel is kLost are expected to be DOWN.
   void ExpectLoss() { losing_ = true; }
   // Returns an error if the watch has ended by itself, and so may have missed nodes.
   Result<Down> down() const;

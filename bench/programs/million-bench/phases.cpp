@@ -73,7 +73,7 @@ class Phases {
     });
   }
 
-  // The manager is asked only once the agents have all tasks.
+  // Polls the manager only once the agents have all tasks, so that polling adds little load.
   Status UntilAllRun() {
     SWARM_RETURN_IF_ERROR(Until("the agents have all tasks",
                                 [this] { return cluster_.TasksReceived(image_) >= plan_.tasks; }));
@@ -204,8 +204,8 @@ class Phases {
       return cluster_.SessionsOpened() - sessions_before_ >= alive && cluster_.InSession() == alive;
     }));
     const double back = SecondsSince(start_);
-    // This service runs while the manager's queues still hold the repeated reports of the last
-    // agents.
+    // Run one more small service, while the manager is still processing the task states that the
+    // last agents have sent again after reconnecting.
     SWARM_RETURN_IF_ERROR(RunSmallService(control(), plan_.limit).status());
     return "answers after " + Fixed(answers, 1) + " s, a new service runs after " + Fixed(runs, 1) +
            " s, all agents are back after " + Fixed(back, 1) + " s";

@@ -97,7 +97,7 @@ class Load {
     const std::chrono::duration<double> elapsed = now - begin_;
     const auto due = static_cast<std::uint64_t>(elapsed.count() * options_.rate);
     while (sent_ < due && waiting_ < options_.most_at_once) {
-      // More than 50 ms behind.
+      // A request counts as late if it is more than 50 ms behind schedule.
       if (due - sent_ > static_cast<std::uint64_t>(options_.rate) / 20) ++result_.late;
       ++sent_;
       Send();
@@ -191,7 +191,7 @@ class Load {
     if (!connection.answered) idle_.push_back(socket);
   }
 
-  // A connection that is not waiting for an answer may end at any time.
+  // Closes the connection. That counts as a failure only if a request was waiting for its answer.
   void End(int socket, const std::string& reason) {
     const auto found = connections_.find(socket);
     if (found->second.waits) {

@@ -23,7 +23,7 @@ void Must(bool good, const char* what) {
   std::exit(1);
 }
 
-// Longer than the rebalancer waits for anything.
+// The rebalancer is done if no task starts for this long, which exceeds all of its own delays.
 constexpr Duration kQuiet = std::chrono::minutes(20);
 
 std::string ServiceId(std::uint64_t number) { return "service" + std::to_string(number); }

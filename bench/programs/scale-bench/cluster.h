@@ -34,14 +34,15 @@ class Cluster {
   std::uint64_t Create(std::uint64_t tasks);
   // Adds a service that Update leaves alone.
   std::uint64_t AddService(const std::string& id, std::uint64_t replicas);
-  // All tasks are replaced by those of a new version, a tenth at a time.
+  // Changes the services' image, which replaces all tasks, a tenth at a time.
   std::uint64_t Update();
-  // The first nodes go down.
+  // Marks the first `count` nodes DOWN.
   std::uint64_t LoseNodes(std::uint64_t count);
   void AddNodes(std::uint64_t count);
   // Leaves only the orchestrator running.
   void StopAllButOrchestrator() { StopComponents(1); }
-  // Stops the components and starts them again, as a change of leader does. Does not wait either.
+  // Stops the components and starts them again, as a change of leader does. Does not wait for the
+  // effect.
   void ChangeLeader();
 
   // Returns the CPU seconds until this many more tasks have started and nothing else is due.

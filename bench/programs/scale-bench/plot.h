@@ -1,4 +1,4 @@
-// Lines over a logarithmic axis, as an SVG file.
+// Draws line charts with a logarithmic x axis, as SVG.
 #pragma once
 
 #include <string>

@@ -26,7 +26,7 @@ namespace api = ::swarmd::v1;
 using namespace std::chrono_literals;
 using Steady = std::chrono::steady_clock;
 
-// The default of both heartbeats and reports.
+// The default interval of both heartbeats and usage reports.
 constexpr auto kPeriod = 5s;
 constexpr int kTasksOfAService = 50;
 

@@ -30,7 +30,7 @@ struct Shared {
   Clock::time_point end;
   std::vector<double> milliseconds;  // of each request
   std::uint64_t rounds = 0;
-  std::uint64_t late = 0;  // rounds that took longer than the time until the next
+  std::uint64_t late = 0;  // rounds that took longer than kPeriod
   std::uint64_t failed = 0;
 };
 

@@ -67,7 +67,7 @@ class World::Runner {
     }
     return std::nullopt;
   }
-  // A task of a job ends by itself.
+  // Returns COMPLETE for a job's running task, because such a task ends by itself.
   std::optional<pb::TaskState> End(const Reader& reader, const Task& task) const {
     const bool ends = task.desired_state == pb::COMPLETE && task.status.state == pb::RUNNING;
     return ends && OnItsNode(reader, task) ? std::optional(pb::COMPLETE) : std::nullopt;
@@ -130,7 +130,8 @@ World::World(std::uint64_t seed)
       store_(machine_.runtime()),
       context_(machine_.runtime()) {
   context_.Provide<Store>(kStoreRole, store_);
-  // No real cluster begins at index 0, where an object's version would equal an unset one.
+  // Write a dummy object to advance the store's index. No real cluster is at index 0, where an
+  // object's version would equal an unset version.
   Write([](Transaction& tx) {
     auto first = std::make_shared<pb::Config>();
     first->set_id("first");

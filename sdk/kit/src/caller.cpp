@@ -46,6 +46,7 @@ Enum Named(const std::array<std::string_view, kCount>& names, std::string_view n
   return static_cast<Enum>(found == names.end() ? 0 : found - names.begin());
 }
 
+// `unit` is an organisational unit (OU) of the certificate's subject.
 bool HasUnit(const Identity& identity, std::string_view unit) {
   return std::find(identity.roles.begin(), identity.roles.end(), unit) != identity.roles.end();
 }

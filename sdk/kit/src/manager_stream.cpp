@@ -129,7 +129,7 @@ void UntypedManagerStream::Ping(Duration timeout) {
            }));
 }
 
-// A fixed channel is not pinged, because the code that provided it monitors it.
+// A fixed channel is not pinged, because the channel's owner monitors the connection.
 void UntypedManagerStream::PingLater() {
   if (managers_) attempt_->ping = loop_.After(kPingInterval, [this] { Ping(kPingTimeout); });
 }

@@ -65,7 +65,7 @@ void Reconciler::Finish(const std::string& key, const Reconciled& outcome) {
       if (!entry.fault) entry.fault = std::move(fault);
     }
   }
-  // A step that fails may have queued its own key, which must not undo the backoff.
+  // A failed call may have enqueued its own key. That must not bypass the backoff.
   if (std::exchange(entry.queued, false) && outcome.status.ok()) {
     Enqueue(key);
   } else if (delay) {

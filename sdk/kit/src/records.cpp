@@ -77,7 +77,7 @@ std::optional<std::string> UntypedRecords::KeyOf(const Message& object) const {
 }
 
 void UntypedRecords::ForEach(const Reader& store, const By& by, Visit visit) const {
-  // A search by an index that the table lacks finds nothing.
+  // Ignore the error for an index that the table lacks: such a search just finds nothing.
   (void)store.FindMessages(table(), by, [&](const MessagePtr& object) {
     auto key = KeyOf(*object);
     return !key || visit(*std::move(key), PartsOf(*object).id, object);

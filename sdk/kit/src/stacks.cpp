@@ -30,7 +30,7 @@ struct Removal {
   Payload request;
 };
 
-// Returns the values of a field that holds texts or messages.
+// Returns the values of the string or message field `number` in a serialised protobuf message.
 std::vector<std::string> FieldValues(const std::string& message, int number) {
   google::protobuf::UnknownFieldSet fields;
   std::vector<std::string> values;

@@ -65,7 +65,7 @@ class Expiry final : public swarm::ComponentLogic {
     return labels.contains(label) && !labels.contains(kKeepLabel);
   }
 
-  // The label may have been added or removed since the last call.
+  // Sets or cancels the service's timer. Its labels may have changed since the last call.
   void Consider(const pb::Service& service) {
     if (!Expires(service, options_.label)) {
       timers_.erase(service.id());

@@ -63,7 +63,7 @@ class TeamFilter final : public swarm::Provides<swarm::PlacementFilter> {
   void Stop(Function<void()> done) noexcept override { done(); }
 
   std::string_view name() const noexcept override { return "placement-template"; }
-  // Called once for all tasks of a version of a service.
+  // Called once for each version of a service, not for each task. A null judge accepts all nodes.
   Result<std::unique_ptr<swarm::NodeJudge>> JudgeFor(const swarm::Task& task) noexcept override {
     const std::string_view team = TeamOf(task, label_);
     if (team.empty()) return std::unique_ptr<swarm::NodeJudge>();

@@ -1,4 +1,4 @@
-// The host accepts the templates, in a configuration as their READMEs describe it.
+// Tests that swarmd's plugin host accepts the templates, configured as their READMEs describe.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

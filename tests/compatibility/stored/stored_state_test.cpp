@@ -23,7 +23,8 @@ namespace {
 
 namespace pb = ::docker::swarmkit::v1;
 
-// The control API shows nodes and secrets differently from how they are stored.
+// The expected objects come from JSON lists that were saved from the control API with each folder.
+// Normalise clears the fields in which those lists differ from the stored objects.
 template <class Object>
 void Normalise(Object&) {}
 void Normalise(pb::Node& node) { node.clear_manager_status(); }
@@ -36,7 +37,7 @@ void Normalise(pb::Service& service) {
   service.clear_update_status();
 }
 
-// Removes the objects that a list leaves out, and tells how many there were.
+// Removes the objects that the saved list leaves out, and returns how many there were.
 template <class Object, class Predicate>
 int Remove(google::protobuf::RepeatedPtrField<Object>& all, Predicate unlisted) {
   const int before = all.size();
@@ -86,7 +87,7 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
   std::string Stored(const std::string& ending) const {
     return SourceDirectory() + "/tests/compatibility/stored/" + GetParam() + ending;
   }
-  // From 0.2.0 on, the folders share their lists, and have none of tasks.
+  // From 0.2.0 on, all state folders of a release share one set of lists, without a list of tasks.
   static bool HasOwnLists() { return version().starts_with("0.1.0"); }
   std::string List(const std::string& kind) const {
     if (HasOwnLists()) return Stored("." + kind + ".json");
@@ -106,7 +107,7 @@ class StoredStateTest : public testing::TestWithParam<const char*> {
     return ca::ReadLogKeys(file, kek);
   }
 
-  // Returns all objects that a manager on this folder has once it leads.
+  // Starts consensus and the store on the folder, and returns all objects once the member leads.
   Result<pb::StoreSnapshot> Read() {
     SWARM_ASSIGN_OR_RETURN(const LogKeys keys, ReadKeys());
     raft::MemberOptions options;

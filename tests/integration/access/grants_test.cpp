@@ -45,7 +45,7 @@ std::string Refused(const Finished& finished) {
 
 class GrantsTest : public testing::Test {
  protected:
-  // Makes a grant at `manager_`, in a folder with its name.
+  // Creates a grant through `manager_`, and saves its credentials in a folder named after it.
   void Grant(const std::string& name, const Words& flags) {
     manager_->GoodCtl(Words{"access", "grant", name, "--out", files_ / name} + flags);
   }
@@ -94,7 +94,7 @@ class GrantsTest : public testing::Test {
   TestNode* manager_ = nullptr;
 };
 
-// `manager_` follows. Both managers have network namespaces of their own.
+// `manager_` is a follower. Both managers have network namespaces of their own.
 class FollowerTest : public GrantsTest {
  protected:
   void SetUp() override {

@@ -21,7 +21,8 @@ NodeOptions Simulated() {
   return options;
 }
 
-// `client` is a member's socket, or a grant's address and credentials.
+// Returns the output of `swarmctl audit`. `client` has the flags that select a member's socket, or
+// an address and a grant's credentials.
 std::string Records(const Words& client, const Words& filters) {
   return Good(Execute(
       Words{BuildDirectory() + "/bin/swarmctl"} + client +

@@ -19,7 +19,7 @@ using testing::Not;
 
 class BackupTest : public testing::Test {
  protected:
-  // A stack of processes with a secret, on all nodes.
+  // Creates a secret, and a global service of processes.
   void Deploy(TestNode& manager) {
     WriteText(cluster_.folder() / "password", "open sesame");
     manager.GoodCtl({"secret", "create", "password", "--file", cluster_.folder() / "password"});
@@ -36,7 +36,7 @@ class BackupTest : public testing::Test {
     for (json& node : all["node"]) {
       node["meta"].erase("version");
       node["meta"].erase("updated_at");
-      // The plugin for consensus may have changed.
+      // A test may have switched to another consensus plugin, which changes this label.
       node["description"]["engine"]["labels"].erase("swarm.plugins");
       if (!node.contains("manager_status")) continue;
       node["manager_status"].erase("raft_id");
@@ -58,7 +58,7 @@ class BackupTest : public testing::Test {
         60s);
   }
 
-  // Returns what a start that must fail adds to the log.
+  // Starts the node, expects the start to fail, and returns the new part of the node's log.
   static std::string Refusal(TestNode& node, const Words& flags) {
     const std::size_t from = node.log().size();
     EXPECT_FALSE(node.Start(flags));
@@ -130,7 +130,7 @@ TEST_F(BackupTest, AMachineOfAnotherNameIsANewNodeAndWorkersFollowItsAddress) {
               HasSubstr("no manager of that cluster"));
   EXPECT_THAT(cluster_["w1"].GoodCtl(join), HasSubstr("keeps its tasks"));
   EXPECT_EQ(manager.Json({"task", "ls"}), tasks);
-  // Only a worker with a session can do this.
+  // The wait ends only if the worker has a session with the new manager.
   manager.GoodCtl({"service", "remove", "web", "--wait"});
 
   const std::string nodes = manager.GoodCtl({"node", "ls", "-q"});
@@ -338,7 +338,7 @@ TEST_F(BackupTest, AnotherConsensusNeedsARestore) {
   EXPECT_THAT(Refusal(manager, {}), HasSubstr("swarmctl cluster backup"));
   ASSERT_TRUE(manager.Start({"--restore", file_}));
 
-  // Managers that want to join with raft leave no node behind.
+  // A manager that is configured with raft cannot join, and its attempt leaves no node object.
   const std::string token = JoinToken(manager, "manager");
   EXPECT_THAT(
       Refusal(cluster_.AddNode("m2"), {"--join-addr", manager.address(), "--join-token", token}),

@@ -13,7 +13,7 @@ namespace {
 
 class FormerManagerTest : public testing::Test {
  protected:
-  // The machine `name` continues the cluster of m1, which is stopped.
+  // Backs up and stops m1, and restores the backup on the node m2 with the hostname `name`.
   void RestoreAs(const std::string& name, const std::string& consensus) {
     ASSERT_TRUE(cluster_.StartNode("m1"));
     const std::string file = cluster_.folder() / "cluster.backup";

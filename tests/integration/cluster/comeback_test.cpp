@@ -99,7 +99,7 @@ TEST_F(ComebackTest, ForceLeftInPlaceThrowsNobodyOutLater) {
   ASSERT_TRUE(group_["m1"].Start(force)) << group_["m1"].log();
   ASSERT_TRUE(Has("m1", "kept"));
   EXPECT_EQ(NodeColumn(group_["m1"], "m2", "ManagerStatus"), "UNKNOWN")
-      << "wanted as one, and no member";
+      << "m2 still has the manager role, but is no longer in the Raft group";
   for (const char* name : {"m3", "m4"}) {
     ASSERT_TRUE(group_.StartNode(name)) << group_.Logs();
     ASSERT_TRUE(ManagerIs(group_["m1"], name, "REACHABLE")) << group_.Logs();
@@ -141,7 +141,7 @@ TEST_F(ComebackTest, AfterAnOutageLongerThanCertificatesLive) {
   ASSERT_TRUE(group_.StartAsEntered({"m1", "m2", "m3"})) << group_.Logs();
   EXPECT_TRUE(Has("m1", "kept"));
   for (const char* name : {"m1", "m2", "m3"}) EXPECT_TRUE(IsReady("m1", name)) << group_.Logs();
-  // The worker has a token in its configuration still.
+  // The worker can join again, because its flags still have the join token.
   ASSERT_TRUE(group_.StartAsEntered({"w1"})) << group_["w1"].log();
   EXPECT_TRUE(IsReady("m1", "w1")) << group_.Logs();
 }
@@ -164,7 +164,7 @@ TEST_F(ComebackTest, AStateFolderOfAnotherSwarmJoinsAsItIsToldTo) {
   other["stray"].process().Wait();
   EXPECT_THAT(other["stray"].log(),
               HasSubstr("remove both " + state + "/certificates and " + state + "/raft"));
-  EXPECT_TRUE(Has("m1", "kept")) << "whoever cannot open its log does not get into the group";
+  EXPECT_TRUE(Has("m1", "kept")) << "a node that cannot open its log must not join the group";
   std::filesystem::remove_all(state + "/raft");
   ASSERT_TRUE(other["stray"].Start(join)) << other.Logs();
   EXPECT_TRUE(ManagerIs(group_["m1"], "stray", "REACHABLE")) << other.Logs();
@@ -181,7 +181,7 @@ TEST_F(ComebackTest, WithoutItsRootOrItsCertificate) {
   }
 }
 
-// The remaining list of managers names only the node itself, which must not try to join itself.
+// The list of managers in state.json names only this node. The node must not try to join itself.
 TEST_F(ComebackTest, WithoutCertificatesAndLogItBeginsANewCluster) {
   ASSERT_TRUE(Managers(1)) << group_.Logs();
   ASSERT_TRUE(group_["m1"].Stop());

@@ -79,7 +79,7 @@ std::size_t OffsetOfLastEntry(const std::string& segment) {
   return offset;
 }
 
-// Starts a node that has to refuse, and returns its reason.
+// Starts a node that must refuse to start, and returns its error.
 std::string Refusal(TestCluster& group, const std::string& name) {
   const std::size_t before = group[name].log().size();
   EXPECT_FALSE(group[name].Start());
@@ -162,7 +162,8 @@ class DamagedStateTest : public testing::Test {
     return said.substr(std::min(said.find("Error: "), said.size()));
   }
 
-  // Whether the real program starts on the folder as it is now.
+  // Starts swarmd on the current folder, and returns whether it started. It must either have all
+  // configs, or exit with a hint.
   bool StartsWithAllOrRefuses() {
     if (!Start()) {
       EXPECT_THAT(Reason(), AllOf(HasSubstr(state_), HasSubstr("\nhint: ")));
@@ -192,7 +193,8 @@ class DamagedStateTest : public testing::Test {
   std::vector<std::string> segments_;
 };
 
-// A power cut can leave the synced position stale or missing, and other programs do not write it.
+// A file records how far the log was synced. A power cut can leave that file stale or missing, and
+// Docker Engines do not write it.
 // Only in those cases may damage to the last write be mistaken for a torn write.
 TEST_F(DamagedStateTest, EverySectorZeroedInTurn) {
   const auto runtime = MakeRuntime();
@@ -320,7 +322,7 @@ TEST_F(DamagedStateTest, WithoutLogFilesTheSnapshotIsWhatPrecedesTheDamage) {
   EXPECT_THAT(CountConfigs(), AllOf(testing::Gt(0), testing::Le(16)));
 }
 
-// What follows `before`, up to the next backtick.
+// Returns the text after `before`, up to the next backtick.
 std::string QuotedAfter(const std::string& text, const std::string& before) {
   const std::size_t begin = text.find(before) + before.size();
   return text.substr(begin, text.find('`', begin) - begin);

@@ -14,7 +14,7 @@
 namespace swarm::test {
 namespace {
 
-// Calls with empty requests at one manager's socket.
+// Makes calls with empty requests, and records each method's status code, or kOpen until it ends.
 class OpenCalls : public std::enable_shared_from_this<OpenCalls> {
  public:
   void Begin(Channel& channel, const rpc::Method& method, const CallOptions& options) {
@@ -94,7 +94,7 @@ class EveryMethodTest : public testing::Test {
   static bool IsRead(const rpc::Method& method) { return method.reads; }
   std::shared_ptr<OpenCalls> OpenStreams(const TestNode& at) {
     auto streams = CallAll(at, [](const rpc::Method& method) { return !method.unary(); });
-    // The reads follow the streams on the same connection.
+    // The reads use the same connection, so once they end, the manager has received the streams.
     CallAll(at, IsRead)->ExpectEnds();
     EXPECT_THAT(streams->With(OpenCalls::kOpen), testing::Not(testing::IsEmpty()));
     return streams;

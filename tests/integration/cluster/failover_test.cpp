@@ -1,4 +1,5 @@
-// What clients notice when the leader is killed or stopped, and when a follower is wrong about it.
+// What clients notice when the leader is killed or stopped, and when a follower wrongly believes
+// that the leader is gone.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -162,7 +163,8 @@ class FailoverTest : public testing::Test {
     });
   }
 
-  // Stops the callers. Returns the names of the configs that exist although no caller was told so.
+  // Stops the callers. Returns the names of the configs that exist although their write was not
+  // acknowledged.
   std::set<std::string> Unacknowledged(const Member& manager) {
     for (Caller& caller : callers_) {
       caller.Stop();

@@ -28,12 +28,13 @@ class LocalNode : public TestNode {
     process().Signal(signal);
     return process().Wait() >= 0 && Launch(flags);
   }
-  // The error of a command that must fail.
+  // Returns the error of a command that must fail.
   std::string Error(const Words& command) {
     const Finished finished = Ctl(command);
     EXPECT_EQ(finished.code, 255) << command[0] << ": " << finished.out << log();
     return finished.err;
   }
+  // Runs swarmctl with `input` as its standard input.
   Finished Type(const std::string& input, const Words& command) {
     WriteText(folder() / "typed", input);
     Words all = {

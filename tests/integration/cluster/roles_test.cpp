@@ -26,7 +26,7 @@ class RolesTest : public testing::Test {
     ender_ = "m1";
     return ManagerIs(group_["m1"], "m2", "REACHABLE") && ManagerIs(group_["m1"], "m3", "REACHABLE");
   }
-  // Creates a global service, and returns whether `count` tasks come to run.
+  // Creates a global service, and returns whether `count` tasks reach RUNNING.
   bool Everywhere(const std::string& through, std::size_t count) {
     const Finished created =
         group_[through].Ctl({"service", "create", "--name", "job", "--image", "none", "--mode",

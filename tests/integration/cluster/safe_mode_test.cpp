@@ -21,7 +21,7 @@ using testing::SizeIs;
 
 class SafeModeTest : public testing::Test {
  protected:
-  // Tasks outlive their nodes.
+  // Kills the tasks' processes, because they outlive their nodes.
   ~SafeModeTest() override {
     for (const char* service : {"kept", "harmful", "later"}) {
       for (const pid_t pid : Running(service)) kill(pid, SIGKILL);

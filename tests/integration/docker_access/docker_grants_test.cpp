@@ -1,4 +1,4 @@
-// The stock client with grants and with certificates of tls_ca.
+// Tests the stock docker client with grants, and with certificates signed by dockerapi's `tls_ca`.
 #include <filesystem>
 #include <memory>
 #include <string>

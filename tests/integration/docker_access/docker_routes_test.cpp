@@ -1,4 +1,4 @@
-// Every route of Docker's API with every role, for the grant's own stack and for another.
+// Tests every route of Docker's API with every role, for the grant's own stack and for another.
 #include <algorithm>
 #include <string>
 #include <vector>
@@ -75,7 +75,7 @@ class DockerRoutesTest : public GrantRig {
     tasks_[stack] = Tasks(manager(), stack + "_a").at(0).id;
   }
 
-  // An empty grant stands for the socket of tasks with a viewer's rights.
+  // An empty `grant` selects swarmd-viewer.sock, the socket for tasks with a viewer's rights.
   HttpAnswer Ask(const std::string& grant, const std::string& method, const std::string& target,
                  const json& body) {
     const std::string folder = FolderOf(grant);

@@ -97,7 +97,7 @@ class DockerComparisonTest : public testing::Test {
       return;
     EXPECT_EQ(left, right) << testing::PrintToString(command);
   }
-  // Both print the same JSON, whatever the order of its fields.
+  // Expects that both clusters print the same JSON, whatever the order of its fields.
   void SameJson(const Words& command) {
     const Finished theirs = engine_.Docker(command);
     const Finished ours = engine_.DockerAt(ours_, command);

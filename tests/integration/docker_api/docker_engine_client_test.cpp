@@ -54,8 +54,8 @@ TEST_F(DockerEngineClientTest, ContainersOfTasksAreThere) {
   EXPECT_THAT(Good({"images"}), HasSubstr("busybox"));
   EXPECT_THAT(Good({"stats", "--no-stream", id}), HasSubstr("MEM"));
   EXPECT_EQ(Good({"exec", id, "echo", "inside"}), "inside\n");
-  // The end of input ends the program, and its output still arrives. The input is larger than the
-  // limit for a request to the manager.
+  // `wc` exits when its input is closed, and its output must still arrive. The input is larger than
+  // the limit for a request to the manager.
   WriteText(manager_.folder() / "large", std::string(6 << 20, 'x'));
   const std::string sent =
       "docker -H " + ours_ + " exec -i " + id + " wc -c < " + (manager_.folder() / "large");

@@ -52,7 +52,7 @@ class StacksTest : public testing::Test {
     }
     return out;
   }
-  // Returns the tasks once the services have as many as they want.
+  // Waits until all services have their desired number of tasks, and returns the tasks' IDs.
   std::set<std::string> Tasks() {
     std::size_t wanted = 0;
     const Json services = Services();
@@ -123,7 +123,7 @@ TEST_F(StacksTest, DockersClientDeploysChangedSecrets) {
   EXPECT_NE(Tasks(), tasks);
   deploy("third");
   deploy("fourth");
-  // Docker's client makes releases too, and their secrets stay.
+  // Deployments by Docker's client are recorded as releases too, so a rollback finds their secrets.
   manager_.GoodCtl({"stack", "rollback", "shop", "2", "--wait"});
   EXPECT_EQ(Services()["shop_db"]["task"]["container"]["secrets"][0]["secret_name"], second);
   EXPECT_EQ(deploy("first"), "shop_pw");

@@ -24,7 +24,7 @@ std::string Get(const std::string& socket, const std::string& path, const Words&
       .out;
 }
 
-// Returns the folder in /proc of the process that runs `sleep SECONDS`, or nothing.
+// Returns the folder in /proc of the process that runs `sleep SECONDS`, or "".
 std::string Sleeper(const std::string& seconds) {
   const std::string command = std::string("sleep") + '\0' + seconds + '\0';
   const std::string found =

@@ -1,5 +1,5 @@
 // Traefik as a service, deployed from the usual stack file with a viewer's rights.
-// tools/fetch/traefik fetches it.
+// tools/fetch/traefik downloads the program.
 #include <gtest/gtest.h>
 
 #include <filesystem>

@@ -1,4 +1,5 @@
-// Docker's clients against the task of a worker, at its manager and at the worker itself.
+// Tests that Docker's clients see a worker's task as a container, both through the manager's socket
+// and through the worker's own.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -73,14 +74,16 @@ class DockerTasksTest : public testing::TestWithParam<const char*> {
     EXPECT_EQ(ran.err, "bad\n");
     EXPECT_EQ(Good(Script("head -c 20000000 /dev/zero | docker exec -i $ID busybox wc -c")),
               "20000000\n");
-    // On the task's own node an engine answers, and it resets a connection that has unread input.
+    // On the task's own node, the Docker Engine serves the exec. It resets a connection that has
+    // unread input, so it gets no endless input.
     const bool by_engine = asked_ != manager_ && std::string(GetParam()) == "docker";
     const std::string input = by_engine ? "echo y" : "yes";
     EXPECT_EQ(Good(Script(input + " | docker exec -i $ID busybox head -1")), "y\n");
     EXPECT_GE(Script("docker exec $ID no-such-program").code, 126);
   }
 
-  // The paths are in /tmp, because a process task has the machine's files.
+  // The paths inside the task are in the test's folder, because a process task shares the machine's
+  // file system.
   void ExpectFiles() {
     Good(Script(
         "docker exec -d $ID sh -c \"busybox mkdir -p $HERE/in && echo late > $HERE/in/mark\""));

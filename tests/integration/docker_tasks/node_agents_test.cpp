@@ -1,4 +1,4 @@
-// Prometheus as a global service with Docker's socket, as agents for metrics and logs are run.
+// Runs Prometheus as a global service with Docker's socket, the way monitoring agents are deployed.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -11,8 +11,8 @@
 namespace swarm::test {
 namespace {
 
-// The containers run the machine's program. Their targets are dropped, since nothing serves
-// metrics.
+// The containers mount the machine's Prometheus binary. It drops all targets that it discovers,
+// because nothing serves metrics.
 constexpr const char* kAgentsStack = R"(
 services:
   prometheus:

@@ -119,7 +119,7 @@ void DockerEnginesTest::UseContainers() {
     EXPECT_THAT(all, ContainsRegex(" " + std::string(name) + "\n"));
     EXPECT_EQ(Good({"exec", name, "echo", "inside"}), "inside\n");
     EXPECT_EQ(Good({"logs", name}), "this is " + std::string(name) + "\n");
-    // The end of input ends the program, and its output still arrives, also over TLS.
+    // `wc` exits when its input is closed, and its output must still arrive, also over TLS.
     WriteText(manager_.folder() / "large", std::string(6 << 20, 'x'));
     const std::string size = std::to_string(6 << 20);
     EXPECT_EQ(Execute({"sh", "-c",
@@ -143,7 +143,7 @@ void DockerEnginesTest::UseContainers() {
               HasSubstr("constraint disk==tape is not satisfied on 2 engines"));
   EXPECT_THAT(Docker({"exec", "nothing", "true"}).err, HasSubstr("No such container: nothing"));
 
-  // An image that one engine builds is used there.
+  // A container of a built image is placed on the engine that built the image.
   std::filesystem::create_directory(manager_.folder() / "app");
   WriteText(manager_.folder() / "app/Dockerfile", "FROM busybox:latest\nRUN echo built > /built\n");
   Good({"build", "-t", "app:1", manager_.folder() / "app"});

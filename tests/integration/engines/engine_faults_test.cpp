@@ -36,7 +36,7 @@ class EngineFaultsTest : public testing::Test {
 
   std::string File(const std::string& name) const { return files_ / name; }
   std::string tcp() const { return "tcp://" + engine_.ip() + ":2376"; }
-  // The row of an engine: address, state, node, reason.
+  // Returns the engine's row of `engine ls`: address, state, node, reason.
   std::string Row(const std::string& address) {
     const std::string list = manager_.Ctl({"engine", "ls"}).out;
     const std::size_t begin = list.find(address + " ");
@@ -128,7 +128,8 @@ TEST_F(EngineFaultsTest, EachTroubleIsNamedAndPasses) {
   ASSERT_TRUE(engine_.Start()) << engine_.log();
   Time("started again", Back(node));
   engine_.Stop();
-  // If it came back between two pings, the manager would ask for its ID only after up to a minute.
+  // Wait until the manager notices the stop. If the engine came back between two pings, the manager
+  // would take up to a minute to see the new ID.
   ASSERT_TRUE(Shows(tcp(), "refused")) << Row(tcp());
   std::filesystem::remove(engine_.folder() + "/data/engine-id");
   ASSERT_TRUE(engine_.Start()) << engine_.log();

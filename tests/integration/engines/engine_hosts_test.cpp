@@ -1,5 +1,5 @@
-// Tests engines that are hosted by workers: an engine moves to another host without disturbing its
-// tasks.
+// Tests that an engine moves to another host without disturbing its tasks. An engine's host is the
+// swarmd node that runs the agent for that engine. Here the hosts are workers.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 #include <signal.h>
@@ -57,7 +57,7 @@ class EngineHostsTest : public testing::Test {
                .code == 0;
   }
   std::string tcp() const { return "tcp://" + engine_.ip() + ":2376"; }
-  // The value of a line such as "State : ready".
+  // Returns the value in a line of `engine inspect`, such as "State : ready".
   std::string Of(const std::string& title, const std::string& address) {
     const std::string text = manager_.Ctl({"engine", "inspect", address}).out;
     const std::size_t row = text.find(title);
@@ -128,7 +128,7 @@ TEST_F(EngineHostsTest, WorkersTakeAnEngineFromEachOtherAndItsTasksStay) {
   })) << workers_[0].log();
   EXPECT_TRUE(Eventually([this] {
     return std::filesystem::is_empty(workers_[0].state() + "/engines");
-  })) << "it has kept what it was lent";
+  })) << "the former host has kept the engine's state";
   EXPECT_EQ(Containers(), containers);
 
   workers_[1].process().Signal(SIGKILL);

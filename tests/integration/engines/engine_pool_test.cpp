@@ -1,4 +1,4 @@
-// Engines that are only known by their addresses, as nodes of a manager of ours.
+// Tests that the plugin engine-pool turns Docker Engines into nodes, given only their addresses.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

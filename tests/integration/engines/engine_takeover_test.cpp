@@ -23,7 +23,7 @@ class EngineTakeoverTest : public testing::Test {
   }
 
   std::string engine() const { return "tcp://" + engine_.ip() + ":2375"; }
-  // The value of a line such as "State : ready".
+  // Returns the value in a line of `engine inspect` at manager `at`, such as "State : ready".
   std::string Of(int at, const std::string& title) {
     const std::string text = cluster_.node(at).Ctl({"engine", "inspect", engine()}).out;
     const std::size_t row = text.find(title);
@@ -85,7 +85,7 @@ TEST_F(EngineTakeoverTest, AnotherManagerGoesOnWithTheSameNodeAndTasks) {
       << cluster_.node(left).log();
   EXPECT_FALSE(down) << "the engine's node was down for a time";
   EXPECT_EQ(Of(left, "Node"), node);
-  // The new worker answers for the same containers.
+  // The manager that took over controls the existing containers.
   ASSERT_EQ(cluster_.node(left).Ctl({"service", "update", "web", "--replicas", "2"}).code, 0);
   EXPECT_TRUE(Eventually([this] { return Containers().size() == 2; }, 60s));
   const std::set<std::string> kept = Containers();

@@ -133,7 +133,7 @@ class EtcdFaultsTest : public testing::Test {
     ASSERT_TRUE(load_->AwaitEveryManager(60s)) << "writes through all managers";
   }
 
-  // Each manager answers from its own store, until the last one is alone.
+  // Reads all objects from the leader, stops it, and repeats. So each manager's own store is read.
   void ReadFromEveryManager() {
     for (int round = 0; round < kEach; ++round) {
       const int leader = Leader();
@@ -172,7 +172,7 @@ TEST_F(EtcdFaultsTest, EveryAnswerIsRightWhateverFails) {
             << "\n";
   EXPECT_GT(counts.reads, faults.size());
   EXPECT_GT(counts.refused, 0U);
-  EXPECT_GT(counts.unanswered + counts.turned_down, 0U) << "no fault met a write";
+  EXPECT_GT(counts.unanswered + counts.turned_down, 0U) << "no fault has interrupted a write";
 }
 
 }  // namespace

@@ -1,4 +1,4 @@
-// Managers on etcd as an operator sees them.
+// Tests managers that keep their log in etcd: watches, role changes, outages, autolock and TLS.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -21,7 +21,7 @@ namespace pb = ::docker::swarmkit::v1;
 using testing::HasSubstr;
 using testing::Not;
 
-// Waits until the command succeeds, because a new leader may be on its way.
+// Waits until the command succeeds, because an election may be in progress.
 bool Succeeds(const Member& manager, const Words& command) {
   return Eventually([&] { return manager.Ctl(command).code == 0; }, 60s);
 }
@@ -183,7 +183,7 @@ TEST(EtcdManagersTest, AFailedFirstStartCanBeRepeated) {
   etcd.Start(0);
   ASSERT_TRUE(etcd.AwaitHealth());
   ASSERT_TRUE(cluster["a"].Start());
-  EXPECT_TRUE(cluster.StartNode("b", "worker")) << "the cluster has the key of its root";
+  EXPECT_TRUE(cluster.StartNode("b", "worker")) << "the cluster must still have its root CA's key";
 }
 
 TEST(EtcdManagersTest, AutolockReplacesTheKeysThatLayOpen) {

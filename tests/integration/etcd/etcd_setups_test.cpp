@@ -1,4 +1,5 @@
-// Managers on etcd as people run it: with users, behind its proxy, restored, or wrongly repaired.
+// Tests managers on real-world etcd setups: with users, behind etcd's proxy, restored, or wrongly
+// repaired. A "stranger" is a configured endpoint that belongs to another etcd cluster.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -85,7 +86,7 @@ class EtcdSetupsTest : public testing::Test {
 TEST_F(EtcdSetupsTest, AUserThatMayNotCompactIsFoundOutAtTheStart) {
   const EtcdServers etcd(quick_logins_);
   const std::string user = AddUser(etcd);
-  // This needs the role root from 3.4.42, 3.5.28 and 3.6.9 on.
+  // Compaction needs the role root from etcd 3.4.42, 3.5.28 and 3.6.9 on.
   const bool denied = etcd.Ctl({"--user=swarmd:right", "compact", "1"}).code != 0;
   TestCluster cluster({}, AtEnd::kKill);
   const auto founder = [&](bool version3, const std::string& more) -> TestNode& {
@@ -299,7 +300,7 @@ TEST_F(EtcdSetupsTest, AUserWorksThroughTheProxyIfEtcdctlCanRenewALeaseThere) {
   const Words login = {"--user=swarmd:right"};
   const std::string lease = Good(etcd.Ctl(login + Words{"lease", "grant", "600"})).substr(6, 16);
   const Words renew = {"timeout", "10", EtcdServers::Program("etcdctl"), "--endpoints=" + proxy};
-  // If the proxy cannot renew the lease, it answers late, with the remaining time.
+  // If the proxy cannot renew the lease, it answers late, with a TTL below 600.
   const Finished renewed = Execute(renew + login + Words{"lease", "keep-alive", "--once", lease});
   const bool possible = renewed.out.find("TTL(600)") != std::string::npos;
   TestCluster cluster(On(At("'" + proxy + "'", user)), AtEnd::kKill);

@@ -4,7 +4,7 @@ namespace swarm::test {
 namespace {
 
 // Prints what a process can find out about its environment, except for values that differ between
-// any two containers, and the differences that the executor's README lists.
+// any two containers, and except for the known differences in the executor's README.
 constexpr const char* kLook = R"sh(
   echo "arguments: $*"; echo "pid: $$"; id; pwd; umask; hostname; cat /etc/hostname
   env | sort

@@ -24,7 +24,8 @@ struct ComparisonRow {
 std::vector<ComparisonRow> ComparisonRows();
 // Returns only the rows that depend on cgroups.
 std::vector<ComparisonRow> ControlGroupRows();
-// What the rows use beside busybox: the image's files, and the Compose file's other sections.
+// These return the image's files other than busybox, and the Compose file's sections other than
+// `services`. The rows refer to both.
 std::vector<images::test::TarEntry> ComparisonFiles();
 std::string ComparisonSections();
 

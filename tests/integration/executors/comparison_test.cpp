@@ -133,7 +133,8 @@ void CompareRuntimes(const Words& runtimes, const ComparisonTable& rows) {
       SCOPED_TRACE(row.name + " with " + runtime);
       const std::string result = node.ResultOf(row);
       if (row.expected.empty()) {
-        EXPECT_THAT(result, testing::EndsWith("\n")) << "that is a task's error";
+        EXPECT_THAT(result, testing::EndsWith("\n"))
+            << "the result is the task's error, not its output";
         EXPECT_EQ(result, first_results.emplace(row.name, result).first->second);
       } else {
         EXPECT_THAT(result, testing::MatchesRegex(row.expected));
@@ -147,7 +148,8 @@ TEST(OciComparisonTest, AContainerIsTheSameUnderDockerCrunAndRunc) {
   CompareRuntimes({"docker", "crun", "runc"}, ComparisonRows());
 }
 
-// This runs in an emulator, where an engine and the other rows would take minutes.
+// This test runs in an emulated machine with cgroup v2. Docker and the other rows are left out,
+// because they would take minutes there.
 TEST(OciComparisonTest, OnControlGroupsOfVersion2) {
   ASSERT_TRUE(std::filesystem::exists("/sys/fs/cgroup/cgroup.controllers"));
   CompareRuntimes({"crun", "runc"}, ControlGroupRows());

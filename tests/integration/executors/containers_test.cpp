@@ -75,7 +75,7 @@ class ContainersTest : public testing::Test {
     for (const std::string& name : names) Do({"service", "remove", "--wait", name});
   }
 
-  // A service of one task that runs the script, and then waits for its stop signal.
+  // Creates a service of one task that runs the script, and then waits for its stop signal.
   void CreateService(const std::string& name, const std::string& script, Words more = {}) {
     more.insert(more.begin(),
                 {"service", "create", "--name", name, "--image", "look:1", "--wait", "--command",
@@ -190,7 +190,8 @@ TEST_F(ContainersTest, AfterAPowerCutTheTaskIsReplacedAndOnlyItsVolumeIsLeft) {
   ASSERT_NE(first, "");
 
   node_.Kill();
-  // The node exits later than the process that was killed, and holds its state folder until then.
+  // Kill() killed only `unshare`. swarmd exits a little later, and locks its state folder until
+  // then.
   ASSERT_TRUE(Eventually([&] { return Execute({"pgrep", "-f", node_.state()}).code == 1; }));
   std::filesystem::remove_all(node_.folder() / "run");
   node_.RunThrough({});

@@ -1,4 +1,5 @@
-// Tests an engine that stops, dies or hangs: the manager keeps running tasks and repairs the rest.
+// Tests an engine that stops, dies or hangs: tasks that still run are kept, and the others
+// replaced.
 #include <gmock/gmock.h>
 
 #include <nlohmann/json.hpp>
@@ -65,7 +66,7 @@ TEST_F(DockerFaultsTest, TasksThatOutliveTheirEnginesRestartAreKept) {
   const auto now = RunningContainers(node_->engine(), "web");
   std::size_t kept = 0;
   for (const std::string& id : containers) kept += now.contains(id);
-  EXPECT_GE(kept, 2u) << "the third may be the one that scaling down took";
+  EXPECT_GE(kept, 2u) << "scaling down may have removed the third container";
   EXPECT_EQ(node_->TasksIn("FAILED"), 0);
   ExpectRemovable();
 }
@@ -90,7 +91,7 @@ TEST_F(DockerFaultsTest, AHungEngineFailsNothingAndGoesOn) {
   const auto containers = RunningContainers(node_->engine(), "web");
   node_->engine().Freeze();
   ASSERT_EQ(node_->Ctl({"service", "update", "web", "--replicas", "5"}).code, 0);
-  // Longer than the time limit of a call, so that calls end without an answer.
+  // Wait longer than the timeout of a call to the engine, so that some calls time out.
   EXPECT_FALSE(Eventually([&] { return node_->TasksIn("FAILED") > 0; }, 8s));
   EXPECT_EQ(node_->TasksIn("RUNNING"), 3);
   node_->engine().Thaw();
@@ -130,7 +131,7 @@ TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
   // One listing has both state and error: a task may leave the history between two calls.
   std::string error;
   const auto rejected = [&] {
-    // The engine frees what a failed creation has left.
+    // Fill the disk again, because the engine frees space after each failed creation.
     disk_->Fill();
     const Finished listed = node_->Ctl({"task", "ls", "--all", "--format", "json"});
     for (const nlohmann::json& task : nlohmann::json::parse(listed.out)) {
@@ -140,7 +141,8 @@ TEST_F(DockerDiskFullTest, TheTaskSaysSoAndIsReplacedUntilThereIsSpace) {
   };
   ASSERT_TRUE(Eventually(rejected, 120s)) << node_->log();
   EXPECT_THAT(error, testing::HasSubstr("no space left on device"));
-  EXPECT_EQ(RunningContainers(node_->engine(), "web"), containers) << "what runs is left alone";
+  EXPECT_EQ(RunningContainers(node_->engine(), "web"), containers)
+      << "running containers must not be touched";
   disk_->Free();
   EXPECT_TRUE(Runs(5)) << node_->log();
   ExpectRemovable();

@@ -41,7 +41,7 @@ class DockerServiceTest : public ::testing::Test {
              RunningContainers(node_->engine(), "web").size() == replicas;
     });
   }
-  // The first task that is in this state.
+  // Waits for a task in this state, and returns its ID, or "" after a timeout.
   static std::string TaskIn(const std::string& state) {
     std::string id;
     Eventually([&] {

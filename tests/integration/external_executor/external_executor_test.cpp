@@ -1,5 +1,5 @@
-// An executor in Python as its author meets it: the installed template and conformance command, and
-// real nodes. The steps are those of docs/plugin-author.md.
+// Tests the tools for authors of Python executors: the installed template and conformance command,
+// and the template on real nodes. The steps are those of docs/plugin-author.md.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -121,7 +121,8 @@ TEST_F(ExternalExecutorTest, TheTemplatePassesWithImages) {
 }
 
 TEST_F(ExternalExecutorTest, AProgramFailsForEachFieldThatItIgnores) {
-  // The case of `ports` needs a minute to fail, and that of `cpu_limit` an idle machine.
+  // `ports` is left out because its case takes a minute to fail, and `cpu_limit` because its case
+  // fails only on an idle machine.
   Words fields = {"image",  "hostname",  "user",         "groups",        "secrets", "configs",
                   "mounts", "read_only", "memory_limit", "process_limit", "volumes"};
   if (geteuid() == 0) fields = fields + Words{"network", "root"};

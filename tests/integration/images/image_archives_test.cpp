@@ -44,7 +44,7 @@ TEST(ImageArchivesTest, TheStoreAndAnEngineLoadWhatTheOtherWrites) {
     EXPECT_EQ(ran.out, version) << ran.err;
   }
 
-  // With several images, and layers that they share.
+  // Load an archive with several images that share layers.
   ASSERT_EQ(engine.Docker({"save", "-o", file, "app:1", "app:2"}).code, 0);
   ASSERT_THAT(node.Load(ReadText(file)), Succeeds());
   const auto again = node.Unpack("again", "app:2");

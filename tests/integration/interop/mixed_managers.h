@@ -8,7 +8,7 @@
 
 namespace swarm::test {
 
-// A node that engines can reach. Its tasks are simulated.
+// Returns the options of a node that Docker Engines can reach. Its tasks are simulated.
 inline NodeOptions BesideEngines(const std::string& name, const Words& plugins = {}) {
   return {.name = name,
           .host = Host::kBesideEngines,
@@ -18,7 +18,8 @@ inline NodeOptions BesideEngines(const std::string& name, const Words& plugins =
           .ctl_timeout = "30s"};
 }
 
-// Makes one write, a service without tasks, with the client that belongs to the member.
+// Causes one write to the store by creating a service without tasks. Uses docker for an engine, and
+// swarmctl for a swarmd.
 inline Finished CreateIdle(Member& member, const std::string& service) {
   if (dynamic_cast<TestEngine*>(&member) != nullptr) {
     return member.Docker({"service", "create", "--detach", "--name", service, "--replicas", "0",

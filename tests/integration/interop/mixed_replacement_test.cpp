@@ -55,7 +55,8 @@ class MixedReplacementTest : public ::testing::Test {
     for (const char* name : {"m1", "m2", "m3"})
       ours_.push_back(&group_.AddNodeWith(BesideEngines(name)));
     ASSERT_TRUE(engines_[0]->Found()) << engines_[0]->log();
-    // An engine that leads would replace the tasks of a demoted engine after 15 seconds.
+    // Lengthen the heartbeat period. Otherwise a leading engine would replace the tasks of a
+    // demoted engine after 15 seconds.
     const Finished updated =
         engines_[0]->Docker({"swarm", "update", "--dispatcher-heartbeat", "20s"});
     ASSERT_EQ(updated.code, 0) << updated.err;
@@ -156,7 +157,7 @@ TEST_F(MixedReplacementTest, ManagersAreReplacedOneByOneAndBack) {
     Demote(through, *engines_[At(i)], 3);
     Write("ours" + std::to_string(i + 1));
   }
-  EXPECT_EQ(Containers(), containers) << "nothing was started anew";
+  EXPECT_EQ(Containers(), containers) << "no container may be restarted";
 
   for (int i = 0; i < 3; ++i) {
     Member& through = i < 2 ? static_cast<Member&>(*ours_[2]) : *engines_[0];

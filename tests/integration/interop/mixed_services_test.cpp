@@ -89,7 +89,7 @@ class MixedServicesTest : public ::testing::Test {
   static std::vector<std::string> RunningTaskIds(const std::string& service) {
     return Lines(Docker("service ps -q --no-trunc --filter desired-state=running " + service));
   }
-  // The only container of the service that runs on our node.
+  // Returns the ID of the service's container on our node, or "" unless there is exactly one.
   static std::string ContainerBelow(const std::string& service) {
     const auto found = below_->Containers({"com.docker.swarm.service.name=" + service});
     return found.size() == 1 ? found[0]["Id"].get<std::string>() : "";
@@ -124,7 +124,7 @@ volumes: {data: {}}
   EXPECT_TRUE(Eventually([] { return Docker("volume rm shop_data").code == 0; }, 60s));
 }
 
-// As Compose does for each volume that a file names.
+// Compose makes these calls for each volume that a file names.
 TEST_F(MixedServicesTest, VolumesAreLookedForMadeAndRemoved) {
   const Finished absent = Docker("volume inspect nosuch");
   EXPECT_EQ(absent.code, 1);

@@ -1,6 +1,6 @@
 // Three of our managers use the fast election timing. When a real Docker Engine joins as a manager,
-// the group switches to the slow timing, and back when the engine has left. All this happens under
-// load, and must cause no election.
+// the group switches to the slow timing, which is called "compatible", and back when the engine has
+// left. All this happens under load, and must cause no election.
 #include <gmock/gmock.h>
 
 #include <atomic>
@@ -36,7 +36,7 @@ class ProfileSwitchTest : public ::testing::Test {
   }
   void TearDown() override { StopLoad(); }
 
-  // What the manager last said of the group's timing.
+  // Returns the election timing that the manager has logged last.
   std::string Timing(int at) {
     const std::string log = cluster_.node(at).log();
     const std::size_t last = log.rfind("The group's election timing has changed");
@@ -141,7 +141,7 @@ TEST_F(ProfileSwitchTest, AnEngineIsTurnedAwayWhileAManagerIsAwayAndToldWhich) {
   EXPECT_NE(refused.code, 0);
   EXPECT_THAT(refused.err, HasSubstr("a SwarmKit manager cannot join now"));
   EXPECT_THAT(refused.err, HasSubstr(cluster_.node(2).address()));
-  EXPECT_EQ(Timing(0), "fast") << "nobody was slowed down in vain";
+  EXPECT_EQ(Timing(0), "fast") << "a refused join must not switch to the slow timing";
   engine_->Docker({"swarm", "leave", "--force"});
 
   ASSERT_TRUE(cluster_.node(2).Start()) << cluster_.node(2).log();

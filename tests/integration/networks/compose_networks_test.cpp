@@ -130,7 +130,8 @@ TEST_F(ComposeNetworksTest, ATaskOfAProjectHasOneInterfaceAndOneAddress) {
   Shell(On(kClient), "echo 2 > /proc/sys/net/ipv4/ip_default_ttl");
   ExpectAtPort(On(kClient), "tcp4", Ip(0), Ip(kClient));
 
-  // The answer must come from the LAN, although the switch has the same address on `ingress`.
+  // The answer must come from the LAN, although the node has the same address on its `ingress`
+  // network. The client's unusual TTL shows who has answered.
   Shell(On(0), "ip route add 10.0.0.1 dev eth0");
   Shell(On(kClient), "ip address add 10.0.0.1/32 dev eth0");
   EXPECT_THAT(Shell(InTask(0), "busybox ping -c 1 -W 30 10.0.0.1"), testing::HasSubstr("ttl=1 "));

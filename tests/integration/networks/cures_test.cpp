@@ -11,8 +11,8 @@ using testing::HasSubstr;
 using CuresTest = TwoNodesTest;
 
 TEST_F(CuresTest, NamesDroppedForwardingAndAPortInUseUntilTheyAreCured) {
-  // The rule needs a condition, because the node would put its own rules before an unconditional
-  // rule.
+  // Drop forwarded packets on n1. The rule needs a condition, because the node would insert its own
+  // accept rules before an unconditional drop.
   Shell(On(1),
         "nft 'table inet operator { chain through { type filter hook forward priority 0; "
         "meta l4proto { tcp, udp } drop; }; }'");

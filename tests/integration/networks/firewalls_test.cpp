@@ -1,4 +1,4 @@
-// A node beside the real firewalls of its machine.
+// Tests that a node's networks work with real firewalls: ufw, firewalld, iptables and nftables.
 #include <gmock/gmock.h>
 
 #include <csignal>
@@ -33,7 +33,8 @@ class FirewallsTest : public ::testing::Test {
                               where.out.substr(0, where.out.find('\n'))},
         folder_ / "machine");
     ASSERT_TRUE(Says("machine", "unix:path=")) << ReadText(folder_ / "machine");
-    // The server would exit if it had no route for an answer. The router does not exist.
+    // Add a default route via a router that does not exist. The server would exit if it had no
+    // route for an answer.
     ASSERT_EQ(
         Execute(hosts_->On(1) + Words{"ip", "route", "add", "default", "via", "192.168.77.99"})
             .code,
@@ -92,7 +93,8 @@ class FirewallsTest : public ::testing::Test {
     firewalld2_ = !Shell("firewall-cmd --version").starts_with("1.");
   }
 
-  // The default is UDP, because it gives up on a dropped packet sooner than TCP.
+  // Waits until network-probe's answer from host:port begins with `start`. The default protocol is
+  // UDP, because a dropped packet times out sooner than with TCP.
   testing::AssertionResult Hears(const Words& from, const std::string& host,
                                  const std::string& port, const std::string& start,
                                  const std::string& way = "udp4") const {
@@ -128,7 +130,8 @@ class FirewallsTest : public ::testing::Test {
     return Eventually([&] { return (Description().find(kLabel) != std::string::npos) == reports; },
                       60s);
   }
-  // With SIGKILL, the helper program has to clean up.
+  // Stops swarmd with the signal, and expects that none of its rules and interfaces remain. After
+  // SIGKILL, swarmd's helper program has to remove them.
   void ExpectNothingStaysAfter(int signal) {
     RemoveServices(node_);
     node_.process().Signal(signal);
@@ -147,7 +150,7 @@ class FirewallsTest : public ::testing::Test {
   std::optional<Process> machine_;
   std::optional<Process> server_;
   std::optional<Process> firewalld_;
-  // Debian 12 has version 1 and Debian 13 version 2. docs/reference/networks.md says how they
+  // Debian 12 has firewalld 1 and Debian 13 version 2. docs/reference/networks.md says how they
   // differ.
   bool firewalld2_ = false;
   TestNode node_;
@@ -215,7 +218,7 @@ TEST_F(FirewallsTest, FirewalldWithIptables) {
   ExpectNothingStaysAfter(SIGTERM);
 }
 
-// Debian 12 has version 1, so add the chain by which the node recognises version 2.
+// Debian 12 has firewalld 1, so add the chain by which the node recognises version 2.
 TEST_F(FirewallsTest, Firewalld2IsToldOfTheInterface) {
   ASSERT_NO_FATAL_FAILURE(StartFirewalld("nftables"));
   if (!firewalld2_) Shell("nft add chain inet firewalld filter_FORWARD_POLICIES");

@@ -36,7 +36,7 @@ std::vector<std::string> KeysIn(const std::string& log) {
   return keys;
 }
 
-// A field of a protobuf message.
+// Serialises a short string field of a protobuf message.
 std::string Field(int number, const std::string& value) {
   return std::string(1, static_cast<char>(number << 3 | 2)) +
          std::string(1, static_cast<char>(value.size())) + value;

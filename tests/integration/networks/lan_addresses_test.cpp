@@ -31,7 +31,7 @@ class AddressesTest : public LanTest {
     EXPECT_TRUE(Shows("cluster", "default", pool));
     EXPECT_TRUE(Eventually([&] { return Shows("network", "ingress", ingress); }, 60s));
   }
-  // One task of "web" on the network "back", which is 10.0.1.0/24.
+  // Starts one task of "web" on the network "back", which is 10.0.1.0/24.
   void StartWeb(const std::string& node) {
     Node(0).GoodCtl({"network", "create", "--name", "back", "--subnet", "10.0.1.0/24"});
     Node(0).GoodCtl({"service", "create", "--name", "web", "--image", "none", "--network", "back",
@@ -39,7 +39,7 @@ class AddressesTest : public LanTest {
                      probe_ + ",serve", "--publish", "8080:80", "--publish", "8080:80/udp"});
     ASSERT_TRUE(Eventually([this] { return Node(0).TasksIn("RUNNING") == 1; }, 90s));
   }
-  // What the task answers by TCP and by UDP to a client with this address.
+  // Returns the task's answers by UDP and TCP to a client with this address.
   std::string Ask(const std::string& client, int node) {
     const std::string ask = probe_ + " ask $way " + Ip(node) + " 8080 1";
     return Shell(kClient, "ip address replace " + client + "/32 dev eth0; ip route replace " +

@@ -58,7 +58,7 @@ class MixedNetworksTest : public ::testing::Test {
     JoinOthers(0, hosts_[0]->ip() + ":4242", JoinToken(cluster_.node(0), "worker"));
   }
 
-  // The first line that Docker's client prints.
+  // Runs Docker's client against the manager, and returns the first line of its output.
   std::string Docker(const Words& arguments) {
     const Finished done = hosts_[kOurs]->DockerAt(control_, arguments);
     EXPECT_EQ(done.code, 0) << done.err;
@@ -186,7 +186,7 @@ TEST_F(MixedNetworksTest, AllReachEachOtherAndAServiceThatMoves) {
 TEST_F(MixedNetworksTest, EnginesStopUsingOurTaskBeforeItEnds) {
   ASSERT_NO_FATAL_FAILURE(StartCluster());
   Docker({"network", "create", "--driver", "overlay", "--subnet", "10.9.0.0/24", "back"});
-  // The tasks ignore this signal, so a task that is told to stop keeps its record.
+  // The tasks ignore this signal, so a task that is told to stop keeps running.
   ASSERT_NO_FATAL_FAILURE(
       ServeEverywhere({"--stop-signal", "SIGCONT", "--stop-grace-period", "10m"}));
   ExpectAllReach("s1", "s1");

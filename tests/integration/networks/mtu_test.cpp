@@ -27,7 +27,7 @@ TEST_F(MtuTest, RunningTasksFollowTheInterfaceAndALinkThatDropsLargePacketsInSil
   // The other node cannot learn this MTU from its own routes.
   Shell(On(1), "ip link set eth0 mtu 1400");
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
-  // Unlike a real interface, a veth takes four bytes more, for the tag of a VLAN.
+  // Unlike a real interface, a veth accepts four bytes more than its MTU, for a VLAN tag.
   ExpectRoutes(testing::ContainsRegex("mtu 135[04]"));
   ExpectLargeAnswers();
   ExpectCheck(testing::AllOf(testing::StartsWith("No faults"), HasSubstr("packets of 1400 bytes")));

@@ -1,5 +1,4 @@
-// What `swarmctl network check` finds in a cluster whose machines have firewalls from the
-// beginning.
+// Tests what `swarmctl network check` reports if firewalls block ports before the nodes start.
 #include <gmock/gmock.h>
 
 #include <string>

@@ -33,13 +33,13 @@ class NetworksTest : public LanTest {
     for (int i = cluster_.node_count() - 1; i >= 0; --i) {
       EXPECT_TRUE(Node(i).Stop());
       const auto left = [&] { return Shell(On(i), "ip -br link; nft list tables; ip xfrm state"); };
-      // The helper program holds the switch until the last task has ended.
+      // The helper swarm-switch keeps the node's networks until the last task has ended.
       EXPECT_TRUE(Eventually([&] { return !std::regex_search(left(), std::regex("swarm|esp")); }))
           << left();
     }
   }
 
-  // The network "back", and on each node a task of "web".
+  // Starts both nodes, and creates the network "back" and the global service "web".
   void StartCluster(const Words& of_network, const Words& of_service = kPorts, int tasks = 2) {
     cluster_.defaults().plugins = {
         "network: {use: overlay, repair_interval: 2s}",
@@ -48,7 +48,8 @@ class NetworksTest : public LanTest {
       TestNode& node = cluster_.AddNode(i == 0 ? "one" : "two");
       if (over_ipv6_) node.ListenOn("[" + Ip6(i) + "]:4242");
       ASSERT_TRUE(cluster_.Enter(node, "worker"));
-      // Managers leave the tasks where they are, so tests see what the nodes do by themselves.
+      // With a long heartbeat period, the manager does not replace the tasks of a lost node. So the
+      // tests see what the nodes do by themselves.
       if (i == 0) Node(0).GoodCtl({"cluster", "update", "--heartbeatperiod", heartbeat_});
     }
     ASSERT_TRUE(NodeIs(Node(0), "two", "READY"));
@@ -96,7 +97,7 @@ class NetworksTest : public LanTest {
     }
   }
 
-  // A network-probe that goes on asking.
+  // A network-probe that runs in the background and writes the answers to a file.
   class Client {
    public:
     explicit Client(const Words& argv) : process_(argv, folder_ / "heard") {}
@@ -190,13 +191,14 @@ TEST_F(NetworksTest, NoNewConnectionFailsWhenANodeIsCutOff) {
 TEST_F(NetworksTest, ConnectionsOutliveAKilledSwarmdAndMayBeIdleForDays) {
   ASSERT_NO_FATAL_FAILURE(StartCluster({"--ipv6"}));
   ExpectClientsAreSeen("tcp", "6");
-  // This client goes through the relay, whose connections linger at the port.
+  // This client goes through swarmd's IPv6 relay, whose connections still occupy the port after
+  // swarmd is killed.
   const Client relayed(On(1) + Words{probe_, "keep", "tcp6", "::1", "8080", "two"});
   const Client by_port(On(kClient) + Words{probe_, "keep", "tcp6", Ip6(1), "8080", "one"});
   const Client by_name(InTask(0) + Words{probe_, "keep", "tcp4", "web", "80", "two"});
   ASSERT_TRUE(relayed.HearsAgain("two") && by_port.HearsAgain("one") && by_name.HearsAgain("two"));
-  // The number is the conntrack entry's timeout in seconds. IPVS, which Docker Engines use, has
-  // 900.
+  // The conntrack entry's timeout must have six digits, in seconds. For comparison, IPVS, which
+  // Docker Engines use, has a timeout of 900.
   EXPECT_TRUE(Eventually([&] {
     return std::regex_search(Shell(InTask(0), "conntrack -L"),
                              std::regex("\\d{6} ESTABLISHED src=10"));
@@ -261,8 +263,8 @@ TEST_F(NetworksTest, HalfClosedConnectionsMayBeSilentForAnHour) {
   EXPECT_TRUE(remembered(On(kClient), {Ip(0), "8081"}, On(0)));
 }
 
-// The task's record is larger than 64 KiB, and the ports are more than the node can keep sockets
-// for.
+// With so many ports, the task's gossip record exceeds 64 KiB, and the node has too few file
+// descriptors to reserve each port with a socket.
 TEST_F(NetworksTest, ThousandsOfPortsLeadToAnotherNode) {
   Words service = {"--constraint", "node.hostname==two", "--env", "NODE=many"};
   for (int port = 20'000; port < 24'000; ++port) {

@@ -31,7 +31,7 @@ class TaskNamesTest : public LanTest {
                                   R"(mount --bind "$0" /etc/resolv.conf && exec "$@")",
                                   folder_ / "resolv.conf"};
     ASSERT_TRUE(Start(0));
-    // The manager leaves the tasks of a node that is away where they are.
+    // With this heartbeat period, the manager does not replace the tasks of a stopped node.
     Node(0).GoodCtl({"cluster", "update", "--heartbeatperiod", "60s"});
   }
   void TearDown() override {

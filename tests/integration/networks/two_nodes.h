@@ -29,7 +29,7 @@ class TwoNodesTest : public LanTest {
     ASSERT_TRUE(Eventually([this] { return Node(0).TasksIn("RUNNING") == 2; }, 90s));
   }
 
-  // Waits until the command prints this, and returns what it has printed.
+  // Repeats `run` until its output matches `expected`, and returns the last output.
   template <class Run>
   static std::string ExpectOutput(Run run, const testing::Matcher<std::string>& expected) {
     std::string out;
@@ -40,7 +40,8 @@ class TwoNodesTest : public LanTest {
   std::string ExpectCheck(const testing::Matcher<std::string>& expected) {
     return ExpectOutput([this] { return Node(0).Ctl({"network", "check"}).out; }, expected);
   }
-  // Both tasks answer, with 4000 bytes by TCP or 1440 by UDP, and no question is left unanswered.
+  // Expects that both tasks answer, with 4000 bytes by TCP or 1440 by UDP, and that no request is
+  // lost. `from` is the command prefix of the client.
   void ExpectAnswers(const Words& from, const std::string& way, const std::string& host,
                      const std::string& port) {
     SCOPED_TRACE(way + " " + host);

@@ -1,4 +1,4 @@
-// A manager that may open few files, and clients that hold many connections.
+// Tests a manager with a low limit of open files, against clients that hold many connections.
 #include <arpa/inet.h>
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
@@ -18,7 +18,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// More than the manager may open.
+// Exceeds the manager's limit of open files.
 constexpr int kIdleClients = 600;
 
 class ListenersTest : public testing::Test {

@@ -11,7 +11,7 @@ namespace {
 
 using testing::HasSubstr;
 
-// Debian's packages are for Debian's Python.
+// Use the system's Python, because only it finds Debian's python3-grpcio.
 constexpr const char* kPython = "/usr/bin/python3";
 
 class WatchClientTest : public testing::Test {

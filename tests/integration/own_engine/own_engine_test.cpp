@@ -60,7 +60,8 @@ void UseCompose(TestNode& node) {
   EXPECT_THAT(node.GoodDocker({"network", "ls"}), Not(HasSubstr("shop_default")));
 }
 
-// Clients of version 1.44 and later name all networks at once, which older engines refuse.
+// Clients of API version 1.44 and later name all networks in the create request, which older
+// engines refuse.
 void UseTwoNetworks(TestNode& node) {
   node.GoodDocker({"network", "create", "front"});
   node.GoodDocker({"network", "create", "back"});

@@ -37,7 +37,8 @@ std::string BugIn(std::string_view place) {
   return deeper == 0 ? 0 : Recurse(&deeper) + deeper;
 }
 
-// "blocks" and "spins" last until the file changes, and "hangs" for ever.
+// Triggers the chosen bug if it is for this place. The bugs "blocks" and "spins" last until the
+// file changes, and "hangs" lasts forever.
 void Reach(std::string_view place) {
   const std::string bug = BugIn(place);
   if (bug == "throws") throw std::runtime_error("a bug in " + std::string(place));
@@ -206,7 +207,7 @@ Result<std::unique_ptr<Instance>> CreateCheck(InstanceContext& /*host*/) {
 
 constexpr UnitDescriptor kUnits[] = {
 #ifdef MISHAP_IS_ESSENTIAL
-    // The host has no stand-in for this role.
+    // The host has no proxy for this role, so it cannot isolate the plugin.
     {"swarmd.essential/1", Scope::kNode, "", "", &CreateCheck},
 #endif
     {"component/1", Scope::kLeader, "store/1", "", &CreateComponent},

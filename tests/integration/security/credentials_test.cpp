@@ -1,4 +1,4 @@
-// Real nodes that run tasks as processes.
+// Tests that nodes leave no readable registry login, and no client key for an engine, on disk.
 #include <gtest/gtest.h>
 
 #include <csignal>
@@ -18,7 +18,7 @@ std::string FilesWith(const TestNode& node, const std::string& text) {
   return Execute({"/bin/grep", "-rlaF", "-D", "skip", "--", text, node.state()}).out;
 }
 
-// As Windows PowerShell saves text.
+// Encodes the text as UTF-16 with a byte order mark, as Windows PowerShell saves it.
 std::string AsUtf16(const std::string& text) {
   std::string out = "\xff\xfe";
   for (const char c : text) out += {c, '\0'};

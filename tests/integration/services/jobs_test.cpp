@@ -1,4 +1,4 @@
-// Jobs of a real manager, whose tasks are processes that leave a line each.
+// Tests jobs on a real manager. Each task is a process that appends a mark to a file.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

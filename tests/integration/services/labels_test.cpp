@@ -1,4 +1,4 @@
-// A manager with a policy, and a registry whose tags move.
+// Tests the `swarm.` labels of services, with an admission policy and a registry whose tags move.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -79,7 +79,7 @@ TEST(LabelsTest, NoneIsIgnoredInSilenceAndTheSwitchTurnsThemOn) {
   EXPECT_EQ(create("new", "swarm.image-updates=true", "v2").err, "");
   EXPECT_TRUE(Eventually([&] { return shows("new", "app:v2@" + registry::DigestOf("two")); }));
 
-  // The plugins declare what the table says of them.
+  // The plugins declare all of these labels, so none causes a warning.
   const auto known = manager.Ctl({"service", "create",
                                   "--name",  "all",
                                   "--image", "i",

@@ -1,5 +1,5 @@
 // A cluster volume follows its task from node to node with its data, through the real programs and
-// a plugin on real sockets.
+// a CSI plugin on real sockets.
 #include <gmock/gmock.h>
 #include <signal.h>
 
@@ -33,7 +33,7 @@ class VolumesTest : public testing::Test {
         "components: [{use: defaults}, {use: volumes, " + plugins + "}]"};
     return cluster_.StartNode(name);
   }
-  // Who has written into the volume, in order.
+  // Returns the lines that tasks have written into the volume.
   std::string Written() { return ReadText(storage_.folder + "/storage-data/visitors"); }
 
   const TemporaryFolder folder_;
@@ -89,7 +89,7 @@ TEST_F(VolumesTest, AVolumeFollowsItsTaskAlthoughTheLeaderDies) {
   RemoveServices(survivor);
 }
 
-// A plugin that is packaged for Docker has its own file system.
+// A CSI plugin that is packaged for Docker has its own file system.
 TEST_F(VolumesTest, APluginMayHaveAFileSystemOfItsOwn) {
   storage_.root = folder_ / "rootfs";
   ASSERT_TRUE(Add(

@@ -90,7 +90,7 @@ class BuildsTest : public testing::Test {
     std::filesystem::permissions(path, std::filesystem::perms(0755));
   }
 
-  // Runs in the project's folder on the host of n1, whose engine is the builder.
+  // Runs `stack deploy` in the project's folder on the host of n1, whose engine is the builder.
   Finished Deploy(const Words& flags = {}, const std::string& docker_host = "") {
     TestNode& n1 = cluster_["n1"];
     return Execute(n1.OnItsHost() +

@@ -1,4 +1,5 @@
-// The services of a Compose file on real nodes, and beside those that Docker's client makes.
+// Tests the services that swarmctl makes of a Compose file: on real nodes, and in comparison with
+// those that Docker's client makes.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -20,8 +21,8 @@ bool Answers(const Words& host, const std::string& address, int port) {
   return Execute(host + Words{"curl", "-sf", "--noproxy", "*", "-m", "5", url}).code == 0;
 }
 
-// With N for `base`, port N+1 is open everywhere, N+2 on 127.0.0.1, and N+3 on 127.0.0.1 and
-// `second`.
+// Returns a Compose service that publishes port base+1 on all addresses, base+2 on 127.0.0.1, and
+// base+3 on 127.0.0.1 and the address `second`.
 std::string WebService(const std::string& name, int base, const std::string& mode,
                        const std::string& second) {
   const auto port = [base](int number) { return std::to_string(base + number); };
@@ -108,7 +109,8 @@ TEST(StackConvertTest, PortsHaveTheirAddressesOnAnEngineByAddress) {
   ExpectAddresses(engine.OnItsHost(), engine.ip(), 8000);
 }
 
-// This file has the keys that both clients apply, in an order in which neither client stores them.
+// This file has the keys that both swarmctl and docker apply. Its lists are deliberately unsorted,
+// to show that both clients store them in the same order.
 constexpr const char* kForBothClients = R"(
 services:
   plain: {image: 127.0.0.1:1/any, healthcheck: {disable: true, interval: 1s}, networks: [outside]}

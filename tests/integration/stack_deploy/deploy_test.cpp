@@ -1,4 +1,5 @@
-// Deployments against a real manager: its checks, jobs, ports, and Docker's client in between.
+// Tests `stack deploy` against a real manager: validation, jobs, ports, and alternating with
+// Docker's client.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

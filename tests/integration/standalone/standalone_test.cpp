@@ -64,7 +64,7 @@ class StandaloneTest : public testing::Test {
     return Line(node.GoodDocker(
         {"inspect", "-f", "{{.NetworkSettings.Networks." + network + ".IPAddress}}", container}));
   }
-  // Waits until the managers have so many attachments, and so addresses for containers.
+  // Waits until there are `count` attachment tasks. Each holds a standalone container's address.
   static bool AttachmentsAre(std::size_t count) {
     return Eventually(
         [count] {
@@ -122,7 +122,7 @@ TEST_F(StandaloneTest, AContainerKeepsItsNetworksThroughRestarts) {
   ASSERT_TRUE(worker().Start());
   EXPECT_EQ(AddressOf(worker(), "db", "shared"), address);
 
-  // Each start prints what the service has answered to its first command.
+  // At each start, the container fetches the service's page and logs it.
   const auto started = [](const std::string& log) {
     return Eventually([&] { return worker().Docker({"logs", "db"}).out == log; }, 60s);
   };
@@ -168,7 +168,7 @@ TEST_F(StandaloneTest, ARunningContainerConnectsAndDisconnects) {
   worker().GoodDocker({"network", "disconnect", "shared", "late"});
   EXPECT_THAT(worker().GoodDocker({"exec", "late", "sh", "-c", "ip -o address; cat /etc/hosts"}),
               Not(HasSubstr("10.44.")));
-  // The engine's resolver gets the container's questions again.
+  // The container's DNS queries go to the engine's resolver again.
   worker().GoodDocker({"network", "create", "afterwards"});
   worker().GoodDocker({"network", "connect", "--alias", "itself", "afterwards", "late"});
   EXPECT_EQ(worker().GoodDocker({"exec", "late", "wget", "-qO-", "http://itself"}), "hello\n");

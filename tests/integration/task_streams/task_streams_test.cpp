@@ -52,7 +52,8 @@ class TaskStreamsTest : public testing::Test {
     if (const auto why = TestCluster::NoEngines()) GTEST_SKIP() << *why;
   }
 
-  // Its task answers each connection to the port with the number of bytes that it has received.
+  // Creates a service whose task listens on ports_[name], and answers each connection with the
+  // number of bytes that it has received.
   void CreateService(const std::string& name, const std::string& constraint, const Words& more) {
     const int port = ports_[name] = FreePort();
     const std::string serve = "/bin/busybox nc -ll -p " + std::to_string(port) + " -e wc -c";
@@ -65,7 +66,7 @@ class TaskStreamsTest : public testing::Test {
                   {"--image", "unused", "--label", "swarm.executor=process"});
   }
 
-  // Runs a script in a folder of the test's. In it, `ctl` is swarmctl at the manager.
+  // Runs a script in `work_`. The script can call `ctl`, which runs swarmctl against `manager_`.
   Finished Script(const std::string& script) {
     return Execute({"bash", "-c",
                     "set -e -o pipefail; cd " + work_.path() + "; ctl() { " + CtlProgram() +
@@ -237,8 +238,9 @@ TEST_F(TaskStreamsTest, ThreeNodesOfWhichOneTakesNoConnections) {
   CreateService("box", "node.hostname==worker", {"--image", "box:1"});
   CreateProcessService("plain", "worker");
 
-  // Each command waits for its input, which ends only when all have started. They start in tens and
-  // with one manager, because more load can make a handshake or a manager's heartbeat time out.
+  // Each command waits for its input, which ends only when all have started. They start ten at a
+  // time, and before the second manager joins, because more load can make a handshake or a
+  // manager's heartbeat time out.
   EXPECT_EQ(Good(Script(R"sh(mkfifo gate; exec 3<> gate 4< gate; : > started
     for i in $(seq 100); do
       ctl exec -i box -- sh -c "echo $i; cat" <&4 3>&- >> started & pids+=($!)

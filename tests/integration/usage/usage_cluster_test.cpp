@@ -1,4 +1,5 @@
-// Usage with real programs: from the executors of three nodes to swarmctl and the autoscaler.
+// Tests that CPU and memory usage gets from the executors of three nodes to swarmctl and the
+// autoscaler.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 

@@ -143,7 +143,7 @@ TEST_F(WebviewTest, RevokingAGrantEndsItsOpenStreams) {
 }
 
 TEST_F(WebviewTest, FailedLoginsAreRecordedWithoutTheirTokens) {
-  // A page that was just opened asks without a token.
+  // A request without a token is not recorded, because every newly opened page sends one.
   EXPECT_EQ(Ask("GET", "/api/overview")->status, 401);
   EXPECT_EQ(StatusWith("swordfish"), 401);
   const std::string text = manager_.GoodCtl({"audit", "--refused", "--format", "json"});

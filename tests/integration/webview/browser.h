@@ -27,7 +27,7 @@ class Browser {
   nlohmann::json Evaluate(const std::string& expression);
   // Returns the visible text of the first element that matches, or an empty text.
   std::string Text(const std::string& selector = "body");
-  // Waits until that text contains `text`, and otherwise fails the test.
+  // Waits until Text(selector) contains `text`, and otherwise fails the test.
   bool Shows(const std::string& text, const std::string& selector = "body");
   // Waits for a visible link or button with this text, gives it the focus and presses Enter.
   bool Press(const std::string& text);

@@ -1,4 +1,4 @@
-// The page of the plugin webview in Chromium, worked with the keyboard.
+// Tests the page of the plugin webview in Chromium, using only the keyboard.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -301,7 +301,7 @@ TEST_F(PageTest, ADeployerHasATerminalInItsOwnStackOnly) {
   Create("shop_web", "", {"--env", "WORD=own", "--label", "com.docker.stack.namespace=shop"});
   Create("bank_db", "", {"--label", "com.docker.stack.namespace=bank"});
   ASSERT_TRUE(Eventually([&] { return RunningTasks(manager, "bank_db") == 1; }, 60s));
-  // The policy lets this grant have processes.
+  // The admission policy allows the grant "trusted" to use the process executor.
   const std::string token = Grant("trusted", {"--role", "deployer", "--stack", "shop"});
   Browser& page = *browser_;
   page.Open(urls_["n1"]);

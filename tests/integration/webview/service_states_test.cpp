@@ -80,7 +80,7 @@ class ServiceStatesTest : public testing::Test {
     return Execute({"curl", "-s", "--noproxy", "*", "-H", "Authorization: Bearer " + token, url})
         .out;
   }
-  // What follows `start` in the first line that begins with it.
+  // Returns the text after `start` in the first line that begins with it.
   static std::string RestOfLine(const std::string& text, const std::string& start) {
     for (const std::string& line : base::Split(text, '\n')) {
       if (line.starts_with(start)) return line.substr(start.size());

@@ -1,4 +1,5 @@
-// A case for each way in which a test can end. runner_test.py picks among them by filters.
+// Input for the test of the test runner: one case for each way in which a test can end.
+// runner_test.py picks among them by filters.
 #include <gtest/gtest.h>
 #include <unistd.h>
 

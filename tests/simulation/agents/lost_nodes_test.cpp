@@ -124,7 +124,7 @@ TEST_P(LostNodesTest, ARealLossFailsOverAsFarAsThereIsRoom) {
   if (GetParam() % 2 == 0) ChangeLeader();
   sim.RunFor(10s);
   const auto running = Wanted(By::TaskState(pb::RUNNING));
-  EXPECT_EQ(running.size(), 4U) << "two on the last node, and two that are kept";
+  EXPECT_EQ(running.size(), 4U) << "two on the remaining node, and two on unreachable nodes";
 
   network.HealAll();
   sim.RunFor(1min);

@@ -60,7 +60,7 @@ class RebalancingWorld : public WholeWorld {
     }
     return out;
   }
-  // The least number of tasks that served at any time until `condition` held.
+  // Runs until `condition` holds, and returns the lowest number of serving tasks during that time.
   std::size_t LeastUntil(const std::function<bool()>& condition, Duration limit = 10min) {
     std::size_t least = 1000;
     EXPECT_TRUE(Until(
@@ -84,7 +84,7 @@ TEST(RebalancingTest, ANewNodeGetsItsPart) {
   world.AddNode("c");
   const std::size_t least =
       world.LeastUntil([&] { return world.Counts() == Counts{{"a", 2}, {"b", 2}, {"c", 2}}; });
-  EXPECT_GE(least, 5u) << "one at a time";
+  EXPECT_GE(least, 5u) << "tasks must move one at a time";
   world.sim().RunFor(1min);
   EXPECT_TRUE(world.OneTaskInEachSlot());
 }
@@ -253,7 +253,7 @@ TEST(RebalancingTest, Ends) {
       EXPECT_TRUE(world.OneTaskInEachSlot(service));
       int most = 0;
       for (const auto& [node, count] : world.Counts(service)) most = std::max(most, count);
-      EXPECT_LE(most, 2) << "of at most six tasks on five nodes";
+      EXPECT_LE(most, 2) << "at most six tasks must be spread over five nodes";
     }
   }
 }

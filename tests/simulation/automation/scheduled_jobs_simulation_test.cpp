@@ -1,4 +1,4 @@
-// Jobs that the orchestrator runs anew at the times of their schedule.
+// Tests that jobs are run again, and services restarted, at the times of their schedule.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -29,7 +29,7 @@ class ScheduledWorld : public WholeWorld {
       edit(service);
     });
   }
-  // How many tasks have completed each run of a job, as long as the store remembers.
+  // Returns the number of completed tasks by job iteration, among the tasks still in the store.
   std::map<std::uint64_t, int> Completed(const std::string& id) {
     std::map<std::uint64_t, int> out;
     for (const TaskPtr& task : Tasks(id)) {
@@ -55,7 +55,7 @@ TEST(ScheduledJobsTest, EachRunIsCompleted) {
   }
 }
 
-// Under the update policy, and never all at once.
+// A scheduled restart follows the service's update policy, so the tasks never all stop at once.
 TEST(ScheduledJobsTest, AServiceIsRestartedTaskByTask) {
   ScheduledWorld world;
   world.AddScheduled("web", [](pb::Service&) {});

@@ -1,4 +1,5 @@
-// A cluster that makes, places and runs tasks, and one more component.
+// A simulated cluster with the real orchestrator, allocator and scheduler, and the component under
+// test.
 #pragma once
 
 #include "fakes/world.h"
@@ -29,7 +30,7 @@ class WholeWorld : public fakes::World {
   }
   void ChangeLeader() {
     Stop();
-    // The old leader's writes are committed before the new leader starts, or never.
+    // As in a real cluster, no write of the old leader may commit after the new leader has started.
     sim().Settle();
     Lead();
   }

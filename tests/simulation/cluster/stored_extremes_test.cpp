@@ -77,13 +77,14 @@ class StoredExtremesTest : public testing::Test {
     cluster_.reset();
   }
 
-  // `store` writes an object with the extremes, and returns its size.
+  // Tries each extreme of `type`, alone and in combinations. `store` writes an object with the
+  // given extremes, and returns its size.
   void Walk(const google::protobuf::Descriptor& type,
             const std::function<std::size_t(const std::vector<Extreme>&)>& store) {
     std::vector<Extreme> all = ExtremesOf(type, kNearlyAnEntry);
     Simulation choices(ExtremesSeed());
     const bool soak = std::getenv("SWARM_SOAK") != nullptr;
-    // Long texts take most of the time, and one is much like another. The seed chooses among them.
+    // Long texts take most of the time and behave alike, so test only a random quarter of them.
     std::erase_if(all, [&](const Extreme& extreme) {
       return !soak && extreme.amount == kNearlyAnEntry && choices.random().Below(4) != 0;
     });
@@ -114,7 +115,8 @@ class StoredExtremesTest : public testing::Test {
     std::printf("%zu objects, %d restarts\n", cases.size(), clusters_);
   }
 
-  // What does not fit into the log cannot have been stored.
+  // Returns the stored size, or 0. An object that is too large for the log is skipped, because no
+  // release can have stored it.
   template <class Object>
   std::size_t StoreIfItFits(const std::shared_ptr<Object>& object) {
     const Status stored = Store(object);
@@ -151,7 +153,8 @@ TEST_F(StoredExtremesTest, AServiceWithTheLargestNumberOfReplicasGetsNoMoreThanT
   service->mutable_spec()->mutable_task()->mutable_placement()->add_constraints("node.id == none");
   ASSERT_TRUE(Store(service).ok());
   ExpectSmallServiceToRun();
-  EXPECT_LT(CountTasksOf(service->id()), services::kMaxTasks) << "it waited for all portions";
+  EXPECT_LT(CountTasksOf(service->id()), services::kMaxTasks)
+      << "the small service had to wait for all tasks of the large one";
   cluster().simulation().RunFor(std::chrono::minutes(1));
   EXPECT_EQ(CountTasksOf(service->id()), services::kMaxTasks);
   ExpectToSurvive(512 * kMiB);

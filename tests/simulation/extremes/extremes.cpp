@@ -117,7 +117,7 @@ void MakeDistinct(Message& entry, const std::string& suffix) {
     MakeDistinct(FirstOf(entry, *file), suffix);
 }
 
-// Further entries are copies of the first one, which the test may have made valid.
+// Grows the list to `count` entries by copying its first entry, which the test may have made valid.
 void SetCount(Message& message, const FieldDescriptor& field, std::int64_t count) {
   const auto& of = *message.GetReflection();
   const bool texts = field.cpp_type() == FieldDescriptor::CPPTYPE_STRING;

@@ -194,7 +194,8 @@ class Walk {
 
  private:
   std::optional<Extreme> LargestAccepted(Extreme extreme) {
-    // A count may first be beyond the limit of its list, and then beyond that of the object's size.
+    // Try several times: a count may first exceed its list's limit, and then the object's size
+    // limit.
     for (int attempt = 0; attempt < 4; ++attempt) {
       const Status outcome = Send({extreme});
       if (outcome.ok()) return extreme;

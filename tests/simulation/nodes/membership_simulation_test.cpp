@@ -188,7 +188,7 @@ class History {
     if (!open_.empty()) Break("the node stopped without an answer to " + *open_.begin());
   }
 
-  // Notes a request as open, and returns the callback for its answer.
+  // Records a request as pending, and returns the callback for its answer.
   Function<void(Status)> Open(const std::string& name, Function<void(const Status&)> then) {
     if (!open_.empty()) ++tally_["requests that cross others"];
     if (!ClientPlugin::current->started) ++tally_["requests while plugins start"];

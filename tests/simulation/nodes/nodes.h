@@ -24,7 +24,7 @@ class Nodes {
   ~Nodes();
 
   int size() const { return static_cast<int>(machines_.size()); }
-  // Changes the configuration of every swarmd that starts there from now on.
+  // Changes the configuration of every swarmd that starts on machine `at` from now on.
   using Change = std::function<void(config::NodeConfig&)>;
   void Configure(int at, Change change) { machine(at).change = std::move(change); }
   // Replaces the executor, and appends to the list of components. Call it before PowerOn.
@@ -34,7 +34,7 @@ class Nodes {
   void PowerOn(int at);
   // Cuts the power. Data that was not synced may be lost.
   void PowerOff(int at);
-  // Asks the swarmd there to stop, as a signal does. It starts again after a pause.
+  // Asks the machine's swarmd to stop, as a signal does. It starts again after a pause.
   void Terminate(int at);
   // Stops every swarmd cleanly, which frees its memory. A killed swarmd keeps its memory until the
   // test ends.

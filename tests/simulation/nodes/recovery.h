@@ -1,8 +1,8 @@
 // One seeded run of a cluster of three managers whose configurations still have the settings for
 // their first start. Power, network, disks and clocks fail in any order. Then the faults end, and
 // every node must answer again without help, with all acknowledged writes. In every second run,
-// managers are demoted and promoted meanwhile. In the other runs months pass, which a worker's
-// certificate would not survive.
+// managers are demoted and promoted meanwhile. In the other runs months pass. The two are kept
+// apart, because a demoted node could not renew an expired certificate by itself.
 #pragma once
 
 #include <array>
@@ -29,7 +29,7 @@ struct Counters {
   std::uint64_t clock_errors = 0;
   std::uint64_t months_off = 0;        // powered off for longer than a certificate lives
   std::uint64_t months_suspended = 0;  // suspended for as long; the processes then continue
-  std::uint64_t forced_starts = 0;     // with --force-new-cluster still there
+  std::uint64_t forced_starts = 0;     // with --force-new-cluster still set
   std::uint64_t demotions = 0;
   std::uint64_t promotions = 0;
   std::uint64_t ended_by_themselves = 0;

@@ -1,4 +1,5 @@
-// Managers that are demoted, lost or forced. These cases wait for timeouts and run no task.
+// Tests managers that are demoted, lost, or started with force_new_cluster. The cases are
+// simulated, because they wait for timeouts and need no tasks.
 #include <gmock/gmock.h>
 #include <gtest/gtest.h>
 
@@ -190,7 +191,7 @@ TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
   EXPECT_EQ(Count(kM1), 1);
   EXPECT_EQ(Listed(kM2).spec().desired_role(), pb::MANAGER);
   EXPECT_FALSE(Listed(kM2).has_manager_status());
-  // Without force from now on.
+  // Restart without force_new_cluster.
   nodes_.PowerOff(kM1);
   nodes_.Configure(kM1, nullptr);
   nodes_.PowerOn(kM1);
@@ -217,7 +218,7 @@ TEST_P(RolesSimulationTest, OneManagerGoesOnByForceWithWhatThereWas) {
   Join(kM2);
   Join(kM4);
   for (const int at : {kM2, kM3, kM4}) EXPECT_EQ(Count(at), 1) << NameOf(at);
-  // They count for the quorum: the group works without the manager that was forced.
+  // The new members count for the quorum: the group works without m1.
   nodes_.PowerOff(kM1);
   EXPECT_TRUE(Eventually([&] { return Write(kM2, "later").ok(); })) << nodes_.log(kM2);
 }

@@ -18,15 +18,16 @@ class SecuredNetwork {
  public:
   explicit SecuredNetwork(Simulation& simulation) : network_(simulation) {}
 
-  // Attach returns the network of one process. `credentials` returns what the process currently
-  // presents, for calls that name a server but no credentials. It is called for each connection.
+  // Attach returns the network of one process. `credentials` is called for each connection whose
+  // DialOptions have a server name but no credentials. It returns the process's current
+  // certificate.
   using Present = std::function<std::shared_ptr<const Credentials>()>;
   std::unique_ptr<Network> Attach(Machine& machine, Present credentials);
   // Serves the configured remote address, and the control socket under "<its path>:0".
   std::unique_ptr<node::Listeners> MakeListeners(Machine& machine);
 
   VirtualNetwork& network() { return network_; }
-  // The addresses on which no node can begin to listen, as if another program had them.
+  // The addresses on which a node fails to listen, as if another program had bound them.
   std::set<std::string>& taken() { return taken_; }
 
  private:

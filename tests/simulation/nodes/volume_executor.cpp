@@ -17,7 +17,7 @@ namespace {
 using std::chrono::milliseconds;
 using volumes::NodeVolume;
 
-// A plugin's factory is a plain function, so it cannot be given the machines.
+// This is global, because a plugin's factory is a plain function that cannot capture the RowHosts.
 RowHosts* all_hosts = nullptr;
 
 // The state of the executor in one swarmd process.
@@ -152,7 +152,7 @@ class RowExecutor final : public Provides<Executor>, public volumes::VolumeStore
     return std::unique_ptr<Controller>(std::make_unique<RowController>(process_, task));
   }
 
-  // The list is out of date when it arrives.
+  // Takes the list now and answers later, so that the list may be stale when it arrives.
   void ListVolumes(bool, Function<void(Result<std::vector<NodeVolume>>)> done) noexcept override {
     std::vector<NodeVolume> list;
     list.reserve(process_.host().volumes.size());

@@ -1,5 +1,6 @@
-// A database with two volumes, and a reader of one, on three managers and a worker. SWARM_SEED=N
-// replays one seed, and SWARM_RUNS=N runs as many.
+// Tests that a database keeps its data through changes and faults, on three managers and a worker.
+// The database has two local volumes, and a second service reads one of them. SWARM_SEED=N replays
+// one seed, and SWARM_RUNS=N runs N seeds.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -144,7 +145,7 @@ class DatabaseRun {
       EXPECT_TRUE(one.payload().UnpackTo(&out.emplace_back()));
     return out;
   }
-  // The machine of the writer, or -1.
+  // Returns the machine on which the database's container runs, or -1.
   int Home() {
     for (int at = 0; at < kMachines; ++at) {
       for (const auto& [id, container] : rows_.hosts[NameOf(at)].running) {

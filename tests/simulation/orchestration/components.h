@@ -1,4 +1,4 @@
-// What a leader runs to bring services onto nodes.
+// Starts the leader's components that turn services into assigned tasks.
 #pragma once
 
 #include <memory>

@@ -69,7 +69,7 @@ class Site {
       world.sim().RunFor(100ms);
     }
   }
-  // The ids of the tasks that run and are to run.
+  // Returns the concatenated IDs of the running tasks that are not being stopped.
   std::string Serving() {
     std::string ids;
     for (const TaskPtr& task : world.Running("web")) ids += task->id;
@@ -144,6 +144,7 @@ class Site {
   bool watching_ = false;
 };
 
+// Runs the scenario without a change of leader, and then with one at each possible point.
 void Tell(int defaults, const std::function<void(Site&)>& story) {
   constexpr int kMostChanges = 14;
   for (int change = 0; change <= kMostChanges && !testing::Test::HasFailure(); ++change) {
@@ -181,7 +182,7 @@ void AddSingleWriterVolume(Site& site) {
   });
 }
 
-// What keeps two tasks of the service from running on one node.
+// Settings that keep two tasks of the service from running on one node, by name.
 const std::map<std::string, SpecEdit> kShares = {
     {"HostPort", UseHostPort},
     {"GlobalHostPort",

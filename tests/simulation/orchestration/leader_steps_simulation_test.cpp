@@ -1,4 +1,4 @@
-// A scenario (Story) of services and jobs. It runs once with one leader, and then repeatedly with a
+// Tests a scenario of services and jobs. It runs once with one leader, and then repeatedly with a
 // leader that dies at a different step each time. The outcome must be the same, and no needless
 // task may be started.
 #include <gtest/gtest.h>
@@ -66,7 +66,7 @@ class Story {
     RunFor(2min);
   }
 
-  // What runs, what has completed, and how often tasks were started.
+  // Describes which tasks run, which have completed, and how often tasks were started.
   std::string Outcome() {
     std::string out;
     for (const char* id : {"agent", "import", "probe", "web"}) {
@@ -89,7 +89,7 @@ class Story {
   bool died() const { return died_; }
 
  private:
-  // The service, the slot or node, and the version.
+  // Returns a key made of the task's service, slot or node, image, and job iteration.
   static std::string PlaceOf(const Task& task) {
     const bool job = task.extras && task.extras->has_job_iteration;
     const bool numbered = task.service_id == "web" || task.service_id == "import";

@@ -21,8 +21,8 @@ constexpr std::uint64_t kNodes = 100;
 constexpr std::uint64_t kServices = 30;
 constexpr std::uint64_t kTasks = 30'000;
 constexpr std::int64_t kMostUnderWay = 3'100;
-// Roughly the changes that the tasks in flight need to start: six each, if they replace other
-// tasks.
+// A small service may wait for the tasks that are already in flight. Each of those needs about six
+// changes to start, if it replaces another task.
 constexpr std::uint64_t kMostChangesOfOthers = 6 * kMostUnderWay;
 
 class LoadTest : public testing::Test {
@@ -57,7 +57,8 @@ class LoadTest : public testing::Test {
       ASSERT_TRUE(Until([&] { return running_[id] == kReplicas; }));
       EXPECT_LT(changes_ - before, kMostChangesOfOthers) << id;
     }
-    EXPECT_LT(cluster_.started(), all - tasks / 4) << "the others were nearly done";
+    EXPECT_LT(cluster_.started(), all - tasks / 4)
+        << "the large services were nearly done, so the test shows nothing";
     Finish(all - cluster_.started());
     EXPECT_EQ(cluster_.started(), all);
     EXPECT_LE(most_under_way_, kMostUnderWay);

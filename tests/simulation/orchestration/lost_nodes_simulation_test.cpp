@@ -1,4 +1,5 @@
-// Tests nodes that die while holding addresses, become unreachable together, or shut down.
+// Tests nodes that die while holding addresses, become unreachable together, or shut down. A "kept"
+// task is one that is not stopped, because its node was lost together with most other nodes.
 #include <gtest/gtest.h>
 
 #include <algorithm>
@@ -84,7 +85,7 @@ TEST_P(NodeLossTest, AFullNetworkTakesBackTheAddressesOfADeadNode) {
   AddOnSubnet("10.9.0.0/28");
   SetStatus("b", pb::NodeStatus::DOWN);
   EXPECT_EQ(RunningOn("a"), 8);
-  EXPECT_EQ(RunningOn("b"), 4) << "nobody has seen them end";
+  EXPECT_EQ(RunningOn("b"), 4) << "the dead node has not reported the end of its tasks";
   SetStatus("b", pb::NodeStatus::READY);
   EXPECT_EQ(RunningOn("b"), 0);
   // When the lost tasks end, their addresses must not be freed a second time.
@@ -139,7 +140,7 @@ TEST_P(NodeLossTest, TheTaskOfAJobIsKeptUntilThereIsRoom) {
   });
   Pass();
   const std::string id = world_.Tasks("web").at(0)->id;
-  // On a ready node, the world would complete it at once.
+  // Put the task on a lost node, because fakes::World would complete it at once on a ready node.
   world_.EditTask(id, [](Task& task) {
     task.node_id = "b";
     task.status.state = pb::RUNNING;

@@ -201,7 +201,7 @@ TEST(SilenceSimulationTest, NoTaskEndsBeforeItsSuccessorServes) {
   }
   for (const auto& [what, count] : counters) std::printf("%s: %d\n", what.c_str(), count);
   EXPECT_TRUE(!seeds.all || counters.size() == 3)
-      << "some are promoted, some fail, some are removed";
+      << "some standbys must be promoted, some must fail, and some must be removed";
 }
 
 void OnePerNode(pb::Service& service) {
@@ -301,7 +301,7 @@ TEST(SilenceTest, ALeaderThatHearsNobodyServesButEndsNoTask) {
   world.Pass(30s);
   EXPECT_EQ(world.VerdictOn("web"), "running ");
   EXPECT_THAT(world.Ids("web"), testing::IsSupersetOf(before));
-  // Now the link works, and n2 is really gone.
+  // The leader reaches n1 again, so n2 now counts as really lost.
   world.Return("n1");
   world.Pass(10s);
   EXPECT_EQ(world.Wanted("web").size(), 3U);

@@ -45,7 +45,7 @@ class StallsTest : public testing::Test {
       if (edit) edit(spec);
     });
   }
-  // Simulates the agents. Those of `silent_` make no progress, and the tasks of `slow_` do not
+  // Simulates the agents. The nodes in `silent_` make no progress, and the tasks in `slow_` do not
   // stop.
   void Run(Duration time) {
     for (; time > 0s; time -= 1s) {
@@ -164,7 +164,7 @@ TEST_F(StallsTest, AGlobalUpdatePassesAnUnavailableExecutorAndReachesItLater) {
   Run(20s);
   ReportOutage("a");
   Run(2min);
-  EXPECT_EQ(State(), pb::UpdateStatus::COMPLETED) << "and it is no failure";
+  EXPECT_EQ(State(), pb::UpdateStatus::COMPLETED) << "a skipped node must not fail the update";
   EXPECT_EQ(RunningWith("new"), 2);
   EndOutage("a");
   Run(10s);

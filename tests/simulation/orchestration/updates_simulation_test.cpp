@@ -51,12 +51,13 @@ TEST_P(CrowdedUpdateTest, StartFirstSaysWhatItWaitsForAndGoesOnWhenThereIsRoom) 
   EXPECT_NE(message.find(GetParam().reason), std::string::npos) << message;
   EXPECT_EQ(Status().state(), pb::UpdateStatus::UPDATING);
   ASSERT_EQ(world_.Running("web").size(), 1u);
-  EXPECT_EQ(world_.Running("web")[0]->id, old_) << "serves until there is another one";
+  EXPECT_EQ(world_.Running("web")[0]->id, old_)
+      << "the old task must serve until its successor runs";
 
   world_.Stop();
   StartComponents(world_);
   world_.sim().RunFor(1min);
-  EXPECT_EQ(Status().message(), message) << "said once, also by the next leader";
+  EXPECT_EQ(Status().message(), message) << "the next leader must not extend the message";
 
   world_.AddNode("second", [](pb::Node& node) {
     node.mutable_description()->mutable_resources()->set_nano_cpus(1'000'000'000);

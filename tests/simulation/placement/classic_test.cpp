@@ -31,7 +31,7 @@ class ClassicTest : public testing::Test {
   }
   ~ClassicTest() override { world_.Stop(); }
 
-  // A service whose containers have the environment, with its tasks allocated.
+  // Adds a service with these environment variables, and its tasks in the state PENDING.
   void Run(const std::string& service, int tasks, const std::vector<std::string>& environment) {
     world_.AddService(service, static_cast<std::uint64_t>(tasks), [&](pb::Service& s) {
       auto& container = *s.mutable_spec()->mutable_task()->mutable_container();

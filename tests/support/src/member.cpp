@@ -13,7 +13,7 @@
 namespace swarm::test {
 namespace {
 
-// For steps whose callers learn only whether they have worked.
+// Prints a failed command's errors, because the callers return only a bool.
 bool Succeeded(const Finished& finished) {
   if (finished.code != 0) std::cerr << finished.err;
   return finished.code == 0;
@@ -145,7 +145,7 @@ void TestNode::Kill() {
 }
 
 Finished TestNode::Docker(const Words& arguments) {
-  // The client is of the same release as the node's engine.
+  // Use the docker client of the same release as the node's engine.
   if (engine_ != nullptr) return engine_->DockerAt("unix://" + docker_socket(), arguments);
   return Execute(Words{"docker"} + arguments, DockerEnvironment());
 }

@@ -9,7 +9,7 @@
 
 namespace {
 
-// Every source belongs to a suite. A case in a header does not, so it runs with all of them.
+// Each .cpp file belongs to one suite. A case that is defined in a header runs with every suite.
 bool IsOfAnotherSuite(std::string_view file, const std::vector<std::string>& sources) {
   return file.ends_with(".cpp") && std::ranges::none_of(sources, [&](const std::string& source) {
            return file.ends_with("/" + source);

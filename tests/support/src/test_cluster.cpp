@@ -91,7 +91,7 @@ void TestCluster::Place(TestNode& node, const NodeOptions& options) {
       node.ListenOn(FreeAddress());
       return;
     case Host::kBesideEngines:
-      // Not the usual port, which another program may have taken on every address.
+      // Avoid the default port, which another program may have bound on all addresses.
       node.ListenOn(hosts_.at(0)->outside_ip() + ":" +
                     std::to_string(20000 + getpid() % 10000 + node_count()));
       return;

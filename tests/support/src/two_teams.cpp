@@ -13,8 +13,9 @@
 namespace swarm::test {
 namespace {
 
-// The keys are the same as in the suites' own stacks. Most suites' nodes have no overlay networks,
-// so the service that uses them runs no task, and the stack needs --no-validate.
+// The other team's stack. Its services, secrets and configs have the same Compose names as in the
+// suites' own stacks, to provoke clashes. Most suites' nodes have no overlay networks, so the
+// service that uses them runs no task, and the stack needs --no-validate.
 constexpr const char* kOtherStack = R"(
 x-base: &base
   image: ${STACK}-box:1
@@ -31,7 +32,7 @@ secrets: {k: {file: row}, password: {file: row}}
 configs: {c: {file: row}}
 )";
 
-// No service mounts the volume "old", so a prune that reaches too far takes it.
+// No service mounts the volume "old", so a prune that ignores the team's limits would delete it.
 constexpr const char* kOtherData = R"(
 ctl image load box.tar
 tar -cf row.tar row

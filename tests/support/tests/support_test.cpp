@@ -1,4 +1,4 @@
-// What suites with real programs rely on: reserved ports, and logs that outlast a failure.
+// Tests two helpers of the integration suites: reserved ports, and logs that outlast a failure.
 #include <arpa/inet.h>
 #include <gtest/gtest.h>
 #include <sys/socket.h>

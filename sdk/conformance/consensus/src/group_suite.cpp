@@ -7,7 +7,7 @@
 
 namespace swarm::conformance {
 
-// A consensus for one manager has no group.
+// A consensus for a single manager has no group, and so does not instantiate this suite.
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(ConsensusGroupSuite);
 
 std::size_t ConsensusGroupSuite::Leader() {

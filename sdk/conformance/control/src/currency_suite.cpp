@@ -24,6 +24,7 @@ class ControlCurrencySuite : public ControlFixture {
   }
 };
 
+// A read calls ConfirmLeadership. A successful write need not, because a majority has committed it.
 TEST_F(ControlCurrencySuite, ReadsAskAndWritesDoNot) {
   EXPECT_EQ(Create("web"), Status::Ok());
   EXPECT_EQ(members.asked, 0) << "what is agreed on needs no other word";
@@ -31,6 +32,7 @@ TEST_F(ControlCurrencySuite, ReadsAskAndWritesDoNot) {
   EXPECT_EQ(members.asked, 1);
 }
 
+// If ConfirmLeadership fails, reads return its error, even in place of NotFound.
 TEST_F(ControlCurrencySuite, AnUnsureManagerTellsNobodyWhatItHas) {
   EXPECT_EQ(Create("web"), Status::Ok());
   BeUnsure();
@@ -41,6 +43,7 @@ TEST_F(ControlCurrencySuite, AnUnsureManagerTellsNobodyWhatItHas) {
       << "nor that there is none";
 }
 
+// A refused write reveals stored state, as a read does, so it needs ConfirmLeadership too.
 TEST_F(ControlCurrencySuite, ARefusalIsNewsToo) {
   EXPECT_EQ(Create("web"), Status::Ok());
   EXPECT_EQ(Create("web").code(), Code::kAlreadyExists);

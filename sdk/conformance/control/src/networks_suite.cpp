@@ -1,4 +1,5 @@
 // Tests of networks: which specs are valid, and which objects block a network's removal.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -64,7 +65,7 @@ TEST_F(ControlNetworksSuite, NamesAreTakenOnce) {
             Status(Code::kInvalidArgument, "invalid argument"));
 }
 
-// Pinned by SwarmKit: drivers.
+// Pinned by SwarmKit: only the network and IPAM drivers built into Docker Engines are accepted.
 TEST_F(ControlNetworksSuite, DriversAreThoseThatEnginesHave) {
   const auto driver = [](const char* name) {
     return [name](pb::NetworkSpec& spec) { spec.mutable_driver_config()->set_name(name); };
@@ -82,7 +83,7 @@ TEST_F(ControlNetworksSuite, DriversAreThoseThatEnginesHave) {
       Create("c", [](auto& s) { s.mutable_ipam()->mutable_driver()->set_name("Default"); }).ok());
 }
 
-// Pinned by SwarmKit: the configuration of addresses.
+// Pinned by SwarmKit: an IPAM configuration's range and gateway must lie inside its subnet.
 TEST_F(ControlNetworksSuite, AddressesMustFitTogether) {
   const auto invalid = [](const std::string& text) {
     return Status(Code::kInvalidArgument, "ipam configuration: " + text);
@@ -130,6 +131,7 @@ TEST_F(ControlNetworksSuite, ThereIsOneIngressNetwork) {
   EXPECT_TRUE(Remove(first->id()).ok());
 }
 
+// Users can neither create nor remove predefined networks.
 TEST_F(ControlNetworksSuite, PredefinedOnesAreTheClustersOwn) {
   EXPECT_EQ(Refused([](auto& s) {
               (*s.mutable_annotations()->mutable_labels())["com.docker.swarm.predefined"] = "";
@@ -148,7 +150,7 @@ TEST_F(ControlNetworksSuite, PredefinedOnesAreTheClustersOwn) {
                    "network host-id (host) is a swarm predefined network and cannot be removed"));
 }
 
-// Pinned by SwarmKit: a network in use stays.
+// Pinned by SwarmKit: a network cannot be removed while a service or a live task uses it.
 TEST_F(ControlNetworksSuite, OneInUseStays) {
   const auto made = Create("net");
   pb::Service service;

@@ -1,4 +1,5 @@
-// Nodes, tasks and the cluster.
+// Tests of the methods for nodes, tasks and the cluster object.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -67,6 +68,7 @@ class ControlNodesSuite : public ControlFixture {
   }
 };
 
+// A node's manager_status is not stored. It is filled in from the consensus group's members.
 TEST_F(ControlNodesSuite, ShowsWhatConsensusKnows) {
   AddNode("m", pb::NodeStatus::READY, pb::MANAGER);
   AddNode("w", pb::NodeStatus::READY);
@@ -82,7 +84,7 @@ TEST_F(ControlNodesSuite, ShowsWhatConsensusKnows) {
   EXPECT_FALSE(all->nodes(1).has_manager_status());
 }
 
-// Pinned by SwarmKit: demotion while a member is down.
+// Pinned by SwarmKit: a demotion is refused if the remaining reachable members would lack a quorum.
 TEST_F(ControlNodesSuite, KeepsTheQuorumAndTheLastManager) {
   for (const char* id : {"a", "b", "c"}) AddNode(id, pb::NodeStatus::READY, pb::MANAGER);
   AddMember("a", true, true);
@@ -177,7 +179,7 @@ TEST_F(ControlNodesSuite, NeverRemovesAMember) {
   EXPECT_EQ(Remove("m", true).code(), Code::kFailedPrecondition);
 }
 
-// Pinned by SwarmKit: tasks of a removed node.
+// Pinned by SwarmKit: removing a node marks its unfinished tasks ORPHANED.
 TEST_F(ControlNodesSuite, OrphansOnlyTasksThatHaveNotEnded) {
   AddCluster();
   AddNode("w", pb::NodeStatus::DOWN);
@@ -228,7 +230,7 @@ TEST_F(ControlNodesSuite, RemovalNeedsTheCluster) {
   EXPECT_EQ(Remove("w"), Status(Code::kInternal, "could not fetch cluster object"));
 }
 
-// Pinned by SwarmKit: tasks by prefix of their ids and by desired states.
+// Pinned by SwarmKit: tasks can be filtered by ID prefix and by desired state.
 TEST_F(ControlNodesSuite, ListsTasksAsTheStoreHasThem) {
   AddTask("aa1", "n", pb::RUNNING);
   AddTask("aa2", "n", pb::FAILED);

@@ -1,5 +1,6 @@
 // Tests of secrets and configs: which are accepted, which fields are returned, and which objects
 // block their removal.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -69,7 +70,7 @@ class ControlPayloadsSuite : public ControlFixture {
 
 using Texts = std::vector<std::string>;
 
-// Pinned by SwarmKit: names of secrets and configs.
+// Pinned by SwarmKit: which names of secrets and configs are valid.
 TEST_F(ControlPayloadsSuite, NamesAreCheckedAsPeersDo) {
   for (const std::string& good :
        Texts{"0", "a", "B", "name-with--dashes", "name.with..dots", "name_with__underscores",
@@ -93,7 +94,7 @@ TEST_F(ControlPayloadsSuite, NamesAreCheckedAsPeersDo) {
             Status(Code::kInvalidArgument, "invalid argument"));
 }
 
-// Pinned by SwarmKit: sizes of data.
+// Pinned by SwarmKit: the size limits of a secret's and a config's data.
 TEST_F(ControlPayloadsSuite, DataHasLimits) {
   EXPECT_TRUE(CreateSecret("one", std::string(1, '\0')).ok());
   EXPECT_TRUE(CreateSecret("most", std::string(511'999, 's')).ok());
@@ -149,7 +150,7 @@ TEST_F(ControlPayloadsSuite, ConfigDataIsShown) {
   EXPECT_EQ(all->configs(0).spec().data(), "text");
 }
 
-// Pinned by SwarmKit: only labels change.
+// Pinned by SwarmKit: an update may change only the labels.
 TEST_F(ControlPayloadsSuite, OnlyLabelsChange) {
   const auto created = CreateSecret("pw", "s3cret");
   const auto relabel = [](pb::SecretSpec& s) {

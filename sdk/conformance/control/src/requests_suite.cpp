@@ -1,4 +1,5 @@
 // Tests how every method answers a request that is incomplete or names an unknown object.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include "conformance/control_suite.h"
 
 namespace swarm::conformance {
@@ -80,7 +81,7 @@ TEST_F(ControlRequestsSuite, AnObjectIsNamedAndExists) {
   });
 }
 
-// Pinned by SwarmKit: an update without a version, or without a specification.
+// Pinned by SwarmKit: an update without a version, or without a specification, is refused.
 TEST_F(ControlRequestsSuite, AnUpdateHasAVersionAndASpecification) {
   pb::Node node;
   node.set_id("id");

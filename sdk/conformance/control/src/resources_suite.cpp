@@ -1,4 +1,5 @@
-// Extensions and the resources of their kinds.
+// Tests of extensions and resources. An extension registers a kind of resource.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -42,7 +43,7 @@ class ControlResourcesSuite : public ControlFixture {
   }
 };
 
-// Pinned by SwarmKit: extensions.
+// Pinned by SwarmKit.
 TEST_F(ControlResourcesSuite, ExtensionsAreMadeShownAndRemoved) {
   const auto made = Extend("Gpu");
   ASSERT_TRUE(made.ok()) << made.status();
@@ -69,7 +70,7 @@ TEST_F(ControlResourcesSuite, AnExtensionInUseStays) {
       Status(Code::kInvalidArgument, "extension 'gpu' is in use by the following resource: a"));
 }
 
-// Pinned by SwarmKit: resources.
+// Pinned by SwarmKit.
 TEST_F(ControlResourcesSuite, ResourcesNeedANameAndAKind) {
   ASSERT_TRUE(Extend("gpu").ok());
   EXPECT_EQ(Create("", "gpu").status().message(), "Resource must have a name");

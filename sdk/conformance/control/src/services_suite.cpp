@@ -1,4 +1,5 @@
 // Services: their versions, what may change, and how they are listed.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gtest/gtest.h>
 
 #include "conformance/control_suite.h"
@@ -71,7 +72,7 @@ TEST_F(ControlServicesSuite, RefusesARequestWithoutSpec) {
   EXPECT_EQ(status.status(), Status(Code::kInvalidArgument, "invalid argument"));
 }
 
-// Pinned by SwarmKit: a taken name.
+// Pinned by SwarmKit.
 TEST_F(ControlServicesSuite, RefusesATakenNameWhateverItsCase) {
   ASSERT_TRUE(Create(ASpec("web")).ok());
   EXPECT_EQ(Create(ASpec("WEB")).status(),
@@ -79,6 +80,7 @@ TEST_F(ControlServicesSuite, RefusesATakenNameWhateverItsCase) {
                    "name conflicts with an existing object: service WEB already exists"));
 }
 
+// An empty ID gives InvalidArgument, and an unknown ID gives NotFound.
 TEST_F(ControlServicesSuite, AnswersWhoeverAsksForNothingOrForNobody) {
   pb::GetServiceRequest get;
   EXPECT_EQ(Call<pb::GetServiceResponse>("GetService", get).status().message(), "invalid argument");
@@ -238,7 +240,7 @@ TEST_F(ControlServicesSuite, RefusesIngressPortsWithoutTheNetwork) {
   EXPECT_TRUE(Create(Publishing("web", 80)).ok());
 }
 
-// Pinned by SwarmKit: ports of other services.
+// Pinned by SwarmKit.
 TEST_F(ControlServicesSuite, RefusesPortsThatOthersUse) {
   using P = pb::PortConfig;
   AddIngress();
@@ -281,7 +283,7 @@ TEST_F(ControlServicesSuite, RefusesToAttachToIngress) {
 // The service's field `networks` is deprecated. This test covers its remaining behaviour.
 #pragma GCC diagnostic push
 #pragma GCC diagnostic ignored "-Wdeprecated-declarations"
-// Pinned by SwarmKit: networks in the service's old field may only be moved to the task's.
+// Pinned by SwarmKit: networks in that field cannot be changed, only moved to the TaskSpec.
 TEST_F(ControlServicesSuite, NetworksMoveToTheTasksBeforeTheyChange) {
   pb::ServiceSpec spec = ASpec("web");
   spec.add_networks()->set_target("one");
@@ -301,7 +303,7 @@ TEST_F(ControlServicesSuite, NetworksMoveToTheTasksBeforeTheyChange) {
 }
 #pragma GCC diagnostic pop
 
-// Pinned by SwarmKit: references to secrets that are not there.
+// Pinned by SwarmKit: the error lists every referenced secret that does not exist.
 TEST_F(ControlServicesSuite, NamesAllMissingSecrets) {
   pb::Secret secret;
   secret.set_id("s1");

@@ -1,4 +1,5 @@
-// Clients that follow the changes of the store.
+// Tests of the service Watch, with which clients follow the changes of the store.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gmock/gmock.h>
 
 #include "conformance/control_suite.h"
@@ -54,6 +55,7 @@ TEST_F(ControlWatchSuite, BeginsWithAnEmptyMessageAndTellsEachTransactionAsOne) 
   EXPECT_EQ(client->messages[1]->version().index(), store.Read()->index().value());
 }
 
+// A watch entry must name a kind of object.
 TEST_F(ControlWatchSuite, RefusesWhatMakesNoSense) {
   const auto client = Watch(All(""));
   EXPECT_THAT(client->messages, IsEmpty());

@@ -1,4 +1,6 @@
-// Tests the assignments that a node receives, and the handling of its status reports.
+// Tests the assignments that a node receives, and the handling of its status reports. In the cases'
+// names, "told" means sent to the node, and dependencies are a task's secrets and configs.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include <gmock/gmock.h>
 
 #include "conformance/dispatcher_suite.h"

@@ -1,5 +1,6 @@
 // Tests of sessions and heartbeats: how the dispatcher knows that a node is up, and which cluster
 // changes it sends to the node.
+// "Pinned by SwarmKit" marks behaviour that SwarmKit's own tests require.
 #include "conformance/dispatcher_suite.h"
 
 namespace swarm::conformance {

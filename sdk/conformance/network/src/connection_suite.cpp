@@ -1,4 +1,4 @@
-// Connecting tasks and disconnecting them.
+// Tests of connecting tasks to networks and disconnecting them.
 #include <google/protobuf/util/message_differencer.h>
 
 #include <algorithm>
@@ -45,6 +45,7 @@ TEST_P(NetworkSuite, TasksOnANetworkReachEachOther) {
   EXPECT_TRUE(Reaches(b, a, at_a[0]));
 }
 
+// Tasks on different networks do not reach each other.
 TEST_P(NetworkSuite, ButNotThoseOfAnother) {
   const Space a, b;
   (void)Connected(TaskOn({1}), a);
@@ -152,7 +153,7 @@ TEST_P(NetworkSuite, ATaskMayBeDisconnectedWhileItIsBeingConnected) {
   EXPECT_TRUE(Eventually([&space] { return space.Interfaces().empty(); }));
 }
 
-// Tasks that are in the list, or were connected after the call, stay connected.
+// Tasks that are in Retain's list, or were connected after that call, stay connected.
 TEST_P(NetworkSuite, RetainDisconnectsTheOthers) {
   const Space kept, ended, fresh;
   const pb::Task first = TaskOn({1});

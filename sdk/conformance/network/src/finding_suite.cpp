@@ -1,4 +1,5 @@
-// How tasks are found: by names, and at published ports.
+// Tests how tasks are found: by their service's DNS name, and at published ports. Announce adds a
+// task to its service's addresses, and Withdraw removes it.
 #include <algorithm>
 #include <sstream>
 

@@ -24,6 +24,7 @@
 namespace swarm::conformance {
 namespace {
 
+// How long PassWord and Talk wait for data or for a connection.
 constexpr std::chrono::seconds kWordBound{10};
 
 bool EnterNewNamespace() {

@@ -10,6 +10,7 @@ namespace {
 
 using namespace std::chrono_literals;
 
+// The timeouts for what should succeed, and for a connection that should fail.
 constexpr auto kBound = 30s;
 constexpr auto kLittlePatience = 300ms;
 constexpr int kPort = 7000;

@@ -14,10 +14,11 @@ namespace {
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(FilterSuite);
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(RankingSuite);
 
-// An answer should take microseconds, but may take a thousand times longer on a busy machine with a
-// sanitizer.
+// The time limit for judging one node. That should take microseconds, but may take a thousand times
+// longer on a busy machine with a sanitizer.
 constexpr std::chrono::milliseconds kPatience{20};
 
+// Generates the random choices, words and labels of the suite's nodes and tasks.
 class Chance {
  public:
   Chance(Random& random, const std::vector<std::string>& labels)
@@ -109,6 +110,7 @@ std::vector<void*> PlacementSuite::Providers(const char* role) {
   return out;
 }
 
+// The verdict on a task and a node does not depend on the judge or on the order of the nodes.
 TEST_P(FilterSuite, AnswersTheSameAboutTheSame) {
   for (void* provider : Providers(PlacementFilter::kRole)) {
     auto& filter = *static_cast<PlacementFilter*>(provider);

@@ -11,7 +11,7 @@
 namespace swarm::conformance {
 using namespace std::chrono_literals;
 
-// A proxy provides only one version of the role, and this suite tests version 2.
+// This suite tests proxy/2, so a proxy that provides another version does not instantiate it.
 GTEST_ALLOW_UNINSTANTIATED_PARAMETERIZED_TEST(RouteSuite);
 
 // Runs the proxy on the manager m1, in a group of m1, m2 and m3.

@@ -29,8 +29,8 @@ class FakeMembers final : public Consensus {
   bool CanGrow() const noexcept override { return can_grow; }
   std::vector<Member> members;
   bool can_grow = true;
-  Status confirms;
-  int asked = 0;
+  Status confirms;  // the result of ConfirmLeadership
+  int asked = 0;    // counts the calls of ConfirmLeadership
 };
 
 }  // namespace swarm::fakes

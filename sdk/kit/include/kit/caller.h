@@ -58,8 +58,8 @@ Caller CallerOf(const CallContext& call);
 // Adds metadata that attributes a call on the node's own channel (Gateway::OpenChannel) to
 // `caller`.
 void NameCaller(const Caller& caller, Metadata* metadata);
-// Returns a channel that wraps `own` and applies NameCaller to every call. Calls are cancelled when
-// `own` is destroyed, not when the returned channel is.
+// Returns a channel that wraps the node's channel `own` and applies NameCaller to every call. Calls
+// are cancelled when `own` is destroyed, not when the returned channel is.
 std::shared_ptr<Channel> ChannelAs(std::shared_ptr<Channel> own, const Caller& caller);
 
 // Returns whether a stack's name matches a pattern, in which `*` stands for any text.

@@ -8,7 +8,7 @@
 
 namespace swarm::kit {
 
-// The ID of the resource that marks the standby, and of its extension.
+// The ID of the pb::Resource that exists during standby, and of the pb::Extension for its kind.
 inline constexpr const char* kRecoveryId = "recovery00000000000000000";
 
 inline bool IsOnStandby(const Reader& store) {

@@ -1,4 +1,4 @@
-// The audit records of a sample call of each method, when it succeeds, fails or is refused.
+// Prints the audit records of a sample call to each method, when it succeeds, fails or is refused.
 #include <google/protobuf/text_format.h>
 
 #include <fstream>
@@ -88,7 +88,7 @@ void StoreObject(fakes::World& world, const std::string& id) {
   world.Write([&object](Transaction& tx) { return tx.Create(object); });
 }
 
-// The objects that the sample requests name.
+// Stores the objects that the sample requests name.
 void StoreObjects(fakes::World& world) {
   StoreObject<pb::Cluster>(world, "cluster_id");
   StoreObject<pb::Config>(world, "config_id");
@@ -109,7 +109,7 @@ void DescribeRecord(const std::string& subject, const audit::FinishedCall& call)
        record->user(), " from=", record->from(), " kind=", record->kind(), " id=", record->id(),
        " name=", record->name(), " stack=", record->stack(), " message=", record->message(),
        " changes=", record->changes_size());
-  // A failure has the same changes as a refusal.
+  // Do not print the changes of a failed call, because they equal those of a refused call.
   if (!call.status.ok() && !audit::IsRefusal(call.status)) return;
   for (const auto& change : record->changes()) {
     Fact(subject, " ", change.field(), ": [", change.old_value(), "] -> [", change.new_value(),

@@ -1,4 +1,4 @@
-// The keys of swarmd's YAML file, and what runs with each version of the defaults.
+// Prints the keys of swarmd's YAML file, and the default plugins and settings of each `version`.
 #include <absl/strings/str_join.h>
 
 #include <algorithm>

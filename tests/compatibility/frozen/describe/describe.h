@@ -15,8 +15,8 @@ void Fact(const Parts&... parts) {
   (std::cout << ... << parts) << '\n';
 }
 
-// States the number of required keys as a range, so that a new required key shows up as a narrowing
-// and not as a harmless addition.
+// Prints the number of a map's required keys as the lower bound of a range. A new required key then
+// narrows the range, which counts as an incompatible change, unlike an added line.
 inline void RequiredKeys(const std::string& map, std::ptrdiff_t count) {
   Fact(map, " number of keys: from ", count, " to 9999");
 }
@@ -25,13 +25,13 @@ inline void RequiredKeys(const std::string& map, std::ptrdiff_t count) {
 using Paths = std::vector<std::string>;
 
 void DescribeProtocol(const Paths& sets);
-// The methods of those files that a node may serve.
+// Returns the rpc methods in `sets` that a node may serve.
 std::vector<const google::protobuf::MethodDescriptor*> MethodsOfNodes(const Paths& sets);
-// "/swarmd.v1.Grants/GetGrant"
+// Returns a path such as "/swarmd.v1.Grants/GetGrant".
 std::string MethodPath(const google::protobuf::MethodDescriptor& method);
 void DescribeRights(const Paths& sets);
-// The sample calls have only the fields that the file `protocol` lists, so that a new field does
-// not change their records.
+// Prints the audit record of a sample call to each method. The calls set only the fields that the
+// file `protocol` lists, so that a new field does not change the records.
 void DescribeAudit(const std::string& protocol, const Paths& sets);
 
 void DescribeCommands();

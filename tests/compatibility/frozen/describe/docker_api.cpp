@@ -1,4 +1,5 @@
-// The routes of Docker's API, and the fields of its objects that a running node may leave out.
+// Prints the routes of Docker's API, and all fields of its objects, including those that a running
+// node may leave out of its answers.
 #include "api.h"
 #include "describe.h"
 #include "rights/route_rules.h"
@@ -11,7 +12,7 @@ std::string Below(const std::string& path, std::string_view name) {
   return name.empty() ? path : path + "." + std::string(name);
 }
 
-// `source` is the path of the same place in the cluster's message.
+// `path` is the object's path in Docker's JSON, and `source` its path in the protobuf message.
 void DescribeShape(const std::string& path, const std::string& source,
                    const dockerapi::Shape& shape) {
   for (const dockerapi::Field& field : shape) {

@@ -1,4 +1,4 @@
-// The names, numbers and types in .proto files.
+// Prints the names, numbers and types in .proto files.
 #include <google/protobuf/descriptor.pb.h>
 
 #include <fstream>
@@ -98,7 +98,8 @@ void DescribeProtocol(const Paths& sets) {
 std::vector<const proto::MethodDescriptor*> MethodsOfNodes(const Paths& sets) {
   std::vector<const proto::MethodDescriptor*> out;
   ForEachFile(sets, [&out](const proto::FileDescriptor& file) {
-    // The other files describe servers that a node only calls.
+    // Skip the files that are not linked into this program. They describe servers that a node only
+    // calls.
     if (const auto* linked = proto::DescriptorPool::generated_pool()->FindFileByName(file.name())) {
       const auto methods = MethodsIn(*linked);
       out.insert(out.end(), methods.begin(), methods.end());

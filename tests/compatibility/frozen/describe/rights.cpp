@@ -1,4 +1,4 @@
-// Who may call each method, and who answers it.
+// Prints who may call each rpc method, and who answers it.
 #include <absl/strings/str_join.h>
 
 #include "describe.h"

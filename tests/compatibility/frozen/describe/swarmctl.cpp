@@ -1,4 +1,4 @@
-// The commands and flags of swarmctl, and the keys of Compose files.
+// Prints the commands and flags of swarmctl, and the keys of Compose files.
 #include <algorithm>
 
 #include "base/strings.h"
@@ -52,7 +52,8 @@ void DescribeCommand(const std::string& words, const ctl::Command& command) {
   }
 }
 
-// A refused key may later be accepted, and a key without effect may later be applied.
+// Prints only that a key is accepted or applied, never that it is not. A later release may thus
+// accept a refused key, or apply a key that has no effect.
 void DescribeKeysBelow(const std::string& prefix, const ctl::compose::Schema& parent,
                        bool applied) {
   using ctl::compose::Fate;

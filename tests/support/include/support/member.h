@@ -52,8 +52,8 @@ class Member {
   // Returns a command prefix that runs a command on the member's host.
   virtual Words OnItsHost() const = 0;
 
-  // Found creates a cluster, and Join joins one. Both start the member if it is not running, and
-  // return whether it has entered the cluster.
+  // These create a cluster or join one. Both start the member if it is not running, and return
+  // whether it has entered the cluster.
   virtual bool Found() = 0;
   virtual bool Join(const std::string& address, const std::string& token) = 0;
   // Starts the member with its existing state, and returns whether it is ready.

@@ -19,7 +19,7 @@ namespace swarm::test {
 //
 //   skip      answers OK, and does nothing
 //   swallow   answers OK in place of an error
-//   blank     forgets the request
+//   blank     passes an empty request to the handler
 //   mute      sends only the first message of a stream
 class FaultyRouter final : public Router {
  public:
@@ -80,7 +80,7 @@ class FaultyRouter final : public Router {
   const std::string method_;
 };
 
-// The plugin with the fault that this process was given, if any.
+// Returns the plugin with the fault in SWARM_PLANTED_FAULT, or unchanged if that is not set.
 inline fakes::PluginUnderTest WithPlantedFault(fakes::PluginUnderTest plugin) {
   const char* fault = std::getenv("SWARM_PLANTED_FAULT");
   if (fault == nullptr) return plugin;

@@ -45,7 +45,8 @@ std::vector<TaskRow> Tasks(const Member& manager, const std::string& service = "
 std::string TaskField(const Member& manager, const std::string& task, const std::string& word);
 // Counts the running tasks of a node.
 int RunningOn(const Member& manager, const std::string& node);
-// Counts the tasks of a service that run and are meant to. Returns -1 if there is no answer.
+// Counts a service's tasks whose observed and desired states are both RUNNING. Returns -1 if there
+// is no answer.
 int RunningTasks(const Member& manager, const std::string& service);
 bool HasService(const Member& manager, const std::string& service);
 

@@ -14,7 +14,7 @@ namespace swarm::test {
 NodeOptions ContainerNode(const Words& engine_flags = {});
 
 // Returns the arguments of `service create` for a service that uses an image of the engine, and
-// restarts without a delay. `more` is appended.
+// restarts without a delay. `more` is appended. If it is empty, the tasks run the image's `serve`.
 Words CreateService(const std::string& name, int replicas, const Words& more = {});
 
 // Returns the ids of the running containers of a service.

@@ -18,7 +18,7 @@
 
 namespace swarm::test {
 
-// The time that an election and what follows it may take with engines on a busy machine.
+// The timeout for a change of leader. It is long enough for Docker Engines on a busy machine.
 inline constexpr std::chrono::seconds kElection{150};
 
 enum class Host {
@@ -85,7 +85,7 @@ class TestCluster {
   bool StartNode(const std::string& name, const std::string& role = "manager", Words flags = {});
   // Starts several nodes at once, as after a power cut, each with the flags that it entered with.
   bool StartAsEntered(const Words& names);
-  // Kills all nodes at once, so that none waits for a leader among those that are gone.
+  // Kills all nodes at once. Stopped one by one, the last nodes would wait for a leader in vain.
   void KillNodes();
 
   TestNode& operator[](const std::string& name);

@@ -60,6 +60,7 @@ class NetworkNamespace {
 
 // Accepts the client's pending connection, and returns whether a word can be sent through it.
 bool Talk(const Socket& client, const Socket& listener, Socket* accepted = nullptr);
+// Returns whether a word that is written to `from` arrives at `to`.
 bool PassWord(const Socket& from, const Socket& to);
 
 // Moves this thread, and the threads that it starts later, into a new network namespace, so that a

@@ -79,8 +79,8 @@ class NetworkSuite : public testing::TestWithParam<NetworkFactory> {
   void Withdraw(const std::string& task_id);
   void Disconnect(const std::string& task_id);
 
-  // Reaches returns whether a connection can be made. IsCutOff expects a failure, and so uses a
-  // short timeout.
+  // Reaches returns whether a connection can be made, and IsCutOff whether it cannot. IsCutOff uses
+  // a short timeout, because it expects the attempt to fail.
   static bool Reaches(const NetworkNamespace& from, const NetworkNamespace& to,
                       const std::string& address);
   static bool IsCutOff(const NetworkNamespace& from, const NetworkNamespace& to,

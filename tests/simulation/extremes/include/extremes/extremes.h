@@ -29,10 +29,10 @@ struct Extreme {
   void ApplyTo(google::protobuf::Message& message) const;
 };
 
-// Several extremes for each field below `type`. The longest texts have `longest` bytes.
+// Returns several extremes for each field below `type`. The longest texts have `longest` bytes.
 std::vector<Extreme> ExtremesOf(const google::protobuf::Descriptor& type, std::int64_t longest);
 
-// `count` of the extremes, chosen at random.
+// Returns `count` of the extremes, chosen at random.
 std::vector<Extreme> Choose(const std::vector<Extreme>& all, int count, Random& random);
 
 std::string Describe(const std::vector<Extreme>& extremes);
